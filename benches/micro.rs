@@ -6,23 +6,23 @@ use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::thread;
 use std::time::{Duration, Instant};
-use syncnet::doors::Codec;
+use syncnet::protocol::Codec;
 
 use mio::{Events, Interest, Poll, Token};
 use syncnet::chat::command::{Command, KeyId, OpenCommand, SecretHash, Stamp};
 use syncnet::chat::{Reply, State};
-use syncnet::cluster::message::EntryKind;
-use syncnet::doors::native::{decode_request, encode_request};
+use syncnet::consensus::message::EntryKind;
 use syncnet::limits;
-use syncnet::log::ReadFrom;
-use syncnet::log::segment::record::{self, Header, RecordKind};
+use syncnet::model::{EventKind, Name, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
 use syncnet::node::fanout::Fanout;
-use syncnet::talk::{EventKind, Name, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
+use syncnet::protocol::native::{decode_request, encode_request};
+use syncnet::protocol::wire::frame::{Split, split};
+use syncnet::protocol::wire::{command, entry};
+use syncnet::storage::log::ReadFrom;
+use syncnet::storage::log::segment::record::{self, Header, RecordKind};
 use syncnet::types::{
     ClientSeq, ConnId, DirectoryId, GroupId, Lamport, LogIndex, Lsn, Position, RoomId, Seq, SessionId, Term,
 };
-use syncnet::wire::frame::{Split, split};
-use syncnet::wire::{command, entry};
 
 /// The number of rounds per measurement and the minimum duration of each. The median round is reported.
 const ROUNDS: usize = 7;

@@ -5,21 +5,21 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use syncnet::agent::calls::Options;
-use syncnet::cli::Parsed;
-use syncnet::cli::accounts::AccountCommand;
-use syncnet::cli::syncnet::{Args, Command, TailStart, parse};
+use syncnet::cli::args::Parsed;
+use syncnet::cli::args::accounts::AccountCommand;
+use syncnet::cli::args::syncnet::{Args, Command, TailStart, parse};
+use syncnet::cli::commands::chat::terminal;
+use syncnet::cli::commands::render::Style;
+use syncnet::cli::commands::search;
+use syncnet::cli::commands::send;
+use syncnet::cli::commands::tail;
+use syncnet::cli::commands::time::LocalClock;
+use syncnet::cli::commands::{self, Output, accounts, print_error};
+use syncnet::client::core::calls::Options;
 use syncnet::client::key;
 use syncnet::client::settings::ExplicitSettings;
 use syncnet::client::settings::{Environment, Settings};
-use syncnet::programs::chat::terminal;
-use syncnet::programs::render::Style;
-use syncnet::programs::search;
-use syncnet::programs::send;
-use syncnet::programs::tail;
-use syncnet::programs::time::LocalClock;
-use syncnet::programs::{self, Output, accounts, print_error};
-use syncnet::talk::{AccountRequest, KeySecret};
+use syncnet::model::{AccountRequest, KeySecret};
 use syncnet::tls::trust::TlsConnector;
 
 /// The room to join if none is given.
@@ -50,7 +50,7 @@ fn run(args: Args) -> u8 {
         Ok(found) => found,
         Err(error) => {
             print_error(&error);
-            return programs::EXIT_USAGE;
+            return commands::EXIT_USAGE;
         }
     };
     let common = args.common;
@@ -58,7 +58,7 @@ fn run(args: Args) -> u8 {
     let supports_ansi = terminal && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
     let style = Style::new(supports_ansi, std::env::var_os("NO_COLOR").as_deref());
     if matches!(source, KeySource::Token) && !matches!(args.command, Command::Own(_)) {
-        let timeout = programs::timeout(common.timeout, Some(SEND_TIMEOUT));
+        let timeout = commands::timeout(common.timeout, Some(SEND_TIMEOUT));
         if let Err((code, text)) = accounts::check_token(&options, &trust, timeout) {
             print_error(&text);
             return code;
@@ -82,7 +82,7 @@ fn run(args: Args) -> u8 {
                 Ok(range) => range,
                 Err(text) => {
                     print_error(&text);
-                    return programs::EXIT_USAGE;
+                    return commands::EXIT_USAGE;
                 }
             };
             let tail = tail::TailOptions {
@@ -118,14 +118,14 @@ struct Context {
 impl Context {
     /// Returns the `--timeout` value, or `default` if the option is absent. `None` means no limit.
     fn timeout(&self, default: Option<Duration>) -> Option<Duration> {
-        programs::timeout(self.common.timeout, default)
+        commands::timeout(self.common.timeout, default)
     }
 }
 
 fn run_account(context: Context, command: AccountCommand, source: &KeySource) -> u8 {
     let timeout = context.timeout(Some(SEND_TIMEOUT));
     let Context { options, trust, common, .. } = context;
-    let machine = syncnet::machine::hostname();
+    let machine = syncnet::util::machine::hostname();
     let user = Some(&*options.name).filter(|name| !name.is_empty());
     let prepared = accounts::account_request(command, KeySecret(options.key), user, &machine);
     let response = prepared.and_then(|(request, success_text)| {
@@ -148,7 +148,7 @@ fn run_account(context: Context, command: AccountCommand, source: &KeySource) ->
         Ok(lines) => {
             let mut out = Output::default();
             let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
-            printed.map_or_else(|stop| stop.code(), |()| programs::EXIT_OK)
+            printed.map_or_else(|stop| stop.code(), |()| commands::EXIT_OK)
         }
         Err((code, text)) => {
             print_error(&text);
@@ -175,7 +175,7 @@ fn run_search(context: Context, words: &[String], count: u64) -> u8 {
         Ok(search) => search,
         Err(text) => {
             print_error(&text);
-            return programs::EXIT_USAGE;
+            return commands::EXIT_USAGE;
         }
     };
     let clock = context.is_terminal.then(LocalClock::local);

@@ -6,31 +6,31 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use syncnet::agent::calls::Options;
-use syncnet::bench;
 use syncnet::chat::authorization::AUDIT_ROOM;
-use syncnet::cli::accounts::AdminCommand;
-use syncnet::cli::syncnetctl::{Args, Command, StatusFormat, parse};
-use syncnet::cli::{Parsed, UsageError};
+use syncnet::cli::args::accounts::AdminCommand;
+use syncnet::cli::args::syncnetctl::{Args, Command, StatusFormat, parse};
+use syncnet::cli::args::{Parsed, UsageError};
+use syncnet::cli::benchmark;
+use syncnet::cli::commands::render::{Style, sanitize};
+use syncnet::cli::commands::time::{LocalClock, now_ms, rfc3339};
+use syncnet::cli::commands::{accounts, stdout_is_closed, tail};
+use syncnet::cli::status::demo;
+use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
+use syncnet::cli::status::report::{ClusterReport, format_events};
+use syncnet::client::core::calls::Options;
 use syncnet::client::key;
 use syncnet::client::settings::ExplicitSettings;
 use syncnet::client::settings::{Environment, Settings};
 use syncnet::config::{self, Config, find_config, load};
-use syncnet::keep::offline::dump::{DumpRange, dump};
-use syncnet::keep::offline::verify::verify;
-use syncnet::keep::offline::{OfflineDirectory, OfflineError, open};
-use syncnet::log::disk::read_only::ReadOnlyDisk;
-use syncnet::programs::render::{Style, sanitize};
-use syncnet::programs::time::{LocalClock, now_ms, rfc3339};
-use syncnet::programs::{accounts, stdout_is_closed, tail};
-use syncnet::status::demo;
-use syncnet::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
-use syncnet::status::report::{ClusterReport, format_events};
-use syncnet::talk::KeySecret;
+use syncnet::model::KeySecret;
+use syncnet::protocol::wire::auth::operator_key;
+use syncnet::storage::log::disk::read_only::ReadOnlyDisk;
+use syncnet::storage::maintenance::offline::dump::{DumpRange, dump};
+use syncnet::storage::maintenance::offline::verify::verify;
+use syncnet::storage::maintenance::offline::{OfflineDirectory, OfflineError, open};
 use syncnet::tls::issue::issue;
 use syncnet::tls::trust::{TlsConnector, TlsMode};
 use syncnet::types::{Seq, ServerId, Span};
-use syncnet::wire::auth::operator_key;
 
 /// Exit code if the output cannot be written: UNKNOWN in the monitoring plugin convention.
 const EXIT_WRITE_FAILED: u8 = 3;
@@ -85,7 +85,7 @@ fn main() -> ExitCode {
             };
             administer(options, trust, admin, json, Duration::from_micros(args.timeout.0))
         }
-        Command::Bench(ref bench) => ExitCode::from(bench::run(bench, &settings, args.timeout, trust)),
+        Command::Bench(ref bench) => ExitCode::from(benchmark::run(bench, &settings, args.timeout, trust)),
         // Handled above; these commands do not contact a server.
         Command::Verify { .. } | Command::Dump { .. } | Command::Cert { .. } => ExitCode::SUCCESS,
     }

@@ -4,14 +4,15 @@ use std::io::{ErrorKind, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
-use syncnet::cli::{Parsed, syncnetd};
+use syncnet::cli::args::{Parsed, syncnetd};
 use syncnet::config::{self, Config};
-use syncnet::machine;
+use syncnet::server::ServerError;
 use syncnet::server::event_loop::{ExitReason, Server};
-use syncnet::server::logging::Logging;
 use syncnet::server::startup;
-use syncnet::server::{ServerError, certificates};
+use syncnet::server::workers::certificates;
+use syncnet::server::workers::logging::Logging;
 use syncnet::types::ServerId;
+use syncnet::util::machine;
 
 fn main() -> ExitCode {
     let args = match syncnetd::parse(std::env::args_os().skip(1)) {

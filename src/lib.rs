@@ -50,32 +50,20 @@
 //! The programs in `bin/` are arguments, wiring and exit codes. The formats on the wire and on disk are in
 //! `man/syncnet-protocol.7`.
 
-pub mod agent;
-pub mod bench;
 pub mod chat;
 pub mod cli;
 pub mod client;
-pub mod cluster;
 pub mod config;
-pub mod doors;
-pub mod figures;
-pub mod keep;
+pub mod consensus;
 pub mod limits;
-pub mod log;
-pub mod machine;
-pub mod mailbox;
+pub mod metrics;
+pub mod model;
 pub mod node;
-pub mod ordered_table;
-pub mod plain;
-pub mod programs;
-pub mod rng;
+pub mod protocol;
 pub mod server;
-pub mod small_list;
-pub mod status;
-pub mod talk;
-pub mod tick;
+pub mod storage;
 pub mod tls;
 pub mod types;
-pub mod wire;
+pub mod util;
 
 pub use client::api::{Client, ClientBuilder, Error, Event, Message, Post, Receipt, Start, Subscription};

@@ -5,12 +5,12 @@ use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
 use crossbeam_channel::Receiver;
-use syncnet::agent::calls::{Event, Options};
+use syncnet::client::core::calls::{Event, Options};
 use syncnet::client::link::Client;
-use syncnet::doors::native::{RequestFrame, decode_request, encode_response};
-use syncnet::talk::{
+use syncnet::model::{
     Ack, EventKind, Operation, Outcome, Request, Response, RoomEvent, SequencedOperation, StartAt, StopAt,
 };
+use syncnet::protocol::native::{RequestFrame, decode_request, encode_response};
 use syncnet::tls::trust::TlsConnector;
 use syncnet::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 

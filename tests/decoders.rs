@@ -17,7 +17,7 @@ use std::sync::{Mutex, PoisonError};
 
 use decoders::{ALL, Decoder};
 use stats_alloc::{INSTRUMENTED_SYSTEM, Region, StatsAlloc};
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 
 /// Counts the allocations of this process.
 #[global_allocator]

@@ -10,9 +10,9 @@ use std::fs;
 use std::process::Command;
 
 use support::package_dir;
-use syncnet::cli::{PROGRAMS, Table};
+use syncnet::cli::args::{PROGRAMS, Table};
 use syncnet::limits;
-use syncnet::talk::ErrorCode;
+use syncnet::model::ErrorCode;
 
 fn read(path: &str) -> String {
     fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
@@ -66,7 +66,7 @@ fn every_command_of_the_chat_has_its_manual() {
     let page = read("man/syncnet.1");
     let described: BTreeSet<String> =
         page.lines().filter_map(|line| line.strip_prefix(".It Ic ")).map(|item| item.replace(" Ns Ar ", "")).collect();
-    let help = syncnet::programs::chat::commands::HELP.lines().map(|line| {
+    let help = syncnet::cli::commands::chat::input::HELP.lines().map(|line| {
         let (usage, _) = line.split_once("  ").expect("a column of explanations");
         let (needed, optional) = usage.split_once(" [").map_or((usage, String::new()), |(needed, optional)| {
             (needed, format!(" Op Ar {}", optional.trim_end_matches(']')))
@@ -236,15 +236,17 @@ fn variants(path: &str, name: &str) -> Vec<(usize, String)> {
 fn every_kind_of_message_and_record_stands_in_the_manual() {
     let page = read("man/syncnet-protocol.7");
     // Where each has a paragraph of its own.
-    let listed =
-        [("src/wire/peer.rs", "Handshake", "SERVERS"), ("src/cluster/message.rs", "ClusterMessage", "SERVERS")];
+    let listed = [
+        ("src/protocol/wire/peer.rs", "Handshake", "SERVERS"),
+        ("src/consensus/message.rs", "ClusterMessage", "SERVERS"),
+    ];
     for (path, name, heading) in listed {
         for (number, variant) in variants(path, name) {
             let item = format!("\n.It {number} {variant}\n");
             assert!(section(&page, heading).contains(&item), "{heading}, of {name}: {item:?}");
         }
     }
-    for path in ["src/doors/native/requests.rs", "src/doors/native/responses.rs"] {
+    for path in ["src/protocol/native/requests.rs", "src/protocol/native/responses.rs"] {
         let source = read(path);
         let kinds =
             source.lines().filter_map(|line| line.strip_prefix("const ")?.strip_suffix(';')?.split_once(": u8 = "));
@@ -259,11 +261,11 @@ fn every_kind_of_message_and_record_stands_in_the_manual() {
     }
     // Where they stand in a sentence, or in words of their own.
     let named = [
-        ("src/wire/peer.rs", "PeerMessage", "SERVERS"),
-        ("src/cluster/message.rs", "AppendResult", "SERVERS"),
-        ("src/cluster/message.rs", "PreVoteRefusal", "SERVERS"),
-        ("src/cluster/message.rs", "Datagram", "DATAGRAMS"),
-        ("src/log/segment/record.rs", "RecordKind", "LOG"),
+        ("src/protocol/wire/peer.rs", "PeerMessage", "SERVERS"),
+        ("src/consensus/message.rs", "AppendResult", "SERVERS"),
+        ("src/consensus/message.rs", "PreVoteRefusal", "SERVERS"),
+        ("src/consensus/message.rs", "Datagram", "DATAGRAMS"),
+        ("src/storage/log/segment/record.rs", "RecordKind", "LOG"),
         ("src/chat/snapshot/mod.rs", "Row", "CHECKPOINTS"),
     ];
     let other_words = [("HasLeader", "has a leader"), ("LogBehind", "log behind"), ("TermBehind", "term behind")];

@@ -38,7 +38,7 @@ use support::cluster::{Cluster, Options};
 use support::package_dir;
 use support::run::run;
 use support::terminal::Terminal;
-use syncnet::talk::{Request, Response};
+use syncnet::model::{Request, Response};
 use syncnet::types::FeatureLevel;
 
 fn recorded(name: &str) -> PathBuf {

@@ -123,7 +123,7 @@ fn runs_are_deterministic() {
 /// An iteration scheduled for a deadline must find it due, or the server would spin forever.
 #[test]
 fn clocks_are_monotonic_and_never_wake_early_at_any_rate() {
-    let mut rng = syncnet::rng::Rng::new(5);
+    let mut rng = syncnet::util::rng::Rng::new(5);
     let (mut clock, mut now) = (Clock::new(), Tick(0));
     clock.start_at(1 << 39, now);
     for _ in 0..10_000 {

@@ -4,8 +4,8 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::process::{Command, Output, Stdio};
 
-use syncnet::doors::native::encode_response;
-use syncnet::talk::Response;
+use syncnet::model::Response;
+use syncnet::protocol::native::encode_response;
 
 /// Returns a command that runs in `dir`, isolated from the user's settings.
 fn syncnetctl(dir: &tempfile::TempDir, args: &[&str]) -> Command {

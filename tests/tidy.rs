@@ -114,15 +114,15 @@ const PURE: &[&str] = &[
     "src/wire/",
     "src/types/mod.rs",
     "src/types/",
-    "src/tick.rs",
+    "src/types/tick.rs",
     "src/limits/mod.rs",
     "src/limits/",
-    "src/rng.rs",
-    "src/ordered_table.rs",
-    "src/small_list.rs",
+    "src/util/rng.rs",
+    "src/util/ordered_table.rs",
+    "src/util/small_list.rs",
     "src/agent/",
-    "src/log/segment/record.rs",
-    "src/log/segment/payload.rs",
+    "src/storage/log/segment/record.rs",
+    "src/storage/log/segment/payload.rs",
 ];
 
 /// What the outside world is called.
@@ -288,24 +288,24 @@ fn arrows_point_down_only() {
 #[test]
 fn an_arrow_that_points_up_is_noticed() {
     for (path, offence) in [
-        ("src/cluster/mod.rs", "use crate::chat::State;"),
+        ("src/consensus/mod.rs", "use crate::chat::State;"),
         ("src/chat/mod.rs", "use crate::{limits, cluster::Cluster};"),
         ("src/chat/state/x.rs", "use super::super::super::cluster::Cluster;"),
         ("src/types/mod.rs", "fn f() -> crate::wire::Error {}"),
-        ("src/log/writer/mod.rs", "use crate::cluster::Cluster;"),
-        ("src/wire/mod.rs", "use crate::node::Node;"),
+        ("src/storage/log/writer/mod.rs", "use crate::cluster::Cluster;"),
+        ("src/protocol/wire/mod.rs", "use crate::node::Node;"),
         ("src/node/mod.rs", "use super::server::Server;"),
         ("src/node/mod.rs", "use crate::keep::keeper::Keeper;"),
-        ("src/log/mod.rs", "use crate::keep::KeepJob;"),
-        ("src/keep/mod.rs", "use crate::node::Node;"),
-        ("src/keep/mod.rs", "use crate::cluster::Cluster;"),
+        ("src/storage/log/mod.rs", "use crate::keep::KeepJob;"),
+        ("src/storage/maintenance/mod.rs", "use crate::node::Node;"),
+        ("src/storage/maintenance/mod.rs", "use crate::cluster::Cluster;"),
         ("src/client/mod.rs", "use crate::server;"),
         ("src/attic.rs", ""),
     ] {
         assert_eq!(arrows(&File::new(path, offence)).len(), 1, "{path}: {offence}");
     }
     for (path, innocent) in [
-        ("src/log/writer/mod.rs", "use crate::cluster::message::{Entry, Record}; use super::record;"),
+        ("src/storage/log/writer/mod.rs", "use crate::cluster::message::{Entry, Record}; use super::record;"),
         ("src/node/doors.rs", "use super::fanout::Cursor; use crate::{chat, limits};"),
         ("src/cluster/x.rs", "#[cfg(test)]\nmod tests { use crate::chat::State; }"),
     ] {
@@ -422,9 +422,9 @@ fn a_leftover_is_noticed() {
 
 /// Where `.unwrap()` or `.expect(` may stand outside of tests: file, how many, and why it can't be anybody else's fault.
 const MAY_PANIC: &[(&str, usize, &str)] = &[
-    ("src/log/segment/payload.rs", 1, "numbers and ids of ours always have an encoding"),
-    ("src/log/writer/prewriter.rs", 1, "the writer wants a segment before it takes one; nothing else calls it"),
-    ("src/log/segment/record.rs", 1, "a batch is bounded far below the 4 GiB that the field holds"),
+    ("src/storage/log/segment/payload.rs", 1, "numbers and ids of ours always have an encoding"),
+    ("src/storage/log/writer/prewriter.rs", 1, "the writer wants a segment before it takes one; nothing else calls it"),
+    ("src/storage/log/segment/record.rs", 1, "a batch is bounded far below the 4 GiB that the field holds"),
     ("src/server/loop_stats.rs", 1, "the bounds of a histogram are constants that it takes, as its test shows"),
 ];
 

@@ -36,7 +36,7 @@ use std::time::{Duration, Instant};
 
 use disk::print_uncaptured;
 use faults::{ALL, Fault};
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 use table::Table;
 use trial::{Mode, Trial};
 

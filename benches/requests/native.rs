@@ -1,12 +1,12 @@
 //! Benchmarks native protocol requests. HTTP and WebSocket requests are converted to these after parsing.
 
 use syncnet::limits;
-use syncnet::talk::{
+use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, KeySecret, KeySpec, Name, Notice, Operation,
     Request, RoomChange, RoomRole, Search, SecretString, StartAt, StopAt,
 };
+use syncnet::protocol::wire::auth::operator_key;
 use syncnet::types::{ConnId, Lamport, Origin, Position, RoomId, Seq};
-use syncnet::wire::auth::operator_key;
 
 use crate::server::Server;
 use crate::{RUNS, Samples, Scale};
@@ -249,7 +249,7 @@ impl Bench<'_> {
         let conn = self.server.connect_from(Origin(0));
         self.server.send(conn, &[Request::Identify { key: KeySecret(operator_key("bench", None)) }]);
         let (network, code) = ("192.0.2.0/24".parse().expect("a network"), SecretString(user(n)));
-        let which = syncnet::wire::auth::invitation_id(&code.0).short();
+        let which = syncnet::protocol::wire::auth::invitation_id(&code.0).short();
         let change = |change| AdminRequest::Change { name: user(n), change };
         for (label, request) in [
             ("list accounts, one page", AdminRequest::Accounts { after: String::new() }),

@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use syncnet::chat::State;
 use syncnet::chat::command::PasswordHash;
-use syncnet::cluster::message::{Entry, Record, Recovered};
-use syncnet::doors::Codec;
-use syncnet::doors::native::{RequestFrame, decode_request, encode_request, encode_response};
-use syncnet::log::{EventRef, FoundEvent, ReadFrom, ReadRequest, ReadResponse};
+use syncnet::consensus::message::{Entry, Record, Recovered};
+use syncnet::model::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation};
 use syncnet::node::{Effect, HashResult, Input, Node, Setup};
-use syncnet::talk::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation};
+use syncnet::protocol::Codec;
+use syncnet::protocol::native::{RequestFrame, decode_request, encode_request, encode_response};
+use syncnet::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest, ReadResponse};
 use syncnet::types::{Boot, ClientSeq, ConnId, DirectoryId, LogIndex, Now, Origin, Position, RoomId, Seq, Tick};
 use syncnet::{config, limits};
 

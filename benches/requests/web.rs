@@ -4,10 +4,10 @@ use std::hint::black_box;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use syncnet::doors::web::HttpProtocol;
-use syncnet::doors::web::page::{WebSocketState, requests};
 use syncnet::limits;
-use syncnet::talk::AuthMode;
+use syncnet::model::AuthMode;
+use syncnet::protocol::http::HttpProtocol;
+use syncnet::protocol::websocket::{WebSocketState, requests};
 use syncnet::types::Origin;
 
 use crate::{RUNS, Samples, Scale, cpu_time};
@@ -53,7 +53,7 @@ pub fn measure(scale: &Scale, samples: &mut Samples) {
             let mut conversation =
                 HttpProtocol::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open);
             let (mut rest, mut out) = (request.as_bytes(), Vec::new());
-            while let syncnet::doors::DecodeResult::Complete(parsed, used) = conversation.next(rest, 0, &mut out) {
+            while let syncnet::protocol::DecodeResult::Complete(parsed, used) = conversation.next(rest, 0, &mut out) {
                 rest = &rest[used..];
                 if black_box(parsed).is_none() && used == 0 {
                     break;

@@ -9,7 +9,7 @@ use super::command::{KeyId, NewKey, PasswordHash};
 use super::grants::{Grant, Grants};
 use super::shares::{Ledger, Owner, SharedTable};
 use crate::limits;
-use crate::talk::{AccountRole, ErrorCode, Name, TokenScope};
+use crate::model::{AccountRole, ErrorCode, Name, TokenScope};
 use crate::types::{AccountId, Origin, RoomId};
 
 /// A registered user. An account exists whether or not the user is connected.

@@ -7,7 +7,7 @@ use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
-use crate::talk::{Amendment, ErrorCode, Name, Notice, Operation, RoomChange};
+use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, RoomChange};
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///

@@ -2,7 +2,7 @@
 
 use super::command::SecretHash;
 use super::event_locations::EventLocations;
-use crate::talk::{ErrorCode, Outcome};
+use crate::model::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, SessionId};
 
 /// The result of applying one command.

@@ -4,7 +4,7 @@ use super::accounts::Principal;
 use super::grants::pinned_room;
 use super::groups::Group;
 use super::rooms::Room;
-use crate::talk::{AccountRole, AuthMode, ErrorCode, Privacy, RoomRole, Scope};
+use crate::model::{AccountRole, AuthMode, ErrorCode, Privacy, RoomRole, Scope};
 use crate::types::RoomId;
 
 /// The name of the audit log room. Users cannot create a room with such a name.
@@ -213,7 +213,7 @@ fn check_room_role(
 mod tests {
     use super::*;
     use crate::chat::accounts::Account;
-    use crate::talk::{Name, TokenScope};
+    use crate::model::{Name, TokenScope};
     use crate::types::AccountId;
 
     fn account(rank: AccountRole, is_suspended: bool) -> Account {

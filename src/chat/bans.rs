@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
-use crate::talk::ErrorCode;
+use crate::model::ErrorCode;
 use crate::types::{Network, Origin};
 
 /// The duration of a network ban.

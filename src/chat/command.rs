@@ -10,7 +10,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
-use crate::talk::{
+use crate::model::{
     AccountRole, AuthMode, ErrorCode, EventKind, Name, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
 };
 use crate::types::{
@@ -47,7 +47,7 @@ impl KeyId {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct SecretHash(pub [u8; 16]);
 
-/// A command in the log, where it follows its [`Stamp`]. The numeric tags are in `wire::command`.
+/// A command in the log, where it follows its [`Stamp`]. The numeric tags are in `protocol::wire::command`.
 ///
 /// A decoded command borrows its strings from the input, because each message is decoded several times and no use needs
 /// a copy.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::command::KeyId;
 use super::shares::{Counts, Owner, has_share};
 use crate::limits;
-use crate::talk::{IdempotencyKey, Outcome};
+use crate::model::{IdempotencyKey, Outcome};
 use crate::types::{Lamport, Position, RoomId, Seq};
 
 /// An idempotency key, qualified by the client key that sent it.

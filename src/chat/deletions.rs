@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::shares::{Entry, SharedTable};
 use super::versions::Slot;
-use crate::talk::{EventKind, RoomEvent};
+use crate::model::{EventKind, RoomEvent};
 use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

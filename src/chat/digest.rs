@@ -5,9 +5,9 @@
 //! different results their digests stay different. A corrupt table is detected as soon as a result depends on it. The
 //! digest detects faults, not attacks: collisions are easy to compute.
 
-use crate::rng::mix;
-use crate::talk::{ErrorCode, Outcome};
+use crate::model::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, LogIndex, Position, RoomId, Seq, SessionId};
+use crate::util::rng::mix;
 
 use super::applied::{OperationStatus, Reply};
 

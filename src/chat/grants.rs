@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::command::KeyId;
-use crate::talk::TokenScope;
+use crate::model::TokenScope;
 use crate::types::RoomId;
 
 /// Marks a room id among the room names of a scope. No room name that a user can give starts with it.

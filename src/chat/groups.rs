@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits;
-use crate::talk::{ErrorCode, Privacy, RoomRole};
+use crate::model::{ErrorCode, Privacy, RoomRole};
 use crate::types::AccountId;
 
 /// The access settings of a room that is private, archived or has member roles. Other rooms have none.

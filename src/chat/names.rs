@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use super::command::KeyId;
-use crate::ordered_table::OrderedTable;
-use crate::talk::Name;
+use crate::model::Name;
+use crate::util::ordered_table::OrderedTable;
 
 /// The display form of a name in a table keyed by the folded form. Stored only if the two differ, which is rare.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::room::Room;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
-use crate::talk::Privacy;
+use crate::model::Privacy;
 use crate::types::{AccountId, RoomId};
 
 /// Added to the rank of a former name that the account has used, so that unwanted invitations cannot evict it.

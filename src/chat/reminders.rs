@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::command::KeyId;
 use super::shares::{Owner, has_share};
 use crate::limits;
-use crate::talk::ErrorCode;
+use crate::model::ErrorCode;
 use crate::types::{RoomId, Seq};
 
 /// A reminder about one message.

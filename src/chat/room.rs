@@ -5,9 +5,9 @@ use std::sync::Arc;
 use super::groups::Group;
 use super::names::DisplayName;
 use crate::limits;
-use crate::ordered_table::OrderedTable;
-use crate::talk::{Name, Privacy, RoomRole};
+use crate::model::{Name, Privacy, RoomRole};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq};
+use crate::util::ordered_table::OrderedTable;
 
 /// A room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -9,7 +9,7 @@ use super::grants::pinned_room;
 use super::private_names::{CONTESTED, PrivateNames};
 pub use super::room::Room;
 use super::shares::Ledger;
-use crate::talk::{ErrorCode, Name, Privacy, RoomRole};
+use crate::model::{ErrorCode, Name, Privacy, RoomRole};
 use crate::types::{AccountId, LogIndex, Origin, RoomId};
 
 /// All rooms, indexed by id and by folded name.

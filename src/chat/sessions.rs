@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use super::command::{KeyId, SecretHash};
 use super::shares::Ledger;
 use crate::limits;
-use crate::ordered_table::OrderedTable;
-use crate::small_list::{SmallList, SmallQueue};
-use crate::talk::{Name, Outcome};
+use crate::model::{Name, Outcome};
 use crate::types::{ClientSeq, Origin, RoomId, SessionId};
+use crate::util::ordered_table::OrderedTable;
+use crate::util::small_list::{SmallList, SmallQueue};
 
 /// A client session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

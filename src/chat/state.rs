@@ -38,7 +38,7 @@ use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
 use super::versions::Versions;
 use crate::limits;
-use crate::talk::{AuthMode, Name, Outcome, Privacy};
+use crate::model::{AuthMode, Name, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
 
 /// The replicated state.

@@ -9,8 +9,8 @@ mod shares;
 mod snapshot;
 
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
-use crate::talk::{ErrorCode, IdempotencyKey, Name, OperationHeader, Outcome};
-use crate::talk::{Operation, SequencedOperation};
+use crate::model::{ErrorCode, IdempotencyKey, Name, OperationHeader, Outcome};
+use crate::model::{Operation, SequencedOperation};
 use std::borrow::Cow;
 
 use super::command::*;

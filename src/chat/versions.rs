@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 use super::command::KeyId;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
-use crate::talk::Name;
+use crate::model::Name;
 use crate::types::{Lamport, LogIndex, RoomId, Seq};
 
 /// A hash of a user name and a replacement key or message id. Messages of a room that share one replace each other.

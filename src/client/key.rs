@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use sha2::{Digest, Sha256};
 
-use crate::talk::IdempotencyKey;
+use crate::model::IdempotencyKey;
 
 /// A client key.
 pub type Key = [u8; 32];

@@ -10,10 +10,10 @@ use crossbeam_channel::{Receiver, SendTimeoutError, Sender, TryRecvError, TrySen
 use mio::{Events, Poll, Token, Waker};
 
 use super::socket::{CONNECTION, ClientSocket, SocketEvent};
-use crate::agent::ClientCore;
-use crate::agent::calls::{Call, Event, Input, Options, Output, Query, Ticket};
+use crate::client::core::ClientCore;
+use crate::client::core::calls::{Call, Event, Input, Options, Output, Query, Ticket};
 use crate::limits;
-use crate::talk::{Operation, StartAt, StopAt};
+use crate::model::{Operation, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Tick};
 

@@ -1,7 +1,8 @@
-//! A cluster client with failover and an outbox. It runs the client core ([`agent`](crate::agent)) over a real socket
+//! A cluster client with failover and an outbox. It runs the client core ([`agent`](crate::client::core)) over a real socket
 //! and resolves the client's settings and key. It may depend on `agent` and the modules below it.
 
 pub(crate) mod api;
+pub mod core;
 pub mod key;
 pub mod link;
 pub mod settings;

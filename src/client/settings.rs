@@ -8,7 +8,7 @@ use std::net::Ipv6Addr;
 use std::path::{Path, PathBuf};
 
 use crate::config::{decode_utf8, toml_error};
-use crate::talk::{KeySecret, SecretString};
+use crate::model::{KeySecret, SecretString};
 use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::Span;
 

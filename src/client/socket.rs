@@ -9,12 +9,12 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token, Waker};
 
-use crate::doors::native::{ResponseFrame, decode_response, encode_request};
 use crate::limits;
-use crate::talk::{Request, Response};
+use crate::model::{Request, Response};
+use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
+use crate::protocol::wire::frame::{self, Split};
 use crate::tls::stream::MaybeTlsStream;
 use crate::tls::trust::TlsConnector;
-use crate::wire::frame::{self, Split};
 
 /// The poll token of the connection.
 pub(super) const CONNECTION: Token = Token(1);

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use super::{Config, HttpConfig};
-use crate::talk::AuthMode;
+use crate::model::AuthMode;
 
 /// Which HTTP peers are trusted as proxies or as local users.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

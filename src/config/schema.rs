@@ -15,7 +15,7 @@ use super::{
     is_loopback,
 };
 use crate::limits;
-use crate::talk::AuthMode;
+use crate::model::AuthMode;
 use crate::types::{RingPosition, ServerId, Span};
 
 /// A validated configuration whose secrets have not been loaded yet.

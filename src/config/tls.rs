@@ -8,7 +8,7 @@ use serde::Deserialize;
 use toml::Spanned;
 
 use super::{ServerConfig, is_loopback};
-use crate::talk::AuthMode;
+use crate::model::AuthMode;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TlsConfig {

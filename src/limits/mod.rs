@@ -6,7 +6,7 @@ mod client;
 mod requests;
 mod users;
 
-use crate::tick::Span;
+use crate::types::Span;
 pub(crate) use access::*;
 pub use client::*;
 pub(crate) use requests::*;

@@ -17,11 +17,11 @@ use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, KeyId, PasswordHash};
 use crate::limits;
-use crate::rng::Rng;
-use crate::talk::{
+use crate::model::{
     AccountChange, AccountRequest, AccountResponse, AdminRequest, ErrorCode, Name, Response, SecretString,
 };
 use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
+use crate::util::rng::Rng;
 use passwords::{AfterHash, HashJobs};
 use rate_limits::{Budget, RateLimits};
 

@@ -7,14 +7,14 @@ use super::fanout::Channel;
 use super::{Effect, Iteration, LogLevel, Node, PendingRead};
 use crate::chat::command::{Command, LeaderCommand, Stamp};
 use crate::chat::{OperationStatus, Reply};
-use crate::cluster::ReplicaRole;
-use crate::cluster::message::{ClusterMessage, Entry, EntryKind};
-use crate::doors::Codec;
+use crate::consensus::ReplicaRole;
+use crate::consensus::message::{ClusterMessage, Entry, EntryKind};
 use crate::limits;
-use crate::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};
-use crate::talk::{Ack, Amendment, Name, Operation, Outcome, Response, RoomEvent, RoomRole};
+use crate::model::{Ack, Amendment, Name, Operation, Outcome, Response, RoomEvent, RoomRole};
+use crate::protocol::Codec;
+use crate::protocol::wire::{Error, entry};
+use crate::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};
 use crate::types::{AccountId, GroupId, LogIndex, Part, Position, RoomId, Seq, Span, Tick};
-use crate::wire::{Error, entry};
 
 /// How long to wait before retrying a failed read of committed entries.
 const READ_RETRY_INTERVAL: Span = Span::from_ms(100);
@@ -382,7 +382,7 @@ impl Node {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::message::LogPosition;
+    use crate::consensus::message::LogPosition;
     use crate::types::Term;
 
     #[test]

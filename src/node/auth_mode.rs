@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::identity::ACCOUNTS_LEVEL;
 use super::{Effect, LogLevel, Node};
-use crate::talk::AuthMode;
+use crate::model::AuthMode;
+use crate::protocol::wire::peer::{ANNOUNCES_AUTH, PeerMessage};
 use crate::types::ServerId;
-use crate::wire::peer::{ANNOUNCES_AUTH, PeerMessage};
 
 /// What this server knows about the `auth` settings in the cluster.
 #[derive(Clone, Debug, Default)]

@@ -7,7 +7,7 @@ use super::{APPLY_STALL_TIMEOUT, LogLevel, Node};
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
-use crate::talk::{ErrorCode, Response};
+use crate::model::{ErrorCode, Response};
 use crate::types::{ConnId, LogIndex, Span, Tick};
 
 const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";

@@ -5,12 +5,12 @@ use super::proposer::CommandMetadata;
 use super::{Effect, Node};
 use crate::chat::admission;
 use crate::chat::command::{Command, ServerCommand};
-use crate::cluster::ReplicaRole;
+use crate::consensus::ReplicaRole;
 use crate::limits;
-use crate::talk::{Ack, ErrorCode, Operation, OperationHeader, Outcome, Response, SequencedOperation};
+use crate::model::{Ack, ErrorCode, Operation, OperationHeader, Outcome, Response, SequencedOperation};
+use crate::protocol::wire::command;
+use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ClientSeq, ConnId, FeatureLevel, GroupId, Lamport, SessionId};
-use crate::wire::command;
-use crate::wire::peer::PeerMessage;
 
 impl Node {
     /// Encodes and queues a command that the server generated, or that admission modified.

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::State;
 use crate::chat::command::{Change, Command};
-use crate::doors::web::hooks::WebhookSender;
-use crate::talk::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOperation};
+use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOperation};
+use crate::protocol::webhooks::WebhookSender;
 use crate::types::{AccountId, RoomId};
 
 /// Returns the skeletons under which a name is compared: of its display form and of its case-folded form.
@@ -98,7 +98,8 @@ impl Confusables {
     /// Checks the name of a new account. Only an administrator may give an account the name of an integration.
     pub fn check_account(&self, state: &State, name: &Name, by_administrator: bool) -> Result<(), ErrorCode> {
         let own = skeletons(name);
-        let mut reserved = WebhookSender::ALL.map(WebhookSender::name).into_iter().chain([crate::doors::web::AUTHOR]);
+        let mut reserved =
+            WebhookSender::ALL.map(WebhookSender::name).into_iter().chain([crate::protocol::http::AUTHOR]);
         let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own));
         // Clients start event lines with `*`, and put a colon after a name.
         let is_misleading = own.contains("") || name.folded.ends_with(':');

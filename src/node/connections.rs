@@ -9,12 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::rate_limiter::RateLimiter;
 use crate::chat::command::{KeyId, OpenCommand, SecretHash};
-use crate::doors::Codec;
 use crate::limits;
-use crate::ordered_table::OrderedTable;
-use crate::small_list::SmallQueue;
-use crate::talk::OperationHeader;
+use crate::model::OperationHeader;
+use crate::protocol::Codec;
 use crate::types::{ClientSeq, ConnId, Origin, SessionId, Span, Tick};
+use crate::util::ordered_table::OrderedTable;
+use crate::util::small_list::SmallQueue;
 
 /// How long commands may be pending without progress before the client is asked to resend them.
 const STALL_TIMEOUT: Span = Span::from_ms(2_000);
@@ -392,7 +392,7 @@ impl Connections {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::talk::Name;
+    use crate::model::Name;
     use crate::types::Lamport;
 
     const CONN: ConnId = ConnId(1);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Node;
 use crate::limits;
-use crate::talk::{AccountRequest, AdminRequest, Operation, Request, RoomChange, RoomRole};
+use crate::model::{AccountRequest, AdminRequest, Operation, Request, RoomChange, RoomRole};
 use crate::types::{AccountId, ConnId, Origin};
 
 /// The user to whom a request is charged.

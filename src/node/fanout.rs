@@ -22,13 +22,13 @@ use block::Block;
 use cursor::{Cursor, CursorPosition};
 use stream::{RoomStream, SliceSource};
 
-use crate::doors::Codec;
 use crate::limits;
-use crate::log::ReadFrom;
-use crate::ordered_table::OrderedTable;
-use crate::small_list::SmallList;
-use crate::talk::RoomEvent;
+use crate::model::RoomEvent;
+use crate::protocol::Codec;
+use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, Position, RoomId, Seq};
+use crate::util::ordered_table::OrderedTable;
+use crate::util::small_list::SmallList;
 
 /// A room in one encoding. Subscribers with the same codec share its encoded events.
 pub type Channel = (RoomId, Codec);

@@ -3,8 +3,8 @@
 //! servers have been seen to support a higher one.
 
 use super::Node;
+use crate::protocol::wire::peer::VERSIONS;
 use crate::types::{FeatureLevel, ServerId};
-use crate::wire::peer::VERSIONS;
 
 /// The highest level that this binary supports.
 pub(super) const SUPPORTED_LEVEL: FeatureLevel = FeatureLevel(VERSIONS.1);

@@ -10,8 +10,8 @@ use crate::chat::Room;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
 use crate::chat::command::KeyId;
-use crate::doors::Codec;
-use crate::talk::{AuthMode, ErrorCode, Operation};
+use crate::model::{AuthMode, ErrorCode, Operation};
+use crate::protocol::Codec;
 use crate::types::{AccountId, ConnId, FeatureLevel, Origin, RoomId, SessionId};
 
 /// The feature level that introduced accounts.

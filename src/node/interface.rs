@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use super::accounts::{HashJob, HashResult};
 use crate::chat::State;
-use crate::cluster::message::{Datagram, Recovered};
 use crate::config::{Config, Secret};
-use crate::doors::Codec;
-use crate::keep::{MaintenanceJob, MaintenanceReport};
-use crate::log::{Append, EventRef, ReadRequest, ReadResponse};
-use crate::talk::{Request, Response};
+use crate::consensus::message::{Datagram, Recovered};
+use crate::model::{Request, Response};
+use crate::protocol::Codec;
+use crate::protocol::wire::peer::PeerMessage;
+use crate::storage::log::{Append, EventRef, ReadRequest, ReadResponse};
+use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport};
 use crate::types::{AppendId, Boot, ConnId, DirectoryId, LogIndex, LogLevel, Origin, Position, RoomId, Seq, ServerId};
-use crate::wire::peer::PeerMessage;
 
 /// Everything needed to create a node.
 #[derive(Clone, Debug)]

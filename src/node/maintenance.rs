@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use super::{Effect, LogLevel, Node, PendingRead};
 use crate::chat::State;
-use crate::cluster::message::{CheckpointId, Entry, Hole};
-use crate::keep::{MaintenanceJob, MaintenanceReport, RetentionStatus};
+use crate::consensus::message::{CheckpointId, Entry, Hole};
 use crate::limits;
-use crate::log::CORRUPTION_PREFIX;
-use crate::log::ReadRequest;
-use crate::log::disk::Space;
+use crate::storage::log::CORRUPTION_PREFIX;
+use crate::storage::log::ReadRequest;
+use crate::storage::log::disk::Space;
+use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::types::{Blob, LogIndex, ServerId, Span, Tick};
 
 /// How long to wait before retrying a failed read. Other servers may have supplied the missing entries by then.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::{Node, feature_levels};
-use crate::cluster::ReplicaRole;
-use crate::figures::{DurationHistogram, MetricsPage};
+use crate::consensus::ReplicaRole;
 use crate::limits;
-use crate::log::disk::Space;
-use crate::talk::{ErrorCode, Outcome, Response};
+use crate::metrics::{DurationHistogram, MetricsPage};
+use crate::model::{ErrorCode, Outcome, Response};
+use crate::storage::log::disk::Space;
 use crate::types::{LogIndex, Tick};
 
 /// Counters since the process started.

@@ -55,17 +55,17 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::chat::State;
-use crate::cluster::message::{Datagram, Record, SenderIdentity};
-use crate::cluster::{Cluster, ClusterOutput, ReadPurpose, ReplicaIdentity, ReplicaRole};
 use crate::config::Config;
-use crate::keep::RetentionStatus;
+use crate::consensus::message::{Datagram, Record, SenderIdentity};
+use crate::consensus::{Cluster, ClusterOutput, ReadPurpose, ReplicaIdentity, ReplicaRole};
 use crate::limits;
-use crate::log::{Append, EventRef, ReadFrom, ReadRequest, ReadResponse};
-use crate::talk::{Ack, Response, SequencedOperation};
+use crate::model::{Ack, Response, SequencedOperation};
+use crate::protocol::wire::peer::PeerMessage;
+use crate::storage::log::{Append, EventRef, ReadFrom, ReadRequest, ReadResponse};
+use crate::storage::maintenance::RetentionStatus;
 use crate::types::{
     AccountId, AppendId, BlobBuilder, ConnId, FeatureLevel, GroupId, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick,
 };
-use crate::wire::peer::PeerMessage;
 
 /// How long a new commit index waits for records to be written with, before it is written alone.
 const COMMIT_WRITE_DELAY: Span = Span::from_ms(30);

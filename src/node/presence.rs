@@ -7,10 +7,10 @@ use std::sync::Arc;
 use super::identity::ACCOUNTS_LEVEL;
 use super::{Effect, Node};
 use crate::chat::Room;
-use crate::doors::Codec;
 use crate::limits;
+use crate::protocol::Codec;
+use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ConnId, ServerId, SessionId, Tick};
-use crate::wire::peer::PeerMessage;
 
 /// Case-folded names.
 type Names = BTreeSet<Arc<str>>;

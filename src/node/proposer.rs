@@ -8,14 +8,14 @@ use std::sync::Arc;
 use super::identity::ACCOUNTS_LEVEL;
 use crate::chat::State;
 use crate::chat::command::{Command, LeaderCommand, Settings, Stamp};
-use crate::cluster::Cluster;
-use crate::cluster::message::EntryKind;
 use crate::config::{Config, Retention};
-use crate::keep::{RetainedCheckpoint, RetentionStatus};
+use crate::consensus::Cluster;
+use crate::consensus::message::EntryKind;
 use crate::limits;
-use crate::talk::{AuthMode, Operation};
+use crate::model::{AuthMode, Operation};
+use crate::protocol::wire::{command, entry};
+use crate::storage::maintenance::{RetainedCheckpoint, RetentionStatus};
 use crate::types::{Blob, BlobBuilder, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, SessionId, Span, Tick};
-use crate::wire::{command, entry};
 
 /// The maximum number of name releases and session expiries proposed at once.
 const DUE_MAX: usize = 256;

@@ -3,9 +3,9 @@
 
 use super::rate_limiter::RateLimiter;
 use super::{LogLevel, Node};
-use crate::figures::MetricsPage;
 use crate::limits;
-use crate::talk::{AuthMode, ErrorCode, Response};
+use crate::metrics::MetricsPage;
+use crate::model::{AuthMode, ErrorCode, Response};
 use crate::types::{ConnId, Network, Origin, Span};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -14,17 +14,17 @@ use crate::chat::accounts::Principal;
 use crate::chat::authorization::{AUDIT_ROOM, Permission, authorize};
 use crate::chat::command::{Command, KeyId, OpenCommand, ServerCommand};
 use crate::chat::{Room, admission};
-use crate::cluster::ReplicaRole;
 use crate::config::Routing;
-use crate::doors::Codec;
+use crate::consensus::ReplicaRole;
 use crate::limits;
-use crate::log::ReadFrom;
-use crate::talk::{
+use crate::model::{
     AccountRequest, AuthMode, ErrorCode, KeySecret, Name, Request, Response, Role, RoomInfo, ServerAddress, StartAt,
     StatusRow, StopAt,
 };
+use crate::protocol::Codec;
+use crate::protocol::wire::{auth, command};
+use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, ServerId, SessionId, Span, Tick};
-use crate::wire::{auth, command};
 
 /// How long to wait before retrying a query for which no leader could be confirmed.
 const QUERY_RETRY_INTERVAL: Span = Span::from_ms(250);

@@ -6,7 +6,7 @@ use super::Node;
 use crate::chat::Room;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
-use crate::talk::{Privacy, RoomInfo};
+use crate::model::{Privacy, RoomInfo};
 use crate::types::{ConnId, RoomId, Seq};
 
 impl Node {

@@ -6,11 +6,11 @@ use super::fairness::{User, has_share};
 use super::{Effect, Node, PendingRead};
 use crate::chat::admission::fold_room;
 use crate::limits::{SEARCH_HITS, SEARCH_RESPONSE_BYTES, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
-use crate::log::{FoundEvent, ReadRequest};
-use crate::talk::{ErrorCode, EventKind, Hit, Hits, Response, Search};
+use crate::model::{ErrorCode, EventKind, Hit, Hits, Response, Search};
+use crate::protocol::wire::entry;
+use crate::protocol::wire::search::PreparedQuery;
+use crate::storage::log::{FoundEvent, ReadRequest};
 use crate::types::{ConnId, Lamport, LogIndex, RoomId};
-use crate::wire::entry;
-use crate::wire::search::PreparedQuery;
 
 /// A search in progress.
 #[derive(Clone, Debug)]

@@ -8,17 +8,17 @@ mod access;
 use super::*;
 use crate::chat::State;
 use crate::chat::command::Command;
-use crate::cluster::message::Recovered;
 use crate::config::{ChatConfig, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing};
-use crate::doors::Codec;
-use crate::doors::native::decode_response;
-use crate::keep::{MaintenanceJob, MaintenanceReport, RetainedCheckpoint};
-use crate::talk::{
+use crate::consensus::message::Recovered;
+use crate::model::{
     AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, Request, SequencedOperation, StartAt, StopAt,
 };
+use crate::protocol::Codec;
+use crate::protocol::native::decode_response;
+use crate::protocol::wire::frame::{Split, split};
+use crate::protocol::wire::{command, entry};
+use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetainedCheckpoint};
 use crate::types::{Boot, ClientSeq, DirectoryId, Lamport, Origin, Position, RingPosition, RoomId, Seq, SessionId};
-use crate::wire::frame::{Split, split};
-use crate::wire::{command, entry};
 
 const ANN: ConnId = ConnId(1);
 
@@ -487,7 +487,7 @@ fn retention_removes_entries_without_datagrams() {
             server: ids[other],
             directory: DirectoryId(other as u64),
             boot: Boot(1),
-            version: crate::wire::peer::VERSIONS.1,
+            version: crate::protocol::wire::peer::VERSIONS.1,
         });
     }
     let mut trims = [0, 0];

@@ -13,30 +13,30 @@ use mio::{Events, Poll, Token};
 
 use super::clients::{Clients, LocalRequest, SendBudget};
 use super::clock::Clock;
-use super::datagrams::{HeartbeatSocket, ReceivedDatagram};
-use super::hashing::HashWorker;
 use super::listener::{Accepted, Listeners};
-use super::logging::Logging;
 use super::loop_stats::LoopStats;
 use super::peers::Peers;
-use super::resolve::ResolvedHost;
-use super::secrets::{ReloadedSecrets, SecretReloader};
+use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
 use super::signals::{SignalAction, Signals};
-use super::storage::{StorageResult, StorageWorkers};
 use super::timers::Timers;
 use super::warnings::WarningLimiter;
+use super::workers::hashing::HashWorker;
+use super::workers::logging::Logging;
+use super::workers::resolve::ResolvedHost;
+use super::workers::secrets::{ReloadedSecrets, SecretReloader};
+use super::workers::storage::{StorageResult, StorageWorkers};
 use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey};
-use crate::agent::proxy_pool::ProxyPool;
-use crate::agent::proxy_session::ProxyAction;
-use crate::doors::{ClientProtocol, native, web};
-use crate::figures::{MetricsPage, seconds};
+use crate::client::core::proxy_pool::ProxyPool;
+use crate::client::core::proxy_session::ProxyAction;
 use crate::limits;
-use crate::log::data_directory::DataDir;
-use crate::machine;
+use crate::metrics::{MetricsPage, seconds};
+use crate::model::{AuthMode, Response};
 use crate::node::{Effect, Input, Node};
-use crate::talk::{AuthMode, Response};
+use crate::protocol::wire::auth::key_id;
+use crate::protocol::{ClientProtocol, http, native};
+use crate::storage::log::data_directory::DataDir;
 use crate::types::{AppendId, ConnId, LogLevel, Now, Origin, ServerId, Tick, Usage};
-use crate::wire::auth::key_id;
+use crate::util::machine;
 
 /// The native client listener. Connection tokens start after these fixed ones.
 pub const CLIENT_LISTENER: Token = Token(0);
@@ -99,7 +99,7 @@ pub struct Server {
     pub(super) clients: Clients,
     pub(super) proxy_sessions: ProxyPool,
     /// The HTTP access settings.
-    pub(super) access: Arc<web::HttpAccess>,
+    pub(super) access: Arc<http::HttpAccess>,
     pub(super) peers: Peers,
     pub(super) datagrams: HeartbeatSocket,
     pub(super) signals: Signals,
@@ -138,7 +138,7 @@ pub(super) struct ServerParts {
     pub(super) clients: Clients,
     pub(super) proxy_sessions: ProxyPool,
     /// The HTTP access settings.
-    pub(super) access: Arc<web::HttpAccess>,
+    pub(super) access: Arc<http::HttpAccess>,
     pub(super) peers: Peers,
     pub(super) datagrams: HeartbeatSocket,
     pub(super) signals: Signals,
@@ -372,7 +372,7 @@ impl Server {
                             }
                             ListenerKind::Web => {
                                 let access = Arc::clone(&self.access);
-                                let web = web::HttpProtocol::new(access, (address.ip(), from.1), self.node.auth());
+                                let web = http::HttpProtocol::new(access, (address.ip(), from.1), self.node.auth());
                                 let (web, sender) = (ClientProtocol::Web(web.into()), self.node.sender());
                                 self.clients.accept(stream, from, web, &self.node, context!(self, sender));
                             }
@@ -432,7 +432,7 @@ impl Server {
     /// Applies reloaded secrets and tokens. Peer links stay up, but streams that depend on a removed token are closed.
     fn apply_secrets(&mut self, ReloadedSecrets { secrets, tokens }: ReloadedSecrets) {
         log::info!("reloaded {} cluster secret(s) and {} token(s)", secrets.len(), tokens.len());
-        self.access = Arc::new(web::HttpAccess { tokens: web::Tokens(tokens), ..(*self.access).clone() });
+        self.access = Arc::new(http::HttpAccess { tokens: http::Tokens(tokens), ..(*self.access).clone() });
         self.reconfigure_http();
         self.datagrams.set_secrets(secrets.clone());
         self.peers.set_secrets(secrets.clone());

@@ -12,7 +12,8 @@ use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, Socket, Type};
 
 use super::ListenerKind;
-use crate::{limits, machine};
+use crate::limits;
+use crate::util::machine;
 
 /// A listening socket.
 #[derive(Debug)]

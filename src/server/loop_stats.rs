@@ -3,8 +3,8 @@
 
 use hdrhistogram::Histogram;
 
-use crate::figures::{DurationHistogram, MetricsPage};
 use crate::limits::ITERATION_STATS_WINDOW;
+use crate::metrics::{DurationHistogram, MetricsPage};
 use crate::types::Tick;
 
 /// Longest duration recorded, in microseconds. Longer iterations are clamped to it.

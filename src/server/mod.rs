@@ -12,40 +12,25 @@
 //! [`secrets`], [`logging`], [`resolve`], [`hashing`] and [`clock`].
 
 pub mod buffer;
-pub mod certificates;
 pub mod clients;
 pub mod clock;
-pub mod connection;
-pub mod datagrams;
-pub mod encryption;
 pub mod event_loop;
-pub mod handshake;
-pub mod hashing;
-pub mod link;
 pub mod listener;
-pub mod logging;
 mod loop_stats;
 pub mod peers;
 pub mod ready_list;
-pub mod replay;
-pub mod resolve;
-pub mod secrets;
 pub mod signals;
 pub mod startup;
-pub mod storage;
-pub mod stream;
 pub mod timers;
 pub mod warnings;
-
-#[cfg(test)]
-mod link_tests;
+pub mod workers;
 
 use std::fmt;
 
 use mio::Registry;
 
-use crate::cluster::message::SenderIdentity;
-use crate::log::CORRUPTION_PREFIX;
+use crate::consensus::message::SenderIdentity;
+use crate::storage::log::CORRUPTION_PREFIX;
 use crate::types::{ConnId, Now, ServerId};
 use timers::Timers;
 

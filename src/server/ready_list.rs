@@ -3,8 +3,8 @@
 
 use std::collections::VecDeque;
 
-use crate::ordered_table::OrderedTable;
 use crate::types::ConnId;
+use crate::util::ordered_table::OrderedTable;
 
 /// A FIFO queue of connections with pending work, without duplicates.
 #[derive(Debug, Default)]

@@ -11,33 +11,33 @@ use std::time::Duration;
 use mio::{Poll, Waker};
 
 use super::ServerError;
-use super::certificates::Certificates;
 use super::clients::Clients;
 use super::clock::Clock;
-use super::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
 use super::event_loop::{
     CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER,
 };
-use super::hashing::HashWorker;
 use super::listener::{Listener, Listeners, connections_max};
-use super::logging::Logging;
+use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
 use super::peers::{PeerAddress, Peers};
-use super::resolve::{HostWatcher, resolve, resolve_all};
-use super::secrets::SecretReloader;
 use super::signals::{SignalAction, Signals};
-use super::storage::StorageWorkers;
-use crate::agent::proxy_pool::ProxyPool;
+use super::workers::certificates::Certificates;
+use super::workers::hashing::HashWorker;
+use super::workers::logging::Logging;
+use super::workers::resolve::{HostWatcher, resolve, resolve_all};
+use super::workers::secrets::SecretReloader;
+use super::workers::storage::StorageWorkers;
+use crate::client::core::proxy_pool::ProxyPool;
 use crate::config::{Config, ServerConfig};
-use crate::doors::web;
-use crate::keep::open::OpenedData;
-use crate::keep::thread as keeper_thread;
 use crate::limits;
-use crate::log::CORRUPTION_PREFIX;
-use crate::log::data_directory::{DataDir, DirError};
-use crate::log::disk::{RealDisk, has_unreadable, is_full};
-use crate::log::recovery::{LogOptions, OpenError};
-use crate::log::threads::spawn;
 use crate::node::{Node, Setup};
+use crate::protocol::http;
+use crate::storage::log::CORRUPTION_PREFIX;
+use crate::storage::log::data_directory::{DataDir, DirError};
+use crate::storage::log::disk::{RealDisk, has_unreadable, is_full};
+use crate::storage::log::recovery::{LogOptions, OpenError};
+use crate::storage::log::threads::spawn;
+use crate::storage::maintenance::open::OpenedData;
+use crate::storage::maintenance::thread as keeper_thread;
 use crate::types::{GroupId, ServerId};
 
 impl Server {
@@ -167,17 +167,17 @@ fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> 
     Ok(())
 }
 
-fn http_access(config: &Config) -> web::HttpAccess {
+fn http_access(config: &Config) -> http::HttpAccess {
     let hosts = config.servers.iter().map(|server| &*server.host);
     let pages = config.servers.iter().filter_map(|server| Some((server.id, server.address(server.http_port?))));
     let pages: Vec<_> = pages.collect();
-    let names = web::AllowedHosts::new(
+    let names = http::AllowedHosts::new(
         hosts.chain(config.http.names.iter().map(String::as_str)),
         pages.iter().map(|(_, address)| address.as_str()),
     );
-    web::HttpAccess {
+    http::HttpAccess {
         names,
-        tokens: web::Tokens(config.http.tokens.clone()),
+        tokens: http::Tokens(config.http.tokens.clone()),
         message_bytes_max: config.chat.message_size_max,
         servers: pages,
         has_remote_page: config.http.remote_page,
@@ -472,7 +472,7 @@ fn open_error(disk: &RealDisk, data: &Path, error: &OpenError) -> ServerError {
     }
 }
 
-fn log_recovery(report: &crate::log::recovery::RecoveryReport) {
+fn log_recovery(report: &crate::storage::log::recovery::RecoveryReport) {
     // Earlier segments are covered by the checkpoint and the index files.
     log::info!("the log has {} segments; verified the last {} records", report.segments, report.records);
     if let Some((file, offset)) = &report.cut_at {

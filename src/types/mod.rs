@@ -1,6 +1,7 @@
 //! Basic types shared by all modules. Each kind of number is a newtype, so that a term cannot be passed as an index.
 
 mod network;
+pub mod tick;
 
 use core::net::IpAddr;
 use serde::de::{self, Visitor};
@@ -9,8 +10,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::limits;
-pub use crate::tick::{Now, Span, Tick};
 pub use network::Network;
+pub use tick::{Now, Span, Tick};
 
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {

@@ -73,7 +73,7 @@ impl fmt::Display for Network {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rng::Rng;
+    use crate::util::rng::Rng;
 
     fn origin(text: &str) -> Origin {
         Origin::of(text.parse().unwrap())

@@ -4,11 +4,11 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, PoisonError};
 
 use stats_alloc::Region;
-use syncnet::doors::web::HttpProtocol;
-use syncnet::doors::web::page::{WebSocketState, requests};
-use syncnet::doors::{ClientMessage, DecodeResult};
 use syncnet::limits::{CLIENT_FRAME_BYTES_MAX, HTTP_BODY_BYTES_MAX};
-use syncnet::talk::AuthMode;
+use syncnet::model::AuthMode;
+use syncnet::protocol::http::HttpProtocol;
+use syncnet::protocol::websocket::{WebSocketState, requests};
+use syncnet::protocol::{ClientMessage, DecodeResult};
 use syncnet::types::Origin;
 
 use crate::{ALLOCATOR, SERIAL};

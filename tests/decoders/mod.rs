@@ -9,26 +9,27 @@ use std::sync::Arc;
 
 use syncnet::chat::SnapshotBuilder;
 use syncnet::chat::command::Command;
+use syncnet::cli::args;
+use syncnet::cli::commands::lines::LineSplitter;
 use syncnet::client::settings::{Environment, Settings};
-use syncnet::cluster::members::{decode_members, encode_members};
+use syncnet::config;
 use syncnet::config::Secret;
-use syncnet::doors::native::{RequestFrame, ResponseFrame};
-use syncnet::doors::{DecodeResult, native, web};
+use syncnet::consensus::members::{decode_members, encode_members};
 use syncnet::limits;
-use syncnet::log::checkpoint::{self, Checkpoints};
-use syncnet::log::data_directory::read_identity;
-use syncnet::log::disk::simulated::SimDisk;
-use syncnet::log::disk::{Disk, DiskFile};
-use syncnet::log::index::file::{self, IndexFile};
-use syncnet::log::segment::payload;
-use syncnet::log::segment::record::{self, ParsedRecord};
-use syncnet::log::segment::{DIR_NAME, Segment};
-use syncnet::programs::lines::LineSplitter;
-use syncnet::talk::{AuthMode, ErrorCode, Response};
+use syncnet::model::{AuthMode, ErrorCode, Response};
+use syncnet::protocol::native::{RequestFrame, ResponseFrame};
+use syncnet::protocol::wire::frame::{Split, split};
+use syncnet::protocol::wire::{checkpoint as portable, command, datagram, entry as wire_entry, peer};
+use syncnet::protocol::{DecodeResult, http, native};
+use syncnet::storage::log::checkpoint::{self, Checkpoints};
+use syncnet::storage::log::data_directory::read_identity;
+use syncnet::storage::log::disk::simulated::SimDisk;
+use syncnet::storage::log::disk::{Disk, DiskFile};
+use syncnet::storage::log::index::file::{self, IndexFile};
+use syncnet::storage::log::segment::payload;
+use syncnet::storage::log::segment::record::{self, ParsedRecord};
+use syncnet::storage::log::segment::{DIR_NAME, Segment};
 use syncnet::types::{DirectoryId, LogIndex, Lsn, Origin, RoomId};
-use syncnet::wire::frame::{Split, split};
-use syncnet::wire::{checkpoint as portable, command, datagram, entry as wire_entry, peer};
-use syncnet::{cli, config};
 
 /// The id of the data directory that the decoders expect.
 pub const DIRECTORY: DirectoryId = DirectoryId(0x0123_4567_89AB_CDEF);
@@ -155,7 +156,7 @@ pub fn response(bytes: &[u8]) -> bool {
 /// Parses HTTP requests.
 pub fn http(bytes: &[u8]) -> bool {
     let mut conversation =
-        web::HttpProtocol::new(Arc::default(), (std::net::Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open);
+        http::HttpProtocol::new(Arc::default(), (std::net::Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open);
     let (mut rest, mut found, mut out) = (bytes, false, Vec::new());
     // Every request gets an immediate response, so that the next one is parsed.
     while let DecodeResult::Complete(_, consumed) = conversation.next(rest, 0, &mut out) {
@@ -399,9 +400,9 @@ pub fn client_file(bytes: &[u8]) -> bool {
 pub fn arguments(bytes: &[u8]) -> bool {
     let words = || bytes.split(|&b| b == b'\n').map(|word| OsString::from_vec(word.to_vec()));
     let accepted = [
-        cli::syncnetd::parse(words()).is_ok(),
-        cli::syncnet::parse(words()).is_ok(),
-        cli::syncnetctl::parse(words()).is_ok(),
+        args::syncnetd::parse(words()).is_ok(),
+        args::syncnet::parse(words()).is_ok(),
+        args::syncnetctl::parse(words()).is_ok(),
     ];
     accepted.contains(&true)
 }
@@ -409,7 +410,7 @@ pub fn arguments(bytes: &[u8]) -> bool {
 /// Parses chat commands, and splits standard input into lines.
 pub fn typed_line(bytes: &[u8]) -> bool {
     let text = String::from_utf8_lossy(bytes);
-    let _ = syncnet::programs::chat::commands::parse(&text);
+    let _ = syncnet::cli::commands::chat::input::parse(&text);
     let lines = |chunks: &mut dyn Iterator<Item = &[u8]>| {
         let (mut splitter, mut lines) = (LineSplitter::default(), Vec::new());
         let mut emit = |number, line| {

@@ -7,31 +7,31 @@ use syncnet::chat::command::{
     AccountCommand, Actor, Change, Command, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash,
     ServerCommand, Settings, Stamp,
 };
-use syncnet::cluster::members::encode_members;
-use syncnet::cluster::message::{
+use syncnet::consensus::members::encode_members;
+use syncnet::consensus::message::{
     AppendResult, CheckpointId, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind,
     GroupHeartbeat, HardState, Heartbeat, HeartbeatFlags, LogPosition, PreVoteRejection, RingToken, SenderIdentity,
 };
-use syncnet::doors::native;
-use syncnet::log::EventRef;
-use syncnet::log::checkpoint::{self, CheckpointSummary, Checkpoints};
-use syncnet::log::disk::Disk;
-use syncnet::log::disk::simulated::SimDisk;
-use syncnet::log::index::file::{self, IndexFileWriter};
-use syncnet::log::segment::DIR_NAME;
-use syncnet::log::segment::payload::{self, GroupHead, GroupSeal};
-use syncnet::log::segment::record::{self, Header, RecordKind};
-use syncnet::talk::{
+use syncnet::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, Ack, ActivityChange, AdminRequest,
     AuthMode, ClusterEvent, ClusterHistory, ErrorCode, EventKind, Hit, Hits, IdempotencyKey, KeyInfo, KeySecret,
     KeySpec, Name, Operation, OperationHeader, Outcome, Request, Response, RoomEvent, RoomInfo, Sample, Scope, Search,
     SecretString, SequencedOperation, ServerActivity, ServerAddress, StartAt, StopAt, TokenScope,
 };
+use syncnet::protocol::native;
+use syncnet::protocol::wire::datagram::{DatagramEnvelope, encode_datagram};
+use syncnet::protocol::wire::frame::LENGTH_BYTES;
+use syncnet::protocol::wire::peer::{self, Handshake, PeerMessage};
+use syncnet::protocol::wire::{checkpoint as portable, command, entry as wire_entry};
+use syncnet::storage::log::EventRef;
+use syncnet::storage::log::checkpoint::{self, CheckpointSummary, Checkpoints};
+use syncnet::storage::log::disk::Disk;
+use syncnet::storage::log::disk::simulated::SimDisk;
+use syncnet::storage::log::index::file::{self, IndexFileWriter};
+use syncnet::storage::log::segment::DIR_NAME;
+use syncnet::storage::log::segment::payload::{self, GroupHead, GroupSeal};
+use syncnet::storage::log::segment::record::{self, Header, RecordKind};
 use syncnet::types::*;
-use syncnet::wire::datagram::{DatagramEnvelope, encode_datagram};
-use syncnet::wire::frame::LENGTH_BYTES;
-use syncnet::wire::peer::{self, Handshake, PeerMessage};
-use syncnet::wire::{checkpoint as portable, command, entry as wire_entry};
 
 use crate::decoders::{CHECKPOINT, DIRECTORY, SEGMENT};
 
@@ -370,7 +370,7 @@ fn messages() -> Vec<Vec<u8>> {
     let mut messages: Vec<PeerMessage> = of_cluster.into_iter().map(PeerMessage::Cluster).collect();
     messages.push(PeerMessage::Forward { group, term, commands: commands().iter().map(command::encode).collect() });
     messages.push(PeerMessage::Heartbeat(heartbeat()));
-    messages.push(PeerMessage::ConfiguredAuth(syncnet::talk::AuthMode::Closed));
+    messages.push(PeerMessage::ConfiguredAuth(syncnet::model::AuthMode::Closed));
     messages.push(PeerMessage::Presence { is_all: false, here: vec!["ann".into(); 2], gone: vec!["bob".into()] });
     let encode = |message| body(|out| peer::encode_message(message, out));
     messages.iter().map(encode).collect()

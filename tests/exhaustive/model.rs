@@ -9,8 +9,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use syncnet::cluster::message::{AppendResult, ClusterMessage, Datagram, Entry};
 use syncnet::config::Config;
+use syncnet::consensus::message::{AppendResult, ClusterMessage, Datagram, Entry};
 use syncnet::types::{LogIndex, Term};
 
 use super::server::{Disk, Input, SERVERS, Server, StepOutput, id};

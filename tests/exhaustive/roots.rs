@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use syncnet::cluster::message::{AppendResult, ClusterMessage};
 use syncnet::config::{Config, Election, parse};
+use syncnet::consensus::message::{AppendResult, ClusterMessage};
 use syncnet::types::LogIndex;
 
 use super::model::Model;

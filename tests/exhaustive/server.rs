@@ -4,14 +4,14 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use syncnet::cluster::chain::chain;
-use syncnet::cluster::members::encode_members;
-use syncnet::cluster::message::{
+use syncnet::config::Config;
+use syncnet::consensus::chain::chain;
+use syncnet::consensus::members::encode_members;
+use syncnet::consensus::message::{
     AppendResult, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind, HardState, LogPosition,
     Record, Recovered,
 };
-use syncnet::cluster::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
-use syncnet::config::Config;
+use syncnet::consensus::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use syncnet::types::{
     AppendId, Blob, Boot, ClusterId, DirectoryId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Term, Tick,
 };

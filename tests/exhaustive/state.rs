@@ -1,8 +1,8 @@
 //! The compact global state, the possible actions, their bounds, and the sabotages.
 
-use syncnet::cluster::message::{AppendResult, ClusterMessage, PreVoteRejection};
-use syncnet::rng::mix;
+use syncnet::consensus::message::{AppendResult, ClusterMessage, PreVoteRejection};
 use syncnet::types::{Boot, LogIndex, Term};
+use syncnet::util::rng::mix;
 
 use super::server::SERVERS;
 

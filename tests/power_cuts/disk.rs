@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fuser::Errno;
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 
 /// Page size in bytes: the unit of the page cache.
 pub const PAGE: usize = 4096;

@@ -5,7 +5,7 @@ use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 use tempfile::TempDir;
 
 use super::disk::{LossStats, PAGE};

@@ -5,7 +5,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use fuser::Errno;
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 
 use super::disk::{Disk, LossStats};
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use fuser::BackgroundSession;
 use rustix::process::Signal;
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 use tempfile::TempDir;
 
 use super::disk::LossStats;

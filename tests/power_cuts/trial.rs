@@ -4,7 +4,7 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 
 use super::disk::LossStats;
 use super::machine::{Fault, OperationKind, ScheduledCut};

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use syncnet::rng::mix;
+use syncnet::util::rng::mix;
 
 /// Maximum number of lines in flight.
 const IN_FLIGHT_MAX: u64 = 24;

@@ -131,7 +131,8 @@ fn a_token_authenticates_over_http_until_it_is_revoked() {
     ann.run(&["send", "ops", "me again"]).code(0);
     let audit = operator(&cluster, &["audit", "--json"]).code(0);
     let entries = audit.texts("text");
-    let id = syncnet::wire::auth::key_id(&syncnet::talk::KeySecret::from_token(&token).expect("a token").0).short();
+    let id = syncnet::protocol::wire::auth::key_id(&syncnet::model::KeySecret::from_token(&token).expect("a token").0)
+        .short();
     let (created, revoked) = (format!("created the token \"ci\" ({id}, scope write)"), format!("revoked 1 key ({id})"));
     assert_eq!(entries[0], "made the account ann (member)");
     // The label of a login key is the host name.

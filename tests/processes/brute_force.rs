@@ -7,15 +7,15 @@ use std::net::{Ipv4Addr, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use syncnet::doors::native::{ResponseFrame, decode_response};
 use syncnet::limits;
-use syncnet::rng::Rng;
-use syncnet::talk::{
+use syncnet::model::{
     AccountRequest, AccountRole, AdminRequest, KeySecret, KeySpec, Operation, OperationHeader, Request, Response,
     SecretString, SequencedOperation, StartAt, StopAt,
 };
+use syncnet::protocol::native::{ResponseFrame, decode_response};
+use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
-use syncnet::wire::frame::{Split, split};
+use syncnet::util::rng::Rng;
 
 use super::accounts::{CLOSED, operator};
 use super::hostile::{NormalClient, frame_of, hello, median_and_p99};

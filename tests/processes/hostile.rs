@@ -10,13 +10,13 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Resource, Rlimit, prlimit};
-use syncnet::doors::native::{ResponseFrame, decode_response, encode_request};
 use syncnet::limits;
-use syncnet::talk::{
+use syncnet::model::{
     Name, Operation, OperationHeader, Outcome, Request, Response, SequencedOperation, StartAt, StopAt,
 };
+use syncnet::protocol::native::{ResponseFrame, decode_response, encode_request};
+use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
-use syncnet::wire::frame::{Split, split};
 
 use crate::support::cluster::{Cluster, Options};
 use crate::support::{TIMEOUT, wait_until};

@@ -3,10 +3,10 @@
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream, UdpSocket};
 
-use syncnet::doors::native::{ResponseFrame, decode_response, encode_request};
 use syncnet::limits;
-use syncnet::talk::{Request, Response};
-use syncnet::wire::frame::{self, Split};
+use syncnet::model::{Request, Response};
+use syncnet::protocol::native::{ResponseFrame, decode_response, encode_request};
+use syncnet::protocol::wire::frame::{self, Split};
 
 use crate::support::cluster::{Cluster, Options};
 use crate::support::{TIMEOUT, wait_until};

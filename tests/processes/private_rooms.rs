@@ -4,14 +4,14 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 
-use syncnet::doors::native::{ResponseFrame, decode_response};
 use syncnet::limits;
-use syncnet::talk::{
+use syncnet::model::{
     Amendment, KeySecret, Operation, OperationHeader, Outcome, Request, Response, RoomChange, RoomRole, Search,
     SequencedOperation, StartAt, StopAt,
 };
+use syncnet::protocol::native::{ResponseFrame, decode_response};
+use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{Lamport, RoomId, Seq};
-use syncnet::wire::frame::{Split, split};
 
 use super::hostile::{frame_of, hello};
 use crate::support::TIMEOUT;

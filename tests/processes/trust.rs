@@ -8,8 +8,8 @@ use std::os::unix::fs::PermissionsExt;
 use rustix::process::Signal;
 use serde_json::json;
 use syncnet::limits;
-use syncnet::talk::KeySecret;
-use syncnet::wire::auth::operator_key;
+use syncnet::model::KeySecret;
+use syncnet::protocol::wire::auth::operator_key;
 
 use super::accounts::operator;
 use crate::support::cluster::{Cluster, Options};

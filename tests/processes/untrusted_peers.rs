@@ -6,17 +6,17 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream, UdpSocket};
 use std::time::Instant;
 
 use socket2::{Domain, Protocol, Socket, Type};
-use syncnet::cluster::message::{
+use syncnet::config::Secret;
+use syncnet::consensus::message::{
     Datagram, GroupHeartbeat, Heartbeat, HeartbeatFlags, LogPosition, RingToken, SenderIdentity,
 };
-use syncnet::config::Secret;
 use syncnet::limits;
-use syncnet::server::encryption::NoiseOffers;
+use syncnet::protocol::wire::auth::{LinkSide, link_proof};
+use syncnet::protocol::wire::datagram::{DatagramEnvelope, decode_datagram, encode_datagram};
+use syncnet::protocol::wire::frame::{Split, split};
+use syncnet::protocol::wire::peer::{Handshake, MAGIC, VERSIONS, decode_handshake, encode_handshake};
+use syncnet::server::peers::encryption::NoiseOffers;
 use syncnet::types::{Boot, ClusterId, DirectoryId, GroupId, LogIndex, RingPosition, ServerId, Term};
-use syncnet::wire::auth::{LinkSide, link_proof};
-use syncnet::wire::datagram::{DatagramEnvelope, decode_datagram, encode_datagram};
-use syncnet::wire::frame::{Split, split};
-use syncnet::wire::peer::{Handshake, MAGIC, VERSIONS, decode_handshake, encode_handshake};
 
 use super::hostile::{NormalClient, term_and_leader};
 use crate::support::cluster::{Cluster, Options, SECRET};

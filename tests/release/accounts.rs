@@ -1,6 +1,6 @@
 //! Accounts, a private room and a room-bound token during a rolling upgrade from feature level 5.
 
-use syncnet::talk::{AccountRequest, ErrorCode, Operation, Request, Response, RoomChange};
+use syncnet::model::{AccountRequest, ErrorCode, Operation, Request, Response, RoomChange};
 use syncnet::types::{FeatureLevel, RoomId};
 
 use crate::client::{Client, key, offer, password, registration, room_token};

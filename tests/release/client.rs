@@ -1,10 +1,10 @@
 //! A blocking native client that sets up accounts and rooms on servers of any version.
 
-use syncnet::doors::native::{decode_response, encode_request};
-use syncnet::talk::{
+use syncnet::model::{
     AccountRequest, ErrorCode, KeySecret, KeySpec, Operation, OperationHeader, Outcome, Request, Response, Scope,
     SecretString, SequencedOperation, TokenScope,
 };
+use syncnet::protocol::native::{decode_response, encode_request};
 use syncnet::types::{ClientSeq, Lamport, RoomId, Seq};
 
 use crate::conversation::Connection;

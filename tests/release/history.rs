@@ -1,12 +1,12 @@
 //! The history in the data directory of 30973f4. Much of it has a different result from feature level 6 on, so it only
 //! runs against that release.
 
-use syncnet::talk::{
+use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, ErrorCode, IdempotencyKey, KeySecret, KeySpec,
     Notice, Operation, Outcome, Request, Response, RoomChange, RoomRole, Scope, SecretString, TokenScope,
 };
+use syncnet::protocol::wire::auth::operator_key;
 use syncnet::types::{RoomId, Seq};
-use syncnet::wire::auth::operator_key;
 
 use crate::client::{Client, key, offer, password, room_token};
 use crate::support::wait_until;

@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use syncnet::chat::State;
-use syncnet::cluster::message::EntryKind;
-use syncnet::keep::offline;
-use syncnet::log::checkpoint::{self, Checkpoints};
-use syncnet::log::recovery::dry_run::segments;
-use syncnet::log::segment::record::RecordKind;
-use syncnet::log::segment::visit::{Visited, visit_records};
+use syncnet::consensus::message::EntryKind;
+use syncnet::protocol::wire::checkpoint::CheckpointAssembler;
+use syncnet::protocol::wire::entry;
+use syncnet::storage::log::checkpoint::{self, Checkpoints};
+use syncnet::storage::log::recovery::dry_run::segments;
+use syncnet::storage::log::segment::record::RecordKind;
+use syncnet::storage::log::segment::visit::{Visited, visit_records};
+use syncnet::storage::maintenance::offline;
 use syncnet::types::LogIndex;
-use syncnet::wire::checkpoint::CheckpointAssembler;
-use syncnet::wire::entry;
 
 use crate::client::Client;
 use crate::support::cluster::{Cluster, Options, current_build};

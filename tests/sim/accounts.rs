@@ -3,16 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use syncnet::agent::calls::{Call, Input, Query, room_name, user_name};
 use syncnet::chat::State;
 use syncnet::chat::accounts::Principal as Speaker;
 use syncnet::chat::command::{Command, KeyId};
-use syncnet::talk::{
+use syncnet::client::core::calls::{Call, Input, Query, room_name, user_name};
+use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, AuthMode, Hits, KeySecret, KeySpec, Operation,
     Privacy, RoomChange, RoomRole, Search, SecretString, SequencedOperation, StartAt,
 };
+use syncnet::protocol::wire::auth::{key_id, operator_key};
 use syncnet::types::{AccountId, Position, RoomId, Seq, Span, Tick};
-use syncnet::wire::auth::{key_id, operator_key};
 
 use super::clients::PendingRequest;
 use super::world::{SimEvent, World};

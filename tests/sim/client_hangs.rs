@@ -1,6 +1,6 @@
 //! Client hangs: a client neither reads nor sends for several seconds, while its connection stays open or is dropped.
 
-use syncnet::agent::calls::Input;
+use syncnet::client::core::calls::Input;
 
 use super::world::{SimEvent, World};
 

@@ -2,15 +2,15 @@
 //! sessions and crash, and they check every response.
 
 use std::collections::{BTreeMap, VecDeque};
-use syncnet::doors::ClientProtocol;
-use syncnet::talk::EventKind;
+use syncnet::model::EventKind;
+use syncnet::protocol::ClientProtocol;
 
-use syncnet::agent::ClientCore;
-use syncnet::agent::calls::{Call, Event, Input, Options, Output, Ticket};
-use syncnet::doors::native::encode_request;
-use syncnet::rng::Rng;
-use syncnet::talk::{AdminRequest, ErrorCode, IdempotencyKey, Outcome, Request, RoomEvent, StartAt};
+use syncnet::client::core::ClientCore;
+use syncnet::client::core::calls::{Call, Event, Input, Options, Output, Ticket};
+use syncnet::model::{AdminRequest, ErrorCode, IdempotencyKey, Outcome, Request, RoomEvent, StartAt};
+use syncnet::protocol::native::encode_request;
 use syncnet::types::{Lamport, Position, RoomId, Seq, ServerId, Tick};
+use syncnet::util::rng::Rng;
 
 use super::plan::server_id;
 use super::sabotage::{Sabotage, append_renumbered};

@@ -5,8 +5,8 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use syncnet::log::disk::simulated::{SimDisk, SimFile};
-use syncnet::log::disk::{Disk, DiskFile, Space};
+use syncnet::storage::log::disk::simulated::{SimDisk, SimFile};
+use syncnet::storage::log::disk::{Disk, DiskFile, Space};
 
 #[derive(Clone, Debug, Default)]
 pub struct ServerDisk {

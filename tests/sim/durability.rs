@@ -8,12 +8,12 @@
 
 use std::collections::VecDeque;
 
-use syncnet::cluster::message::{CheckpointId, Datagram, Entry, EntryKind, LogPosition, Record, Recovered};
-use syncnet::keep::open::OpenedData;
-use syncnet::log::disk::Disk;
-use syncnet::log::segment::{DIR_NAME, Segment, base_of, file_name};
-use syncnet::log::writer::Log;
-use syncnet::log::{Append, ReadFrom, ReadRequest, ReadResponse};
+use syncnet::consensus::message::{CheckpointId, Datagram, Entry, EntryKind, LogPosition, Record, Recovered};
+use syncnet::storage::log::disk::Disk;
+use syncnet::storage::log::segment::{DIR_NAME, Segment, base_of, file_name};
+use syncnet::storage::log::writer::Log;
+use syncnet::storage::log::{Append, ReadFrom, ReadRequest, ReadResponse};
+use syncnet::storage::maintenance::open::OpenedData;
 use syncnet::types::{AppendId, DirectoryId, LogIndex, Lsn, Position, ServerId, Term};
 
 use super::disk::ServerDisk;

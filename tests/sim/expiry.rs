@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use syncnet::chat::State;
 use syncnet::chat::command::{Command, KeyId, LeaderCommand, ServerCommand, Stamp};
-use syncnet::talk::{IdempotencyKey, Operation, Outcome, SequencedOperation};
+use syncnet::model::{IdempotencyKey, Operation, Outcome, SequencedOperation};
 use syncnet::types::SessionId;
 
 use super::coverage::Coverage;

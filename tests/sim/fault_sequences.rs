@@ -5,15 +5,15 @@
 //! Half of the standard mix's seeds run two sequences. They have their own RNG and fault numbers, so they can be
 //! omitted like other faults.
 
-use syncnet::cluster::ReplicaRole;
-use syncnet::cluster::message::{ClusterMessage, EntryKind, Record};
-use syncnet::log::Append;
-use syncnet::log::disk::Disk;
-use syncnet::log::disk::simulated::SimDisk;
-use syncnet::rng::{Rng, mix};
-use syncnet::talk::StartAt;
+use syncnet::consensus::ReplicaRole;
+use syncnet::consensus::message::{ClusterMessage, EntryKind, Record};
+use syncnet::model::StartAt;
+use syncnet::protocol::wire::peer::PeerMessage;
+use syncnet::storage::log::Append;
+use syncnet::storage::log::disk::Disk;
+use syncnet::storage::log::disk::simulated::SimDisk;
 use syncnet::types::{Boot, DirectoryId, LogIndex, Lsn, RoomId, ServerId, Span, Term, Tick};
-use syncnet::wire::peer::PeerMessage;
+use syncnet::util::rng::{Rng, mix};
 
 use super::disk::ServerDisk;
 use super::durability::DurabilityModel;
@@ -454,7 +454,7 @@ impl World {
     fn burst_post(&mut self, client: usize) {
         if self.clients[client].core.has_outbox_capacity() && !self.clients[client].closed {
             self.post(client);
-            self.step_client(client, syncnet::agent::calls::Input::Timer);
+            self.step_client(client, syncnet::client::core::calls::Input::Timer);
         }
     }
 
@@ -495,6 +495,6 @@ impl World {
         for room in rooms {
             self.read_now(client, room, StartAt::Last(3));
         }
-        self.step_client(client, syncnet::agent::calls::Input::Timer);
+        self.step_client(client, syncnet::client::core::calls::Input::Timer);
     }
 }

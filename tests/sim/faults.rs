@@ -1,11 +1,11 @@
 //! Fault injection. Faults start and end according to the plan. Then all faults are healed, and the cluster must
 //! converge.
 
-use syncnet::cluster::ReplicaRole;
 use syncnet::config::LeaderMode;
+use syncnet::consensus::ReplicaRole;
 use syncnet::limits;
-use syncnet::rng::{Rng, mix};
 use syncnet::types::{Span, Tick};
+use syncnet::util::rng::{Rng, mix};
 
 use super::clock::NOMINAL_RATE;
 use super::fault_sequences::FIRST_SEQUENCE_NUMBER;

@@ -2,11 +2,11 @@
 //! post is acknowledged, they retry it on a random server with the same idempotency key. Each message must be stored
 //! exactly once and in order.
 
-use syncnet::agent::proxy_session::{ProxyAction, ProxyMessage};
+use syncnet::client::core::proxy_session::{ProxyAction, ProxyMessage};
+use syncnet::model::{IdempotencyKey, KeySecret, Notice, Outcome, Response};
 use syncnet::node::Input;
-use syncnet::rng::Rng;
-use syncnet::talk::{IdempotencyKey, KeySecret, Notice, Outcome, Response};
 use syncnet::types::{ConnId, Origin, Position, RoomId, Span};
+use syncnet::util::rng::Rng;
 
 use super::plan::{Delay, server_id};
 use super::world::{SimEvent, World};

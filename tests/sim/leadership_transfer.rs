@@ -1,11 +1,11 @@
 //! Occasional leadership transfers requested through the web UI, and final checks of what the servers know about each
 //! other.
 
-use syncnet::doors::Codec;
+use syncnet::model::{Request, ServerActivity};
 use syncnet::node::Input;
-use syncnet::rng::Rng;
-use syncnet::talk::{Request, ServerActivity};
+use syncnet::protocol::Codec;
 use syncnet::types::{ConnId, FeatureLevel, Origin, Span};
+use syncnet::util::rng::Rng;
 
 use super::plan::server_id;
 use super::world::{SimEvent, World};

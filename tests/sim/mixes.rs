@@ -9,9 +9,9 @@
 use std::sync::Arc;
 
 use syncnet::config::{Election, LeaderMode, Retention, Routing};
-use syncnet::rng::Rng;
-use syncnet::talk::AuthMode;
+use syncnet::model::AuthMode;
 use syncnet::types::Span;
+use syncnet::util::rng::Rng;
 
 use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SERVERS_REPAIR, config};
 

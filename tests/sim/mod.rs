@@ -38,29 +38,29 @@
 //!
 //! | bug | location | detected by |
 //! |---|---|---|
-//! | a vote is granted before it is durable | `cluster::election::votes`, `send_pending_vote` | seed 1: a server forgot its vote |
-//! | the previous entry's term is not compared | `cluster::replication::follower`, `accept_entries` | seed 35: the chain checksum differs |
+//! | a vote is granted before it is durable | `consensus::election::votes`, `send_pending_vote` | seed 1: a server forgot its vote |
+//! | the previous entry's term is not compared | `consensus::replication::follower`, `accept_entries` | seed 35: the chain checksum differs |
 //! | neither that term nor the chain checksum is compared | same | seed 35: an entry is committed with two terms |
-//! | received entries are reported as durable | `cluster::replication::follower`, `flush_response` | seed 1: an entry that was durable is lost |
+//! | received entries are reported as durable | `consensus::replication::follower`, `flush_response` | seed 1: an entry that was durable is lost |
 //! | corruption in synced data is treated as a torn write | `log::walk`, `was_synced` | seed 20: a server lacks an entry |
 //! | one segment too many is removed | `log::remove` | seed 3: a reported gap includes retained events |
 //! | a session forgets outcomes that aren't acknowledged | `chat::sessions` | seed 5: a client waits forever |
-//! | pending events of a checkpoint are dropped | `keep::open` | seed 1: a panic, events out of order |
-//! | an entry of an older term is committed by counting | `cluster::replication::leader`, `advance_commit` | seed 1: a leader counts an entry of an earlier term |
+//! | pending events of a checkpoint are dropped | `storage::maintenance::open` | seed 1: a panic, events out of order |
+//! | an entry of an older term is committed by counting | `consensus::replication::leader`, `advance_commit` | seed 1: a leader counts an entry of an earlier term |
 //! | recovery does not truncate the log at an overwriting entry | `log::tail`, `place` | seed 17: the recovered log is inconsistent |
-//! | data after the last seal is not rewritten | `log::recovery`, `make_durable` | seed 23: recovered data is not synced |
+//! | data after the last seal is not rewritten | `storage::log::recovery`, `make_durable` | seed 23: recovered data is not synced |
 //! | the truncated tail is not zeroed | same | seed 4: a segment has data after its end |
-//! | the error of a sync is ignored | `log::writer`, `sync_file` | seed 1: the server keeps running after a failed sync |
+//! | the error of a sync is ignored | `storage::log::writer`, `sync_file` | seed 1: the server keeps running after a failed sync |
 //! | a checkpoint's digest isn't compared | `keep::making` | the `OtherStates` sabotage: no server reports the mismatch |
-//! | a trim doesn't wait until a majority agrees | `keep::worker` | seed 9: entries are removed before a majority announces their digest |
-//! | a hole counts as durable | `cluster::replication::repair`, `durable` | seed 4: a server acknowledges an unreadable entry |
-//! | a server with holes becomes a candidate | `cluster::election::nomination`, `may_campaign` | seed 4: a candidate has an unreadable entry |
-//! | a vote from a non-member data directory counts | `cluster::election::votes`, `on_vote_response` | seed 5: a leader without a majority's votes |
-//! | the replaced directory counts while an admission is pending | `cluster::membership::roster`, `counts_toward_quorum` | seed 5: a leader without a majority's votes |
-//! | an admission counts before it is committed | `cluster::membership::roster`, `active` and `counts_toward_quorum` | seed 2: a commit that a majority doesn't hold |
+//! | a trim doesn't wait until a majority agrees | `storage::maintenance::worker` | seed 9: entries are removed before a majority announces their digest |
+//! | a hole counts as durable | `consensus::replication::repair`, `durable` | seed 4: a server acknowledges an unreadable entry |
+//! | a server with holes becomes a candidate | `consensus::election::nomination`, `may_campaign` | seed 4: a candidate has an unreadable entry |
+//! | a vote from a non-member data directory counts | `consensus::election::votes`, `on_vote_response` | seed 5: a leader without a majority's votes |
+//! | the replaced directory counts while an admission is pending | `consensus::membership::roster`, `counts_toward_quorum` | seed 5: a leader without a majority's votes |
+//! | an admission counts before it is committed | `consensus::membership::roster`, `active` and `counts_toward_quorum` | seed 2: a commit that a majority doesn't hold |
 //! | sequence numbers are not checked | `chat::state::commands` | seed 1: an out-of-sequence command produces an event |
-//! | a read is served without a quorum round | `cluster::replication::read_index`, `flush_read_requests` | seed 1: a read misses an acknowledged message |
-//! | events of trimmed entries are served after a restart | `keep::open` | seed 5: a trimmed event is read at startup |
+//! | a read is served without a quorum round | `consensus::replication::read_index`, `flush_read_requests` | seed 1: a read misses an acknowledged message |
+//! | events of trimmed entries are served after a restart | `storage::maintenance::open` | seed 5: a trimmed event is read at startup |
 
 // Two test binaries share this module, and each uses only part of it.
 #![allow(dead_code)]

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use syncnet::config::{Config, Election, LeaderMode, Routing};
-use syncnet::log::disk::Disk;
-use syncnet::log::disk::simulated::SimDisk;
-use syncnet::rng::Rng;
+use syncnet::storage::log::disk::Disk;
+use syncnet::storage::log::disk::simulated::SimDisk;
 use syncnet::types::{Boot, DirectoryId, Lsn, Span};
+use syncnet::util::rng::Rng;
 
 use super::clock::NOMINAL_RATE;
 use super::disk::ServerDisk;

@@ -4,15 +4,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::cluster::message::SenderIdentity;
+use syncnet::consensus::message::SenderIdentity;
 use syncnet::limits;
 use syncnet::node::Input;
-use syncnet::types::{Boot, DirectoryId, ServerId, Span, Tick};
-use syncnet::wire::datagram;
-use syncnet::wire::frame::{LENGTH_BYTES, Split, split};
-use syncnet::wire::peer::{
+use syncnet::protocol::wire::datagram;
+use syncnet::protocol::wire::frame::{LENGTH_BYTES, Split, split};
+use syncnet::protocol::wire::peer::{
     Handshake, MAGIC, PeerMessage, VERSIONS, decode_handshake, decode_message, encode_handshake, encode_message,
 };
+use syncnet::types::{Boot, DirectoryId, ServerId, Span, Tick};
 
 use super::plan::server_id;
 use super::server::Arrival;

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::State;
 use syncnet::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
-use syncnet::cluster::ReplicaRole;
-use syncnet::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, Recovered};
+use syncnet::consensus::ReplicaRole;
+use syncnet::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind, Recovered};
+use syncnet::model::{EventKind, Notice, Outcome, RoomEvent};
 use syncnet::node::Node;
-use syncnet::talk::{EventKind, Notice, Outcome, RoomEvent};
+use syncnet::protocol::wire::entry;
+use syncnet::protocol::wire::peer::PeerMessage;
 use syncnet::types::{ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId, Term};
-use syncnet::wire::entry;
-use syncnet::wire::peer::PeerMessage;
 
 use super::accounts::{PrivateRoomAccess, check_author};
 use super::coverage::Coverage;

@@ -8,9 +8,9 @@ use syncnet::config::{
     ChatConfig, Config, Election, LeaderMode, LogConfig, Retention, Routing, Secret, ServerConfig, Timing,
 };
 use syncnet::limits;
-use syncnet::rng::Rng;
-use syncnet::talk::AuthMode;
+use syncnet::model::AuthMode;
 use syncnet::types::{RingPosition, ServerId, Span, Tick};
+use syncnet::util::rng::Rng;
 
 /// A range of microseconds from which delays are drawn.
 #[derive(Clone, Copy, Debug)]

@@ -4,15 +4,15 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use syncnet::cluster::members::decode_members;
-use syncnet::cluster::message::{
+use syncnet::consensus::members::decode_members;
+use syncnet::consensus::message::{
     AppendResult, ClusterMember, ClusterMembers, ClusterMessage, Entry, EntryKind, Record, Recovered,
 };
-use syncnet::cluster::{Cluster, ReplicaRole};
-use syncnet::log::Append;
+use syncnet::consensus::{Cluster, ReplicaRole};
 use syncnet::node::Input;
+use syncnet::protocol::wire::peer::PeerMessage;
+use syncnet::storage::log::Append;
 use syncnet::types::{AppendId, DirectoryId, LogIndex, ServerId, Term};
-use syncnet::wire::peer::PeerMessage;
 
 use super::coverage::Coverage;
 use super::plan::server_id;

@@ -5,9 +5,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use syncnet::log::recovery::OpenError;
-use syncnet::rng::Rng;
+use syncnet::storage::log::recovery::OpenError;
 use syncnet::types::{LogIndex, Span};
+use syncnet::util::rng::Rng;
 
 use super::coverage::Coverage;
 use super::faults::InjectedFault;

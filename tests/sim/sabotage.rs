@@ -2,14 +2,14 @@
 //! under test is not modified.
 
 use syncnet::chat::command::{Command, OpenCommand, ServerCommand};
-use syncnet::cluster::message::{AppendResult, ClusterMessage, Entry, EntryKind, PreVoteRejection};
-use syncnet::doors::native::encode_request;
-use syncnet::keep::MaintenanceJob;
-use syncnet::log::ReadResponse;
-use syncnet::talk::{Operation, Request, SequencedOperation};
+use syncnet::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind, PreVoteRejection};
+use syncnet::model::{Operation, Request, SequencedOperation};
+use syncnet::protocol::native::encode_request;
+use syncnet::protocol::wire::peer::PeerMessage;
+use syncnet::protocol::wire::{command, entry};
+use syncnet::storage::log::ReadResponse;
+use syncnet::storage::maintenance::MaintenanceJob;
 use syncnet::types::{Blob, Lsn};
-use syncnet::wire::peer::PeerMessage;
-use syncnet::wire::{command, entry};
 
 use super::plan::server_id;
 use super::world::World;

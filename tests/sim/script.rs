@@ -16,10 +16,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use syncnet::agent::calls::{Input, room_name, user_name};
-use syncnet::cluster::ReplicaRole;
+use syncnet::client::core::calls::{Input, room_name, user_name};
 use syncnet::config::{Config, Election, LeaderMode, Routing};
-use syncnet::talk::{EventKind, Operation, StartAt};
+use syncnet::consensus::ReplicaRole;
+use syncnet::model::{EventKind, Operation, StartAt};
 use syncnet::types::{RingPosition, RoomId, Seq, Span, Tick};
 
 use super::faults::Healing;

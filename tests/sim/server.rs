@@ -4,25 +4,25 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use syncnet::agent::proxy_pool::ProxyPool;
 use syncnet::chat::command::PasswordHash;
-use syncnet::cluster::message::Entry;
-use syncnet::keep::open::OpenedData;
-use syncnet::keep::worker::MaintenanceWorker;
+use syncnet::client::core::proxy_pool::ProxyPool;
+use syncnet::consensus::message::Entry;
 use syncnet::limits;
-use syncnet::log::reader::LogReader;
-use syncnet::log::reader::queue::{ReaderJob, ReaderQueue};
-use syncnet::log::recovery::{LogOptions, OpenError};
-use syncnet::log::writer::Log;
-use syncnet::log::{Append, ReadRequest, ReadResponse, Recovered};
+use syncnet::model::{Response, SecretString};
 use syncnet::node::{Effect, HashJob, HashResult, Input, Node, Setup};
-use syncnet::rng::Rng;
-use syncnet::talk::{Response, SecretString};
+use syncnet::protocol::wire::command::decode_operation;
+use syncnet::protocol::wire::datagram::{DatagramEnvelope, encode_datagram};
+use syncnet::storage::log::reader::LogReader;
+use syncnet::storage::log::reader::queue::{ReaderJob, ReaderQueue};
+use syncnet::storage::log::recovery::{LogOptions, OpenError};
+use syncnet::storage::log::writer::Log;
+use syncnet::storage::log::{Append, ReadRequest, ReadResponse, Recovered};
+use syncnet::storage::maintenance::open::OpenedData;
+use syncnet::storage::maintenance::worker::MaintenanceWorker;
 use syncnet::types::{
     AppendId, Boot, ConnId, DirectoryId, GroupId, LogIndex, LogLevel, Lsn, Now, ServerId, Span, Tick,
 };
-use syncnet::wire::command::decode_operation;
-use syncnet::wire::datagram::{DatagramEnvelope, encode_datagram};
+use syncnet::util::rng::Rng;
 
 use super::clock::Clock;
 use super::disk::ServerDisk;
@@ -618,7 +618,7 @@ impl World {
     /// Returns the servers that consider themselves the leader.
     pub fn leaders(&self) -> Vec<usize> {
         let leads = |server: &&Server| {
-            server.node().is_some_and(|node| node.cluster().role() == syncnet::cluster::ReplicaRole::Leader)
+            server.node().is_some_and(|node| node.cluster().role() == syncnet::consensus::ReplicaRole::Leader)
         };
         self.servers.iter().filter(leads).map(|server| server.at).collect()
     }
@@ -628,7 +628,7 @@ impl World {
         let Some(process) = &mut self.servers[at].process else {
             return;
         };
-        let leads = process.node.cluster().role() == syncnet::cluster::ReplicaRole::Leader;
+        let leads = process.node.cluster().role() == syncnet::consensus::ReplicaRole::Leader;
         let in_flight = leads && self.clients.iter().any(|client| client.core.unacknowledged() > 0);
         let reader = &mut process.reader;
         let mut read_older = |from, to| read_entries(reader, from, to);

@@ -1,14 +1,14 @@
 //! A server's storage threads, simulated as scheduled events. The writer batches, writes and syncs pending appends; the
 //! reader runs one job at a time. They do the same work as the real threads, with random durations.
 
-use syncnet::cluster::message::Record;
-use syncnet::keep::worker::MaintenanceStep;
-use syncnet::keep::{MaintenanceJob, MaintenanceReport};
+use syncnet::consensus::message::Record;
 use syncnet::limits;
-use syncnet::log::Append;
-use syncnet::log::disk::is_full;
-use syncnet::log::reader::queue::ReaderJob;
 use syncnet::node::Input;
+use syncnet::storage::log::Append;
+use syncnet::storage::log::disk::is_full;
+use syncnet::storage::log::reader::queue::ReaderJob;
+use syncnet::storage::maintenance::worker::MaintenanceStep;
+use syncnet::storage::maintenance::{MaintenanceJob, MaintenanceReport};
 use syncnet::types::{Span, Tick};
 
 use super::plan::server_id;

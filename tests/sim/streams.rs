@@ -1,13 +1,13 @@
 //! Client connections: ordered byte streams that the receiver splits into frames. A server sends no more than the
 //! client's window allows, so slow readers cause backpressure.
 
-use syncnet::agent::calls::Input as ClientInput;
-use syncnet::doors::native::{ResponseFrame, decode_response};
-use syncnet::doors::{ClientMessage, DecodeResult};
+use syncnet::client::core::calls::Input as ClientInput;
 use syncnet::limits;
 use syncnet::node::Input;
+use syncnet::protocol::native::{ResponseFrame, decode_response};
+use syncnet::protocol::wire::frame::{Split, split};
+use syncnet::protocol::{ClientMessage, DecodeResult};
 use syncnet::types::{ConnId, Origin, Tick};
-use syncnet::wire::frame::{Split, split};
 
 use super::clients::Conn;
 use super::plan::server_id;

@@ -2,10 +2,10 @@
 //! overwritten. Random faults rarely hit these windows. Some seeds get triggered faults in addition to the plan's
 //! faults. They use separate RNGs, so other seeds are unaffected.
 
-use syncnet::cluster::message::{EntryKind, Record};
-use syncnet::log::Append;
-use syncnet::rng::{Rng, mix};
+use syncnet::consensus::message::{EntryKind, Record};
+use syncnet::storage::log::Append;
 use syncnet::types::Span;
+use syncnet::util::rng::{Rng, mix};
 
 use super::faults::{FAULT_SALT, Healing};
 use super::plan::{Fault, server_id};

@@ -1,8 +1,8 @@
 //! The client workload: post in bursts, subscribe from any position, read history, create and leave rooms, compete for
 //! names, close sessions and reconnect.
 
-use syncnet::agent::calls::{Call, Input, Query, room_name, user_name};
-use syncnet::talk::{ErrorCode, IdempotencyKey, Notice, Operation, StartAt, StopAt};
+use syncnet::client::core::calls::{Call, Input, Query, room_name, user_name};
+use syncnet::model::{ErrorCode, IdempotencyKey, Notice, Operation, StartAt, StopAt};
 use syncnet::types::{Position, RoomId, Seq, Span};
 
 use super::clients::{PendingRequest, Subscription};

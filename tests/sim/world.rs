@@ -4,11 +4,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
-use syncnet::log::disk::simulated::SimDisk;
+use syncnet::model::Response;
 use syncnet::node::{HashResult, Input};
-use syncnet::rng::Rng;
-use syncnet::talk::Response;
+use syncnet::storage::log::disk::simulated::SimDisk;
 use syncnet::types::{ConnId, Lsn, Span, Term, Tick};
+use syncnet::util::rng::Rng;
 
 use super::accounts::Operator;
 use super::authorization::Authorization;

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 use syncnet::config::Secret;
-use syncnet::talk::KeySecret;
-use syncnet::wire::auth::operator_key;
+use syncnet::model::KeySecret;
+use syncnet::protocol::wire::auth::operator_key;
 use tempfile::TempDir;
 
 use super::run::{RunOutput, Running, last_lines, run, spawn};

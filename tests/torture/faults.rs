@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Resource, Rlimit, Signal, prlimit};
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 
 use super::data;
 use super::relay::{NetworkDelay, Relay};

@@ -12,7 +12,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use socket2::{Domain, Protocol, Socket, Type};
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 
 use super::rig::{Rig, Rules, enter_namespace};
 use crate::support::cluster::Cluster;

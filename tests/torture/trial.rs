@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use syncnet::rng::Rng;
+use syncnet::util::rng::Rng;
 
 use super::checker::check;
 use super::disk::{Disks, print_uncaptured};

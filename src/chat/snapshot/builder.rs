@@ -17,9 +17,9 @@ use super::super::shares::Owner;
 use super::super::state::State;
 use super::{SnapshotError, SnapshotRow, StoredOutcome};
 use crate::limits;
-use crate::small_list::SmallQueue;
-use crate::talk::{ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
+use crate::model::{ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
+use crate::util::small_list::SmallQueue;
 
 /// Rebuilds a [`State`] from rows. Its memory use is bounded by the limits of the state, whatever the input.
 #[derive(Clone, Debug)]

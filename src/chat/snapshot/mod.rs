@@ -25,7 +25,7 @@ use super::reminders::Reminder;
 use super::sessions::Session;
 use super::state::State;
 use crate::limits;
-use crate::talk::{AuthMode, ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
+use crate::model::{AuthMode, ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, SessionId,
 };

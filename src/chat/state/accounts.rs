@@ -9,7 +9,7 @@ use super::super::shares::{Owner, has_share};
 use super::super::versions::Tenure;
 use super::{EventLocations, Reply, State};
 use crate::limits;
-use crate::talk::{AccountRole, AuthMode, ErrorCode, Name};
+use crate::model::{AccountRole, AuthMode, ErrorCode, Name};
 use crate::types::{AccountId, LogIndex, RoomId, SessionId};
 
 impl State {

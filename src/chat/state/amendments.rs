@@ -10,7 +10,7 @@ use super::super::rooms::Room;
 use super::super::shares::{Entry, Owner, has_share};
 use super::{EventLocations, State};
 use crate::limits;
-use crate::talk::{Amendment, ErrorCode, Outcome, RoomEvent, TokenScope};
+use crate::model::{Amendment, ErrorCode, Outcome, RoomEvent, TokenScope};
 use crate::types::{LogIndex, RoomId, Seq, SessionId};
 
 /// Returns the keys of a room's messages in the tables that are indexed by message.

@@ -6,7 +6,7 @@ use super::super::command::{LeaderCommand, OpenCommand, ServerCommand};
 use super::super::shares::Quota;
 use super::{EventLocations, Reply, State};
 use crate::limits;
-use crate::talk::{AuthMode, ErrorCode, Name};
+use crate::model::{AuthMode, ErrorCode, Name};
 use crate::types::{LogIndex, SessionId};
 
 impl State {

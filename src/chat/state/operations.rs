@@ -8,7 +8,7 @@ use super::super::rooms::{Room, Rooms};
 use super::posts::Author;
 use super::{EventLocations, OperationStatus, Reply, State};
 use crate::limits;
-use crate::talk::{
+use crate::model::{
     AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, RoomChange, RoomRole, SequencedOperation,
 };
 use crate::types::{LogIndex, RoomId, SessionId};

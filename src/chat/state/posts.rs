@@ -9,7 +9,7 @@ use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
 use super::{EventLocations, State};
-use crate::talk::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome};
+use crate::model::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome};
 use crate::types::{Lamport, RoomId, SessionId};
 
 /// The identity behind a session, whatever name it uses.

@@ -12,7 +12,7 @@ use super::super::shares::{Owner, Quota};
 use super::operations::room_outcome;
 use super::{EventLocations, State};
 use crate::limits;
-use crate::talk::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
+use crate::model::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
 use crate::types::{AccountId, Position, RoomId, SessionId};
 
 impl State {

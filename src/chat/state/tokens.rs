@@ -6,7 +6,7 @@ use super::super::grants::Grant;
 use super::super::shares::{Entry, Owner};
 use super::{EventLocations, State};
 use crate::limits;
-use crate::talk::{ErrorCode, TokenScope};
+use crate::model::{ErrorCode, TokenScope};
 use crate::types::{AccountId, RoomId};
 
 impl State {

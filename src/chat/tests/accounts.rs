@@ -3,7 +3,7 @@
 use super::*;
 use crate::chat::accounts::Account;
 use crate::chat::authorization::AUDIT_ROOM;
-use crate::talk::{AccountRole, AuthMode, Scope, TokenScope};
+use crate::model::{AccountRole, AuthMode, Scope, TokenScope};
 use crate::types::{AccountId, Network, Origin};
 
 impl TestLog {

@@ -4,7 +4,7 @@ use super::accounts::new_key;
 use super::rooms::{is_posted, three_users};
 use super::*;
 use crate::chat::command::PasswordHash;
-use crate::talk::{AccountRole, Amendment, AuthMode, Notice, RoomChange, RoomRole, Scope, TokenScope};
+use crate::model::{AccountRole, Amendment, AuthMode, Notice, RoomChange, RoomRole, Scope, TokenScope};
 use crate::types::FeatureLevel;
 
 pub(super) fn hardened() -> (TestLog, [SessionId; 3]) {

@@ -4,7 +4,7 @@ use super::accounts::new_key;
 use super::identities::hardened;
 use super::rooms::three_users;
 use super::*;
-use crate::talk::{RoomChange, RoomRole, Scope, TokenScope};
+use crate::model::{RoomChange, RoomRole, Scope, TokenScope};
 
 #[test]
 fn a_later_public_room_does_not_capture_the_name_when_a_new_member_invites() {

@@ -3,12 +3,12 @@
 use super::*;
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
-use crate::rng::Rng;
-use crate::talk::{
+use crate::model::{
     AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Notice, Operation, OperationHeader, Outcome,
     RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
 };
 use crate::types::{AccountId, FeatureLevel, Network, Origin};
+use crate::util::rng::Rng;
 use std::collections::BTreeMap;
 
 /// Generates a command that is usually valid. Sessions, names, rooms and keys come from small sets, so that commands

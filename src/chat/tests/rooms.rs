@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::chat::accounts::Account;
-use crate::talk::{AccountRole, Amendment, Notice, Privacy, RoomChange, RoomRole, TokenScope};
+use crate::model::{AccountRole, Amendment, Notice, Privacy, RoomChange, RoomRole, TokenScope};
 
 /// Sets up Ann, Bob and Cy, each with an account and a session.
 pub(super) fn three_users() -> (TestLog, [SessionId; 3]) {

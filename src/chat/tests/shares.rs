@@ -5,7 +5,7 @@ use super::identities::hardened;
 use super::rooms::is_posted;
 use super::*;
 use crate::chat::shares::{Entry, Owner, SharedTable};
-use crate::talk::{AccountRole, Amendment};
+use crate::model::{AccountRole, Amendment};
 use crate::types::{AccountId, Origin};
 
 const OFFICE: Origin = Origin(0x0A00_0001);

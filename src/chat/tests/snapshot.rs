@@ -3,10 +3,10 @@
 use super::random::{check_invariants, random_command, random_stamp};
 use super::*;
 use crate::chat::command::OpenCommand;
-use crate::rng::Rng;
-use crate::talk::{AccountRole, AuthMode};
-use crate::talk::{Name, Outcome};
+use crate::model::{AccountRole, AuthMode};
+use crate::model::{Name, Outcome};
 use crate::types::Origin;
+use crate::util::rng::Rng;
 use std::sync::Arc;
 
 pub(super) fn build(rows: impl IntoIterator<Item = SnapshotRow>) -> Result<State, SnapshotError> {

@@ -6,10 +6,10 @@ use std::time::Duration;
 use super::client::Client;
 use super::connection::Connector;
 use super::error::Error;
-use crate::agent::calls::Options;
+use crate::client::core::calls::Options;
 use crate::client::key;
 use crate::client::settings::{Environment, ExplicitSettings, Settings, host_port};
-use crate::talk::{KeySecret, SecretString};
+use crate::model::{KeySecret, SecretString};
 use crate::tls::trust::TlsMode;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);

@@ -8,9 +8,9 @@ use super::connection::{Connection, Connector};
 use super::error::Error;
 use super::post::{Post, Receipt};
 use super::subscription::{Start, Subscription};
-use crate::agent::calls::{Query, room_name};
+use crate::client::core::calls::{Query, room_name};
 use crate::limits;
-use crate::talk::{AccountRequest, ErrorCode, Operation, Outcome};
+use crate::model::{AccountRequest, ErrorCode, Operation, Outcome};
 use crate::types::RoomId;
 
 /// A blocking client that fails over between the servers of a cluster.

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
 use super::error::Error;
-use crate::agent::calls::{DeliveryStatus, Event, Options, Query};
+use crate::client::core::calls::{DeliveryStatus, Event, Options, Query};
 use crate::client::key;
 use crate::client::link::{self, ClientStopped};
-use crate::talk::{Operation, Outcome, StartAt, StopAt};
+use crate::model::{Operation, Outcome, StartAt, StopAt};
 use crate::tls::trust::{TLS_ERROR_PREFIX, TlsConnector};
 use crate::types::RoomId;
 

@@ -3,7 +3,7 @@
 use std::{fmt, io};
 
 use crate::client::link::ClientStopped;
-use crate::talk::ErrorCode;
+use crate::model::ErrorCode;
 
 /// Why a call failed.
 #[derive(Debug)]

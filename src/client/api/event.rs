@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::talk::{Amendment, EventKind, Notice, RoomEvent};
+use crate::model::{Amendment, EventKind, Notice, RoomEvent};
 
 /// A change to the messages of a room.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,9 +4,9 @@ use super::error::Error;
 use crate::chat::admission;
 use crate::client::key::idempotency_key;
 use crate::limits;
-use crate::plain::PlainText;
-use crate::talk::{IdempotencyKey, Notice, Operation};
+use crate::model::{IdempotencyKey, Notice, Operation};
 use crate::types::RoomId;
+use crate::util::plain_text::PlainText;
 
 /// A message to [send](crate::Client::send). A `&str` or `String` converts into one.
 ///

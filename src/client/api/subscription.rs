@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use super::connection::{Connection, Connector};
 use super::error::Error;
 use super::event::Event;
-use crate::agent::calls::{self, Query};
-use crate::agent::subscriptions;
+use crate::client::core::calls::{self, Query};
+use crate::client::core::subscriptions;
 use crate::client::link::ClientStopped;
 use crate::limits;
-use crate::talk::{ErrorCode, RoomInfo, StartAt};
+use crate::model::{ErrorCode, RoomInfo, StartAt};
 use crate::types::Seq;
 
 /// Where a subscription starts.

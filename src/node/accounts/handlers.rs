@@ -9,12 +9,12 @@ use crate::chat::authorization::Permission;
 use crate::chat::bans::Ban;
 use crate::chat::command::{Actor, Change, KeyId, NewKey};
 use crate::limits;
-use crate::talk::{
+use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
     ErrorCode, InvitationInfo, KeyInfo, KeySpec, SecretString,
 };
+use crate::protocol::wire::auth;
 use crate::types::{AccountId, ConnId, Origin};
-use crate::wire::auth;
 
 impl Node {
     /// Handles an account request. Returns the response, or `None` if it will be sent later.

@@ -7,8 +7,8 @@ use crate::chat::accounts::Account;
 use crate::chat::command::{AccountCommand, Actor, Change, NewKey};
 use crate::chat::shares::has_share;
 use crate::limits;
+use crate::model::{ErrorCode, Name, SecretString};
 use crate::node::Effect;
-use crate::talk::{ErrorCode, Name, SecretString};
 use crate::types::AccountId;
 
 /// The account and password generation that a job verifies against.

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::limits;
+use crate::model::{ErrorCode, Name};
 use crate::node::rate_limiter::RateLimiter;
-use crate::talk::{ErrorCode, Name};
 use crate::types::{AccountId, Origin, Span, Tick};
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -3,8 +3,8 @@
 use sha2::{Digest, Sha256};
 
 use crate::chat::command::KeyId;
-use crate::talk::{AccountChange, AccountRequest, AdminRequest};
-use crate::wire::auth;
+use crate::model::{AccountChange, AccountRequest, AdminRequest};
+use crate::protocol::wire::auth;
 
 /// Scopes a client's retry key to its principal, the operation and the operation's target, so that no other request
 /// can be mistaken for a retry. Tickets are stored in the log, so no password goes into one.

@@ -1,8 +1,8 @@
 //! The buffer that cursors point into: consecutive events of a room in their wire encoding.
 
-use crate::doors::Codec;
 use crate::limits;
-use crate::talk::RoomEvent;
+use crate::model::RoomEvent;
+use crate::protocol::Codec;
 use crate::types::{Lamport, Position};
 
 /// Consecutive encoded events of one room.

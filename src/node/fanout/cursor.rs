@@ -1,8 +1,8 @@
 //! A subscriber's position in a room.
 
 use super::Channel;
-use crate::log::ReadFrom;
-use crate::talk::Response;
+use crate::model::Response;
+use crate::storage::log::ReadFrom;
 use crate::types::{Lamport, Position, Seq};
 
 /// The position of a cursor.

@@ -7,9 +7,9 @@ use super::FanoutRead;
 use super::block::Block;
 use super::cursor::{Cursor, CursorPosition};
 use crate::limits;
-use crate::log::ReadFrom;
-use crate::ordered_table::OrderedTable;
+use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, Position};
+use crate::util::ordered_table::OrderedTable;
 
 /// A channel that has subscribers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -1,13 +1,13 @@
 //! Tests that cursors deliver a room's history without gaps, duplicates or queues.
 
 use super::*;
-use crate::doors::native::ResponseFrame;
-use crate::doors::native::decode_response;
-use crate::doors::web::StreamFormat;
-use crate::talk::{EventKind, Response};
+use crate::model::{EventKind, Response};
+use crate::protocol::http::StreamFormat;
+use crate::protocol::native::ResponseFrame;
+use crate::protocol::native::decode_response;
+use crate::protocol::wire::frame::{Split, split};
 use crate::types::Lamport;
 use crate::types::{ClientSeq, SessionId};
-use crate::wire::frame::{Split, split};
 
 const ROOM: RoomId = RoomId(1);
 const CODEC: Codec = Codec::Native(2);

@@ -7,10 +7,10 @@ use super::Node;
 use super::identity::ACCOUNTS_LEVEL;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
-use crate::cluster::{PeerStatus, ReplicaRole};
 use crate::config::LeaderMode;
+use crate::consensus::{PeerStatus, ReplicaRole};
 use crate::limits;
-use crate::talk::{ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, Response, Sample, ServerActivity};
+use crate::model::{ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, Response, Sample, ServerActivity};
 use crate::types::{AppendId, ConnId, LogIndex, Now, RingPosition, ServerId, Span, Tick};
 
 /// How often peer status is polled while the leader stays the same.

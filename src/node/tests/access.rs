@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::chat::command::PasswordHash;
-use crate::talk::{AccountChange, AccountRequest, AdminRequest, KeySecret, KeySpec, SecretString};
-use crate::wire::peer::ANNOUNCES_AUTH;
+use crate::model::{AccountChange, AccountRequest, AdminRequest, KeySecret, KeySpec, SecretString};
+use crate::protocol::wire::peer::ANNOUNCES_AUTH;
 
 const SUBSCRIBER: ConnId = ConnId(2);
 const LOGIN: KeySecret = KeySecret([1; 32]);
@@ -89,7 +89,7 @@ fn with_token(expires_ms: u64) -> TestNode {
     server.step(Input::Hashed(job.unwrap(), HashResult { is_right: true, made: Some(PasswordHash("hash".into())) }));
     let token = KeySpec { secret: TOKEN, label: "token".into(), expires_ms, ..KeySpec::default() };
     change_account(&mut server, AccountRequest::AddKey(token));
-    assert!(server.node.is_valid_key(&crate::wire::auth::key_id(&TOKEN.0)));
+    assert!(server.node.is_valid_key(&crate::protocol::wire::auth::key_id(&TOKEN.0)));
     server
 }
 
@@ -133,7 +133,7 @@ fn existing_guest_sessions_obey_a_stricter_local_auth() {
 #[test]
 fn streams_of_public_rooms_end_when_their_token_expires_or_is_revoked() {
     let identify = Request::Identify { key: TOKEN };
-    let http = Codec::Web(crate::doors::web::StreamFormat::Json);
+    let http = Codec::Web(crate::protocol::http::StreamFormat::Json);
     let missing_room = Request::Lookup { id: 1, name: "later".into(), fresh: true };
     for (codec, requests) in [
         (Codec::Native(2), [identify.clone(), SUBSCRIBE]),
@@ -172,7 +172,7 @@ fn a_proxy_session_with_an_expired_token_does_not_become_a_guest() {
 #[test]
 fn operators_are_disconnected_when_a_secret_is_removed() {
     let [old, new] = [1, 2].map(|byte| crate::config::Secret(vec![byte; 32]));
-    let key = KeySecret(crate::wire::auth::operator_key("test", Some(&old)));
+    let key = KeySecret(crate::protocol::wire::auth::operator_key("test", Some(&old)));
     let mut server = TestNode::new(Retention::Forever);
     server.step(Input::Secrets(vec![old.clone()]));
     server.hello(ANN);
@@ -187,7 +187,7 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
 fn subscription_ends_when_the_new_identity_may_not_read() {
     let mut server = with_token(0);
     Arc::make_mut(&mut server.node.config).chat.auth = AuthMode::Closed;
-    let operator = KeySecret(crate::wire::auth::operator_key("test", None));
+    let operator = KeySecret(crate::protocol::wire::auth::operator_key("test", None));
     for request in [Request::Identify { key: operator }, SUBSCRIBE, Request::Identify { key: TOKEN }] {
         server.step(Input::Client(ANN, request));
     }
@@ -219,7 +219,7 @@ fn a_restarted_server_serves_no_reads_until_it_has_replayed_its_log() {
 
 #[test]
 fn a_server_without_a_quorum_does_not_claim_that_an_account_or_key_is_missing() {
-    let operator = KeySecret(crate::wire::auth::operator_key("test", None));
+    let operator = KeySecret(crate::protocol::wire::auth::operator_key("test", None));
     let delete =
         AccountRequest::Administer(AdminRequest::Change { name: "bob".into(), change: AccountChange::Deleted });
     let revoke = AccountRequest::RemoveKey { name: "bob".into(), which: "ci".into() };
@@ -288,7 +288,7 @@ fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
     let lines: Vec<&str> = lines.collect();
     assert_eq!(lines.len() as u64, limits::REJECTION_LOG_LINES + 1);
     assert_eq!(lines[1], "kind=session_secret source=192.0.2.1 suppressed=1");
-    let mut metrics = crate::figures::MetricsPage::default();
+    let mut metrics = crate::metrics::MetricsPage::default();
     server.node.write_metrics(&mut metrics);
     assert!(metrics.into_text().contains("syncnet_credentials_rejected_total{kind=\"session_secret\"} 200"));
 }
@@ -297,9 +297,11 @@ fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
 fn no_ban_matches_a_cluster_token() {
     let mut server = TestNode::new(Retention::Forever);
     server.hello(ANN);
-    server
-        .step(Input::Client(ANN, Request::Identify { key: KeySecret(crate::wire::auth::operator_key("test", None)) }));
-    let ban = crate::talk::AdminRequest::Ban { network: "ff00::/8".parse().unwrap(), expires_ms: 0 };
+    server.step(Input::Client(
+        ANN,
+        Request::Identify { key: KeySecret(crate::protocol::wire::auth::operator_key("test", None)) },
+    ));
+    let ban = crate::model::AdminRequest::Ban { network: "ff00::/8".parse().unwrap(), expires_ms: 0 };
     change_account(&mut server, AccountRequest::Administer(ban));
     assert_eq!(server.node.state().bans().all().count(), 1);
     assert!(!server.node.is_banned(Origin::of_cluster_token(7)));

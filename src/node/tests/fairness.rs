@@ -1,7 +1,7 @@
 //! One user cannot take all searches, waiting reads or loop time of a server.
 
 use super::*;
-use crate::talk::{
+use crate::model::{
     AccountRequest, AccountRole, AdminRequest, KeySecret, KeySpec, RoomChange, RoomRole, Search, SecretString,
 };
 
@@ -88,7 +88,7 @@ fn one_user_cannot_occupy_all_waiting_reads() {
 fn a_burst_of_changes_to_a_large_room_is_applied_over_several_iterations() {
     const MEMBERS: usize = 128;
     let (mut server, _) = crowded(true);
-    let operator = KeySecret(crate::wire::auth::operator_key("test", None));
+    let operator = KeySecret(crate::protocol::wire::auth::operator_key("test", None));
     server.hello(ConnId(2));
     server.step(Input::Client(ConnId(2), Request::Identify { key: operator }));
     let open = Request::Open { name: "ann".into(), key: KEY.0, secret: [1; 16], lamport: Lamport(0), is_guess: false };

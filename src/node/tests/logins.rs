@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::chat::command::PasswordHash;
-use crate::talk::{AccountChange, AccountRequest, AccountRole, AdminRequest, KeySecret, KeySpec, SecretString};
-use crate::wire::auth::{key_id, operator_key};
+use crate::model::{AccountChange, AccountRequest, AccountRole, AdminRequest, KeySecret, KeySpec, SecretString};
+use crate::protocol::wire::auth::{key_id, operator_key};
 
 fn offer(key: u8) -> KeySpec {
     KeySpec { secret: KeySecret([key; 32]), label: "test".into(), ..KeySpec::default() }

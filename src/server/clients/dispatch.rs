@@ -6,11 +6,11 @@ use super::LocalRequest;
 use super::budget::ClientQuota;
 use super::proxied::RequestGate;
 use super::rate_limit::{ClientRateLimiter, weight, weight_of_text};
-use crate::doors::{self, ClientMessage, ClientProtocol};
 use crate::limits;
+use crate::model::{ErrorCode, Response};
 use crate::node::Input;
-use crate::server::connection::Connection;
-use crate::talk::{ErrorCode, Response};
+use crate::protocol::{self, ClientMessage, ClientProtocol};
+use crate::server::clients::connection::Connection;
 use crate::types::{Now, Tick};
 
 /// The outcome of dispatching a connection's next request.
@@ -65,11 +65,11 @@ pub(super) fn dispatch_next(
     // The call that parses an HTTP request returns nothing for the node, so this origin is never out of date.
     let origin = if let ClientProtocol::Web(http) = &conn.conversation { http.origin() } else { conn.origin };
     let (message, consumed) = match conn.parse_next_gated(now, &mut gate) {
-        doors::DecodeResult::Incomplete => return Dispatch::Incomplete,
-        doors::DecodeResult::Busy => return Dispatch::Backpressure,
-        doors::DecodeResult::Invalid(text) => return Dispatch::Invalid(text),
-        doors::DecodeResult::Complete(Some(message), consumed) => (message, consumed),
-        doors::DecodeResult::Complete(None, consumed) => {
+        protocol::DecodeResult::Incomplete => return Dispatch::Incomplete,
+        protocol::DecodeResult::Busy => return Dispatch::Backpressure,
+        protocol::DecodeResult::Invalid(text) => return Dispatch::Invalid(text),
+        protocol::DecodeResult::Complete(Some(message), consumed) => (message, consumed),
+        protocol::DecodeResult::Complete(None, consumed) => {
             conn.input.consume(consumed);
             return Dispatch::Consumed { cost: 1 + parse_cost(consumed) };
         }

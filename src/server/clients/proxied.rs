@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use crate::doors::web::{Gate, HttpError, RequestSource};
 use crate::node::{BANNED_MESSAGE, CredentialKind, Node};
+use crate::protocol::http::{Gate, HttpError, RequestSource};
 use crate::server::listener::ConnectionCounter;
 use crate::types::{ConnId, Origin};
 

@@ -2,9 +2,9 @@
 //! briefly stops reading from a client that writes too fast, so nothing is lost and other clients are served.
 
 use crate::limits;
+use crate::model::Operation;
 use crate::node::rate_limiter::RateLimiter;
 use crate::server::ready_list::ReadyList;
-use crate::talk::Operation;
 use crate::types::{AccountId, ConnId, Origin, Span, Tick};
 
 /// How far a writer may run ahead of its rate.

@@ -9,18 +9,18 @@ use mio::Poll;
 
 use super::*;
 use crate::chat::State as Chat;
-use crate::cluster::message::Recovered;
 use crate::config::{self, PlainFrom, TlsConfig};
-use crate::doors::native::decode_response;
-use crate::doors::web;
+use crate::consensus::message::Recovered;
+use crate::model::AuthMode;
 use crate::node::Setup;
+use crate::protocol::http;
+use crate::protocol::native::decode_response;
+use crate::protocol::wire::frame::{Split, split};
 use crate::server::ConnIdAllocator;
 use crate::server::event_loop::LAST_FIXED_TOKEN;
 use crate::server::timers::Timers;
-use crate::talk::AuthMode;
 use crate::tls::tests::issued;
 use crate::types::{Boot, DirectoryId};
-use crate::wire::frame::{Split, split};
 
 /// A generous timeout that no passing test reaches.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -304,7 +304,7 @@ fn plaintext_client_gets_a_tls_error_in_its_own_protocol() {
     let remote = IpAddr::from([192, 0, 2, 1]);
     let native = || ClientProtocol::Native(Default::default());
     let web = |from| {
-        ClientProtocol::Web(web::HttpProtocol::new(Arc::default(), (from, Origin::of(from)), AuthMode::Open).into())
+        ClientProtocol::Web(http::HttpProtocol::new(Arc::default(), (from, Origin::of(from)), AuthMode::Open).into())
     };
     let request = b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
@@ -367,10 +367,10 @@ fn iteration_performs_a_bounded_number_of_handshakes() {
 fn a_large_http_request_is_charged_by_size_and_waits_for_the_budget() {
     let mut server = TestServer::new();
     let from = IpAddr::from(Ipv4Addr::LOCALHOST);
-    let conversation = web::HttpProtocol::new(Arc::default(), (from, Origin(0)), AuthMode::Open);
+    let conversation = http::HttpProtocol::new(Arc::default(), (from, Origin(0)), AuthMode::Open);
     let mut client = server.connect_as(ClientProtocol::Web(conversation.into()), from);
     let body = " ".repeat(3 * limits::BYTES_PER_QUERY);
-    let token = crate::talk::KeySecret([1; 32]).token();
+    let token = crate::model::KeySecret([1; 32]).token();
     let request =
         format!("POST / HTTP/1.1\r\nAuthorization: Bearer {token}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
     client.stream.write_all(request.as_bytes()).unwrap();

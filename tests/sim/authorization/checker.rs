@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Command, KeyId, LeaderCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
-use syncnet::cluster::message::{Entry, EntryKind};
-use syncnet::talk::{AuthMode, Operation, Outcome, RoomEvent, SequencedOperation};
+use syncnet::consensus::message::{Entry, EntryKind};
+use syncnet::model::{AuthMode, Operation, Outcome, RoomEvent, SequencedOperation};
+use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
-use syncnet::wire::entry;
 
 use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::doors::native::encode_request;
-use syncnet::talk::{AccountRequest, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
+use syncnet::model::{AccountRequest, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
+use syncnet::protocol::native::encode_request;
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId};
 
 use super::codecs::{self, Decoded, Session};

@@ -1,13 +1,13 @@
 //! The client's side of the native, WebSocket and HTTP protocols.
 
 use serde_json::{Value, json};
-use syncnet::doors::native::{VERSIONS, decode_response};
-use syncnet::talk::{
+use syncnet::model::{
     AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, EventKind, Operation, Request, Response,
     RoomChange, RoomEvent, RoomRole,
 };
+use syncnet::protocol::native::{VERSIONS, decode_response};
+use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
-use syncnet::wire::frame::{Split, split};
 
 use super::reads::Disclosure;
 

@@ -4,18 +4,18 @@ use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use syncnet::config::Secret;
-use syncnet::doors::{ClientMessage, ClientProtocol, DecodeResult, native, web};
+use syncnet::model::Response;
 use syncnet::node::{Input, Node};
-use syncnet::talk::Response;
+use syncnet::protocol::{ClientMessage, ClientProtocol, DecodeResult, http, native};
 use syncnet::types::{ConnId, Origin};
 
 use super::client::{Client, Protocol};
 use super::workload::CLUSTER_TOKEN;
 use crate::sim::world::World;
 
-static ACCESS: LazyLock<Arc<web::HttpAccess>> = LazyLock::new(|| {
-    let tokens = web::Tokens(vec![Secret(CLUSTER_TOKEN.into())]);
-    Arc::new(web::HttpAccess { tokens, has_remote_page: true, ..web::HttpAccess::default() })
+static ACCESS: LazyLock<Arc<http::HttpAccess>> = LazyLock::new(|| {
+    let tokens = http::Tokens(vec![Secret(CLUSTER_TOKEN.into())]);
+    Arc::new(http::HttpAccess { tokens, has_remote_page: true, ..http::HttpAccess::default() })
 });
 
 pub struct Connection {
@@ -35,7 +35,9 @@ pub fn accept(node: &Node, protocol: Protocol, address: IpAddr) -> ClientProtoco
     if protocol == Protocol::Native {
         return ClientProtocol::Native(native::NativeProtocol::default());
     }
-    ClientProtocol::Web(web::HttpProtocol::new(Arc::clone(&ACCESS), (address, Origin::of(address)), node.auth()).into())
+    ClientProtocol::Web(
+        http::HttpProtocol::new(Arc::clone(&ACCESS), (address, Origin::of(address)), node.auth()).into(),
+    )
 }
 
 impl World {

@@ -1,9 +1,9 @@
 //! Checks successful account changes: a client must have requested each one, and the model must permit that request.
 
 use syncnet::chat::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
-use syncnet::talk::{AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, SecretString};
+use syncnet::model::{AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, SecretString};
+use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{AccountId, LogIndex};
-use syncnet::wire::auth::{invitation_id, key_id};
 
 use super::model::{Account, Context, Credential, Invitation, Key, Model, Permission, are_confusable};
 use super::requests::{Requests, key_number};

@@ -38,10 +38,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use syncnet::config::Config;
-use syncnet::rng::Rng;
-use syncnet::talk::{AuthMode, KeySecret, Operation, Request};
+use syncnet::model::{AuthMode, KeySecret, Operation, Request};
+use syncnet::protocol::wire::auth::operator_key;
 use syncnet::types::{ConnId, SessionId, Span};
-use syncnet::wire::auth::operator_key;
+use syncnet::util::rng::Rng;
 
 use super::plan::Delay;
 use super::world::{SimEvent, World};

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::talk::{AccountRole, AuthMode, RoomRole, Scope};
+use syncnet::model::{AccountRole, AuthMode, RoomRole, Scope};
 use syncnet::types::{AccountId, LogIndex, RoomId};
 
 /// A key of the workload's pool. Its secret is this byte, repeated.

@@ -1,6 +1,6 @@
 //! Checks successful room operations against the model, and applies them to it.
 
-use syncnet::talk::{Name, Operation, Outcome, RoomChange, RoomRole};
+use syncnet::model::{Name, Operation, Outcome, RoomChange, RoomRole};
 use syncnet::types::{AccountId, RoomId};
 
 use super::model::{Context, Credential, Model, Permission, Room, RoomKind};

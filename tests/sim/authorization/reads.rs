@@ -1,6 +1,6 @@
 //! Checks what a server has disclosed to a client against the model at that server's applied position.
 
-use syncnet::talk::{AccountRequest, AccountRole, AdminRequest, Request, RoomEvent};
+use syncnet::model::{AccountRequest, AccountRole, AdminRequest, Request, RoomEvent};
 use syncnet::types::{Lamport, LogIndex, RoomId};
 
 use super::checker::Checker;

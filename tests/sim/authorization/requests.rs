@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use syncnet::chat::command::KeyId;
-use syncnet::talk::{AccountRequest, AuthMode};
+use syncnet::model::{AccountRequest, AuthMode};
+use syncnet::protocol::wire::auth::key_id;
 use syncnet::types::{LogIndex, RoomId};
-use syncnet::wire::auth::key_id;
 
 use super::model::{Credential, KeyNumber};
 

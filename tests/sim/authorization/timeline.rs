@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::programs::backlog::{Backlog, replaces};
-use syncnet::talk::{Amendment, RoomEvent};
+use syncnet::cli::commands::backlog::{Backlog, replaces};
+use syncnet::model::{Amendment, RoomEvent};
 use syncnet::types::{AccountId, LogIndex, Position, Seq};
 
 use super::model::{Context, Credential, Key, KeyNumber, Model, Permission};

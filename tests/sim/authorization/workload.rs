@@ -1,13 +1,13 @@
 //! Random requests. All values come from tiny pools, so that they collide. The model only biases the choice towards
 //! requests that can succeed; any client may send any request.
 
-use syncnet::rng::Rng;
-use syncnet::talk::{
+use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, IdempotencyKey, KeySecret, KeySpec, Notice,
     Operation, Request, RoomChange, RoomRole, Scope, Search, SecretString, StartAt, StopAt, TokenScope,
 };
+use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, Position, RoomId, Seq};
-use syncnet::wire::auth::{invitation_id, key_id};
+use syncnet::util::rng::Rng;
 
 use super::checker::Checker;
 use super::client::Client;

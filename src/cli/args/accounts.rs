@@ -1,0 +1,537 @@
+//! Command-line parsing for account commands: the user's own account in `syncnet`, administration in `syncnetctl`.
+
+use std::path::PathBuf;
+
+use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Table, UsageError, bench};
+use crate::model::{AccountRole, Scope};
+use crate::types::Network;
+
+const PASSWORD_FILE: Opt = Opt::value(
+    "password-file",
+    "FILE",
+    "Read the password from FILE, - for stdin [default: SYNCNET_PASSWORD, or prompt]",
+);
+/// 100 years.
+const DAYS_MAX: u64 = 36_500;
+const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
+const CONFIG: Opt = Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
+
+/// `syncnet login`.
+pub static LOGIN: Table = Table {
+    name: "syncnet login",
+    summary: "Log in to your account and stay logged in on this machine",
+    usage: &["[OPTIONS] [NAME]"],
+    options: &[
+        &[
+            Opt::flag("new", "Create the account, keeping a name that you already hold as a guest"),
+            Opt::value("invitation", "CODE", "Invitation code for a new account (implies --new)"),
+            Opt::value("label", "TEXT", "Label for this machine's login key [default: hostname]"),
+            PASSWORD_FILE,
+        ],
+        CLIENT_OPTIONS,
+    ],
+    subcommands: &[],
+    notes: CLIENT_NOTES,
+    misuse: 2,
+};
+
+/// `syncnet logout`.
+pub static LOGOUT: Table = Table {
+    name: "syncnet logout",
+    summary: "Log out on this machine",
+    usage: &["[OPTIONS]"],
+    options: &[CLIENT_OPTIONS],
+    subcommands: &[],
+    notes: CLIENT_NOTES,
+    misuse: 2,
+};
+
+/// `syncnet password`.
+pub static PASSWORD: Table = Table {
+    name: "syncnet password",
+    summary: "Change your account's password",
+    usage: &["[OPTIONS]"],
+    options: &[
+        &[Opt::value(
+            "password-file",
+            "FILE",
+            "Read old and new password from FILE, one per line; - for stdin [default: prompt]",
+        )],
+        CLIENT_OPTIONS,
+    ],
+    subcommands: &[],
+    notes: CLIENT_NOTES,
+    misuse: 2,
+};
+
+/// `syncnet token`, which requires a subcommand.
+pub static TOKEN: Table = Table {
+    name: "syncnet token",
+    summary: "Manage your tokens for scripts, HTTP clients and other machines",
+    usage: &["new [OPTIONS] LABEL", "list [OPTIONS]", "revoke [OPTIONS] ID|LABEL"],
+    options: &[CLIENT_OPTIONS],
+    subcommands: &[
+        ("new", "Create a token and print it once"),
+        ("list", "List your login keys and tokens"),
+        ("revoke", "Revoke a token or login key"),
+    ],
+    notes: CLIENT_NOTES,
+    misuse: 2,
+};
+
+/// `syncnet token new`.
+pub static TOKEN_NEW: Table = Table {
+    name: "syncnet token new",
+    summary: "Create a token for SYNCNET_TOKEN or the HTTP API and print it once",
+    usage: &["[OPTIONS] LABEL"],
+    options: &[
+        &[
+            Opt::value("scope", "SCOPE", "Token scope: read, write or all [default: write]"),
+            Opt::value("room", "ROOM", "Restrict the token to ROOM (repeatable)"),
+            Opt::value("days", "N", "Expire after N days [default: never]"),
+        ],
+        CLIENT_OPTIONS,
+    ],
+    subcommands: &[],
+    notes: CLIENT_NOTES,
+    misuse: 2,
+};
+
+/// `syncnet token list`.
+pub static TOKEN_LIST: Table = Table {
+    name: "syncnet token list",
+    summary: "List your login keys and tokens, and when each was last used",
+    usage: &["[OPTIONS]"],
+    options: &[CLIENT_OPTIONS],
+    subcommands: &[],
+    notes: CLIENT_NOTES,
+    misuse: 2,
+};
+
+/// `syncnet token revoke`.
+pub static TOKEN_REVOKE: Table = Table {
+    name: "syncnet token revoke",
+    summary: "Revoke one of your tokens or login keys immediately",
+    usage: &["[OPTIONS] ID|LABEL"],
+    options: &[CLIENT_OPTIONS],
+    subcommands: &[],
+    notes: CLIENT_NOTES,
+    misuse: 2,
+};
+
+/// A `syncnet` command for the user's own account.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AccountCommand {
+    Login { name: Option<String>, is_new: bool, invitation: String, label: Option<String>, password: Option<PathBuf> },
+    Logout,
+    Password { password: Option<PathBuf> },
+    NewToken { label: String, scope: Scope, rooms: Vec<String>, days: Option<u64> },
+    Tokens,
+    Revoke { which: String },
+}
+
+/// Looks up the account subcommand `word` of `table`, for `syncnet`.
+pub(super) fn account_table(table: &Table, word: &str) -> Option<&'static Table> {
+    match (table.name, word) {
+        ("syncnet", "login") => Some(&LOGIN),
+        ("syncnet", "logout") => Some(&LOGOUT),
+        ("syncnet", "password") => Some(&PASSWORD),
+        ("syncnet", "token") => Some(&TOKEN),
+        ("syncnet token", "new") => Some(&TOKEN_NEW),
+        ("syncnet token", "list") => Some(&TOKEN_LIST),
+        ("syncnet token", "revoke") => Some(&TOKEN_REVOKE),
+        _ => None,
+    }
+}
+
+/// Parses a `syncnet` account command. Returns `None` if `table` is for another command.
+pub(super) fn parse_account(table: &Table, found: &Matches) -> Result<Option<AccountCommand>, UsageError> {
+    let mut rest = table.positionals(found)?.into_iter();
+    let text = |long: &str| found.last(long).map(|value| table.text(long, value)).transpose();
+    let password = found.last("password-file").map(PathBuf::from);
+    let command = if table == &LOGIN {
+        let (is_new, invitation, label) = (found.flag("new"), text("invitation")?, text("label")?);
+        let is_new = is_new || invitation.is_some();
+        AccountCommand::Login { name: rest.next(), is_new, invitation: invitation.unwrap_or_default(), label, password }
+    } else if table == &LOGOUT {
+        AccountCommand::Logout
+    } else if table == &PASSWORD {
+        AccountCommand::Password { password }
+    } else if table == &TOKEN_NEW {
+        let scope = match text("scope")? {
+            None => Scope::Write,
+            Some(name) => {
+                let found = Scope::ALL.into_iter().find(|scope| scope.name() == name);
+                found.ok_or_else(|| table.usage_error(format!("--scope {name:?} must be read, write or all")))?
+            }
+        };
+        let rooms = found.all("room").map(|value| table.text("room", value)).collect::<Result<_, _>>()?;
+        let label =
+            rest.next().ok_or_else(|| table.usage_error("LABEL is missing; it describes what the token is for"))?;
+        AccountCommand::NewToken { label, scope, rooms, days: days(table, found)? }
+    } else if table == &TOKEN_LIST {
+        AccountCommand::Tokens
+    } else if table == &TOKEN_REVOKE {
+        let which = rest
+            .next()
+            .ok_or_else(|| table.usage_error("ID or LABEL is missing; run `syncnet token list` to find it"))?;
+        AccountCommand::Revoke { which }
+    } else if table == &TOKEN {
+        return Err(table.usage_error("missing command: expected new, list or revoke"));
+    } else {
+        return Ok(None);
+    };
+    table.reject_extra(rest.map(Into::into))?;
+    Ok(Some(command))
+}
+
+/// `syncnetctl user`, which requires a subcommand.
+pub static USER: Table = Table {
+    name: "syncnetctl user",
+    summary: "Manage user accounts",
+    usage: &["list|add|suspend|restore|promote|demote|password|delete [OPTIONS] [NAME]"],
+    options: &[&[AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[
+        ("list", "List all accounts"),
+        ("add", "Create an account"),
+        ("suspend", "Block an account until it is restored"),
+        ("restore", "Lift a suspension"),
+        ("promote", "Make an account an administrator"),
+        ("demote", "Make an administrator a regular member"),
+        ("password", "Set an account's password"),
+        ("delete", "Delete an account and release its name"),
+    ],
+    notes: "Requires an administrator account or read access to the cluster secret.",
+    misuse: 2,
+};
+
+/// `syncnetctl user add`.
+pub static USER_ADD: Table = Table {
+    name: "syncnetctl user add",
+    summary: "Create an account; repeating this with the same password succeeds",
+    usage: &["[OPTIONS] NAME"],
+    options: &[
+        &[Opt::flag("admin", "Make the account an administrator"), PASSWORD_FILE, AS_JSON, CONFIG],
+        bench::COMMON,
+    ],
+    subcommands: &[],
+    notes: "",
+    misuse: 2,
+};
+
+/// `syncnetctl user password`.
+pub static USER_PASSWORD: Table = Table {
+    name: "syncnetctl user password",
+    summary: "Set an account's password; its keys stay valid unless you revoke them",
+    usage: &["[OPTIONS] NAME"],
+    options: &[
+        &[Opt::flag("revoke-keys", "Also revoke the account's login keys and tokens"), PASSWORD_FILE, AS_JSON, CONFIG],
+        bench::COMMON,
+    ],
+    subcommands: &[],
+    notes: "",
+    misuse: 2,
+};
+
+/// `syncnetctl invite`, which requires a subcommand.
+pub static INVITE: Table = Table {
+    name: "syncnetctl invite",
+    summary: "Manage invitations to create an account",
+    usage: &["new|list|revoke [OPTIONS] [ID]"],
+    options: &[&[AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[
+        ("new", "Create an invitation and print its code once"),
+        ("list", "List open invitations"),
+        ("revoke", "Revoke an invitation"),
+    ],
+    notes: "",
+    misuse: 2,
+};
+
+/// `syncnetctl invite new`.
+pub static INVITE_NEW: Table = Table {
+    name: "syncnetctl invite new",
+    summary: "Create an invitation and print its code once",
+    usage: &["[OPTIONS]"],
+    options: &[
+        &[
+            Opt::value("uses", "N", "Maximum number of uses [default: 1]"),
+            Opt::value("days", "N", "Expire after N days [default: 7]"),
+            AS_JSON,
+            CONFIG,
+        ],
+        bench::COMMON,
+    ],
+    subcommands: &[],
+    notes: "",
+    misuse: 2,
+};
+
+/// `syncnetctl token`, which requires a subcommand.
+pub static KEYS: Table = Table {
+    name: "syncnetctl token",
+    summary: "Manage an account's login keys and tokens",
+    usage: &["list [OPTIONS] NAME|--all", "revoke [OPTIONS] NAME ID|LABEL"],
+    options: &[&[AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[("list", "List login keys and tokens"), ("revoke", "Revoke a token or login key immediately")],
+    notes: "",
+    misuse: 2,
+};
+
+/// `syncnetctl token list`.
+pub static KEYS_LIST: Table = Table {
+    name: "syncnetctl token list",
+    summary: "List the login keys and tokens of one account or of all accounts",
+    usage: &["[OPTIONS] NAME", "[OPTIONS] --all"],
+    options: &[
+        &[Opt::flag("all", "List the keys of all accounts, with their creation time"), AS_JSON, CONFIG],
+        bench::COMMON,
+    ],
+    subcommands: &[],
+    notes: "",
+    misuse: 2,
+};
+
+/// `syncnetctl ban`, which requires a subcommand.
+pub static BAN: Table = Table {
+    name: "syncnetctl ban",
+    summary: "Block connections from IP addresses or networks",
+    usage: &["add|list|remove [OPTIONS] [NETWORK]"],
+    options: &[&[AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[("add", "Ban a network"), ("list", "List banned networks"), ("remove", "Lift a ban")],
+    notes: "NETWORK is an IP address or a CIDR range, such as 192.0.2.0/24 or 2001:db8::/48.",
+    misuse: 2,
+};
+
+/// `syncnetctl ban add`.
+pub static BAN_ADD: Table = Table {
+    name: "syncnetctl ban add",
+    summary: "Ban a network and close its connections",
+    usage: &["[OPTIONS] NETWORK"],
+    options: &[&[Opt::value("days", "N", "Expire after N days [default: never]"), AS_JSON, CONFIG], bench::COMMON],
+    subcommands: &[],
+    notes: "NETWORK is an IP address or a CIDR range, such as 192.0.2.0/24 or 2001:db8::/48.",
+    misuse: 2,
+};
+
+/// `syncnetctl audit`.
+pub static AUDIT: Table = Table {
+    name: "syncnetctl audit",
+    summary: "Show the audit log of administrative actions",
+    usage: &["[OPTIONS]"],
+    options: &[
+        &[
+            Opt::value("last", "N", "Show only the last N entries"),
+            Opt::flag("follow", "Keep printing new entries"),
+            AS_JSON,
+            CONFIG,
+        ],
+        bench::COMMON,
+    ],
+    subcommands: &[],
+    notes: "",
+    misuse: 2,
+};
+
+/// A `syncnetctl` administration command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AdminCommand {
+    Users,
+    Add { name: String, rank: AccountRole, password: PasswordSource },
+    Suspend { name: String, is_suspended: bool },
+    Rank { name: String, rank: AccountRole },
+    Password { name: String, password: PasswordSource },
+    Delete { name: String },
+    Invite { uses: u32, days: u64 },
+    Invitations,
+    Uninvite { which: String },
+    Ban { network: Network, days: Option<u64> },
+    Bans,
+    Unban { network: Network },
+    Keys { name: String },
+    Revoke { name: String, which: String },
+    Audit { last: Option<u32>, follow: bool },
+    AllKeys,
+    PasswordAndRevoke { name: String, password: PasswordSource },
+}
+
+/// Where to read a password from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PasswordSource {
+    /// `SYNCNET_PASSWORD`, or an interactive prompt.
+    Asked,
+    File(PathBuf),
+}
+
+/// Parses `--days`, a validity period.
+fn days(table: &Table, matches: &Matches) -> Result<Option<u64>, UsageError> {
+    let days = table.number(matches, "days")?;
+    let is_out_of_range = |days: &u64| !(1..=DAYS_MAX).contains(days);
+    days.filter(is_out_of_range)
+        .map_or(Ok(days), |days| Err(table.usage_error(format!("--days {days} must be between 1 and {DAYS_MAX}"))))
+}
+
+/// Looks up the administration subcommand `word` of `table`, for `syncnetctl`.
+pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
+    match (table.name, word) {
+        ("syncnetctl", "user") => Some(&USER),
+        ("syncnetctl", "invite") => Some(&INVITE),
+        ("syncnetctl", "token") => Some(&KEYS),
+        ("syncnetctl", "ban") => Some(&BAN),
+        ("syncnetctl", "audit") => Some(&AUDIT),
+        ("syncnetctl user", "add") => Some(&USER_ADD),
+        ("syncnetctl user", "password") => Some(&USER_PASSWORD),
+        ("syncnetctl invite", "new") => Some(&INVITE_NEW),
+        ("syncnetctl token", "list") => Some(&KEYS_LIST),
+        ("syncnetctl ban", "add") => Some(&BAN_ADD),
+        _ => None,
+    }
+}
+
+/// Parses an administration command. Returns `None` if `table` is for another command.
+pub(super) fn parse_admin(table: &Table, matches: &mut Matches) -> Result<Option<AdminCommand>, UsageError> {
+    let is_group = [&USER, &INVITE, &KEYS, &BAN].contains(&table);
+    if !is_group && ![&USER_ADD, &USER_PASSWORD, &INVITE_NEW, &KEYS_LIST, &BAN_ADD, &AUDIT].contains(&table) {
+        return Ok(None);
+    }
+    let mut rest = table.positionals(matches)?.into_iter();
+    matches.positional.clear();
+    let verb = if is_group { rest.next().unwrap_or_default() } else { String::new() };
+    let mut word = |what: &str| rest.next().ok_or_else(|| table.usage_error(format!("{what} is missing")));
+    let password = match matches.last("password-file") {
+        Some(file) => PasswordSource::File(file.into()),
+        None => PasswordSource::Asked,
+    };
+    let uses = || {
+        let uses = table.number(matches, "uses")?.unwrap_or(1);
+        let is_positive = |uses: &u32| *uses > 0;
+        u32::try_from(uses)
+            .ok()
+            .filter(is_positive)
+            .ok_or_else(|| table.usage_error(format!("--uses {uses} is out of range")))
+    };
+    let network = |text: String| text.parse::<Network>().map_err(|error| table.usage_error(error));
+    let admin = match (table.name, verb.as_str()) {
+        ("syncnetctl user add", _) => {
+            let rank = if matches.flag("admin") { AccountRole::Administrator } else { AccountRole::Member };
+            AdminCommand::Add { name: word("NAME")?, rank, password }
+        }
+        ("syncnetctl user password", _) if matches.flag("revoke-keys") => {
+            AdminCommand::PasswordAndRevoke { name: word("NAME")?, password }
+        }
+        ("syncnetctl user password", _) => AdminCommand::Password { name: word("NAME")?, password },
+        ("syncnetctl invite new", _) => {
+            AdminCommand::Invite { uses: uses()?, days: days(table, matches)?.unwrap_or(7) }
+        }
+        ("syncnetctl audit", _) => {
+            let last = table.number(matches, "last")?.map(|last| u32::try_from(last).unwrap_or(u32::MAX));
+            AdminCommand::Audit { last, follow: matches.flag("follow") }
+        }
+        ("syncnetctl user", "list") => AdminCommand::Users,
+        ("syncnetctl user", "suspend") => AdminCommand::Suspend { name: word("NAME")?, is_suspended: true },
+        ("syncnetctl user", "restore") => AdminCommand::Suspend { name: word("NAME")?, is_suspended: false },
+        ("syncnetctl user", "promote") => AdminCommand::Rank { name: word("NAME")?, rank: AccountRole::Administrator },
+        ("syncnetctl user", "demote") => AdminCommand::Rank { name: word("NAME")?, rank: AccountRole::Member },
+        ("syncnetctl user", "delete") => AdminCommand::Delete { name: word("NAME")? },
+        ("syncnetctl invite", "list") => AdminCommand::Invitations,
+        ("syncnetctl invite", "revoke") => AdminCommand::Uninvite { which: word("ID")? },
+        ("syncnetctl ban add", _) => {
+            AdminCommand::Ban { network: network(word("NETWORK")?)?, days: days(table, matches)? }
+        }
+        ("syncnetctl ban", "list") => AdminCommand::Bans,
+        ("syncnetctl ban", "remove") => AdminCommand::Unban { network: network(word("NETWORK")?)? },
+        ("syncnetctl token list", _) if matches.flag("all") => AdminCommand::AllKeys,
+        ("syncnetctl token list", _) | ("syncnetctl token", "list") => {
+            AdminCommand::Keys { name: word("NAME or --all")? }
+        }
+        ("syncnetctl token", "revoke") => AdminCommand::Revoke { name: word("NAME")?, which: word("ID or LABEL")? },
+        _ => {
+            let verbs: Vec<&str> = table.subcommands.iter().map(|(name, _)| *name).collect();
+            return Err(table.usage_error(format!("missing or unknown command: expected one of {}", verbs.join(", "))));
+        }
+    };
+    table.reject_extra(rest.map(Into::into))?;
+    Ok(Some(admin))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ffi::OsString;
+
+    use super::*;
+    use crate::cli::args::{Parsed, syncnet, syncnetctl};
+
+    fn split(line: &str) -> impl Iterator<Item = OsString> {
+        line.split_whitespace().map(OsString::from)
+    }
+
+    #[test]
+    fn parses_account_commands() {
+        let command = |line: &str| match syncnet::parse(split(line)) {
+            Ok(Parsed::Run(args)) => match args.command {
+                syncnet::Command::Own(command) => Ok(command),
+                other => panic!("{line}: {other:?}"),
+            },
+            Err(error) => Err(error.text),
+            other => panic!("{line}: {other:?}"),
+        };
+        let login = |name: Option<&str>, is_new, invitation: &str| AccountCommand::Login {
+            name: name.map(str::to_string),
+            is_new,
+            invitation: invitation.to_string(),
+            label: None,
+            password: None,
+        };
+        assert_eq!(command("login"), Ok(login(None, false, "")));
+        assert_eq!(command("login ann --new"), Ok(login(Some("ann"), true, "")));
+        assert_eq!(command("login ann --invitation AB-CD"), Ok(login(Some("ann"), true, "AB-CD")));
+        assert_eq!(command("logout"), Ok(AccountCommand::Logout));
+        let (label, rooms) = ("ci".to_string(), vec!["ops".to_string()]);
+        let token = AccountCommand::NewToken { label, scope: Scope::Read, rooms, days: Some(30) };
+        assert_eq!(command("token new --scope read --room ops --days 30 ci"), Ok(token));
+        assert_eq!(command("token list"), Ok(AccountCommand::Tokens));
+        assert_eq!(command("token revoke ci"), Ok(AccountCommand::Revoke { which: "ci".to_string() }));
+        for bad in [
+            "token",
+            "token new",
+            "token new --scope some ci",
+            "token new --days 0 ci",
+            "token revoke",
+            "logout now",
+            "login a b",
+        ] {
+            assert!(command(bad).unwrap_err().contains("--help"), "{bad}");
+        }
+    }
+
+    #[test]
+    fn parses_admin_commands() {
+        let admin = |line: &str| match syncnetctl::parse(split(line)) {
+            Ok(Parsed::Run(args)) => match args.command {
+                syncnetctl::Command::Admin { admin, .. } => Ok(admin),
+                other => panic!("{line}: {other:?}"),
+            },
+            Err(error) => Err(error.text),
+            other => panic!("{line}: {other:?}"),
+        };
+        let name = "ann".to_string();
+        let (rank, password) = (AccountRole::Administrator, PasswordSource::File("p".into()));
+        let add = AdminCommand::Add { name: name.clone(), rank, password };
+        assert_eq!(admin("user add ann --admin --password-file p"), Ok(add));
+        assert_eq!(admin("user list --json"), Ok(AdminCommand::Users));
+        assert_eq!(admin("user suspend ann"), Ok(AdminCommand::Suspend { name: name.clone(), is_suspended: true }));
+        assert_eq!(admin("user demote ann"), Ok(AdminCommand::Rank { name: name.clone(), rank: AccountRole::Member }));
+        assert_eq!(admin("invite new --uses 5"), Ok(AdminCommand::Invite { uses: 5, days: 7 }));
+        assert_eq!(admin("token revoke ann ci"), Ok(AdminCommand::Revoke { name, which: "ci".to_string() }));
+        let network: Network = "192.0.2.0/24".parse().unwrap();
+        assert_eq!(admin("ban add 192.0.2.9/24 --days 3"), Ok(AdminCommand::Ban { network, days: Some(3) }));
+        assert_eq!(admin("ban remove 192.0.2.0/24"), Ok(AdminCommand::Unban { network }));
+        assert!(admin("ban add office").unwrap_err().contains("\"office\" is not a valid IP address"));
+        assert_eq!(admin("audit --last 5"), Ok(AdminCommand::Audit { last: Some(5), follow: false }));
+        for bad in
+            ["user", "user ad ann", "user add", "user delete", "invite", "invite new --uses 0", "token list", "audit x"]
+        {
+            assert!(admin(bad).unwrap_err().contains("--help"), "{bad}");
+        }
+    }
+}

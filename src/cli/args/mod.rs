@@ -1,0 +1,452 @@
+//! Command-line parsing. Each command has one option table that drives both the parser and `--help`, so the two cannot
+//! disagree. The typed arguments of each program are in its own submodule.
+
+pub mod accounts;
+pub mod bench;
+pub mod syncnet;
+pub mod syncnetctl;
+pub mod syncnetd;
+
+use lexopt::{Arg, Parser};
+use std::ffi::{OsStr, OsString};
+use std::fmt;
+
+use crate::client::settings::host_port;
+use crate::config::edit_distance;
+use crate::tls::trust::TlsMode;
+use crate::types::Span;
+
+/// A command-line option.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Opt {
+    /// Long name, without the leading dashes.
+    pub long: &'static str,
+    /// Single-letter alias.
+    pub short: Option<char>,
+    /// Value placeholder shown in the help; `None` for a flag.
+    pub value: Option<&'static str>,
+    /// One-line description shown in the help.
+    pub help: &'static str,
+}
+
+impl Opt {
+    /// Defines an option that takes no value.
+    #[must_use]
+    pub const fn flag(long: &'static str, help: &'static str) -> Opt {
+        Opt { long, short: None, value: None, help }
+    }
+
+    /// Defines an option that takes a value.
+    #[must_use]
+    pub const fn value(long: &'static str, value: &'static str, help: &'static str) -> Opt {
+        Opt { long, short: None, value: Some(value), help }
+    }
+
+    /// Adds a short alias.
+    #[must_use]
+    pub const fn or(self, short: char) -> Opt {
+        Opt { short: Some(short), ..self }
+    }
+}
+
+/// Server verification option, shared by all client programs.
+const TLS: Opt =
+    Opt::value("tls", "MODE", "Verify servers by: system, a CA file, sha256:HEX or off [default: config, or off]");
+
+/// Options shared by all `syncnet` subcommands.
+const CLIENT_OPTIONS: &[Opt] = &[
+    Opt::value("server", "HOST:PORT", "Server to try first (repeatable)").or('s'),
+    Opt::flag("only", "Use only the given servers, not others discovered from them"),
+    Opt::value("user", "NAME", "User name [default: SYNCNET_USER, client config, or login name]").or('u'),
+    Opt::flag("json", "Print one JSON object per line"),
+    Opt::value("timeout", "SECS", "Timeout in seconds, 0 for none [default: 60; none when chatting or following]"),
+    TLS,
+    Opt::value("config", "FILE", "Client config file [default: $XDG_CONFIG_HOME/syncnet/client.toml]"),
+];
+
+/// Help footer shared by all `syncnet` subcommands.
+const CLIENT_NOTES: &str = "\
+Environment: SYNCNET_SERVERS (like -s; comma- or space-separated), SYNCNET_USER, SYNCNET_KEY_FILE,
+SYNCNET_TOKEN, SYNCNET_TLS.
+Exit codes: 0 success, 1 request rejected, 2 usage error, 3 no server reachable, 4 no quorum, 5 name or
+password rejected, 6 outcome unknown (sent but not acknowledged in time).";
+
+/// Options that every command accepts.
+pub const GLOBAL_OPTIONS: &[Opt] =
+    &[Opt::flag("help", "Print help").or('h'), Opt::flag("version", "Print version").or('V')];
+
+/// The option tables of each program, top-level command first, so that tests can check all of them.
+pub static PROGRAMS: [&[&Table]; 3] = [
+    &[&syncnetd::TABLE],
+    &[
+        &syncnet::CHAT,
+        &syncnet::SEND,
+        &syncnet::TAIL,
+        &syncnet::SEARCH,
+        &accounts::LOGIN,
+        &accounts::LOGOUT,
+        &accounts::PASSWORD,
+        &accounts::TOKEN,
+        &accounts::TOKEN_NEW,
+        &accounts::TOKEN_LIST,
+        &accounts::TOKEN_REVOKE,
+    ],
+    &[
+        &syncnetctl::MAIN,
+        &syncnetctl::STATUS,
+        &syncnetctl::CHECK,
+        &syncnetctl::WATCH,
+        &syncnetctl::DEMO,
+        &syncnetctl::LOG,
+        &syncnetctl::VERIFY,
+        &syncnetctl::DUMP,
+        &accounts::USER,
+        &accounts::USER_ADD,
+        &accounts::USER_PASSWORD,
+        &accounts::INVITE,
+        &accounts::INVITE_NEW,
+        &accounts::BAN,
+        &accounts::BAN_ADD,
+        &accounts::KEYS,
+        &accounts::KEYS_LIST,
+        &accounts::AUDIT,
+        &syncnetctl::CERT,
+        &bench::BENCH,
+        &bench::PUBLISH,
+        &bench::FANOUT,
+        &bench::FAILOVER,
+        &bench::IDLE,
+    ],
+];
+
+/// Describes a program or subcommand: its options and its help text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Table {
+    /// Full command name, such as `syncnet token new`.
+    pub name: &'static str,
+    /// One-line description.
+    pub summary: &'static str,
+    /// Usage lines, without the command name.
+    pub usage: &'static [&'static str],
+    /// Option groups.
+    pub options: &'static [&'static [Opt]],
+    /// Subcommands as (name, description).
+    pub subcommands: &'static [(&'static str, &'static str)],
+    /// Text printed at the end of the help.
+    pub notes: &'static str,
+    /// Exit code for usage errors.
+    pub misuse: u8,
+}
+
+/// The result of parsing a valid command line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Parsed<A> {
+    /// Run the program with these arguments.
+    Run(A),
+    /// Print this help or version text to stdout and exit with 0.
+    Print(String),
+}
+
+/// An invalid command line. Its text is meant for stderr.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UsageError {
+    /// Names the offending argument and points to `--help`.
+    pub text: String,
+    /// Exit code.
+    pub code: u8,
+}
+
+impl fmt::Display for UsageError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+impl std::error::Error for UsageError {}
+
+/// The options and positional arguments of a command line, in order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Matches {
+    options: Vec<(&'static Opt, Option<OsString>)>,
+    positional: Vec<OsString>,
+}
+
+impl Matches {
+    fn flag(&self, long: &str) -> bool {
+        self.options.iter().any(|(opt, _)| opt.long == long)
+    }
+
+    /// Returns all values of a repeatable option.
+    fn all(&self, long: &str) -> impl Iterator<Item = &OsString> {
+        let long = long.to_string();
+        self.options.iter().filter(move |(opt, _)| opt.long == long).filter_map(|(_, value)| value.as_ref())
+    }
+
+    /// Returns an option's value; the last occurrence wins.
+    fn last(&self, long: &str) -> Option<&OsString> {
+        self.all(long).last()
+    }
+}
+
+impl Table {
+    /// Returns all options, including `--help` and `--version`.
+    pub fn all_options(&self) -> impl Iterator<Item = &'static Opt> {
+        self.options.iter().copied().chain([GLOBAL_OPTIONS]).flatten()
+    }
+
+    /// Renders the `--help` text.
+    #[must_use]
+    pub fn help(&self) -> String {
+        let mut text = format!("{}: {}\n", self.name, self.summary);
+        for (n, usage) in self.usage.iter().enumerate() {
+            let lead = if n == 0 { "\nUsage: " } else { "       " };
+            text += &format!("{lead}{} {usage}\n", self.name);
+        }
+        let left = |opt: &Opt| {
+            let short = opt.short.map_or("    ".to_string(), |c| format!("-{c}, "));
+            let value = opt.value.map_or(String::new(), |value| format!(" {value}"));
+            format!("{short}--{}{value}", opt.long)
+        };
+        if !self.subcommands.is_empty() {
+            text += "\nCommands:\n";
+            let width = self.subcommands.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
+            for (name, what) in self.subcommands {
+                text += &format!("  {name:width$}  {what}\n");
+            }
+        }
+        text += "\nOptions:\n";
+        let width = self.all_options().map(|opt| left(opt).len()).max().unwrap_or(0);
+        for opt in self.all_options() {
+            text += &format!("  {:width$}  {}\n", left(opt), opt.help);
+        }
+        if !self.notes.is_empty() {
+            text += &format!("\n{}\n", self.notes);
+        }
+        text
+    }
+
+    fn usage_error(&self, message: impl fmt::Display) -> UsageError {
+        let program = self.name.split(' ').next().unwrap_or(self.name);
+        UsageError { text: format!("{program}: {message}; see {} --help", self.name), code: self.misuse }
+    }
+
+    fn option(&self, arg: &Arg) -> Result<&'static Opt, UsageError> {
+        let (option, flag) = match arg {
+            Arg::Short(c) => (self.all_options().find(|o| o.short == Some(*c)), format!("-{c}")),
+            Arg::Long(name) => (self.all_options().find(|o| o.long == *name), format!("--{name}")),
+            Arg::Value(_) => (None, String::new()),
+        };
+        option.ok_or_else(|| {
+            let closest = self
+                .all_options()
+                .map(|opt| (edit_distance(flag.trim_start_matches('-'), opt.long), opt.long))
+                .min()
+                .filter(|(distance, long)| flag.len() > 2 && *distance <= long.len() / 3 + 1);
+            let hint = closest.map_or(String::new(), |(_, long)| format!("; did you mean --{long}?"));
+            self.usage_error(format!("unknown option {flag}{hint}"))
+        })
+    }
+
+    /// Returns true if the command's trailing arguments are free text.
+    fn takes_text(&self) -> bool {
+        self.usage.iter().all(|usage| usage.ends_with("[TEXT...]"))
+    }
+
+    /// Returns true if `arg` starts with a dash but belongs to the free text. Within free text, only standalone options
+    /// (`-u`, `--user`, `--user=ann`) are recognized, because `-uann` cannot be distinguished from `-uplink is down`.
+    fn is_text(&self, arg: &OsStr) -> bool {
+        let arg = arg.to_string_lossy();
+        let Some(name) = arg.strip_prefix('-').filter(|name| !matches!(*name, "" | "-")) else {
+            return false;
+        };
+        let is_option = |opt: &Opt| match (name.strip_prefix('-'), opt.value) {
+            (None, _) => opt.short.is_some_and(|short| name.chars().eq([short])),
+            (Some(long), None) => long == opt.long,
+            (Some(long), Some(value)) => match long.split_once('=') {
+                None => long == opt.long,
+                // Only keys and file names may contain spaces.
+                Some((long, given)) => {
+                    long == opt.long && (matches!(value, "KEY" | "FILE") || !given.contains(char::is_whitespace))
+                }
+            },
+        };
+        !self.all_options().any(is_option)
+    }
+
+    /// Scans the arguments and returns the selected table with its matches, or with help or version text to print.
+    /// Leading positional arguments are offered to `subcommand`, which may switch to a nested table.
+    fn scan(
+        &'static self,
+        args: impl IntoIterator<Item = OsString>,
+        subcommand: impl Fn(&'static Table, &str) -> Option<&'static Table>,
+    ) -> Result<(&'static Table, Parsed<Matches>), UsageError> {
+        let mut table = self;
+        let mut matches = Matches::default();
+        let mut parser = Parser::from_args(args);
+        loop {
+            if table.takes_text()
+                && !matches.positional.is_empty()
+                && let Some(mut args) = parser.try_raw_args()
+                && let Some(text) = args.next_if(|arg| table.is_text(arg))
+            {
+                matches.positional.push(text);
+                continue;
+            }
+            let arg = match parser.next() {
+                Ok(Some(arg)) => arg,
+                Ok(None) => break,
+                Err(e) => return Err(table.usage_error(e)),
+            };
+            if let Arg::Value(word) = arg {
+                let first = matches.positional.is_empty();
+                match word.to_str().filter(|_| first).and_then(|word| subcommand(table, word)) {
+                    Some(other) => {
+                        table = other;
+                        // Options given before the subcommand must be valid for it too.
+                        for (opt, _) in &matches.options {
+                            table.option(&Arg::Long(opt.long))?;
+                        }
+                    }
+                    None => matches.positional.push(word),
+                }
+                continue;
+            }
+            let opt = table.option(&arg)?;
+            match opt.long {
+                "help" => return Ok((table, Parsed::Print(table.help()))),
+                "version" => {
+                    let program = table.name.split(' ').next().unwrap_or(table.name);
+                    let text = format!("{program} {}\n", env!("CARGO_PKG_VERSION"));
+                    return Ok((table, Parsed::Print(text)));
+                }
+                _ => {}
+            }
+            let value = match opt.value {
+                None => None,
+                Some(name) => {
+                    let missing =
+                        |_| table.usage_error(format!("--{} requires a value: --{} {name}", opt.long, opt.long));
+                    Some(parser.value().map_err(missing)?)
+                }
+            };
+            matches.options.push((opt, value));
+        }
+        Ok((table, Parsed::Run(matches)))
+    }
+
+    fn text(&self, long: &str, value: &OsString) -> Result<String, UsageError> {
+        let text = value.to_str().map(str::to_string);
+        text.ok_or_else(|| self.usage_error(format!("--{long} {value:?} is not valid UTF-8")))
+    }
+
+    /// Returns the positional arguments, which must be UTF-8.
+    fn positionals(&self, matches: &Matches) -> Result<Vec<String>, UsageError> {
+        let words = matches.positional.iter().map(|word| {
+            let text = word.to_str().map(str::to_string);
+            text.ok_or_else(|| self.usage_error(format!("{word:?} is not valid UTF-8")))
+        });
+        words.collect()
+    }
+
+    fn number(&self, matches: &Matches, long: &str) -> Result<Option<u64>, UsageError> {
+        let Some(value) = matches.last(long) else {
+            return Ok(None);
+        };
+        match value.to_str().and_then(|text| text.parse().ok()) {
+            Some(number) => Ok(Some(number)),
+            None => Err(self.usage_error(format!("--{long} {value:?} is not a non-negative integer"))),
+        }
+    }
+
+    /// Parses a duration in seconds, which may be fractional.
+    fn seconds(&self, matches: &Matches, long: &str) -> Result<Option<Span>, UsageError> {
+        let Some(value) = matches.last(long) else {
+            return Ok(None);
+        };
+        match value.to_str().and_then(|text| text.parse::<f64>().ok()) {
+            Some(seconds) if (0.0..=SECONDS_MAX).contains(&seconds) => {
+                // Round up so that a tiny duration does not become 0, which has a special meaning.
+                Ok(Some(Span::from_ms((seconds * 1000.0).ceil() as u64)))
+            }
+            _ => Err(self.usage_error(format!("--{long} {value:?} is not a number of seconds, such as 5 or 0.5"))),
+        }
+    }
+
+    /// Parses `--tls`.
+    fn tls(&self, matches: &Matches) -> Result<Option<TlsMode>, UsageError> {
+        let read =
+            |value| TlsMode::parse(&self.text("tls", value)?).map_err(|e| self.usage_error(format!("--tls: {e}")));
+        matches.last("tls").map(read).transpose()
+    }
+
+    /// Returns the validated `--server` values.
+    fn servers(&self, matches: &Matches) -> Result<Vec<String>, UsageError> {
+        let servers = matches.all("server").map(|value| {
+            let text = self.text("server", value)?;
+            host_port(&text).map_err(|e| self.usage_error(format!("--server {e}")))?;
+            Ok(text)
+        });
+        servers.collect()
+    }
+
+    fn reject_extra(&self, mut rest: impl Iterator<Item = OsString>) -> Result<(), UsageError> {
+        match rest.next() {
+            None => Ok(()),
+            Some(word) => Err(self.usage_error(format!("unexpected argument {word:?}"))),
+        }
+    }
+}
+
+/// Ten years. A longer duration is a typo and could overflow time arithmetic.
+const SECONDS_MAX: f64 = 315_360_000.0;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn help_lists_every_option_and_parser_accepts_it() {
+        for table in PROGRAMS.into_iter().flatten() {
+            let help = table.help();
+            for opt in table.all_options() {
+                let value = opt.value.map_or(String::new(), |value| format!(" {value}"));
+                assert!(help.contains(&format!("--{}{value}  ", opt.long)), "{}\n{help}", table.name);
+                assert_eq!(table.option(&Arg::Long(opt.long)), Ok(opt));
+                if let Some(short) = opt.short {
+                    assert!(help.contains(&format!("-{short}, --{}", opt.long)));
+                    assert_eq!(table.option(&Arg::Short(short)), Ok(opt));
+                }
+            }
+            assert!(help.lines().all(|line| line.chars().count() <= 110), "{help}");
+        }
+    }
+
+    #[test]
+    fn option_names_are_unique_per_table() {
+        for table in PROGRAMS.into_iter().flatten() {
+            let mut seen: Vec<String> = Vec::new();
+            for opt in table.all_options() {
+                for form in [Some(opt.long.to_string()), opt.short.map(String::from)].into_iter().flatten() {
+                    assert!(!seen.contains(&form), "{} {form}", table.name);
+                    seen.push(form);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn parses_host_and_port() {
+        assert_eq!(host_port("127.0.0.1:8000"), Ok(("127.0.0.1", 8000)));
+        assert_eq!(host_port("chat.example:1"), Ok(("chat.example", 1)));
+        assert_eq!(host_port("[::1]:8000"), Ok(("::1", 8000)));
+        for bad in ["", "host", "host:", ":8000", "host:0", "host:65536", "::1:8000", "ho st:1", "host:http"] {
+            let error = host_port(bad).unwrap_err();
+            assert!(error.contains(&format!("{bad:?}")) && error.contains("127.0.0.1:8000"), "{error}");
+        }
+        for (bad, advice) in
+            [("::1:8000", "brackets"), ("http://a:8000/", "scheme and path"), ("a:1,b:1", "separately")]
+        {
+            assert!(host_port(bad).unwrap_err().contains(advice), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,257 @@
+//! Benchmark setup and teardown: server discovery, connections, sessions, rooms and subscriptions.
+
+use super::frames::{RawPost, push_post};
+use super::net::Net;
+use super::{BenchContext, BenchError};
+use crate::cli::status::health::ServerRow;
+use crate::cli::status::query::{StatusClient, survey};
+use crate::client::key;
+use crate::limits;
+use crate::model::{Operation, OperationHeader, Outcome, Request, Response, Role, SequencedOperation, StartAt, StopAt};
+use crate::types::{ClientSeq, Lamport, Position, RoomId, SessionId};
+use crate::util::machine;
+
+/// File descriptors reserved for purposes other than connections.
+const SPARE_DESCRIPTORS: u64 = 64;
+
+/// The cluster under test and the servers that receive the load.
+#[derive(Clone, Debug)]
+pub struct TargetCluster {
+    /// The cluster name.
+    pub name: String,
+    /// The id and `host:port` of every server that responded.
+    pub servers: Vec<(String, String)>,
+    /// The `host:port` of the servers to connect to, used round-robin.
+    pub targets: Vec<String>,
+}
+
+impl TargetCluster {
+    /// Discovers the cluster. The load goes to the servers given on the command line, or otherwise to all servers,
+    /// starting with the leader.
+    ///
+    /// # Errors
+    /// Fails if no server responds.
+    pub fn discover(setup: &BenchContext<'_>) -> Result<TargetCluster, BenchError> {
+        let survey = survey(&setup.settings.servers, setup.timeout, &StatusClient::guest(setup.trust.clone()));
+        let Some(name) = survey.cluster else {
+            return Err(BenchError::no_response("no server responded; specify other servers with -s HOST:PORT"));
+        };
+        let mut online: Vec<&ServerRow> = survey.rows.iter().filter(|row| row.answer.is_some()).collect();
+        let is_leader = |row: &ServerRow| row.answer.as_ref().is_some_and(|response| response.role == Role::Leader);
+        online.sort_by_key(|row| !is_leader(row));
+        let targets = if setup.settings.explicit {
+            setup.settings.servers.clone()
+        } else {
+            online.iter().map(|row| row.address.clone()).collect()
+        };
+        online.sort_by_key(|row| row.ring);
+        let servers = online.iter().map(|row| (row.name.clone(), row.address.clone()));
+        Ok(TargetCluster { name, servers: servers.collect(), targets })
+    }
+
+    /// Opens `count` connections, round-robin across the targets, and sends a hello on each. Returns their ids.
+    ///
+    /// # Errors
+    /// Fails if a connection cannot be established.
+    pub fn connect(&self, net: &mut Net, count: usize) -> Result<Vec<usize>, BenchError> {
+        let wanted = count as u64 + SPARE_DESCRIPTORS;
+        let granted = machine::raise_descriptors(wanted);
+        if granted < wanted {
+            return Err(BenchError::failed(format!(
+                "{count} connections need {wanted} file descriptors, but the limit is {granted} (see ulimit \
+                     -Hn)"
+            )));
+        }
+        let hello = |_| Request::Hello { agent: format!("syncnetctl bench {}", env!("CARGO_PKG_VERSION")) };
+        let mut links = Vec::with_capacity(count);
+        while links.len() < count {
+            // Connect in batches that a server accepts within two iterations. Any more would overflow its accept queue
+            // and be retried only after a second.
+            let mut batch = Vec::new();
+            for n in links.len()..count.min(links.len() + 2 * limits::ACCEPTS_PER_ITERATION) {
+                let target = self.targets.get(n % self.targets.len().max(1));
+                batch.push(net.connect(target.map_or("", String::as_str))?);
+            }
+            net.request_all(&batch, hello, |_, response| matches!(response, Response::Welcome { .. }).then_some(()))?;
+            links.extend(batch);
+        }
+        Ok(links)
+    }
+}
+
+/// The session on a connection.
+#[derive(Clone, Debug)]
+pub struct BenchSession {
+    /// The session id.
+    pub id: SessionId,
+    /// The user name.
+    pub name: String,
+    /// The sequence number of the last command sent.
+    pub last: ClientSeq,
+    /// The sequence number of the last acknowledged command.
+    pub acknowledged: ClientSeq,
+    /// The highest Lamport time seen.
+    pub lamport: Lamport,
+}
+
+impl BenchSession {
+    /// Opens a session on each connection, named `bench-1`, `bench-2` and so on. All of them use the user's key, so the
+    /// names can be reused even if an earlier run did not exit cleanly.
+    ///
+    /// # Errors
+    /// Fails if the server rejects a request.
+    pub fn open(net: &mut Net, setup: &BenchContext<'_>, links: &[usize]) -> Result<Vec<BenchSession>, BenchError> {
+        let (key, note) = key::load(setup.settings.key_file.as_deref());
+        if let Some(note) = note {
+            super::print_error(&note);
+        }
+        let open = |n: usize| Request::Open {
+            is_guess: false,
+            name: format!("bench-{}", n + 1),
+            key,
+            secret: key::session_secret(),
+            lamport: Lamport(0),
+        };
+        net.request_all(links, open, |_, response| match response {
+            Response::Opened { session, last, name } => {
+                Some(BenchSession { id: session, name, last, acknowledged: last, lamport: Lamport(0) })
+            }
+            _ => None,
+        })
+    }
+
+    /// Appends the frame for a post with sequence number `seq`.
+    pub fn post(&self, seq: ClientSeq, room: RoomId, text: &[u8], out: &mut Vec<u8>) {
+        let post = RawPost {
+            session: self.id,
+            seq,
+            unacknowledged: self.acknowledged.next(),
+            lamport: self.lamport,
+            room,
+            user: &self.name,
+            text,
+        };
+        push_post(&post, out);
+    }
+
+    /// Returns the number of unacknowledged commands.
+    #[must_use]
+    pub fn outstanding(&self) -> u64 {
+        self.last.0 - self.acknowledged.0
+    }
+
+    fn head(&self) -> OperationHeader {
+        OperationHeader {
+            session: self.id,
+            seq: self.last.next(),
+            unacknowledged: self.acknowledged.next(),
+            lamport: self.lamport,
+        }
+    }
+}
+
+/// Submits an operation in each connection's session and waits for the outcomes.
+fn submit_all(
+    net: &mut Net,
+    links: &[usize],
+    sessions: &mut [BenchSession],
+    operation: &Operation<'static>,
+) -> Result<Vec<Outcome>, BenchError> {
+    let build_request = |n: usize| match sessions.get(n) {
+        Some(session) => Request::Act(SequencedOperation {
+            head: session.head(),
+            user: session.name.clone().into(),
+            act: operation.clone(),
+        }),
+        None => Request::Ping { id: 0 },
+    };
+    let wanted: Vec<ClientSeq> = sessions.iter().map(|session| session.last.next()).collect();
+    let outcomes = net.request_all(links, build_request, |n, response| match response {
+        Response::Acks(acks) => acks.into_iter().find(|ack| Some(&ack.seq) == wanted.get(n)).map(|ack| ack.outcome),
+        _ => None,
+    })?;
+    for session in sessions {
+        session.last = session.last.next();
+        session.acknowledged = session.last;
+    }
+    match outcomes.iter().find(|outcome| matches!(outcome, Outcome::Refused(_))) {
+        Some(Outcome::Refused(code)) => Err(BenchError::rejected(&code.to_string())),
+        _ => Ok(outcomes),
+    }
+}
+
+/// Finds or creates the named rooms using one session. Returns each room's id and last position.
+///
+/// # Errors
+/// Fails if the server rejects a request.
+pub fn find_or_create_rooms(
+    net: &mut Net,
+    link: usize,
+    session: &mut BenchSession,
+    names: &[String],
+) -> Result<Vec<(RoomId, Position)>, BenchError> {
+    let mut rooms = Vec::new();
+    for name in names {
+        let create = Operation::Create { room: name.as_str().into(), or_find: true };
+        let outcomes = submit_all(net, &[link], std::slice::from_mut(session), &create)?;
+        rooms.extend(outcomes.into_iter().filter_map(|outcome| match outcome {
+            Outcome::Room { room, position, .. } => Some((room, position)),
+            _ => None,
+        }));
+    }
+    if rooms.len() == names.len() {
+        return Ok(rooms);
+    }
+    Err(BenchError::unexpected("unexpected response to a request to create a room".to_string()))
+}
+
+/// Joins a room with every session.
+///
+/// # Errors
+/// Fails if the server rejects a request.
+pub fn join(net: &mut Net, links: &[usize], sessions: &mut [BenchSession], room: &str) -> Result<(), BenchError> {
+    submit_all(net, links, sessions, &Operation::Join { room: room.into() }).map(drop)
+}
+
+/// Closes the sessions.
+///
+/// # Errors
+/// Fails if the server rejects a request.
+pub fn close(net: &mut Net, links: &[usize], sessions: &mut [BenchSession]) -> Result<(), BenchError> {
+    submit_all(net, links, sessions, &Operation::Close).map(drop)
+}
+
+/// Subscribes each connection to a room, starting at position `from`.
+///
+/// # Errors
+/// Fails if the server rejects a request.
+pub fn subscribe(net: &mut Net, links: &[usize], room: RoomId, from: Position) -> Result<(), BenchError> {
+    let request = |_| Request::Subscribe { id: 1, room, from: StartAt::Position(from), until: StopAt::Forever };
+    let exist = net.request_all(links, request, |_, response| match response {
+        Response::Subscribed { exists, .. } => Some(exists),
+        _ => None,
+    })?;
+    if exist.contains(&false) {
+        return Err(BenchError::rejected("room not found on one of the servers"));
+    }
+    Ok(())
+}
+
+/// Unsubscribes each connection from a room.
+///
+/// # Errors
+/// Fails if a connection is lost.
+pub fn unsubscribe(net: &mut Net, links: &[usize], room: RoomId) -> Result<(), BenchError> {
+    for &link in links {
+        net.send(link, |out| {
+            crate::protocol::native::encode_request(&Request::Unsubscribe { room }, out);
+        })?;
+    }
+    // Responses are ordered, so no room events arrive after the pong.
+    net.request_all(
+        links,
+        |_| Request::Ping { id: 1 },
+        |_, response| matches!(response, Response::Pong { .. }).then_some(()),
+    )?;
+    Ok(())
+}

@@ -1,0 +1,79 @@
+//! The idle benchmark measures what idle connections subscribed to a room cost a server.
+
+use std::time::{Duration, Instant};
+
+use super::connections::{BenchSession, TargetCluster, close, find_or_create_rooms, join, subscribe, unsubscribe};
+use super::meter::Meter;
+use super::net::{Load, Net};
+use super::report::BenchReport;
+use super::{BenchContext, BenchError, seconds};
+use crate::cli::args::bench::Idle;
+
+const ROOM: &str = "bench-idle";
+/// The delay after the last subscription, which lets servers release buffers needed only during setup.
+const SETTLE: Duration = Duration::from_millis(500);
+
+/// A load that discards everything it receives.
+struct IdleLoad;
+
+impl Load for IdleLoad {
+    fn hear(&mut self, _: usize, _: &[u8], _: u64) -> Result<(), BenchError> {
+        Ok(())
+    }
+}
+
+/// Idles for `time`. Returns false if interrupted.
+fn idle_for(net: &mut Net, time: Duration) -> Result<bool, BenchError> {
+    let end = Instant::now() + time;
+    while Instant::now() < end {
+        net.poll_once(None, &mut IdleLoad)?;
+        if net.interrupted() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Runs the idle benchmark.
+pub fn run(mut setup: BenchContext<'_>, args: &Idle) -> Result<BenchReport, BenchError> {
+    let cluster = TargetCluster::discover(&setup)?;
+    let mut net = Net::start(setup.trust.clone())?;
+    let mut meter = Meter::start(&cluster, setup.timeout, &setup.trust);
+    setup.progress.begin();
+    setup.progress.show(&format!("connecting {} clients", args.connections));
+    let links = cluster.connect(&mut net, args.connections)?;
+    let mut sessions = BenchSession::open(&mut net, &setup, &links)?;
+    let Some((link, session)) = links.first().copied().zip(sessions.first_mut()) else {
+        return Err(BenchError::failed("no connection was established"));
+    };
+    find_or_create_rooms(&mut net, link, session, &[ROOM.to_string()])?;
+    setup.progress.show(&format!("joining with {} clients", args.connections));
+    join(&mut net, &links, &mut sessions, ROOM)?;
+    // Subscribe only after everyone has joined. Otherwise each client would be notified of every later join.
+    let found = match sessions.first_mut() {
+        Some(session) => find_or_create_rooms(&mut net, link, session, &[ROOM.to_string()])?,
+        None => Vec::new(),
+    };
+    let Some(&(room, position)) = found.first() else {
+        return Err(BenchError::failed("cannot create the benchmark room"));
+    };
+    subscribe(&mut net, &links, room, position.next())?;
+    if !idle_for(&mut net, SETTLE)? {
+        return Err(BenchError::interrupted());
+    }
+    // Exclude the CPU cost of the setup.
+    meter.reset_cpu_baseline();
+    setup.progress.show(&format!("{} clients idle", args.connections));
+    let started = Instant::now();
+    idle_for(&mut net, seconds(args.seconds))?;
+    let elapsed = started.elapsed();
+    let usage = meter.stop();
+    setup.progress.end();
+    let mut report = BenchReport::new("idle", &cluster, usage);
+    report.setup(&format!("{} connections, each with a session and subscribed to {ROOM}", args.connections));
+    report.idle(args.connections, &cluster.targets, elapsed);
+    // Unsubscribe before closing the sessions, for the same reason.
+    unsubscribe(&mut net, &links, room)?;
+    close(&mut net, &links, &mut sessions)?;
+    Ok(report)
+}

@@ -1,0 +1,97 @@
+//! Runs the account commands of `syncnetctl`.
+
+use std::time::Duration;
+
+use super::{admin_request, format_response, keys_of_accounts, list_accounts};
+use crate::cli::args::accounts::AdminCommand;
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::requester::{Failure, Requester};
+use crate::cli::commands::{EXIT_REJECTED, rejection_code};
+use crate::client::core::calls::{Event, Options, Query};
+use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, KeyInfo};
+use crate::tls::trust::TlsConnector;
+
+/// Runs a command other than `Audit` and returns the lines to print. The timeout applies to each request.
+///
+/// # Errors
+/// Returns the exit code and message of the first request that fails.
+pub fn administer(
+    options: &Options,
+    trust: &TlsConnector,
+    command: AdminCommand,
+    json: bool,
+    timeout: Duration,
+) -> Result<Vec<String>, Failure> {
+    let connect = || {
+        Requester::start(options.clone(), trust.clone(), None).map(|requester| AdminConnection { requester, timeout })
+    };
+    match command {
+        AdminCommand::Users => return Ok(format_response(&list_accounts(options, trust, Some(timeout))?, "", json)),
+        AdminCommand::AllKeys => {
+            let AccountResponse::Accounts(accounts, _) = list_accounts(options, trust, Some(timeout))? else {
+                return Err(unexpected());
+            };
+            let (mut connection, mut keys) = (connect()?, Vec::new());
+            for account in accounts.iter().filter(|account| account.keys > 0) {
+                keys.extend(connection.keys(&account.name)?.into_iter().map(|key| (account.name.clone(), key)));
+            }
+            return Ok(keys_of_accounts(&keys, json));
+        }
+        _ => {}
+    }
+    let Some((request, summary)) = admin_request(command)? else { return Ok(Vec::new()) };
+    let response = connect()?.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
+    Ok(format_response(&response, &summary, json))
+}
+
+type Rejection = (ErrorCode, String);
+
+fn failure((code, text): Rejection) -> Failure {
+    (rejection_code(code), text)
+}
+
+/// Replaces a server message that is written for users with one for administrators.
+fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
+    if let (AccountRequest::Administer(AdminRequest::Add { name, .. }), ErrorCode::NameOwned) = (request, code) {
+        let name = sanitize(name);
+        text = format!(
+            "the account {name} already exists and was not changed. Check who owns it: \
+             `syncnetctl user password --revoke-keys {name}` takes it over, and \
+             `syncnetctl user promote {name}` makes it an administrator"
+        );
+    }
+    failure((code, text))
+}
+
+fn unexpected() -> Failure {
+    (EXIT_REJECTED, "unexpected response from the server".to_string())
+}
+
+struct AdminConnection {
+    requester: Requester,
+    timeout: Duration,
+}
+
+impl AdminConnection {
+    fn request(&mut self, request: AccountRequest) -> Result<Result<AccountResponse, Rejection>, Failure> {
+        self.requester.reset_timeout(self.timeout);
+        match self.requester.try_query(Query::Account(request))? {
+            Ok(Event::Account { told, .. }) => Ok(Ok(told)),
+            Ok(_) => Err(unexpected()),
+            Err(rejection) => Ok(Err(rejection)),
+        }
+    }
+
+    /// Returns an account's keys, oldest first. An account that was just deleted has none.
+    fn keys(&mut self, name: &str) -> Result<Vec<KeyInfo>, Failure> {
+        match self.request(AccountRequest::Keys { name: name.to_string() })? {
+            Ok(AccountResponse::Keys(mut keys)) => {
+                keys.sort_by_key(|key| key.since_ms);
+                Ok(keys)
+            }
+            Ok(_) => Err(unexpected()),
+            Err((ErrorCode::NoSuchAccount, _)) => Ok(Vec::new()),
+            Err(rejection) => Err(failure(rejection)),
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Buffers a room's history before it is printed, so that edits and deletions are applied and replaced messages are
+//! dropped. Does no I/O.
+
+use std::collections::VecDeque;
+
+use crate::model::{Amendment, EventKind, RoomEvent};
+use crate::types::Position;
+
+/// Maximum number of buffered events. Older ones are released without waiting for later changes.
+const BUFFERED_MAX: usize = 1000;
+
+/// History events that a later event may still change or replace.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Backlog {
+    /// The room's last position when reading began. Later events pass through unbuffered.
+    until: Position,
+    buffered: VecDeque<RoomEvent<'static>>,
+    /// Keep replaced messages, for a timeline that shows both when an alert fired and when it was resolved.
+    pub keeps_replaced: bool,
+}
+
+impl Backlog {
+    #[must_use]
+    pub fn new(until: Position) -> Backlog {
+        Backlog { until, buffered: VecDeque::new(), keeps_replaced: false }
+    }
+
+    /// Adds the next event and returns those that are ready to be shown.
+    pub fn push(&mut self, event: RoomEvent<'static>) -> Vec<RoomEvent<'static>> {
+        let is_history = event.position <= self.until;
+        let is_last = event.position >= self.until;
+        if is_history && self.amend(&event) {
+            return if is_last { self.finish() } else { Vec::new() };
+        }
+        self.buffered.retain(|earlier| self.keeps_replaced || !replaces(&event, earlier));
+        self.buffered.push_back(event);
+        if is_last {
+            return self.finish();
+        }
+        let surplus = self.buffered.len().saturating_sub(BUFFERED_MAX);
+        self.buffered.drain(..surplus).collect()
+    }
+
+    /// Applies an edit or deletion to a buffered message. Returns false if `later` changes no buffered message.
+    fn amend(&mut self, later: &RoomEvent<'static>) -> bool {
+        let EventKind::Amended(seq, amendment) = &later.what else { return false };
+        let Some(at) = self.buffered.iter().position(|earlier| earlier.seq == *seq) else { return false };
+        match &**amendment {
+            Amendment::Text(text) => {
+                if let Some(message) = self.buffered.get_mut(at) {
+                    edit(message, &later.user, text);
+                }
+                true
+            }
+            Amendment::Deleted => self.buffered.remove(at).is_some(),
+            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. } => false,
+        }
+    }
+
+    /// Returns all remaining events at the end of the history.
+    pub fn finish(&mut self) -> Vec<RoomEvent<'static>> {
+        std::mem::take(&mut self.buffered).into()
+    }
+}
+
+/// Replaces a message's text. An edit by another user is attributed, so that it cannot pass for the author's words.
+pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
+    let text = if editor == message.user { text.to_string() } else { format!("{text} (edited by {editor})") };
+    match &mut message.what {
+        EventKind::Notice(notice) => notice.text = text.into(),
+        kind => *kind = EventKind::Message(text.into()),
+    }
+}
+
+/// Returns true if `later` replaces `earlier` in the same room: they have the same author, and the key of `later`
+/// equals the key or the ID of `earlier`.
+pub fn replaces(later: &RoomEvent, earlier: &RoomEvent) -> bool {
+    let EventKind::Notice(notice) = &later.what else { return false };
+    let has_key = match &earlier.what {
+        EventKind::Notice(earlier) => earlier.key == notice.key,
+        _ => false,
+    };
+    !notice.key.is_empty() && later.user == earlier.user && (has_key || earlier.id() == notice.key)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::Notice;
+    use crate::types::{ClientSeq, Lamport, RoomId, Seq, SessionId};
+
+    fn make_event(n: u64, user: &'static str, text: &'static str, key: &str) -> RoomEvent<'static> {
+        let notice = Notice { text: text.into(), key: key.to_string().into(), ..Notice::default() };
+        RoomEvent {
+            room: RoomId(1),
+            position: Position(n),
+            seq: Seq(n),
+            lamport: Lamport(n),
+            time_ms: n,
+            session: SessionId(1),
+            client_seq: ClientSeq(n),
+            user: user.into(),
+            what: if key.is_empty() { EventKind::Message(text.into()) } else { EventKind::Notice(notice.into()) },
+        }
+    }
+
+    fn shown(until: u64, events: &[RoomEvent<'static>]) -> Vec<u64> {
+        let mut backlog = Backlog::new(Position(until));
+        let shown: Vec<_> = events.iter().cloned().flat_map(|event| backlog.push(event)).collect();
+        shown.into_iter().chain(backlog.finish()).map(|event| event.position.0).collect()
+    }
+
+    #[test]
+    fn history_shows_the_last_alert_state_and_live_events_show_all() {
+        let events = [
+            make_event(1, "web", "disk full", "disk"),
+            make_event(2, "ann", "looking", ""),
+            make_event(3, "bob", "mine", "disk"),
+            make_event(4, "web", "disk fuller", "disk"),
+            make_event(5, "web", "disk free", "disk"),
+        ];
+        assert_eq!(shown(5, &events), [2, 3, 5]);
+        assert_eq!(shown(3, &events), [1, 2, 3, 4, 5], "events after position 3 are live");
+        assert_eq!(shown(4, &events), [2, 3, 4, 5]);
+    }
+
+    #[test]
+    fn message_id_works_as_a_replacement_key() {
+        let first = make_event(1, "web", "0 %", "");
+        let second = make_event(2, "web", "100 %", &first.id());
+        assert_eq!(shown(2, &[first.clone(), second]), [2]);
+        assert_eq!(
+            shown(2, &[first.clone(), make_event(2, "ann", "100 %", &first.id())]),
+            [1, 2],
+            "ann is not the author"
+        );
+    }
+
+    #[test]
+    fn edits_and_deletions_are_applied_to_history() {
+        let amended = |n, of, amendment: Amendment<'static>| RoomEvent {
+            seq: Seq(0),
+            what: EventKind::Amended(Seq(of), amendment.into()),
+            ..make_event(n, "ann", "", "")
+        };
+        let (one, two) = (make_event(1, "ann", "hullo", ""), make_event(2, "ann", "oops", ""));
+        let changes = [amended(3, 1, Amendment::Text("hello".into())), amended(4, 2, Amendment::Deleted)];
+        let mut backlog = Backlog::new(Position(4));
+        let shown: Vec<_> =
+            [one, two].into_iter().chain(changes.clone()).flat_map(|event| backlog.push(event)).collect();
+        assert_eq!(shown.len(), 1);
+        assert_eq!(shown[0].what, EventKind::Message("hello".into()));
+        // Changes to messages that were already shown are passed through.
+        assert_eq!(changes.into_iter().flat_map(|event| backlog.push(event)).count(), 2);
+    }
+
+    #[test]
+    fn buffer_is_bounded() {
+        let mut backlog = Backlog::new(Position(u64::MAX));
+        let shown: usize = (1..=5000).map(|n| backlog.push(make_event(n, "ann", "x", "")).len()).sum();
+        assert_eq!(shown, 5000 - BUFFERED_MAX);
+        assert_eq!(backlog.finish().len(), BUFFERED_MAX);
+    }
+}

@@ -1,0 +1,7 @@
+//! The interactive chat of `syncnet`.
+
+mod completion;
+pub mod input;
+pub mod model;
+mod screen;
+pub mod terminal;

@@ -1,0 +1,104 @@
+//! The chat's view of its connection to the cluster. Decides which changes are worth showing to the user.
+
+use std::collections::BTreeSet;
+
+use crate::cli::commands::render::sanitize;
+use crate::types::ServerId;
+
+/// The server that the client is connected to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ConnectedServer {
+    pub server: ServerId,
+    pub address: String,
+    /// Empty if the server withheld the cluster name from an unauthenticated client.
+    pub cluster: String,
+}
+
+/// Connection state. The methods that record a change return the line to show for it, if any.
+#[derive(Clone, Debug)]
+pub(super) struct ChatConnection {
+    current: Option<ConnectedServer>,
+    was_connected: bool,
+    /// Unreachable addresses already reported during this outage.
+    failures: BTreeSet<String>,
+    /// The last known leader; stale while there is no quorum.
+    leader: Option<ServerId>,
+    quorum: bool,
+}
+
+impl ChatConnection {
+    pub fn new() -> ChatConnection {
+        ChatConnection { current: None, was_connected: false, failures: BTreeSet::new(), leader: None, quorum: true }
+    }
+
+    /// Returns the current server, or `None` while disconnected.
+    pub fn server(&self) -> Option<ServerId> {
+        self.current.as_ref().map(|endpoint| endpoint.server)
+    }
+
+    pub fn has_quorum(&self) -> bool {
+        self.quorum
+    }
+
+    pub fn connected(&mut self, endpoint: ConnectedServer, leader: Option<ServerId>, quorum: bool) -> Option<String> {
+        let verb = match (&self.current, self.was_connected) {
+            (Some(old), _) if *old == endpoint => None,
+            (Some(_), _) => Some("switched to"),
+            (None, true) => Some("reconnected to"),
+            (None, false) => Some("connected to"),
+        };
+        let change = verb.map(|verb| {
+            let of = if endpoint.cluster.is_empty() {
+                String::new()
+            } else {
+                format!(" of {}", sanitize(&endpoint.cluster))
+            };
+            format!("{verb} {} ({}){of}", endpoint.server, sanitize(&endpoint.address))
+        });
+        self.current = Some(endpoint);
+        self.was_connected = true;
+        self.leader = leader.or(self.leader);
+        if quorum {
+            self.quorum_restored();
+        }
+        change
+    }
+
+    pub fn disconnected(&mut self, reason: &str) -> String {
+        let from = self.current.take().map_or_else(String::new, |endpoint| format!(" to {}", endpoint.server));
+        format!("connection{from} lost ({}); trying the other servers", sanitize(reason))
+    }
+
+    /// Records a failed connection attempt. Each address is reported once per outage.
+    pub fn unreachable(&mut self, address: &str, reason: &str) -> Option<String> {
+        let is_new = self.failures.insert(address.to_string());
+        is_new.then(|| format!("cannot reach {} ({}); retrying", sanitize(address), sanitize(reason)))
+    }
+
+    pub fn quorum_lost(&mut self) {
+        self.quorum = false;
+    }
+
+    pub fn quorum_restored(&mut self) {
+        self.quorum = true;
+        self.failures.clear();
+    }
+
+    pub fn leader_reported(&mut self, leader: ServerId) -> Option<String> {
+        let previous = self.leader.replace(leader);
+        (previous != Some(leader)).then(|| format!("{leader} is now the leader"))
+    }
+
+    /// Describes the server and the leader for `/whereami`.
+    pub fn describe(&self) -> String {
+        let endpoint = match &self.current {
+            Some(endpoint) => format!("on {} ({}) of {}", endpoint.server, endpoint.address, endpoint.cluster),
+            None => "not connected".to_string(),
+        };
+        match self.leader {
+            _ if !self.quorum => format!("{endpoint}, without a quorum"),
+            Some(leader) => format!("{endpoint}, leader is {leader}"),
+            None => endpoint,
+        }
+    }
+}

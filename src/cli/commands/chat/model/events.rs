@@ -1,0 +1,467 @@
+//! Handles the client's events: updates the chat's state and prints what the user should see.
+
+use std::collections::btree_map::Entry;
+
+use super::connection::ConnectedServer;
+use super::{ChatModel, Effect, JoinedRoom, PendingRequest};
+use crate::cli::commands::{self, render, search};
+use crate::client::core::calls::{Call, Event, Query, Ticket, room_name};
+use crate::model::{ErrorCode, EventKind, Hits, Operation, Outcome, Privacy, RoomEvent, RoomInfo, StartAt, StatusRow};
+use crate::types::{Position, RoomId, Seq, SessionId};
+
+/// Number of recent messages shown after joining a room.
+const SHOWN_AT_JOIN: u32 = 10;
+/// Maximum number of search results shown.
+const SEARCH_RESULTS_MAX: usize = 20;
+/// Maximum number of unread direct messages shown automatically.
+const UNREAD_SHOWN_MAX: u64 = 50;
+
+impl ChatModel {
+    /// Handles an event from the client.
+    pub fn handle_event(&mut self, event: Event) {
+        match event {
+            Event::Connected { server, address, cluster, leader, quorum, .. } => {
+                let change = self.connection.connected(ConnectedServer { server, address, cluster }, leader, quorum);
+                self.note_change(change);
+            }
+            Event::Disconnected { reason, .. } => {
+                let change = self.connection.disconnected(&reason);
+                self.note(&change);
+                self.report_slow();
+            }
+            Event::Unreachable { address, reason } => {
+                let change = self.connection.unreachable(&address, &reason);
+                self.note_change(change);
+            }
+            Event::NoQuorum => {
+                self.connection.quorum_lost();
+                self.note("no reachable server has a quorum; your messages are queued");
+            }
+            Event::Elsewhere { leader } => self.note(&commands::leader_excluded_warning(&leader)),
+            Event::QuorumBack => {
+                self.connection.quorum_restored();
+                self.note("quorum restored");
+            }
+            Event::Leader(leader) => {
+                let change = leader.and_then(|leader| self.connection.leader_reported(leader));
+                self.note_change(change);
+            }
+            Event::Opened { session, name, .. } => self.on_opened(session, name),
+            Event::OpenRefused { code, text } => self.on_open_rejected(code, &text),
+            Event::Expired => self.note("session expired; opening a new one"),
+            Event::Done { ticket, outcome, .. } => self.on_done(ticket, outcome),
+            Event::Unknown { ticket } => self.outcome_unknown(ticket),
+            Event::Item(item) => self.on_room_event(item),
+            Event::Gap { room, seqs: (from, to), .. } if from <= to => {
+                let prefix = self.prefix(room);
+                self.note(&format!("{prefix}messages {from} to {to} are no longer retained"));
+            }
+            Event::SubscribeRefused { room, code: ErrorCode::NoSuchRoom | ErrorCode::NotPermitted, .. } => {
+                self.on_room_lost(room)
+            }
+            Event::SubscribeRefused { text, .. } => self.note(&render::sanitize(&text)),
+            Event::Invited(info) => self.on_invited(info),
+            // The chat sends no account requests.
+            Event::Account { .. } => {}
+            Event::AskRefused { ticket, text, .. } => {
+                // `OwnRooms` is a background query, so its failure is not shown.
+                if self.requests.remove(&ticket) != Some(PendingRequest::OwnRooms) {
+                    self.note(&render::sanitize(&text));
+                }
+            }
+            Event::Room { ticket, room, .. } => self.show_topic(ticket, room),
+            Event::Rooms { ticket, rooms, more } => self.show_rooms(ticket, &rooms, more),
+            Event::Who { ticket, users, away } => self.show_members(ticket, &users, &away),
+            Event::Found { ticket, hits } => self.show_search_results(ticket, &hits),
+            Event::Pong { ticket, span } => {
+                self.requests.remove(&ticket);
+                let from = self.connection.server().map_or_else(String::new, |server| format!(" from {server}"));
+                self.note(&format!("pong{from} in {}.{:03} ms", span.0 / 1000, span.0 % 1000));
+            }
+            Event::Status { ticket, row, cluster, .. } => self.show_status(ticket, &row, &cluster),
+            Event::Remark(text) => self.note(&render::sanitize(&text)),
+            // Interactive requests have no deadline.
+            Event::TimedOut { .. } => {}
+            Event::Gap { .. } | Event::End { .. } | Event::Closed => {}
+        }
+    }
+
+    fn note_change(&mut self, change: Option<String>) {
+        if let Some(text) = change {
+            self.note(&text);
+        }
+    }
+
+    fn outcome_unknown(&mut self, ticket: Ticket) {
+        match self.requests.remove(&ticket) {
+            Some(PendingRequest::Post { text, .. }) => {
+                self.note(&format!("? this may or may not have been posted: {}", render::excerpt(&text)));
+            }
+            // Joining is harmless whatever the outcome was, and deferred input is waiting for it.
+            Some(PendingRequest::Create(room) | PendingRequest::Join(room)) => self.join(room),
+            // Do not retry with a join: the name may belong to a public room.
+            Some(PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) => {
+                self.current = None;
+                self.drop_deferred();
+            }
+            Some(PendingRequest::Leave(room)) => self.submit(PendingRequest::Leave(room), Operation::Leave { room }),
+            _ => {}
+        }
+    }
+
+    fn show_topic(&mut self, ticket: Ticket, room: Option<RoomInfo>) {
+        if self.requests.remove(&ticket) == Some(PendingRequest::ShowTopic) {
+            match room.map(|info| info.topic).filter(|topic| !topic.is_empty()) {
+                Some(topic) => self.note(&format!("topic: {}", render::sanitize(&topic))),
+                None => self.note("the room has no topic"),
+            }
+        }
+    }
+
+    fn show_members(&mut self, ticket: Ticket, users: &[String], away: &[String]) {
+        if let Some(PendingRequest::Who(room)) = self.requests.remove(&ticket) {
+            let names =
+                |users: &[String]| users.iter().map(|user| self.style.name(user)).collect::<Vec<_>>().join(", ");
+            let away = if away.is_empty() { String::new() } else { format!("; away: {}", names(away)) };
+            self.print(format!("in {}: {}{away}", render::sanitize(&room), names(users)));
+        }
+    }
+
+    fn show_status(&mut self, ticket: Ticket, row: &StatusRow, cluster: &str) {
+        self.requests.remove(&ticket);
+        let leader = row.leader.map_or_else(|| "unknown".to_string(), |leader| leader.to_string());
+        self.note(&format!(
+            "{}: {} is {:?}, up {} s, {} other clients, {} messages; leader {leader}, term {}",
+            render::sanitize(cluster),
+            row.id,
+            row.role,
+            row.uptime_ms / 1000,
+            row.clients,
+            row.messages,
+            row.term
+        ));
+    }
+
+    fn on_opened(&mut self, session: SessionId, name: String) {
+        let first = self.session.is_none();
+        self.session = Some(session);
+        // A direct message may have been started while the client was disconnected.
+        self.query_own_rooms();
+        if first {
+            self.note(&format!("you are {}; /help lists the commands", render::sanitize(&name)));
+        }
+        self.name = name;
+        // After a minute of silence the cluster removes a user from all rooms without notice, even within the same
+        // session. Rejoin them all; joining is idempotent.
+        let joined = self.rooms.iter().filter(|(_, room)| !room.is_direct);
+        let rooms: Vec<(RoomId, String)> = joined.map(|(&id, room)| (id, room.name.clone())).collect();
+        for (id, room) in rooms {
+            // Skip rooms with a pending leave.
+            if !self.requests.values().any(|pending_request| *pending_request == PendingRequest::Leave(id)) {
+                self.submit(PendingRequest::Rejoin, Operation::Join { room: room_name(&room) });
+            }
+        }
+    }
+
+    fn on_open_rejected(&mut self, code: ErrorCode, text: &str) {
+        let text = render::sanitize(text);
+        let name = render::sanitize(&self.name);
+        if self.session.is_some() {
+            self.session = None;
+            let hint = if code.is_name_conflict() { "; choose another name with /name NAME" } else { "" };
+            self.note(&format!("{name}: {text}{hint}"));
+        } else {
+            self.note(&format!("{name}: {text}"));
+            if code.is_name_conflict() {
+                self.note("choose another name with syncnet -u NAME");
+            }
+            self.effects.push_back(Effect::Quit(commands::rejection_code(code)));
+        }
+    }
+
+    fn on_done(&mut self, ticket: Ticket, outcome: Outcome) {
+        let Some(pending_request) = self.requests.remove(&ticket) else {
+            return;
+        };
+        match (pending_request, outcome) {
+            (PendingRequest::Post { text, .. }, Outcome::Refused(code)) => {
+                self.report_unsent(&text, code);
+            }
+            (PendingRequest::Post { announced: true, .. }, _) => {
+                let left = self.pending();
+                let more = if left > 0 { format!(", {left} pending") } else { String::new() };
+                self.note(&format!("✓ sent{more}"));
+            }
+            (PendingRequest::Create(room) | PendingRequest::CreatePrivate(room), Outcome::Room { .. }) => {
+                self.join(room)
+            }
+            (PendingRequest::DirectMessage(text), Outcome::Room { room, name, position, .. }) => {
+                self.post_direct(room, name.to_string(), position, text);
+            }
+            (PendingRequest::OpenDirect, Outcome::Room { room, name, topic, position, .. }) => {
+                self.follow_direct(room, name.to_string(), position, StartAt::Last(SHOWN_AT_JOIN));
+                self.on_joined(room, name.to_string(), &topic, position);
+            }
+            // The subscription is rejected too, and that is reported.
+            (PendingRequest::Rejoin, Outcome::Refused(ErrorCode::NoSuchRoom | ErrorCode::NotPermitted)) => {}
+            (PendingRequest::DirectMessage(text), Outcome::Refused(code)) => self.report_unsent(&text, code),
+            (PendingRequest::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
+                self.on_joined(room, name.to_string(), &topic, position);
+            }
+            (PendingRequest::Join(room), Outcome::Refused(ErrorCode::NoSuchRoom)) => {
+                let room = render::sanitize(&room);
+                self.note(&format!("room {room} does not exist; /create {room} creates it"));
+                self.drop_deferred();
+            }
+            (PendingRequest::Leave(room), Outcome::Done | Outcome::Refused(ErrorCode::NotMember)) => {
+                // Direct messages stay subscribed, because they are shown in every room.
+                if self.rooms.get(&room).is_some_and(|room| !room.is_direct)
+                    && let Some(left) = self.rooms.remove(&room)
+                {
+                    self.effects.push_back(Effect::Call(Call::Unsubscribe(room)));
+                    self.note(&format!("you have left {}", render::sanitize(&left.name)));
+                }
+                if self.current == Some(room) {
+                    self.current = self.rooms.iter().find(|(_, room)| !room.is_direct).map(|(id, _)| *id);
+                    let now = self.current_name();
+                    self.note(&now.map_or_else(
+                        || "you are not in a room; /rooms lists them".to_string(),
+                        |name| format!("you are now in {}", render::sanitize(&name)),
+                    ));
+                }
+            }
+            (PendingRequest::Name(name), Outcome::Done) => {
+                self.note(&format!("you are now {}", render::sanitize(&name)));
+                self.name = name;
+            }
+            (pending_request, Outcome::Refused(code)) => {
+                self.note(&code.to_string());
+                if matches!(pending_request, PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) {
+                    // The next line is probably private, so keep it out of the previous room.
+                    self.current = None;
+                }
+                if matches!(
+                    pending_request,
+                    PendingRequest::Create(_)
+                        | PendingRequest::Join(_)
+                        | PendingRequest::OpenDirect
+                        | PendingRequest::CreatePrivate(_)
+                ) {
+                    self.drop_deferred();
+                }
+            }
+            _ => {}
+        }
+        self.run_deferred();
+    }
+
+    fn on_joined(&mut self, room: RoomId, name: String, topic: &str, position: Position) {
+        let shown = render::sanitize(&name);
+        let topic = match topic {
+            "" => String::new(),
+            topic => format!(": {}", render::sanitize(topic)),
+        };
+        self.note(&format!("you are in {shown}{topic}"));
+        (self.current, self.last_sent_room, self.last_received_room) = (Some(room), None, None);
+        self.has_message_elsewhere = false;
+        if let Some(known) = self.rooms.get_mut(&room) {
+            known.name = name;
+        } else {
+            self.rooms.insert(room, JoinedRoom::new(name, position, false));
+            self.follow(room, StartAt::Last(SHOWN_AT_JOIN));
+        }
+    }
+
+    fn on_room_event(&mut self, event: RoomEvent<'static>) {
+        let Some(room) = self.rooms.get_mut(&event.room) else {
+            return;
+        };
+        let is_renamed = match &event.what {
+            EventKind::Titled(name) if event.position > room.seen => {
+                room.name = name.to_string();
+                true
+            }
+            _ => false,
+        };
+        room.seen = room.seen.max(event.position);
+        if event.what.is_message() && (self.current == Some(event.room) || room.is_direct) {
+            self.effects.push_back(Effect::Call(Call::Seen(event.room, event.seq)));
+        }
+        // The screen collapses replaced messages itself, which preserves who took an earlier state of an alert.
+        room.backlog.keeps_replaced = !self.is_recorded;
+        for event in room.backlog.push(event) {
+            self.show(&event);
+        }
+        if is_renamed {
+            // For this user, the new name may need an ID suffix to be unambiguous.
+            self.query_own_rooms();
+        }
+    }
+
+    fn show(&mut self, event: &RoomEvent<'static>) {
+        let prefix = self.prefix(event.room);
+        let Some(room) = self.rooms.get_mut(&event.room) else { return };
+        let history = event.position <= room.history;
+        let message = event.what.is_message();
+        if message && Some(event.session) != self.session {
+            self.last_received_room = Some(event.room);
+            self.has_message_elsewhere |= self.current != Some(event.room);
+        }
+        let target = room.shown.describe_target(event);
+        let changed = room.shown.record(event).map(|changed| {
+            let (_, time) = self.clock.clone().format(changed.item.time_ms);
+            ((event.room, changed.first), format!("{prefix}{}", changed.line(time, self.style)))
+        });
+        // What this session typed is already on the screen.
+        let is_typed = !matches!(
+            event.what,
+            EventKind::Amended(..) | EventKind::Placed(..) | EventKind::Titled(_) | EventKind::Archived(_)
+        );
+        let own = is_typed && Some(event.session) == self.session && !((history || self.is_recorded) && message);
+        if own || (history && !message && changed.is_none()) {
+            return;
+        }
+        let (day, time) = self.clock.format(event.time_ms);
+        if let Some(day) = day {
+            self.print(self.style.dim(&day));
+        }
+        let line = format!("{prefix}{}", self.style.interactive_line(time, event, &target));
+        let message_id = changed.as_ref().map_or((event.room, event.seq), |(message_id, _)| *message_id);
+        let fallback = if message { Effect::Message(message_id, line) } else { Effect::Print(line) };
+        self.effects.push_back(match changed {
+            Some((message_id, line)) => Effect::Rewrite { of: message_id, line, or: fallback.into() },
+            None => fallback,
+        });
+    }
+
+    /// Handles the list of the user's private rooms and rooms with a read marker. Unread counts are reported only once.
+    fn on_own_rooms(&mut self, rooms: &[RoomInfo]) {
+        for info in rooms {
+            match self.rooms.get_mut(&info.room) {
+                Some(known) => known.name.clone_from(&info.name),
+                None if info.privacy == Privacy::Direct => self.follow_direct_unread(info),
+                None => {}
+            }
+        }
+        if self.read_markers.is_some() {
+            return;
+        }
+        let unread_rooms = || rooms.iter().filter(|info| info.unread.0 > 0);
+        self.read_markers =
+            Some(unread_rooms().map(|info| (info.room, Seq(info.seq.0.saturating_sub(info.unread.0)))).collect());
+        let unread_rooms: Vec<String> =
+            unread_rooms().map(|info| format!("{} {}", render::sanitize(&info.name), format_unread(info))).collect();
+        if !unread_rooms.is_empty() {
+            self.note(&format!("unread: {}; use /since in a room to read them", unread_rooms.join(", ")));
+        }
+    }
+
+    fn show_rooms(&mut self, ticket: Ticket, rooms: &[RoomInfo], more: bool) {
+        if self.requests.get(&ticket) == Some(&PendingRequest::OwnRooms) {
+            self.requests.remove(&ticket);
+            return self.on_own_rooms(rooms);
+        }
+        let Some(PendingRequest::Rooms { first }) = self.requests.get_mut(&ticket) else {
+            return;
+        };
+        let empty = std::mem::take(first) && rooms.is_empty();
+        if !more {
+            self.requests.remove(&ticket);
+        }
+        if empty {
+            self.note("there are no rooms");
+        }
+        for info in rooms {
+            let mark = if self.rooms.contains_key(&info.room) { '*' } else { ' ' };
+            let name = render::sanitize(&info.name);
+            let topic = match (info.privacy, info.is_archived) {
+                (Privacy::Everybody, false) => String::new(),
+                (Privacy::Everybody, true) => "(archived) ".to_string(),
+                (_, true) => "(private, archived) ".to_string(),
+                (_, false) => "(private) ".to_string(),
+            } + &render::sanitize(&info.topic);
+            let (members, messages) = (info.members, info.seq);
+            let unread = if info.unread.0 > 0 { format!("({} unread) ", format_unread(info)) } else { String::new() };
+            let line = format!(
+                "{mark} {} {members:>4} users {messages:>7} messages  {unread}{topic}",
+                render::padded(&name, 20)
+            );
+            self.print(line.trim_end().to_string());
+        }
+    }
+
+    /// Posts a direct message once its room exists.
+    fn post_direct(&mut self, room: RoomId, name: String, position: Position, text: String) {
+        self.follow_direct(room, name, position, StartAt::Position(position.next()));
+        self.last_sent_room = Some(room);
+        let pending_request = PendingRequest::Post { text: text.clone(), announced: false };
+        self.submit(pending_request, Operation::Post { room, text: text.into(), dedup: None });
+    }
+
+    /// Shows search results like history, with the newest last, right above the prompt.
+    fn show_search_results(&mut self, ticket: Ticket, hits: &Hits) {
+        self.requests.remove(&ticket);
+        let (mut clock, style) = (self.clock.clone(), self.style);
+        let shown = hits.hits.iter().take(SEARCH_RESULTS_MAX).collect::<Vec<_>>();
+        for line in shown.iter().rev().flat_map(|hit| search::lines(hit, &mut clock, style)) {
+            self.print(line);
+        }
+        if shown.is_empty() {
+            self.note("no messages found");
+        } else if shown.len() < hits.hits.len() || hits.more.is_some() {
+            self.note("older matches exist; add search words or before:TIME");
+        }
+    }
+
+    /// Requests the user's own rooms, to discover direct messages and private rooms.
+    fn query_own_rooms(&mut self) {
+        self.query(PendingRequest::OwnRooms, Query::OwnRooms);
+    }
+
+    /// Handles being added to a private room or a direct message.
+    fn on_invited(&mut self, info: RoomInfo) {
+        if self.rooms.contains_key(&info.room) {
+            return;
+        }
+        let name = render::sanitize(&info.name);
+        match info.privacy {
+            Privacy::Direct => self.note(&format!("new direct message: {name}")),
+            _ => self.note(&format!("you were invited to {name}; /join {name} opens it")),
+        }
+        if info.privacy == Privacy::Direct {
+            self.follow_direct_unread(&info);
+        }
+    }
+
+    /// Follows a direct message from its first unread message.
+    fn follow_direct_unread(&mut self, info: &RoomInfo) {
+        let from = StartAt::AfterSeq(Seq(info.seq.0.saturating_sub(info.unread.0.min(UNREAD_SHOWN_MAX))));
+        self.follow_direct(info.room, info.name.clone(), info.position, from);
+    }
+
+    /// Follows a direct message without switching to it.
+    fn follow_direct(&mut self, room: RoomId, name: String, position: Position, from: StartAt) {
+        if let Entry::Vacant(entry) = self.rooms.entry(room) {
+            entry.insert(JoinedRoom::new(name, position, true));
+            self.follow(room, from);
+        }
+    }
+
+    /// Handles losing access to a room. No other room becomes current, because the next line may be meant for this one.
+    fn on_room_lost(&mut self, room: RoomId) {
+        let Some(lost) = self.rooms.remove(&room) else { return };
+        self.current = self.current.filter(|current| *current != room);
+        self.note(&format!(
+            "{} was deleted or you no longer have access; /rooms lists the others",
+            render::sanitize(&lost.name)
+        ));
+    }
+}
+
+/// Formats the number of unread messages and of mentions among them.
+fn format_unread(info: &RoomInfo) -> String {
+    match info.unread {
+        (all, 0) => all.to_string(),
+        (all, mentions) => format!("{all}, {mentions} mentioning you"),
+    }
+}

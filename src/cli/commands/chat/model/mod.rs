@@ -1,0 +1,592 @@
+//! The chat's state machine, without I/O. It takes typed lines and client events, and returns lines to print and client
+//! calls to make. This file handles the input; the `events` module handles the client events.
+
+mod connection;
+mod events;
+mod joined;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::input::{self, ChatInput};
+use crate::cli::commands::backlog::Backlog;
+use crate::cli::commands::recent::ShownMessage;
+use crate::cli::commands::render::{self, Style};
+use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::{self, search};
+use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
+use crate::limits;
+use crate::model::{Amendment, Operation, RoomChange, RoomRole, StartAt, StopAt};
+use crate::types::{RoomId, Seq, SessionId, Span};
+use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
+use connection::ChatConnection;
+use joined::JoinedRoom;
+
+const OUTBOX_FULL: &str = "too many pending messages; try again later";
+
+/// An effect for the caller to perform.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// Print this line.
+    Print(String),
+    /// Print a message's line, which may be rewritten later.
+    Message((RoomId, Seq), String),
+    /// Replace the line of message `of` with `line`. If that is not possible, perform `or` instead.
+    Rewrite { of: (RoomId, Seq), line: String, or: Box<Effect> },
+    /// Call the client. If the outbox rejects a `Submit`, report that with [`ChatModel::outbox_full`].
+    Call(Call),
+    /// Close the session, if any, and exit with this code.
+    Quit(u8),
+}
+
+/// What a pending request is for, which determines how its result is handled.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum PendingRequest {
+    Post {
+        text: String,
+        announced: bool,
+    },
+    Create(String),
+    Join(String),
+    /// Joins a room again that the user already appears to be in.
+    Rejoin,
+    Leave(RoomId),
+    Topic,
+    /// Changes a room, a membership or a message. The result appears as a room event.
+    Change,
+    /// Opens a direct message in order to post this text.
+    DirectMessage(String),
+    /// Opens a direct message in order to switch to it.
+    OpenDirect,
+    /// Creates a private room in order to join it.
+    CreatePrivate(String),
+    OwnRooms,
+    Name(String),
+    Rooms {
+        first: bool,
+    },
+    Who(String),
+    ShowTopic,
+    Search,
+    Ping,
+    Status,
+}
+
+/// The state of the interactive chat.
+#[derive(Clone, Debug)]
+pub struct ChatModel {
+    /// Whether the output is a transcript, which must include the user's own messages. On a terminal they are already
+    /// visible as typed input.
+    pub is_recorded: bool,
+    style: Style,
+    clock: LocalClock,
+    name: String,
+    session: Option<SessionId>,
+    rooms: BTreeMap<RoomId, JoinedRoom>,
+    current: Option<RoomId>,
+    /// The rooms of the last sent message and the last received one since the user switched to `current`.
+    last_sent_room: Option<RoomId>,
+    last_received_room: Option<RoomId>,
+    /// Whether another room received a message since the user switched to this one. A `/reply` may be meant for that
+    /// message.
+    has_message_elsewhere: bool,
+    /// Whether a line was rejected after the last message. An `/edit` may be meant for that line.
+    has_unsent_line: bool,
+    /// The read marker at startup of each room that had unread messages; `None` until a server has reported them.
+    read_markers: Option<BTreeMap<RoomId, Seq>>,
+    requests: BTreeMap<Ticket, PendingRequest>,
+    last_ticket: u64,
+    /// Room-dependent input typed while a room switch is in progress.
+    deferred: VecDeque<String>,
+    connection: ChatConnection,
+    effects: VecDeque<Effect>,
+}
+
+impl ChatModel {
+    /// Creates a chat that opens a session and joins `room`.
+    #[must_use]
+    pub fn new(name: String, room: String, style: Style, clock: LocalClock) -> ChatModel {
+        let mut model = ChatModel {
+            is_recorded: false,
+            style,
+            clock,
+            name,
+            session: None,
+            rooms: BTreeMap::new(),
+            current: None,
+            last_sent_room: None,
+            last_received_room: None,
+            has_message_elsewhere: false,
+            has_unsent_line: false,
+            read_markers: None,
+            requests: BTreeMap::new(),
+            last_ticket: 0,
+            deferred: VecDeque::new(),
+            connection: ChatConnection::new(),
+            effects: VecDeque::new(),
+        };
+        model.effects.push_back(Effect::Call(Call::Open));
+        model.join(room);
+        model
+    }
+
+    /// Returns the next effect to perform.
+    pub fn poll(&mut self) -> Option<Effect> {
+        self.effects.pop_front()
+    }
+
+    /// Returns true if a `Quit` is among the queued effects.
+    #[must_use]
+    pub fn is_quitting(&self) -> bool {
+        self.effects.iter().any(|effect| matches!(effect, Effect::Quit(_)))
+    }
+
+    /// Returns the exit code for quitting while messages are still pending.
+    #[must_use]
+    pub fn abort_code(&self) -> u8 {
+        if self.session.is_some() && self.pending_posts() > 0 {
+            commands::EXIT_UNKNOWN
+        } else if self.connection.server().is_some() || !self.connection.has_quorum() {
+            commands::EXIT_NO_QUORUM
+        } else {
+            commands::EXIT_UNREACHABLE
+        }
+    }
+
+    /// Counts unacknowledged messages, including those that are waiting for a room switch.
+    #[must_use]
+    pub fn pending(&self) -> usize {
+        let text = |line: &&String| matches!(input::parse(line), ChatInput::Text(_));
+        self.pending_posts() + self.deferred.iter().filter(text).count()
+    }
+
+    fn pending_posts(&self) -> usize {
+        let is_post = |pending_request: &&PendingRequest| matches!(pending_request, PendingRequest::Post { .. });
+        self.requests.values().filter(is_post).count()
+    }
+
+    /// Handles a line of input.
+    pub fn handle_line(&mut self, line: &str) {
+        let plain = match PlainText::read(line.into()) {
+            Ok(plain) => plain,
+            Err(error) => return self.report_unsent(line, error),
+        };
+        if plain.had_sequences {
+            self.note(SEQUENCES_REMOVED);
+        }
+        let input = input::parse(&plain.text);
+        if input.needs_room() && self.is_switching() {
+            return self.defer(&plain.text);
+        }
+        self.execute(input, false);
+    }
+
+    /// Executes parsed input. `was_deferred` is true if it was deferred during a room switch.
+    fn execute(&mut self, input: ChatInput, was_deferred: bool) {
+        match input {
+            ChatInput::Nothing => {}
+            ChatInput::Text(text) => self.post(text, was_deferred),
+            ChatInput::Create(room) => {
+                let or_find = false;
+                let operation = Operation::Create { room: room_name(&room), or_find };
+                self.submit(PendingRequest::Create(room), operation);
+            }
+            ChatInput::Join(room) => self.join(room),
+            ChatInput::Leave(room) => match self.room_named(room.as_deref()) {
+                Some(room) => self.submit(PendingRequest::Leave(room), Operation::Leave { room }),
+                None => self.report_no_room(room.as_deref()),
+            },
+            ChatInput::Rooms => self.query(PendingRequest::Rooms { first: true }, Query::Rooms),
+            ChatInput::Who(room) => match self.room_named(room.as_deref()) {
+                Some(id) => {
+                    let name = self.rooms.get(&id).map(|room| room.name.clone());
+                    self.query(PendingRequest::Who(name.unwrap_or_default()), Query::Who { room: id });
+                }
+                None => self.report_no_room(room.as_deref()),
+            },
+            ChatInput::WhereAmI => self.where_am_i(),
+            ChatInput::History(count) => self.history(count),
+            ChatInput::Private(room) => self.create_private_room(room),
+            ChatInput::Tell(recipients, text) => self.direct_message(&recipients, text),
+            ChatInput::Place(user, role) => self.set_role(&user, role),
+            ChatInput::Title(name) => self.change_room(RoomChange::Name(room_name(&name))),
+            ChatInput::Archive(is_archived) => self.change_room(RoomChange::Archived(is_archived)),
+            ChatInput::Delete(name) => self.delete_room(&name),
+            ChatInput::Amend(amendment, words) => self.amend(amendment, &words),
+            ChatInput::Since(ago) => self.since(ago),
+            ChatInput::Reply(text) => self.reply(&text, was_deferred),
+            ChatInput::Search(text) => self.search(&text),
+            ChatInput::Topic(Some(text)) => match self.current {
+                Some(room) => self.submit(PendingRequest::Topic, Operation::Topic { room, text: text.into() }),
+                None => self.report_no_room(None),
+            },
+            ChatInput::Topic(None) => match self.current_name() {
+                Some(name) => self.query(PendingRequest::ShowTopic, Query::Lookup { name, fresh: false }),
+                None => self.report_no_room(None),
+            },
+            ChatInput::Name(name) if self.session.is_none() => {
+                self.name.clone_from(&name);
+                self.effects.push_back(Effect::Call(Call::OpenAs(name)));
+            }
+            ChatInput::Name(name) => {
+                self.submit(PendingRequest::Name(name.clone()), Operation::Rename { name: user_name(&name) })
+            }
+            ChatInput::Ping => self.query(PendingRequest::Ping, Query::Ping),
+            ChatInput::Status => self.query(PendingRequest::Status, Query::Status),
+            ChatInput::Help => self.print_lines(input::HELP),
+            ChatInput::Quit => self.quit(),
+            ChatInput::Wrong(text) => {
+                self.has_unsent_line = true;
+                self.note(&text);
+            }
+        }
+    }
+
+    /// Handles a request to quit.
+    pub fn quit(&mut self) {
+        self.effects.push_back(Effect::Quit(commands::EXIT_OK));
+    }
+
+    /// Handles an operation that was rejected because the outbox is full.
+    pub fn outbox_full(&mut self, ticket: Ticket) {
+        if let Some(PendingRequest::Post { text, .. }) = self.requests.remove(&ticket) {
+            self.report_unsent(&text, OUTBOX_FULL);
+        } else {
+            self.note(&format!("✗ {OUTBOX_FULL}"));
+            if !self.is_switching() {
+                self.drop_deferred();
+            }
+        }
+    }
+
+    /// Reports that acknowledgments are late, once per message.
+    pub fn report_slow(&mut self) {
+        let mut new = false;
+        for pending_request in self.requests.values_mut() {
+            if let PendingRequest::Post { announced, .. } = pending_request {
+                new |= !*announced;
+                *announced = true;
+            }
+        }
+        if new {
+            let pending = self.pending();
+            self.note(&format!("… pending ({pending})"));
+        }
+    }
+
+    /// Returns true while a room switch is in progress.
+    fn is_switching(&self) -> bool {
+        self.requests.values().any(|pending_request| match pending_request {
+            PendingRequest::Create(_)
+            | PendingRequest::Join(_)
+            | PendingRequest::OpenDirect
+            | PendingRequest::CreatePrivate(_) => true,
+            PendingRequest::Leave(room) => self.current == Some(*room),
+            _ => false,
+        })
+    }
+
+    /// Defers a line until the room switch completes, so that it does not go to the previous room.
+    fn defer(&mut self, line: &str) {
+        if self.deferred.len() == limits::CLIENT_HELD_TEXTS_MAX {
+            return self.report_unsent(line, OUTBOX_FULL);
+        }
+        self.deferred.push_back(line.to_string());
+        let pending = self.pending();
+        self.note(&format!("… pending ({pending})"));
+    }
+
+    /// Returns true if input is waiting for a room switch.
+    #[must_use]
+    pub fn has_deferred(&self) -> bool {
+        !self.deferred.is_empty()
+    }
+
+    /// Executes deferred input until it starts another room switch.
+    fn run_deferred(&mut self) {
+        while !self.is_switching()
+            && let Some(line) = self.deferred.pop_front()
+        {
+            self.execute(input::parse(&line), true);
+        }
+    }
+
+    /// Discards the input deferred for a room switch that failed, up to the next switch. Direct messages are still
+    /// sent.
+    fn drop_deferred(&mut self) {
+        let switches_room = |line: &String| match input::parse(line) {
+            ChatInput::Tell(_, text) => text.is_empty(),
+            input => matches!(input, ChatInput::Create(_) | ChatInput::Private(_) | ChatInput::Join(_)),
+        };
+        let next = self.deferred.iter().position(switches_room).unwrap_or(self.deferred.len());
+        for line in self.deferred.drain(..next).collect::<Vec<_>>() {
+            if let input @ ChatInput::Tell(..) = input::parse(&line) {
+                self.execute(input, true);
+                continue;
+            }
+            self.has_unsent_line = true;
+            self.note(&format!("✗ not sent: {}", render::excerpt(&line)));
+        }
+        self.run_deferred();
+    }
+
+    fn post(&mut self, text: String, was_deferred: bool) {
+        let Some(room) = self.current else {
+            return self.report_no_room(None);
+        };
+        let is_queued = self.connection.server().is_none() || !self.connection.has_quorum() || self.session.is_none();
+        let pending_request = PendingRequest::Post { text: text.clone(), announced: is_queued || was_deferred };
+        let dedup = None;
+        (self.last_sent_room, self.has_unsent_line) = (Some(room), false);
+        self.submit(pending_request, Operation::Post { room, text: text.into(), dedup });
+        if is_queued && !was_deferred {
+            let pending = self.pending();
+            self.note(&format!("… pending ({pending})"));
+        }
+    }
+
+    fn join(&mut self, room: String) {
+        self.submit(PendingRequest::Join(room.clone()), Operation::Join { room: room_name(&room) });
+    }
+
+    fn history(&mut self, count: u32) {
+        let Some(room) = self.current else {
+            return self.report_no_room(None);
+        };
+        self.replay(room, StartAt::Last(count));
+    }
+
+    /// Shows part of a room's history again.
+    fn replay(&mut self, room: RoomId, from: StartAt) {
+        if let Some(joined) = self.rooms.get_mut(&room) {
+            joined.history = joined.seen;
+            joined.backlog = Backlog::new(joined.seen);
+        }
+        self.follow(room, from);
+    }
+
+    fn follow(&mut self, room: RoomId, from: StartAt) {
+        let until = StopAt::Forever;
+        self.effects.push_back(Effect::Call(Call::Subscribe { room, from, until, stale: false }));
+    }
+
+    /// Creates a private room with no other members.
+    fn create_private_room(&mut self, room: String) {
+        let operation = Operation::Gather { name: Some(room_name(&room)), people: Vec::new() };
+        self.submit(PendingRequest::CreatePrivate(room), operation);
+    }
+
+    /// Sends a direct message, or switches to the conversation if `text` is empty.
+    fn direct_message(&mut self, recipients: &[String], text: String) {
+        let recipients = recipients.iter().map(|name| user_name(name)).collect();
+        self.submit(
+            if text.is_empty() { PendingRequest::OpenDirect } else { PendingRequest::DirectMessage(text) },
+            Operation::Gather { name: None, people: recipients },
+        );
+    }
+
+    fn set_role(&mut self, user: &str, role: Option<RoomRole>) {
+        let Some(room) = self.current else { return self.report_no_room(None) };
+        self.submit(PendingRequest::Change, Operation::Place { room, person: user_name(user), standing: role });
+    }
+
+    fn change_room(&mut self, change: RoomChange) {
+        let Some(room) = self.current else { return self.report_no_room(None) };
+        self.submit(PendingRequest::Change, Operation::Change { room, change });
+    }
+
+    /// Deletes the current room. This is irreversible, so the user must confirm it by naming the room.
+    fn delete_room(&mut self, name: &str) {
+        match self.current_name() {
+            Some(current) if current.to_lowercase() == name.to_lowercase() => self.change_room(RoomChange::Deleted),
+            Some(current) => {
+                let current = render::sanitize(&current);
+                self.note(&format!("you are in {current}; /delete {current} deletes it and all its messages"));
+            }
+            None => self.report_no_room(None),
+        }
+    }
+
+    /// Applies `amendment` to the last message that contains `words`, or to the most likely target if `words` is empty.
+    fn amend(&mut self, mut amendment: Amendment<'static>, words: &str) {
+        let is_own = match amendment {
+            _ if !words.is_empty() => None,
+            Amendment::Text(_) | Amendment::Deleted => Some(true),
+            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => Some(false),
+            Amendment::Reminder { .. } => None,
+        };
+        if is_own == Some(true) {
+            if self.requests.values().any(|pending_request| {
+                matches!(pending_request, PendingRequest::Post { .. } | PendingRequest::DirectMessage(_))
+            }) {
+                return self.note("your last message is still pending; try again once it is sent");
+            }
+            if self.is_elsewhere(self.last_sent_room) {
+                return;
+            }
+            if matches!(amendment, Amendment::Text(_)) && std::mem::take(&mut self.has_unsent_line) {
+                return self
+                    .note("✗ your last line was not sent; repeat the command to edit your last message in this room");
+            }
+        }
+        let Some((message, others)) = self.find_target(words, is_own) else { return };
+        match &mut amendment {
+            // Deletion is irreversible, so the target must be unambiguous.
+            Amendment::Deleted if others > 0 && !words.is_empty() => {
+                return self.note(&format!("{} messages match; add words to select the one to delete", others + 1));
+            }
+            Amendment::Reaction(reaction, is_on) => *is_on = !message.has_reaction(reaction, &self.name),
+            Amendment::Reminder { text, .. } => *text = render::excerpt(&message.text()).into(),
+            Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled => {}
+        }
+        let targets_alert = matches!(amendment, Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. });
+        let seq = message.reminded.filter(|_| targets_alert).unwrap_or(message.item.seq);
+        self.submit(PendingRequest::Change, Operation::Amend { room: message.item.room, seq, amendment });
+    }
+
+    /// Posts a reply as an ordinary message that mentions the author and quotes the start, so every client can show it.
+    fn reply(&mut self, text: &str, was_deferred: bool) {
+        if self.is_elsewhere(self.last_received_room) {
+            return;
+        }
+        if let (true, Some(name)) = (std::mem::take(&mut self.has_message_elsewhere), self.current_name()) {
+            let name = render::sanitize(&name);
+            return self
+                .note(&format!("✗ not sent: another room has new messages; repeat the command to reply in {name}"));
+        }
+        let Some((message, _)) = self.find_target("", Some(false)) else { return };
+        self.post(format!("@{} \"{}\": {text}", message.item.user, render::excerpt(&message.text())), was_deferred);
+    }
+
+    /// Returns true, and tells the user, if the last message is in another room. This keeps text meant for a direct
+    /// message out of the current room.
+    fn is_elsewhere(&mut self, last: Option<RoomId>) -> bool {
+        let Some(other) = last.filter(|_| last != self.current) else { return false };
+        let name =
+            self.rooms.get(&other).map_or_else(|| "another room".to_string(), |room| render::sanitize(&room.name));
+        self.note(&format!(
+            "✗ the last message is in {name}; switch to the intended room with /msg NAME or /join ROOM"
+        ));
+        true
+    }
+
+    /// Returns the last matching message and the number of other matches. Tells the user if there is none.
+    fn find_target(&mut self, words: &str, is_own: Option<bool>) -> Option<(ShownMessage, usize)> {
+        let Some(room) = self.current.and_then(|id| self.rooms.get(&id)) else {
+            self.report_no_room(None);
+            return None;
+        };
+        let has_author =
+            |message: &&ShownMessage| is_own.is_none_or(|is_own| is_own == (message.item.user == self.name));
+        let all: Vec<_> = room.shown.matching(words).filter(has_author).collect();
+        if let Some((last, others)) = all.split_first() {
+            return Some(((*last).clone(), others.len()));
+        }
+        self.note(match is_own {
+            Some(true) => "you have no recent message in this room",
+            Some(false) => "no recent message from another user in this room",
+            None => "no matching message has been shown; /history 200 loads more",
+        });
+        None
+    }
+
+    /// Shows the messages of the last `ago`, or those that were unread at startup.
+    fn since(&mut self, ago: Option<Span>) {
+        let Some(room) = self.current else { return self.report_no_room(None) };
+        match (ago, self.read_markers.as_ref().and_then(|markers| markers.get(&room))) {
+            (Some(ago), _) => self.replay(room, StartAt::Ago(ago.as_ms())),
+            (None, Some(seq)) => self.replay(room, StartAt::AfterSeq(*seq)),
+            (None, None) => self.note("no unread messages in this room"),
+        }
+    }
+
+    fn search(&mut self, text: &str) {
+        match search::parse_query(&search::split(text), &self.clock, jiff::Timestamp::now()) {
+            Ok(search) => self.query(PendingRequest::Search, Query::Search { search, before: None }),
+            Err(text) => self.note(&render::sanitize(&text)),
+        }
+    }
+
+    fn where_am_i(&mut self) {
+        let room = self.current_name().unwrap_or_else(|| "no room".to_string());
+        let text = format!("you are {} in {room}, {}", self.name, self.connection.describe());
+        self.note(&render::sanitize(&text));
+        if self.rooms.len() > 1 {
+            let names: Vec<&str> = self.rooms.values().map(|room| room.name.as_str()).collect();
+            let text = render::sanitize(&format!("your rooms: {}", names.join(", ")));
+            self.note(&text);
+        }
+    }
+
+    fn room_named(&self, name: Option<&str>) -> Option<RoomId> {
+        let Some(name) = name else { return self.current };
+        let same = |room: &JoinedRoom| room.name.to_lowercase() == name.to_lowercase();
+        self.rooms.iter().find(|(_, room)| same(room)).map(|(&id, _)| id)
+    }
+
+    fn report_no_room(&mut self, name: Option<&str>) {
+        let text = match name {
+            Some(name) => format!("you are not in {}; /join it first", render::sanitize(name)),
+            None => "you are not in a room; use /join ROOM, or /rooms to list them".to_string(),
+        };
+        self.note(&text);
+    }
+
+    fn current_name(&self) -> Option<String> {
+        Some(self.rooms.get(&self.current?)?.name.clone())
+    }
+
+    /// Returns a `[room] ` prefix for any room other than the current one.
+    fn prefix(&self, room: RoomId) -> String {
+        match self.rooms.get(&room).filter(|_| self.current != Some(room)) {
+            Some(other) => format!("[{}] ", render::sanitize(&other.name)),
+            None => String::new(),
+        }
+    }
+
+    fn submit(&mut self, pending_request: PendingRequest, operation: Operation<'static>) {
+        let ticket = self.track(pending_request);
+        let deadline = None;
+        self.effects.push_back(Effect::Call(Call::Submit { ticket, act: operation, deadline }));
+    }
+
+    fn query(&mut self, pending_request: PendingRequest, query: Query) {
+        let ticket = self.track(pending_request);
+        self.effects.push_back(Effect::Call(Call::Ask { ticket, question: query }));
+        if self.connection.server().is_none() && self.requests.get(&ticket) != Some(&PendingRequest::OwnRooms) {
+            self.note("not connected; the request will be sent after reconnecting");
+        }
+    }
+
+    fn track(&mut self, pending_request: PendingRequest) -> Ticket {
+        self.last_ticket += 1;
+        let ticket = Ticket(self.last_ticket);
+        self.requests.insert(ticket, pending_request);
+        ticket
+    }
+
+    /// Reports a text that was not sent. Only its start is repeated so that the reason stays visible; the full text is
+    /// in the input history.
+    fn report_unsent(&mut self, text: &str, reason: impl std::fmt::Display) {
+        self.has_unsent_line = true;
+        let hint = if self.is_recorded { "" } else { " (press Up to recall it)" };
+        self.note(&format!("✗ not sent: {}: {reason}{hint}", render::excerpt(text)));
+    }
+
+    fn note(&mut self, text: &str) {
+        let line = self.style.dim(&format!("-- {text}"));
+        self.print(line);
+    }
+
+    fn print_lines(&mut self, text: &str) {
+        for line in text.lines() {
+            self.print(line.to_string());
+        }
+    }
+
+    fn print(&mut self, line: String) {
+        self.effects.push_back(Effect::Print(line));
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,442 @@
+//! Terminal I/O for the chat: a prompt with line editing and history. Incoming messages appear above it without
+//! disturbing the input.
+
+use std::io::{ErrorKind, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, select};
+use nix::sys::signal::{SigSet, Signal};
+use rustix::termios::{OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
+use rustyline::config::{ColorMode, CompletionType, Config};
+use rustyline::error::ReadlineError;
+use rustyline::history::FileHistory;
+use rustyline::{Editor, ExternalPrinter};
+
+use super::completion::Completions;
+use super::model::{ChatModel, Effect};
+use super::screen::AbovePrompt;
+use crate::cli::commands::render::Style;
+use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::{self, print_error};
+use crate::client::core::calls::{Call, Event, Options};
+use crate::client::link::Client;
+use crate::limits;
+use crate::tls::trust::TlsConnector;
+use crate::types::{RoomId, Seq};
+
+/// An acknowledgment that takes longer than this is reported as pending.
+const SLOW_ACK: Duration = Duration::from_secs(1);
+
+/// How long the next prompt waits for the output of the previous line. The wait must be bounded: without an active
+/// prompt the editor buffers only one line, so printing a second one blocks until the prompt appears, which would
+/// deadlock.
+const PROMPT_WAIT: Duration = Duration::from_millis(200);
+
+/// Capacity of the input queue, in lines.
+const INPUT_QUEUE_MAX: usize = 1024;
+
+/// Input from the prompt thread.
+enum TerminalInput {
+    Line(String),
+    /// Ctrl-C.
+    Interrupt,
+    /// Invalid UTF-8, which makes the editor discard the line typed so far.
+    InvalidUtf8,
+    /// A line that may be mangled and is offered for editing again instead of being sent, with the reason.
+    Mangled(&'static str),
+    /// Ctrl-D, or the terminal was closed.
+    End,
+}
+
+/// Returns true if stdin is a terminal. Otherwise each line of stdin is a message (see `send`).
+#[must_use]
+pub fn is_interactive() -> bool {
+    std::io::stdin().is_terminal()
+}
+
+/// Prints plain lines to a stdout that is not a terminal, such as a pipe to `tee`.
+struct PipePrinter;
+
+impl ExternalPrinter for PipePrinter {
+    fn print(&mut self, lines: String) -> rustyline::Result<()> {
+        let mut out = std::io::stdout().lock();
+        out.write_all(lines.as_bytes())?;
+        Ok(out.flush()?)
+    }
+}
+
+/// Time that a starting prompt needs to finish configuring the terminal.
+const PROMPT_SETUP: Duration = Duration::from_millis(20);
+
+/// Restores the terminal settings on any exit. The prompt thread may be editing a line or about to start one.
+struct TerminalGuard(Option<Termios>);
+
+impl Drop for TerminalGuard {
+    fn drop(&mut self) {
+        if let Some(termios) = &self.0 {
+            std::thread::sleep(PROMPT_SETUP);
+            // Erase any new prompt and turn off bracketed paste, which the editor enabled.
+            let _ = write!(std::io::stdout(), "\r\x1b[K\x1b[?2004l");
+            let _ = std::io::stdout().flush();
+            restore_termios(termios);
+        }
+    }
+}
+
+/// Applies `termios` immediately, without blocking on a terminal that accepts no output.
+fn restore_termios(termios: &Termios) {
+    let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, termios);
+}
+
+/// Returns the signal set for Ctrl-Z, which only the prompt thread may handle: it restores the terminal, stops the
+/// process and redraws the prompt. If another thread received the signal, the prompt would be redrawn before the
+/// process stops.
+fn stop_signal() -> SigSet {
+    SigSet::from(Signal::SIGTSTP)
+}
+
+/// Runs the interactive chat and returns the exit code. `history` is the input history file.
+#[must_use]
+pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, history: Option<PathBuf>) -> u8 {
+    let (name, names) = (options.name.clone(), Completions::default());
+    let termios = tcgetattr(std::io::stdin()).ok();
+    let original = termios.clone();
+    let is_piped = !std::io::stdout().is_terminal();
+    if !is_piped {
+        // Threads spawned from here on inherit the signal mask.
+        let _ = stop_signal().thread_block();
+    }
+    let screen_changed = Arc::new(AtomicBool::new(false));
+    let started = (|| {
+        signal_hook::flag::register(signal_hook::consts::SIGCONT, Arc::clone(&screen_changed))?;
+        let (editor, printer): (_, Box<dyn ExternalPrinter>) = if is_piped {
+            (None, Box::new(PipePrinter))
+        } else {
+            let (editor, printer) = prompt(names.clone())?;
+            (Some(editor), Box::new(printer))
+        };
+        let interrupts = commands::interrupts(move || original.iter().for_each(restore_termios))?;
+        let (client, events) = Client::start(options, trust)?;
+        Ok::<_, ReadlineError>((editor, printer, interrupts, client, events))
+    })();
+    let (editor, printer, interrupts, client, events) = match started {
+        Ok(started) => started,
+        Err(error) => {
+            print_error(&format!("cannot start the chat: {error}"));
+            return commands::EXIT_REJECTED;
+        }
+    };
+    let _restore = (!is_piped).then(|| TerminalGuard(termios));
+    let (ready_tx, ready) = bounded(1);
+    let (input_tx, input_rx) = bounded(INPUT_QUEUE_MAX);
+    let changed_flag = Arc::clone(&screen_changed);
+    let spawned = std::thread::Builder::new().name("syncnet-prompt".to_string()).spawn(move || match editor {
+        Some(editor) => run_prompt(editor, history.as_deref(), &ready, &input_tx, &changed_flag),
+        None => read_lines(&input_tx),
+    });
+    if let Err(error) = spawned {
+        print_error(&format!("cannot spawn thread: {error}"));
+        return commands::EXIT_REJECTED;
+    }
+    let mut model = ChatModel::new(name, room, style, LocalClock::local());
+    model.is_recorded = is_piped;
+    let screen = AbovePrompt::default();
+    let mut chat = TerminalChat {
+        model,
+        names,
+        client,
+        printer,
+        screen,
+        screen_changed,
+        ready_tx,
+        interrupted: false,
+        is_piped,
+        is_exiting: false,
+    };
+    chat.event_loop(&events, &input_rx, &interrupts)
+}
+
+/// Creates the line editor and the printer for output above its prompt.
+fn prompt(names: Completions) -> rustyline::Result<(Editor<Completions, FileHistory>, impl ExternalPrinter + 'static)> {
+    let config = Config::builder().max_history_size(limits::CLIENT_HISTORY_LINES_MAX)?;
+    // `Completions` highlights nothing, but it can only detect Ctrl-R as a highlighter.
+    let config =
+        config.color_mode(ColorMode::Forced).auto_add_history(true).completion_type(CompletionType::List).build();
+    let mut editor: Editor<Completions, FileHistory> = Editor::with_config(config)?;
+    editor.set_helper(Some(names));
+    if log::set_logger(&EditorLog).is_ok() {
+        log::set_max_level(log::LevelFilter::Debug);
+    }
+    let printer = editor.create_external_printer().map_err(|error| {
+        std::io::Error::other(format!(
+            "cannot show a prompt on this terminal ({error}); set TERM, or use syncnet send and syncnet tail"
+        ))
+    })?;
+    Ok((editor, printer))
+}
+
+/// Reads typed lines without a prompt.
+fn read_lines(input_tx: &Sender<TerminalInput>) {
+    for line in std::io::stdin().lines() {
+        let input = match line {
+            Ok(line) => TerminalInput::Line(line),
+            Err(error) if error.kind() == ErrorKind::InvalidData => TerminalInput::InvalidUtf8,
+            Err(_) => break,
+        };
+        if input_tx.send(input).is_err() {
+            return;
+        }
+    }
+    let _ = input_tx.send(TerminalInput::End);
+}
+
+/// Runs the prompt. Waits for a signal on `ready` before each line so that the previous line's output is printed first.
+fn run_prompt(
+    mut editor: Editor<Completions, FileHistory>,
+    history: Option<&Path>,
+    ready: &Receiver<()>,
+    input_tx: &Sender<TerminalInput>,
+    changed_flag: &AtomicBool,
+) {
+    let _ = stop_signal().thread_unblock();
+    if let Some(file) = history {
+        // On failure, the history of this run still works.
+        let _ = file.parent().map(std::fs::create_dir_all);
+        let _ = editor.load_history(file);
+    }
+    let (mut was_invalid, mut rest) = (false, String::new());
+    while ready.recv_timeout(PROMPT_WAIT) != Err(RecvTimeoutError::Disconnected) {
+        let line = editor.readline_with_initial("> ", (&std::mem::take(&mut rest), ""));
+        changed_flag.store(true, Ordering::Relaxed);
+        let input = match line {
+            Ok(line) => {
+                let reason =
+                    match (std::mem::take(&mut was_invalid), HAS_ESCAPE_FRAGMENT.swap(false, Ordering::Relaxed)) {
+                        (true, _) => Some("not sent: part of the line was lost; check what remains"),
+                        (_, true) => Some("not sent: the line may contain fragments of color codes; remove them"),
+                        _ => None,
+                    };
+                // Let commands through, since they are not posted as messages.
+                if let Some(reason) = reason.filter(|_| !line.starts_with('/')) {
+                    rest = line;
+                    TerminalInput::Mangled(reason)
+                } else {
+                    // Save immediately, because the program may exit at any time.
+                    if let Some(file) = history {
+                        let _ = editor.append_history(file);
+                    }
+                    TerminalInput::Line(line)
+                }
+            }
+            Err(ReadlineError::Interrupted) => TerminalInput::Interrupt,
+            Err(ReadlineError::Io(error)) if error.kind() == ErrorKind::InvalidData => {
+                was_invalid = true;
+                TerminalInput::InvalidUtf8
+            }
+            Err(_) => TerminalInput::End,
+        };
+        if input_tx.send(input).is_err() {
+            return;
+        }
+    }
+}
+
+/// Set when the editor consumed the start of an escape sequence and treated the rest as text.
+static HAS_ESCAPE_FRAGMENT: AtomicBool = AtomicBool::new(false);
+
+/// Intercepts the editor's log, the only place where it reports an unsupported escape sequence.
+struct EditorLog;
+
+impl log::Log for EditorLog {
+    fn enabled(&self, metadata: &log::Metadata<'_>) -> bool {
+        metadata.target() == "rustyline"
+    }
+
+    fn log(&self, record: &log::Record<'_>) {
+        if self.enabled(record.metadata()) {
+            let text = record.args().to_string();
+            let sequence =
+                text.strip_prefix("unsupported esc sequence: \\E[").map(|sequence| sequence.trim_end_matches('\''));
+            // A complete sequence ends with a byte in this range.
+            if sequence.is_some_and(|sequence| !sequence.ends_with(|c| ('@'..='~').contains(&c))) {
+                HAS_ESCAPE_FRAGMENT.store(true, Ordering::Relaxed);
+            }
+        }
+    }
+
+    fn flush(&self) {}
+}
+
+struct TerminalChat {
+    model: ChatModel,
+    names: Completions,
+    client: Client,
+    printer: Box<dyn ExternalPrinter>,
+    screen: AbovePrompt,
+    /// Set when the screen changed outside the chat's control: a line was entered, or the process was suspended.
+    screen_changed: Arc<AtomicBool>,
+    ready_tx: Sender<()>,
+    interrupted: bool,
+    /// Stdout is not a terminal.
+    is_piped: bool,
+    /// The program is about to exit, so output cannot be left to the prompt thread.
+    is_exiting: bool,
+}
+
+impl TerminalChat {
+    fn event_loop(
+        &mut self,
+        events: &Receiver<Event>,
+        input_rx: &Receiver<TerminalInput>,
+        interrupts: &Receiver<()>,
+    ) -> u8 {
+        if let Some(code) = self.drain() {
+            return self.shut_down(code, events);
+        }
+        let _ = self.ready_tx.try_send(());
+        loop {
+            let pending = self.model.pending() > 0;
+            let wait = if pending { SLOW_ACK } else { Duration::from_secs(3600) };
+            select! {
+                recv(events) -> event => match event {
+                    Ok(event) => {
+                        self.names.record(&event);
+                        self.model.handle_event(event);
+                    }
+                    Err(_) => return commands::EXIT_REJECTED,
+                },
+                recv(input_rx) -> input => {
+                    match input {
+                        Ok(TerminalInput::Line(line)) => {
+                            self.interrupted = false;
+                            self.model.handle_line(&line);
+                        }
+                        Ok(TerminalInput::Interrupt) if !self.interrupted => {
+                            self.interrupted = true;
+                            self.print("-- press Ctrl-C again, Ctrl-D or type /quit to exit");
+                        }
+                        Ok(TerminalInput::InvalidUtf8) => {
+                            self.print("-- input discarded: not valid UTF-8; set your terminal's encoding to UTF-8");
+                        }
+                        Ok(TerminalInput::Mangled(reason)) => self.print(&format!("-- {reason}")),
+                        Ok(TerminalInput::Interrupt | TerminalInput::End) | Err(_) => self.model.quit(),
+                    }
+                    if let Some(code) = self.drain() {
+                        return self.shut_down(code, events);
+                    }
+                    let _ = self.ready_tx.try_send(());
+                }
+                recv(interrupts) -> _ => self.model.quit(),
+                default(wait) => self.model.report_slow(),
+            }
+            if let Some(code) = self.drain() {
+                return self.shut_down(code, events);
+            }
+        }
+    }
+
+    /// Performs the model's effects. Returns the exit code if the model quits.
+    fn drain(&mut self) -> Option<u8> {
+        self.is_exiting |= self.model.is_quitting();
+        let mut fallback = None;
+        while let Some(effect) = fallback.take().or_else(|| self.model.poll()) {
+            match effect {
+                Effect::Print(line) => self.print(&line),
+                Effect::Message(of, line) => self.print_as(Some(of), &line),
+                Effect::Rewrite { of, line, or } => match self.screen().rewrite(of, line) {
+                    Some(lines) => self.write(&lines),
+                    None => fallback = Some(*or),
+                },
+                Effect::Call(call) => {
+                    let ticket = match &call {
+                        Call::Submit { ticket, .. } => Some(*ticket),
+                        _ => None,
+                    };
+                    match (self.client.try_call(call), ticket) {
+                        (Ok(false), Some(ticket)) => self.model.outbox_full(ticket),
+                        (Ok(_), _) => {}
+                        (Err(_), _) => return Some(commands::EXIT_REJECTED),
+                    }
+                }
+                Effect::Quit(code) => return Some(code),
+            }
+        }
+        None
+    }
+
+    /// Closes the session, giving pending messages a last chance to be acknowledged.
+    fn shut_down(&mut self, code: u8, events: &Receiver<Event>) -> u8 {
+        if code == commands::EXIT_OK {
+            let deadline = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0);
+            while self.model.has_deferred()
+                && let Ok(event) = events.recv_deadline(deadline)
+            {
+                self.model.handle_event(event);
+                self.drain();
+            }
+        }
+        if code == commands::EXIT_OK && self.client.close().is_ok() {
+            let grace = Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 * 2);
+            let deadline = Instant::now() + grace;
+            while let Ok(event) = events.recv_deadline(deadline) {
+                if event == Event::Closed {
+                    break;
+                }
+                if matches!(event, Event::Done { .. } | Event::Unknown { .. }) {
+                    self.model.handle_event(event);
+                    while let Some(effect) = self.model.poll() {
+                        if let Effect::Print(line) = effect {
+                            self.print(&line);
+                        }
+                    }
+                }
+            }
+        }
+        match self.model.pending() {
+            0 => code,
+            pending => {
+                self.print(&format!("-- unacknowledged messages: {pending}"));
+                match code {
+                    commands::EXIT_OK => self.model.abort_code(),
+                    code => code,
+                }
+            }
+        }
+    }
+
+    /// Returns the tracked lines above the prompt, discarding them if they may be stale. A pipe has size zero.
+    fn screen(&mut self) -> &mut AbovePrompt {
+        let size = tcgetwinsize(std::io::stdout()).map(|size| (size.ws_row.into(), size.ws_col.into()));
+        self.screen.resize(size.unwrap_or_default());
+        if self.names.take_was_used() | self.screen_changed.swap(false, Ordering::Relaxed) {
+            self.screen.forget();
+        }
+        &mut self.screen
+    }
+
+    fn print(&mut self, line: &str) {
+        self.print_as(None, line);
+    }
+
+    fn print_as(&mut self, message: Option<(RoomId, Seq)>, line: &str) {
+        self.screen().printed(message, line);
+        self.write(line);
+    }
+
+    fn write(&mut self, line: &str) {
+        if self.is_exiting && !self.is_piped {
+            // Overwrite the prompt, in a way that works in both raw and cooked mode.
+            let _ = write!(std::io::stdout(), "\r\x1b[K{}\r\n", line.replace('\n', "\r\n"));
+            let _ = std::io::stdout().flush();
+            return;
+        }
+        // The prompt thread detects a closed terminal, but a closed pipe is only noticed here.
+        if self.printer.print(format!("{line}\n")).is_err() && self.is_piped && !self.is_exiting {
+            self.is_exiting = true;
+            self.model.quit();
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! The JSON output of `send` and `tail`: one object per line, with keys in a fixed order.
+
+use serde::Serialize;
+
+use super::time::rfc3339;
+use crate::model::{Amendment, EventKind, Notice, RoomEvent, RoomRole};
+use crate::types::{Lamport, Seq};
+
+/// Formats an acknowledged line of `send`.
+#[must_use]
+pub fn sent(line: u64, room: &str, seq: Seq, lamport: Lamport) -> String {
+    #[derive(Serialize)]
+    struct Sent<'a> {
+        line: u64,
+        room: &'a str,
+        seq: Seq,
+        lamport: Lamport,
+    }
+    to_json(&Sent { line, room, seq, lamport })
+}
+
+/// Formats a rejected line of `send`.
+#[must_use]
+pub fn rejected(line: u64, room: &str, error: &str, message: &str) -> String {
+    #[derive(Serialize)]
+    struct RejectedLine<'a> {
+        line: u64,
+        room: &'a str,
+        error: &'a str,
+        message: &'a str,
+    }
+    to_json(&RejectedLine { line, room, error, message })
+}
+
+/// Formats a room event for `tail`.
+#[must_use]
+pub fn room_event(room: &str, item: &RoomEvent) -> String {
+    #[derive(Serialize)]
+    struct MessageJson<'a> {
+        room: &'a str,
+        seq: Seq,
+        lamport: Lamport,
+        time: String,
+        user: &'a str,
+        text: &'a str,
+        #[serde(flatten)]
+        more: Option<NoticeFields<'a>>,
+    }
+    /// Additional fields of a notice.
+    #[derive(Serialize)]
+    struct NoticeFields<'a> {
+        priority: u8,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        title: &'a str,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        link: &'a str,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        tags: &'a str,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        key: &'a str,
+    }
+    /// Fields that are `None` are omitted.
+    #[derive(Default, Serialize)]
+    struct EventJson<'a> {
+        room: &'a str,
+        event: &'a str,
+        user: &'a str,
+        time: String,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        topic: Option<&'a str>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        name: Option<&'a str>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        standing: Option<&'a str>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        of: Option<Seq>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        text: Option<&'a str>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        sign: Option<&'a str>,
+    }
+    let time = rfc3339(item.time_ms);
+    let (seq, lamport, user) = (item.seq, item.lamport, &*item.user);
+    let named = |event| EventJson { room, event, user, time: time.clone(), ..EventJson::default() };
+    to_json(&match &item.what {
+        EventKind::Message(body) => {
+            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more: None });
+        }
+        EventKind::Notice(notice) => {
+            let Notice { title, text: body, link, tags, key, priority } = &**notice;
+            let more = Some(NoticeFields { priority: *priority, title, link, tags, key });
+            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more });
+        }
+        EventKind::Created => named("create"),
+        EventKind::Joined => named("join"),
+        EventKind::Left => named("leave"),
+        EventKind::Topic(topic) => EventJson { topic: Some(topic), ..named("topic") },
+        EventKind::Renamed(name) => EventJson { name: Some(name), ..named("rename") },
+        EventKind::Placed(name, standing) => {
+            let standing = Some(standing.map_or("none", RoomRole::name));
+            EventJson { name: Some(name), standing, ..named("place") }
+        }
+        EventKind::Titled(name) => EventJson { name: Some(name), ..named("title") },
+        EventKind::Archived(is_archived) => named(if *is_archived { "archive" } else { "reopen" }),
+        EventKind::Amended(of, amendment) => {
+            let of = Some(*of);
+            match &**amendment {
+                Amendment::Text(text) => EventJson { of, text: Some(text), ..named("edit") },
+                Amendment::Deleted => EventJson { of, ..named("delete") },
+                Amendment::Reaction(sign, true) => EventJson { of, sign: Some(sign), ..named("react") },
+                Amendment::Reaction(sign, false) => EventJson { of, sign: Some(sign), ..named("unreact") },
+                Amendment::Taken => EventJson { of, ..named("take") },
+                Amendment::Settled => EventJson { of, ..named("settle") },
+                Amendment::Reminder { text, .. } => EventJson { of, text: Some(text), ..named("remind") },
+            }
+        }
+    })
+}
+
+/// Formats an inclusive range of messages that are no longer retained.
+#[must_use]
+pub fn gap(room: &str, from: Seq, to: Seq) -> String {
+    #[derive(Serialize)]
+    struct Range {
+        from: Seq,
+        to: Seq,
+    }
+    #[derive(Serialize)]
+    struct Gap<'a> {
+        room: &'a str,
+        gap: Range,
+    }
+    to_json(&Gap { room, gap: Range { from, to } })
+}
+
+/// Serializes `value` as JSON.
+pub(super) fn to_json<T: Serialize>(value: &T) -> String {
+    // Serializing numbers, strings and lists cannot fail.
+    serde_json::to_string(value).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::{ClientSeq, Position, RoomId, SessionId};
+
+    fn sample_event(what: EventKind) -> RoomEvent {
+        RoomEvent {
+            room: RoomId(1),
+            position: Position(3),
+            seq: Seq(12),
+            lamport: Lamport(40),
+            time_ms: 1_795_179_600_123,
+            session: SessionId(1),
+            client_seq: ClientSeq(1),
+            user: "ann".into(),
+            what,
+        }
+    }
+
+    #[test]
+    fn json_output_is_stable() {
+        assert_eq!(sent(1, "ops", Seq(12), Lamport(40)), r#"{"line":1,"room":"ops","seq":12,"lamport":40}"#);
+        assert_eq!(
+            rejected(2, "ops", "text_too_long", "too long"),
+            r#"{"line":2,"room":"ops","error":"text_too_long","message":"too long"}"#
+        );
+        assert_eq!(
+            room_event("ops", &sample_event(EventKind::Message("a \"b\"\n\u{1b}".into()))),
+            r#"{"room":"ops","seq":12,"lamport":40,"time":"2026-11-20T13:00:00.123Z","user":"ann","text":"a \"b\"\n\u001b"}"#
+        );
+        let notice = Notice { text: "3 of 5".into(), key: "deploy".into(), ..Notice::default() };
+        assert_eq!(
+            room_event("ops", &sample_event(EventKind::Notice(notice.into()))),
+            r#"{"room":"ops","seq":12,"lamport":40,"time":"2026-11-20T13:00:00.123Z","user":"ann","text":"3 of 5","priority":3,"key":"deploy"}"#
+        );
+        assert_eq!(
+            room_event("ops", &sample_event(EventKind::Joined)),
+            r#"{"room":"ops","event":"join","user":"ann","time":"2026-11-20T13:00:00.123Z"}"#
+        );
+        assert_eq!(
+            room_event("ops", &sample_event(EventKind::Topic("x".into()))),
+            r#"{"room":"ops","event":"topic","user":"ann","time":"2026-11-20T13:00:00.123Z","topic":"x"}"#
+        );
+        assert_eq!(gap("ops", Seq(1), Seq(500)), r#"{"room":"ops","gap":{"from":1,"to":500}}"#);
+    }
+}

@@ -1,0 +1,328 @@
+//! The client commands and their shared parts: exit codes, signal handling, connection status and output.
+
+pub mod accounts;
+pub mod backlog;
+pub mod chat;
+pub mod json;
+pub mod lines;
+pub mod recent;
+pub mod render;
+pub mod requester;
+pub mod search;
+pub mod send;
+pub mod tail;
+pub mod time;
+
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, bounded};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
+
+use crate::client::core::calls::{DeliveryStatus, Event};
+use crate::model::{ErrorCode, ServerAddress};
+use crate::tls::trust::TLS_ERROR_PREFIX;
+
+/// Exit code: success.
+pub const EXIT_OK: u8 = 0;
+/// Exit code: a server rejected the request, or a local operation failed.
+pub const EXIT_REJECTED: u8 = 1;
+/// Exit code: usage error.
+pub const EXIT_USAGE: u8 = 2;
+/// Exit code: no server is reachable.
+pub const EXIT_UNREACHABLE: u8 = 3;
+/// Exit code: no quorum.
+pub const EXIT_NO_QUORUM: u8 = 4;
+/// Exit code: the name or credentials were rejected.
+pub const EXIT_AUTH: u8 = 5;
+/// Exit code: a message was sent but not acknowledged in time.
+pub const EXIT_UNKNOWN: u8 = 6;
+
+/// Returns the exit code for an operation that timed out.
+#[must_use]
+pub fn timeout_code(status: DeliveryStatus) -> u8 {
+    match status {
+        DeliveryStatus::Unreached => EXIT_UNREACHABLE,
+        DeliveryStatus::NoQuorum => EXIT_NO_QUORUM,
+        DeliveryStatus::Unknown => EXIT_UNKNOWN,
+    }
+}
+
+/// Returns the warning for when `--only` excludes the leader and the allowed servers accept no writes.
+pub fn leader_excluded_warning(leader: &ServerAddress) -> String {
+    format!(
+        "waiting: messages must go to the leader, {} at {}, which --only excludes; add it with -s or omit \
+             --only",
+        leader.id,
+        render::sanitize(&leader.address)
+    )
+}
+
+/// Returns the exit code for a rejection.
+#[must_use]
+pub fn rejection_code(code: ErrorCode) -> u8 {
+    match code {
+        ErrorCode::NameTaken
+        | ErrorCode::NameOwned
+        | ErrorCode::BadName
+        | ErrorCode::KeyRevoked
+        | ErrorCode::ConfusableName
+        | ErrorCode::WrongSecret
+        | ErrorCode::LoginNeeded
+        | ErrorCode::Suspended
+        | ErrorCode::WrongPassword
+        | ErrorCode::BadInvitation => EXIT_AUTH,
+        _ => EXIT_REJECTED,
+    }
+}
+
+/// Prints a line to stderr, ignoring write errors.
+pub fn print_error(text: &str) {
+    let _ = writeln!(io::stderr(), "syncnet: {text}");
+}
+
+/// Delivers SIGINT and SIGTERM through a channel. If a repeated signal forces an exit, `cleanup` runs first.
+///
+/// # Errors
+/// Fails if the signal handler or its thread cannot be set up.
+pub fn interrupts(cleanup: impl Fn() + Send + 'static) -> io::Result<Receiver<()>> {
+    let mut signals = Signals::new([SIGINT, SIGTERM])?;
+    let (sender, receiver) = bounded(1);
+    std::thread::Builder::new().name("syncnet-signals".to_string()).spawn(move || {
+        for _ in signals.forever() {
+            // A second signal that arrives while the first is still queued exits immediately.
+            if sender.try_send(()).is_err() {
+                cleanup();
+                std::process::exit(i32::from(EXIT_UNKNOWN));
+            }
+        }
+    })?;
+    Ok(receiver)
+}
+
+/// Tracks the connection, to explain outages and timeouts.
+#[derive(Clone, Debug, Default)]
+pub struct ConnectionStatus {
+    /// Whether a server is connected.
+    pub connected: bool,
+    /// Whether the current server, or the last one while disconnected, reported that it has no quorum.
+    pub no_quorum: bool,
+    last_failure: Option<String>,
+    /// The address of the last connection and those tried since.
+    tried: BTreeSet<String>,
+    /// Whether every address has failed since the last connection, and that was reported.
+    outage_reported: bool,
+    /// Whether retrying may help: some server was connected or failed for a reason other than TLS.
+    can_retry: bool,
+}
+
+impl ConnectionStatus {
+    /// Updates the status from an event and reports an outage on stderr.
+    ///
+    /// # Errors
+    /// Returns the exit code and reason if retrying is pointless because every server failed TLS verification.
+    pub fn watch(&mut self, event: &Event) -> Result<(), (u8, String)> {
+        let warning = self.update(event);
+        if self.outage_reported && !self.can_retry {
+            return Err(self.failure());
+        }
+        if let Some(text) = warning {
+            print_error(&text);
+        }
+        Ok(())
+    }
+
+    /// Updates the status from an event. Returns a warning once per outage, after all servers have failed, so that the
+    /// program does not appear to hang.
+    fn update(&mut self, event: &Event) -> Option<String> {
+        match event {
+            Event::Connected { address, quorum, .. } => {
+                self.connected = true;
+                self.no_quorum = !quorum;
+                self.tried = BTreeSet::from([address.clone()]);
+                self.last_failure = None;
+                (self.outage_reported, self.can_retry) = (false, true);
+            }
+            Event::Disconnected { address, reason } => {
+                self.connected = false;
+                self.record_failure(address, reason);
+            }
+            Event::Unreachable { address, reason } => {
+                self.connected = false;
+                self.record_failure(address, reason);
+                // Seeing an address again means that all others have been tried.
+                if !self.tried.insert(address.clone()) && !self.outage_reported {
+                    self.outage_reported = true;
+                    return Some(format!("{}; retrying", self.failure().1));
+                }
+            }
+            Event::NoQuorum => self.no_quorum = true,
+            Event::QuorumBack => self.no_quorum = false,
+            _ => {}
+        }
+        None
+    }
+
+    /// Records a failure. TLS failures take precedence in the report, because other failures may be temporary.
+    fn record_failure(&mut self, address: &str, reason: &str) {
+        let is_tls = |text: &str| text.contains(TLS_ERROR_PREFIX);
+        self.can_retry |= !is_tls(reason);
+        if is_tls(reason) || !self.last_failure.as_deref().is_some_and(is_tls) {
+            self.last_failure = Some(format!("{address}: {reason}"));
+        }
+    }
+
+    /// Returns the exit code and message for giving up now.
+    #[must_use]
+    pub fn failure(&self) -> (u8, String) {
+        if !self.connected && (!self.no_quorum || self.outage_reported) {
+            let failure = self.last_failure.as_deref().unwrap_or("no server known");
+            (EXIT_UNREACHABLE, format!("no server is reachable (last attempt: {})", render::sanitize(failure)))
+        } else {
+            (EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())
+        }
+    }
+}
+
+/// Resolves a `--timeout` value against its default. `None` means no timeout.
+#[must_use]
+pub fn timeout(given: Option<crate::types::Span>, default: Option<Duration>) -> Option<Duration> {
+    match given {
+        Some(span) if span.0 == 0 => None,
+        Some(span) => Some(Duration::from_micros(span.0)),
+        None => default,
+    }
+}
+
+/// Returns true if the reader of stdout has closed it. A write would detect that, but a program with nothing to print
+/// must poll, or it would wait forever on a broken pipe.
+#[must_use]
+pub fn stdout_is_closed() -> bool {
+    let out = io::stdout();
+    // With no events requested, `poll` reports only errors and hangups.
+    let mut fds = [PollFd::new(&out, PollFlags::empty())];
+    poll(&mut fds, Some(&Timespec::default())).is_ok_and(|ready| ready > 0)
+}
+
+/// Buffered stdout that distinguishes a closed pipe from a write error.
+pub struct Output {
+    out: io::BufWriter<io::Stdout>,
+}
+
+/// Why output had to stop.
+#[derive(Debug)]
+pub enum OutputError {
+    /// The reader closed the pipe.
+    Closed,
+    /// A write failed.
+    Failed(io::Error),
+}
+
+impl OutputError {
+    /// Reports a write error and returns the exit code. A closed pipe counts as success.
+    #[must_use]
+    pub fn code(&self) -> u8 {
+        match self {
+            OutputError::Closed => EXIT_OK,
+            OutputError::Failed(error) => {
+                print_error(&format!("cannot write to stdout: {error}"));
+                EXIT_REJECTED
+            }
+        }
+    }
+}
+
+impl From<io::Error> for OutputError {
+    fn from(error: io::Error) -> OutputError {
+        match error.kind() {
+            io::ErrorKind::BrokenPipe => OutputError::Closed,
+            _ => OutputError::Failed(error),
+        }
+    }
+}
+
+impl Default for Output {
+    fn default() -> Output {
+        Output { out: io::BufWriter::new(io::stdout()) }
+    }
+}
+
+impl Output {
+    /// Writes a line.
+    ///
+    /// # Errors
+    /// Fails if stdout is closed or cannot be written.
+    pub fn line(&mut self, line: &str) -> Result<(), OutputError> {
+        self.out.write_all(line.as_bytes())?;
+        self.out.write_all(b"\n")?;
+        Ok(())
+    }
+
+    /// Flushes buffered output.
+    ///
+    /// # Errors
+    /// Fails if stdout is closed or cannot be written.
+    pub fn flush(&mut self) -> Result<(), OutputError> {
+        Ok(self.out.flush()?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn outage_is_reported_once_after_all_servers_failed() {
+        let mut status = ConnectionStatus::default();
+        let mut fails = |address: &str| {
+            let (address, reason) = (address.to_string(), "connection refused".to_string());
+            status.update(&Event::Unreachable { address, reason })
+        };
+        assert_eq!([fails("a:1"), fails("b:1")], [None, None]);
+        let warning = "no server is reachable (last attempt: a:1: connection refused); retrying";
+        assert_eq!(fails("a:1").as_deref(), Some(warning));
+        assert_eq!([fails("b:1"), fails("a:1")], [None, None]);
+    }
+
+    #[test]
+    fn tls_failure_is_reported_in_preference_to_an_unreachable_server() {
+        let mut status = ConnectionStatus::default();
+        for (address, reason) in
+            [("a:1", "connection refused"), ("b:1", "TLS: not trusted"), ("a:1", "connection refused")]
+        {
+            let _ = status.update(&Event::Unreachable { address: address.to_string(), reason: reason.to_string() });
+        }
+        assert!(status.failure().1.contains("b:1: TLS: not trusted"), "{:?}", status.failure());
+    }
+
+    #[test]
+    fn gives_up_only_if_every_server_fails_tls() {
+        let gives_up = |reasons: [&str; 3]| {
+            let mut status = ConnectionStatus::default();
+            let addresses = ["a:1", "b:1", "a:1"].into_iter().zip(reasons);
+            let events = addresses.map(|(address, reason)| (address.to_string(), reason.to_string()));
+            events
+                .map(|(address, reason)| status.watch(&Event::Unreachable { address, reason }))
+                .any(|result| result.is_err())
+        };
+        assert!(gives_up(["TLS: not trusted"; 3]));
+        assert!(!gives_up(["TLS: not trusted", "connection refused", "TLS: not trusted"]));
+    }
+
+    #[test]
+    fn no_quorum_is_reported_until_every_server_is_unreachable() {
+        let mut status = ConnectionStatus {
+            no_quorum: true,
+            tried: BTreeSet::from(["a:1".to_string()]),
+            ..ConnectionStatus::default()
+        };
+        for (address, code) in [("b:1", EXIT_NO_QUORUM), ("c:1", EXIT_NO_QUORUM), ("a:1", EXIT_UNREACHABLE)] {
+            let (address, reason) = (address.to_string(), "connection refused".to_string());
+            let warning = status.update(&Event::Unreachable { address, reason });
+            assert_eq!((status.failure().0, warning.is_some()), (code, code == EXIT_UNREACHABLE));
+        }
+    }
+}

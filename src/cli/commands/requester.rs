@@ -1,0 +1,74 @@
+//! A blocking request/response client for commands that need no session.
+
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::Receiver;
+
+use super::render::sanitize;
+use super::{ConnectionStatus, EXIT_REJECTED, rejection_code};
+use crate::client::core::calls::{Event, Options, Query};
+use crate::client::link::Client;
+use crate::model::ErrorCode;
+use crate::tls::trust::TlsConnector;
+
+/// An exit code and an error message.
+pub type Failure = (u8, String);
+
+/// Sends queries one at a time and waits for each response.
+pub struct Requester {
+    client: Client,
+    events: Receiver<Event>,
+    status: ConnectionStatus,
+    deadline: Option<Instant>,
+}
+
+impl Requester {
+    /// Starts the client. `timeout` covers all queries together; `None` waits forever.
+    ///
+    /// # Errors
+    /// Fails if the client thread cannot be started.
+    pub fn start(options: Options, trust: TlsConnector, timeout: Option<Duration>) -> Result<Requester, Failure> {
+        let (client, events) = Client::start(options, trust).map_err(|error| cannot_start(&error))?;
+        let deadline = timeout.map(|timeout| Instant::now() + timeout);
+        Ok(Requester { client, events, status: ConnectionStatus::default(), deadline })
+    }
+
+    /// Sends a query and returns the response event.
+    ///
+    /// # Errors
+    /// Returns the exit code and message if the query is rejected or times out.
+    pub fn query(&mut self, query: Query) -> Result<Event, Failure> {
+        self.try_query(query)?.map_err(|(code, text)| (rejection_code(code), text))
+    }
+
+    /// Restarts the timeout.
+    pub(crate) fn reset_timeout(&mut self, timeout: Duration) {
+        self.deadline = Some(Instant::now() + timeout);
+    }
+
+    /// Like [`Requester::query`], but returns a rejection with its code.
+    pub(crate) fn try_query(&mut self, query: Query) -> Result<Result<Event, (ErrorCode, String)>, Failure> {
+        let expected = self.client.query(query).map_err(|error| cannot_start(&error))?;
+        loop {
+            let event = match self.deadline {
+                Some(deadline) => self.events.recv_deadline(deadline).map_err(|_| ()),
+                None => self.events.recv().map_err(|_| ()),
+            };
+            let Ok(event) = event else { return Err(self.status.failure()) };
+            self.status.watch(&event)?;
+            match event {
+                Event::Account { ticket, .. } | Event::Found { ticket, .. } if ticket == expected => {
+                    return Ok(Ok(event));
+                }
+                Event::AskRefused { ticket, code, text } if ticket == expected => {
+                    return Ok(Err((code, sanitize(&text))));
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+fn cannot_start(error: &dyn std::fmt::Display) -> Failure {
+    (EXIT_REJECTED, format!("cannot start the client: {error}"))
+}

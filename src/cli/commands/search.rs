@@ -1,0 +1,158 @@
+//! The `syncnet search` command and the search query syntax.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+
+use super::render::Style;
+use super::requester::Requester;
+use super::time::{LocalClock, format_utc};
+use super::{Output, json, print_error};
+use crate::cli::commands;
+use crate::client::core::calls::{Event, Options, Query};
+use crate::model::{Hit, Search};
+use crate::tls::trust::TlsConnector;
+
+/// Parses search terms: words, phrases and the filters `from:ann`, `in:ops`, `after:10m` and `before:2026-12-01`.
+///
+/// # Errors
+/// Returns a message if a filter is invalid or the query is empty.
+pub fn parse_query(terms: &[String], clock: &LocalClock, now: Timestamp) -> Result<Search, String> {
+    let mut search = Search::default();
+    for word in terms {
+        let (key, value) = word.split_once(':').unwrap_or(("", word));
+        let text = || match value.is_empty() {
+            true => Err(format!("{key}: must be followed by a name, with no space in between")),
+            false => Ok(Some(value.to_string())),
+        };
+        let time = || {
+            let time = clock.parse_time(value, now, None);
+            time.ok_or_else(|| format!("invalid time {value:?}; use {key}:10m, {key}:02:10 or {key}:2026-12-20"))
+        };
+        match key.to_ascii_lowercase().as_str() {
+            "from" => search.user = text()?,
+            "in" => search.room = text()?,
+            "after" => search.since_ms = time()?,
+            "before" => search.until_ms = Some(time()?),
+            _ => search.words.push(word.clone()),
+        }
+    }
+    if search == Search::default() {
+        return Err("no search terms given".to_string());
+    }
+    Ok(search)
+}
+
+/// Splits a line into terms. A quoted phrase is one term.
+#[must_use]
+pub fn split(line: &str) -> Vec<String> {
+    let mut words = vec![String::new()];
+    let mut is_quoted = false;
+    for c in line.chars() {
+        match c {
+            '"' => is_quoted = !is_quoted,
+            c if c.is_whitespace() && !is_quoted => words.push(String::new()),
+            c => words.last_mut().into_iter().for_each(|word| word.push(c)),
+        }
+    }
+    words.retain(|word| !word.trim().is_empty());
+    words
+}
+
+/// Formats a search result, preceded by a date line if its day differs from the previous result's.
+pub fn lines(hit: &Hit, clock: &mut LocalClock, style: Style) -> Vec<String> {
+    let (day, time) = clock.format(hit.item.time_ms);
+    let room = commands::render::sanitize(&hit.room);
+    let line = format!("[{room}] {}", style.event_line(time, &hit.item));
+    day.map(|day| style.dim(&day)).into_iter().chain([line]).collect()
+}
+
+/// Output options for search results.
+#[derive(Clone, Debug)]
+pub struct SearchOutput {
+    /// Maximum number of results.
+    pub count: u64,
+    /// Whether to print JSON.
+    pub json: bool,
+    /// The local clock if stdout is a terminal; piped output uses UTC.
+    pub clock: Option<LocalClock>,
+    /// Output styling.
+    pub style: Style,
+}
+
+/// Runs the search and returns the exit code.
+#[must_use]
+pub fn run(
+    options: Options,
+    trust: TlsConnector,
+    search: &Search,
+    output: SearchOutput,
+    timeout: Option<Duration>,
+) -> u8 {
+    let result = Requester::start(options, trust, timeout).map(|requester| print(requester, search, output));
+    match result {
+        Ok(Ok(code)) => code,
+        Ok(Err((code, text))) | Err((code, text)) => {
+            print_error(&text);
+            code
+        }
+    }
+}
+
+fn print(mut requester: Requester, search: &Search, mut output: SearchOutput) -> Result<u8, (u8, String)> {
+    let (mut out, mut before, mut printed) = (Output::default(), None, 0);
+    while printed < output.count {
+        let Event::Found { hits, .. } = requester.query(Query::Search { search: search.clone(), before })? else {
+            break;
+        };
+        for hit in hits.hits.iter().take((output.count - printed) as usize) {
+            let lines = match &mut output.clock {
+                _ if output.json => vec![json::room_event(&hit.room, &hit.item)],
+                Some(clock) => lines(hit, clock, output.style),
+                None => vec![format!(
+                    "[{}] {}",
+                    commands::render::sanitize(&hit.room),
+                    output.style.event_line(format_utc(hit.item.time_ms), &hit.item)
+                )],
+            };
+            printed += 1;
+            if let Err(stop) = lines.iter().try_for_each(|line| out.line(line)) {
+                return Ok(stop.code());
+            }
+        }
+        if let Err(stop) = out.flush() {
+            return Ok(stop.code());
+        }
+        match hits.more {
+            Some(more) if before.is_none_or(|before| more < before) => before = Some(more),
+            _ => break,
+        }
+    }
+    if printed == 0 {
+        print_error("no messages found");
+    }
+    Ok(commands::EXIT_OK)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use jiff::tz::TimeZone;
+
+    #[test]
+    fn parses_words_phrases_and_filters() {
+        let now = "2026-12-20T02:00:00Z".parse().unwrap();
+        let clock = LocalClock::new(TimeZone::UTC, now);
+        let read = |line: &str| parse_query(&split(line), &clock, now);
+        let search = read("  disk \"is full\" From:ann in:ops after:10m before:2026-12-20 http://db1/ ").unwrap();
+        assert_eq!(search.words, ["disk", "is full", "http://db1/"]);
+        assert_eq!((search.user.as_deref(), search.room.as_deref()), (Some("ann"), Some("ops")));
+        assert_eq!((search.since_ms, search.until_ms), (1_797_731_400_000, Some(1_797_724_800_000)));
+        assert!(read("from:ann").is_ok());
+        for (invalid, expected) in
+            [("", "no search terms"), ("\" \"", "no search terms"), ("from: ann", "from:"), ("after:soon", "soon")]
+        {
+            assert!(read(invalid).unwrap_err().contains(expected), "{invalid}");
+        }
+    }
+}

@@ -1,0 +1,509 @@
+//! The `syncnet send` command, also used by the chat when stdin is not a terminal. Lines are pipelined and acknowledged
+//! in order; the exit code reports any that were not.
+
+use std::collections::VecDeque;
+use std::io;
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, after, never, select};
+
+use super::json;
+use super::lines::{self, InputLine};
+use super::render;
+use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
+use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket, room_name, user_name};
+use crate::client::key::idempotency_key;
+use crate::client::link::{Client, ClientStopped};
+use crate::limits;
+use crate::model::{ErrorCode, Notice, Operation, Outcome};
+use crate::tls::trust::TlsConnector;
+use crate::types::RoomId;
+use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
+
+/// Options of `syncnet send`.
+#[derive(Clone, Debug)]
+pub struct SendOptions {
+    /// The room name; for a direct message, the recipients as typed.
+    pub room: String,
+    /// Recipients of a direct message; empty when posting to a room.
+    pub to: Vec<String>,
+    /// The message; if `None`, each line of stdin is a message.
+    pub text: Option<String>,
+    /// Idempotency key for the whole run.
+    pub id: Option<String>,
+    /// Each line replaces the sender's last message with this key.
+    pub replace: Option<String>,
+    /// Whether to create a missing room.
+    pub create: bool,
+    /// Whether to print JSON.
+    pub json: bool,
+    /// How long each line may wait for its acknowledgment; `None` waits forever.
+    pub timeout: Option<Duration>,
+}
+
+/// The status of a line.
+#[derive(Clone, Debug)]
+enum LineStatus {
+    /// Submitted and not yet acknowledged.
+    InFlight(Ticket),
+    /// Rejected locally as invalid.
+    Invalid(InvalidText),
+}
+
+/// A line whose result has not been reported yet.
+#[derive(Clone, Debug)]
+struct PendingLine {
+    line: u64,
+    status: LineStatus,
+}
+
+/// Progress of resolving the room name.
+enum RoomLookup {
+    /// Not requested yet.
+    NotRequested,
+    /// Requested, with the deadline for giving up.
+    Requested(Ticket, Option<Instant>),
+    Resolved(RoomId),
+}
+
+/// Sends the messages and returns the exit code.
+#[must_use]
+pub fn run(options: Options, trust: TlsConnector, send: SendOptions) -> u8 {
+    let started = (|| {
+        let input = match &send.text {
+            None => lines::stdin()?,
+            Some(text) => {
+                let (sender, receiver) = crossbeam_channel::bounded(1);
+                let text = PlainText::read(text.clone().into_bytes());
+                let _ = sender.send(Ok(InputLine { number: 1, text }));
+                receiver
+            }
+        };
+        let interrupts = commands::interrupts(|| ())?;
+        let (client, events) = Client::start(options, trust)?;
+        Ok::<_, io::Error>((input, interrupts, client, events))
+    })();
+    let (input, interrupts, client, events) = match started {
+        Ok(started) => started,
+        Err(error) => {
+            print_error(&format!("cannot start the client: {error}"));
+            return commands::EXIT_REJECTED;
+        }
+    };
+    let mut sender = LineSender::new(send, client);
+    let result = sender.start().and_then(|()| sender.event_loop(&input, &events, &interrupts));
+    sender.flush();
+    let code = match result {
+        Ok(()) => sender.exit_code,
+        Err(code) => code,
+    };
+    // After an outage, timeout or interrupt, do not wait to close the session; it will expire.
+    if matches!(code, commands::EXIT_OK | commands::EXIT_REJECTED) {
+        sender.client.close_and_wait(&events);
+    }
+    code
+}
+
+struct LineSender {
+    send: SendOptions,
+    client: Client,
+    room: RoomLookup,
+    /// The line that is waiting for the room to be resolved.
+    waiting_line: Option<InputLine>,
+    pending: VecDeque<PendingLine>,
+    /// The most severe exit code so far.
+    exit_code: u8,
+    connection: ConnectionStatus,
+    warned_about_sequences: bool,
+    /// `None` once stdout has failed; sending continues regardless.
+    out: Option<Output>,
+}
+
+impl LineSender {
+    fn new(send: SendOptions, client: Client) -> LineSender {
+        LineSender {
+            send,
+            client,
+            room: RoomLookup::NotRequested,
+            waiting_line: None,
+            pending: VecDeque::new(),
+            exit_code: commands::EXIT_OK,
+            connection: ConnectionStatus::default(),
+            warned_about_sequences: false,
+            out: Some(Output::default()),
+        }
+    }
+
+    /// Opens the session and resolves the room before reading input, so that a rejection consumes no line. A missing
+    /// room is only created once there is a line to post.
+    fn start(&mut self) -> Result<(), u8> {
+        self.client.open().map_err(client_ended)?;
+        if !self.send.create {
+            self.resolve_room(None)?;
+        }
+        Ok(())
+    }
+
+    /// Runs until every line is acknowledged or the exit code is certain.
+    fn event_loop(
+        &mut self,
+        input: &Receiver<io::Result<InputLine>>,
+        events: &Receiver<Event>,
+        interrupts: &Receiver<()>,
+    ) -> Result<(), u8> {
+        let nothing = never();
+        let mut open = true;
+        while open || self.waiting_line.is_some() || !self.pending.is_empty() {
+            // Stop reading input while the outbox is full. Every pending operation eventually completes and wakes this
+            // loop.
+            let is_free = self.pending.len() < limits::SESSION_RESULTS_MAX && self.client.room_in_outbox();
+            let ready = self.waiting_line.is_none() && is_free;
+            let input = if open && ready { input } else { &nothing };
+            let give_up = match self.room {
+                RoomLookup::Requested(_, Some(at)) => after(at.saturating_duration_since(Instant::now())),
+                _ => never(),
+            };
+            select! {
+                recv(input) -> line => match line {
+                    // The timeout starts now, not when the line was read: a slow consumer of stdout is not a server
+                    // delay.
+                    Ok(Ok(line)) => self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?,
+                    Ok(Err(error)) => {
+                        print_error(&format!("cannot read stdin: {error}"));
+                        self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
+                    }
+                    Err(_) => open = false,
+                },
+                recv(events) -> event => self.handle_event(event.map_err(|_| client_ended(ClientStopped))?)?,
+                recv(give_up) -> _ => {
+                    let (code, text) = self.connection.failure();
+                    print_error(&text);
+                    return Err(code);
+                }
+                recv(interrupts) -> _ => return Err(self.interrupted()),
+            }
+            while self.waiting_line.is_none()
+                && let Ok(event) = events.try_recv()
+            {
+                self.handle_event(event)?;
+            }
+            self.flush();
+        }
+        Ok(())
+    }
+
+    /// Submits a line that times out at `deadline`.
+    fn submit_line(&mut self, line: InputLine, deadline: Option<Instant>) -> Result<(), u8> {
+        let text = match &line.text {
+            Ok(plain) => {
+                if plain.had_sequences && !std::mem::replace(&mut self.warned_about_sequences, true) {
+                    print_error(SEQUENCES_REMOVED);
+                }
+                &plain.text
+            }
+            Err(error) => {
+                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::Invalid(*error) });
+                self.report_invalid();
+                return Ok(());
+            }
+        };
+        match self.room {
+            RoomLookup::Resolved(room) => {
+                let (text, dedup) = (text.clone(), self.send.id.as_deref().map(|id| idempotency_key(id, line.number)));
+                let operation = match self.send.replace.clone() {
+                    None => Operation::Post { room, text: text.into(), dedup },
+                    Some(key) => {
+                        let notice = Notice { text: text.into(), key: key.into(), ..Notice::default() };
+                        Operation::Notify { room, notice: notice.into(), dedup }
+                    }
+                };
+                let ticket = self.client.submit(operation, deadline).map_err(client_ended)?;
+                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::InFlight(ticket) });
+            }
+            RoomLookup::Requested(ticket, _) => {
+                self.room = RoomLookup::Requested(ticket, deadline);
+                self.waiting_line = Some(line);
+            }
+            RoomLookup::NotRequested => {
+                self.resolve_room(deadline)?;
+                self.waiting_line = Some(line);
+            }
+        }
+        Ok(())
+    }
+
+    fn resolve_room(&mut self, deadline: Option<Instant>) -> Result<(), u8> {
+        let name = self.send.room.clone();
+        let requested = if self.send.create {
+            let recipients = self.send.to.iter().map(|name| user_name(name)).collect::<Vec<_>>();
+            let operation = match recipients.is_empty() {
+                true => Operation::Create { room: room_name(&name), or_find: true },
+                false => Operation::Gather { name: None, people: recipients },
+            };
+            self.client.submit(operation, deadline)
+        } else {
+            self.client.query(Query::Lookup { name, fresh: true })
+        };
+        self.room = RoomLookup::Requested(requested.map_err(client_ended)?, deadline);
+        Ok(())
+    }
+
+    fn handle_event(&mut self, event: Event) -> Result<(), u8> {
+        self.connection.watch(&event).map_err(|(code, text)| {
+            print_error(&text);
+            code
+        })?;
+        let requested = match self.room {
+            RoomLookup::Requested(ticket, _) => Some(ticket),
+            _ => None,
+        };
+        match event {
+            Event::Done { ticket, outcome, .. } if requested == Some(ticket) => match outcome {
+                Outcome::Room { room, .. } => self.resume_waiting_line(RoomLookup::Resolved(room)),
+                Outcome::Refused(code) => Err(self.room_rejected(code)),
+                _ => Err(self.room_rejected(ErrorCode::Malformed)),
+            },
+            Event::Room { ticket, room, fresh } if requested == Some(ticket) => match room {
+                Some(info) if fresh => self.resume_waiting_line(RoomLookup::Resolved(info.room)),
+                None if fresh => Err(self.room_rejected(ErrorCode::NoSuchRoom)),
+                _ => {
+                    // A server without a quorum may map the name to the wrong room. The deadline bounds the retries.
+                    std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0));
+                    let deadline = match self.room {
+                        RoomLookup::Requested(_, deadline) => deadline,
+                        _ => None,
+                    };
+                    self.resolve_room(deadline)
+                }
+            },
+            Event::AskRefused { ticket, code, .. } if requested == Some(ticket) => Err(self.room_rejected(code)),
+            Event::Done { ticket, outcome, .. } => {
+                self.on_done(ticket, &outcome);
+                Ok(())
+            }
+            Event::Unknown { ticket } if requested == Some(ticket) => {
+                // Retrying is safe: if the room was created, the retry finds it.
+                self.resume_waiting_line(RoomLookup::NotRequested)
+            }
+            Event::Unknown { ticket } => {
+                self.on_unknown(ticket);
+                Ok(())
+            }
+            Event::TimedOut { ticket, fate: status } => {
+                // Only the room request timed out, so no message was sent.
+                let status = match status {
+                    DeliveryStatus::Unknown if requested == Some(ticket) => DeliveryStatus::NoQuorum,
+                    status => status,
+                };
+                Err(self.timed_out(status))
+            }
+            Event::OpenRefused { code, text } => {
+                let hint = if code.is_name_conflict() { " (choose another with -u NAME)" } else { "" };
+                print_error(&format!("name rejected: {}{hint}", render::sanitize(&text)));
+                Err(commands::rejection_code(code))
+            }
+            Event::NoQuorum => {
+                print_error("no reachable server has a quorum; waiting");
+                Ok(())
+            }
+            Event::Elsewhere { leader } => {
+                print_error(&commands::leader_excluded_warning(&leader));
+                Ok(())
+            }
+            Event::Closed => Err(commands::EXIT_UNKNOWN),
+            _ => Ok(()),
+        }
+    }
+
+    /// Updates the room state and resumes the waiting line with its original deadline.
+    fn resume_waiting_line(&mut self, room: RoomLookup) -> Result<(), u8> {
+        let deadline = match std::mem::replace(&mut self.room, room) {
+            RoomLookup::Requested(_, deadline) => deadline,
+            _ => None,
+        };
+        self.waiting_line.take().map_or(Ok(()), |line| self.submit_line(line, deadline))
+    }
+
+    fn room_rejected(&mut self, code: ErrorCode) -> u8 {
+        match self.waiting_line.take() {
+            Some(line) => self.reject(line.number, code),
+            None if self.send.json => self.reject(1, code),
+            None => print_error(&format!("{}: {code}", render::sanitize(&self.send.room))),
+        }
+        commands::EXIT_REJECTED
+    }
+
+    /// Handles an acknowledgment. They arrive in order, so it belongs to the first pending ticket.
+    fn on_done(&mut self, ticket: Ticket, outcome: &Outcome) {
+        let Some(line) = self.take_pending(ticket) else { return };
+        match outcome {
+            Outcome::Posted { room, .. } if matches!(self.room, RoomLookup::Resolved(expected) if expected != *room) => {
+                // Idempotency keys are scoped to the sender, not the room, so a duplicate from another room was not
+                // posted here.
+                self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
+                self.report_rejected(
+                    line,
+                    "posted_elsewhere",
+                    "this line was already posted to another room with the same --id; use a different --id",
+                );
+            }
+            Outcome::Posted { seq, lamport, .. } if self.send.json => {
+                let text = json::sent(line, &self.send.room, *seq, *lamport);
+                self.print(&text);
+            }
+            Outcome::Refused(code) => self.reject(line, *code),
+            _ => {}
+        }
+        self.report_invalid();
+    }
+
+    fn on_unknown(&mut self, ticket: Ticket) {
+        let Some(line) = self.take_pending(ticket) else { return };
+        self.exit_code = commands::EXIT_UNKNOWN;
+        let message = "the session expired; this line may or may not have been posted";
+        self.report_rejected(line, "unknown", message);
+        self.report_invalid();
+    }
+
+    fn take_pending(&mut self, ticket: Ticket) -> Option<u64> {
+        let has_ticket =
+            |pending: &PendingLine| matches!(pending.status, LineStatus::InFlight(other) if other == ticket);
+        let at = self.pending.iter().position(has_ticket)?;
+        self.pending.remove(at).map(|pending| pending.line)
+    }
+
+    /// Reports invalid lines in input order.
+    fn report_invalid(&mut self) {
+        while let Some(&PendingLine { line, status: LineStatus::Invalid(error) }) = self.pending.front() {
+            self.pending.pop_front();
+            self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
+            self.report_rejected(line, error.code().name(), &error.to_string());
+        }
+    }
+
+    fn reject(&mut self, line: u64, code: ErrorCode) {
+        self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
+        self.report_rejected(line, code.name(), code.message());
+    }
+
+    fn report_rejected(&mut self, line: u64, code: &str, message: &str) {
+        if self.send.json {
+            let text = json::rejected(line, &self.send.room, code, message);
+            self.print(&text);
+        } else {
+            print_error(&format!("line {line}: {message}"));
+        }
+    }
+
+    fn timed_out(&self, status: DeliveryStatus) -> u8 {
+        let (_, reason) = self.connection.failure();
+        let lines = lines_waiting(self.waiting());
+        match status {
+            DeliveryStatus::Unreached => print_error(&format!("{reason}; {lines} not sent")),
+            DeliveryStatus::NoQuorum => {
+                print_error(&format!("timed out waiting for a quorum; {lines} not acknowledged"))
+            }
+            DeliveryStatus::Unknown => {
+                print_error(&format!("timed out waiting for acknowledgment; {lines} may or may not have been posted"))
+            }
+        }
+        commands::timeout_code(status)
+    }
+
+    fn interrupted(&self) -> u8 {
+        match self.waiting() {
+            // The shell convention for a program terminated by SIGINT.
+            0 => 130,
+            waiting => {
+                print_error(&format!("interrupted; {} not acknowledged", lines_waiting(waiting)));
+                commands::EXIT_UNKNOWN
+            }
+        }
+    }
+
+    fn waiting(&self) -> usize {
+        self.pending.len() + usize::from(self.waiting_line.is_some())
+    }
+
+    fn print(&mut self, line: &str) {
+        let printed = self.out.as_mut().map_or(Ok(()), |out| out.line(line));
+        self.check_write(printed);
+    }
+
+    fn flush(&mut self) {
+        let printed = self.out.as_mut().map_or(Ok(()), Output::flush);
+        self.check_write(printed);
+    }
+
+    /// Handles the result of a write. A closed pipe is fine, but any other error, such as a full disk, loses output.
+    fn check_write(&mut self, printed: Result<(), OutputError>) {
+        if let Err(stop) = printed {
+            self.out = None;
+            self.exit_code = self.exit_code.max(stop.code());
+        }
+    }
+}
+
+fn lines_waiting(count: usize) -> String {
+    match count {
+        1 => "1 line".to_string(),
+        count => format!("{count} lines"),
+    }
+}
+
+fn client_ended(result: ClientStopped) -> u8 {
+    print_error(&result.to_string());
+    commands::EXIT_REJECTED
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Runs `send` on `input` with no servers and returns its exit code.
+    fn run_without_servers(input: Vec<io::Result<InputLine>>) -> Result<u8, u8> {
+        let options = Options {
+            servers: Vec::new(),
+            in_order: true,
+            only: true,
+            name: "ann".into(),
+            key: [0; 32],
+            secret: [0; 16],
+            agent: "test".into(),
+            is_guess: false,
+            shows_key: false,
+        };
+        let (client, events) = Client::start(options, TlsConnector::off()).unwrap();
+        let send = SendOptions {
+            room: "ops".into(),
+            to: Vec::new(),
+            text: None,
+            id: None,
+            replace: None,
+            create: true,
+            json: false,
+            timeout: None,
+        };
+        let mut sender = LineSender::new(send, client);
+        sender.out = None;
+        let (lines, received) = crossbeam_channel::bounded(input.len());
+        for line in input {
+            lines.send(line).unwrap();
+        }
+        drop(lines);
+        sender.event_loop(&received, &events, &never()).map(|()| sender.exit_code)
+    }
+
+    #[test]
+    fn unreadable_input_fails() {
+        assert_eq!(run_without_servers(Vec::new()), Ok(commands::EXIT_OK));
+        let error = io::Error::from(io::ErrorKind::IsADirectory);
+        assert_eq!(run_without_servers(vec![Err(error)]), Ok(commands::EXIT_REJECTED));
+    }
+
+    #[test]
+    fn oversized_line_is_rejected_locally() {
+        let line = InputLine { number: 1, text: PlainText::read(vec![b'x'; limits::MESSAGE_BYTES_CEILING + 1]) };
+        assert_eq!(run_without_servers(vec![Ok(line)]), Ok(commands::EXIT_REJECTED));
+    }
+}

@@ -1,0 +1,346 @@
+//! The `syncnet tail` command: prints and follows a room, showing each message exactly once across reconnects.
+
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, RecvTimeoutError};
+
+use super::backlog::Backlog;
+use super::json;
+use super::recent::ShownMessages;
+use super::render::{self, Style};
+use super::time::LocalClock;
+use crate::chat::authorization::AUDIT_ROOM;
+use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
+use crate::client::core::calls::{Event, Options, Query, Ticket};
+use crate::client::core::subscriptions;
+use crate::client::link::Client;
+use crate::limits;
+use crate::model::{self, EventKind, RoomEvent, RoomInfo, StopAt};
+use crate::tls::trust::TlsConnector;
+use crate::types::{Position, RoomId, Seq};
+
+/// How often to check for a closed stdout while there is nothing to print.
+const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Where to start reading.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StartPosition {
+    /// After the message with this sequence number.
+    After(Seq),
+    /// At the last N messages.
+    Last(u32),
+    /// At this Unix time in milliseconds.
+    Since(u64),
+}
+
+/// Options of `syncnet tail`.
+#[derive(Clone, Debug)]
+pub struct TailOptions {
+    /// The room name.
+    pub room: String,
+    /// Where to start reading.
+    pub begin: StartPosition,
+    /// Exit after this many messages.
+    pub count: Option<u64>,
+    /// Keep printing new messages.
+    pub follow: bool,
+    /// Wait for the room to be created.
+    pub wait: bool,
+    /// Allow a stale read.
+    pub stale: bool,
+    /// Also print room events other than messages.
+    pub events: bool,
+    /// Stop at this Unix time in milliseconds.
+    pub until: Option<u64>,
+    /// Print a Markdown timeline.
+    pub markdown: bool,
+    /// Whether to print JSON.
+    pub json: bool,
+    /// The local clock if stdout is a terminal. Piped output uses UTC and has no date lines.
+    pub clock: Option<LocalClock>,
+    /// Output styling.
+    pub style: Style,
+    /// Maximum time without a room event; `None` waits forever.
+    pub timeout: Option<Duration>,
+}
+
+/// Why `tail` stops.
+enum TailExit {
+    Code(u8),
+    Stop(OutputError),
+}
+
+impl std::convert::From<OutputError> for TailExit {
+    fn from(stop: OutputError) -> TailExit {
+        TailExit::Stop(stop)
+    }
+}
+
+/// Prints the room and returns the exit code.
+#[must_use]
+pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
+    let (client, events) = match Client::start(options, trust) {
+        Ok(started) => started,
+        Err(error) => {
+            print_error(&format!("cannot start the client: {error}"));
+            return commands::EXIT_REJECTED;
+        }
+    };
+    let mut reader = TailReader {
+        tail,
+        client,
+        out: Output::default(),
+        connection: ConnectionStatus::default(),
+        printed: 0,
+        lookup: Ticket(0),
+        was_awaited: false,
+        room: None,
+        backlog: Backlog::new(Position(0)),
+        shown: ShownMessages::default(),
+        has_heading: false,
+    };
+    let end = reader.event_loop(&events);
+    let flushed = reader.out.flush();
+    match (end, flushed) {
+        (TailExit::Stop(stop), _) => stop.code(),
+        (TailExit::Code(commands::EXIT_OK), Err(stop)) => stop.code(),
+        (TailExit::Code(code), _) => code,
+    }
+}
+
+struct TailReader {
+    tail: TailOptions,
+    client: Client,
+    out: Output,
+    connection: ConnectionStatus,
+    /// Number of messages printed.
+    printed: u64,
+    lookup: Ticket,
+    /// Whether the room was created while waiting, in which case all its messages are new.
+    was_awaited: bool,
+    room: Option<RoomId>,
+    backlog: Backlog,
+    shown: ShownMessages,
+    has_heading: bool,
+}
+
+impl TailReader {
+    fn event_loop(&mut self, events: &Receiver<Event>) -> TailExit {
+        if self.tail.count == Some(0) {
+            return TailExit::Code(commands::EXIT_OK);
+        }
+        self.look_up_room();
+        let mut retry_at: Option<Instant> = None;
+        let mut deadline = self.tail.timeout.map(|timeout| Instant::now() + timeout);
+        loop {
+            // Flush only when no event is ready, to batch writes.
+            let event = match events.try_recv() {
+                Ok(event) => Ok(event),
+                Err(_) => {
+                    if let Err(stop) = self.out.flush() {
+                        return TailExit::Stop(stop);
+                    }
+                    if commands::stdout_is_closed() {
+                        return TailExit::Stop(OutputError::Closed);
+                    }
+                    let next_check = Instant::now() + STDOUT_CHECK_INTERVAL;
+                    events.recv_deadline([retry_at, deadline].into_iter().flatten().fold(next_check, Instant::min))
+                }
+            };
+            match event {
+                Ok(event) => {
+                    if matches!(event, Event::Item(_)) {
+                        deadline = self.tail.timeout.map(|timeout| Instant::now() + timeout);
+                    }
+                    match self.handle_event(event) {
+                        Ok(None) => {}
+                        Ok(Some(delay)) => retry_at = Some(Instant::now() + delay),
+                        Err(end) => return end,
+                    }
+                }
+                Err(RecvTimeoutError::Timeout) => {
+                    let now = Instant::now();
+                    if deadline.is_some_and(|at| at <= now) {
+                        if let Err(end) = self.show(Backlog::finish) {
+                            return end;
+                        }
+                        return TailExit::Code(self.on_timeout());
+                    }
+                    if retry_at.is_some_and(|at| at <= now) {
+                        retry_at = None;
+                        self.look_up_room();
+                    }
+                }
+                Err(RecvTimeoutError::Disconnected) => return TailExit::Code(commands::EXIT_REJECTED),
+            }
+        }
+    }
+
+    fn on_timeout(&self) -> u8 {
+        if self.connection.connected && !self.connection.no_quorum && self.room.is_some() {
+            if !self.tail.follow {
+                print_error("timed out waiting for the server; the output may be incomplete");
+                return commands::EXIT_REJECTED;
+            }
+            // The connection is healthy; the room was just idle.
+            return match self.tail.count {
+                Some(_) => commands::EXIT_REJECTED,
+                None => commands::EXIT_OK,
+            };
+        }
+        if self.connection.connected && !self.connection.no_quorum && self.tail.wait {
+            print_error(&format!("room {} does not exist yet", render::sanitize(&self.tail.room)));
+            return commands::EXIT_REJECTED;
+        }
+        let (code, text) = self.connection.failure();
+        print_error(&text);
+        code
+    }
+
+    fn look_up_room(&mut self) {
+        let query = Query::Lookup { name: self.tail.room.clone(), fresh: !self.tail.stale };
+        if let Ok(ticket) = self.client.query(query) {
+            self.lookup = ticket;
+        }
+    }
+
+    /// Handles a client event. Returns a delay if the room lookup must be retried.
+    fn handle_event(&mut self, event: Event) -> Result<Option<Duration>, TailExit> {
+        self.connection.watch(&event).map_err(|(code, text)| {
+            print_error(&text);
+            TailExit::Code(code)
+        })?;
+        match event {
+            Event::Room { ticket, room, fresh } if ticket == self.lookup => match room {
+                Some(info) => self.subscribe(&info),
+                None => return self.on_missing_room(fresh).map(Some),
+            },
+            Event::AskRefused { code, text, .. } | Event::SubscribeRefused { code, text, .. } => {
+                print_error(&render::sanitize(&text));
+                return Err(TailExit::Code(commands::rejection_code(code)));
+            }
+            Event::Item(room_event) => self.show(|backlog| backlog.push(room_event))?,
+            Event::Gap { seqs: (from, to), .. } if from <= to => {
+                self.show(Backlog::finish)?;
+                if self.tail.json {
+                    self.out.line(&json::gap(&self.tail.room, from, to))?;
+                } else {
+                    print_error(&format!("messages {from} to {to} are no longer retained"));
+                }
+            }
+            Event::End { fresh, .. } => {
+                self.show(Backlog::finish)?;
+                if fresh || self.tail.stale {
+                    return Err(TailExit::Code(commands::EXIT_OK));
+                }
+                print_error("no quorum; newer messages may exist");
+                return Err(TailExit::Code(commands::EXIT_NO_QUORUM));
+            }
+            Event::NoQuorum if self.tail.follow => {
+                print_error("no reachable server has a quorum; waiting");
+            }
+            _ => {}
+        }
+        Ok(None)
+    }
+
+    fn on_missing_room(&mut self, fresh: bool) -> Result<Duration, TailExit> {
+        let room = render::sanitize(&self.tail.room);
+        if fresh && !self.tail.wait && self.tail.room == AUDIT_ROOM {
+            print_error("the audit log is empty");
+            return Err(TailExit::Code(commands::EXIT_OK));
+        }
+        if fresh && !self.tail.wait {
+            print_error(&format!("room {room} does not exist"));
+            return Err(TailExit::Code(commands::EXIT_REJECTED));
+        }
+        if !fresh && !self.tail.follow && !self.tail.wait {
+            print_error(&format!("no quorum, and the reachable server does not know room {room}"));
+            return Err(TailExit::Code(commands::EXIT_NO_QUORUM));
+        }
+        self.was_awaited |= fresh && !self.tail.stale;
+        Ok(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0))
+    }
+
+    fn subscribe(&mut self, info: &RoomInfo) {
+        self.room = Some(info.room);
+        // With `--events`, print the history unmodified, including text that was later edited.
+        self.backlog = Backlog::new(if self.tail.events { Position(0) } else { info.position });
+        // A message's replacement may come after the `--until` time.
+        self.backlog.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
+        let from = match self.tail.begin {
+            StartPosition::After(seq) => model::StartAt::AfterSeq(seq),
+            StartPosition::Last(_) if self.was_awaited => model::StartAt::AfterSeq(Seq(0)),
+            StartPosition::Last(count) => subscriptions::last(count, info),
+            StartPosition::Since(time_ms) => model::StartAt::Time(time_ms),
+        };
+        let until = match (self.tail.follow, self.tail.stale) {
+            (true, _) => StopAt::Forever,
+            (false, true) => StopAt::Here,
+            (false, false) => StopAt::Now,
+        };
+        // This fails only if the client thread has exited, which the event loop detects from the closed channel.
+        let _ = self.client.subscribe(info.room, from, until, self.tail.stale);
+    }
+
+    fn show(&mut self, next: impl FnOnce(&mut Backlog) -> Vec<RoomEvent<'static>>) -> Result<(), TailExit> {
+        next(&mut self.backlog).iter().try_for_each(|room_event| self.print_event(room_event))
+    }
+
+    fn print_event(&mut self, room_event: &RoomEvent<'static>) -> Result<(), TailExit> {
+        let message = room_event.what.is_message();
+        if self.tail.until.is_some_and(|until| room_event.time_ms > until) {
+            return Err(TailExit::Code(commands::EXIT_OK));
+        }
+        // Servers of the first release cannot seek by time and start at the beginning.
+        let is_early = matches!(self.tail.begin, StartPosition::Since(since) if room_event.time_ms < since);
+        // Human readers also see edits and reactions; scripts expect only messages.
+        let is_human_readable = self.tail.markdown || (self.tail.clock.is_some() && !self.tail.json);
+        let is_wanted =
+            message || self.tail.events || (is_human_readable && matches!(room_event.what, EventKind::Amended(..)));
+        if is_early || !is_wanted {
+            return Ok(());
+        }
+        let target = self.shown.describe_target(room_event);
+        if is_human_readable {
+            self.shown.record(room_event);
+        }
+        if self.tail.markdown {
+            self.print_markdown(room_event, &target)?;
+        } else if self.tail.json {
+            self.out.line(&json::room_event(&self.tail.room, room_event))?;
+        } else {
+            let (day, time) = match &mut self.tail.clock {
+                Some(clock) => clock.format(room_event.time_ms),
+                None => (None, render::time_of_day(room_event.time_ms)),
+            };
+            if let Some(day) = day {
+                self.out.line(&self.tail.style.dim(&day))?;
+            }
+            let line = if is_human_readable {
+                self.tail.style.interactive_line(time, room_event, &target)
+            } else {
+                self.tail.style.event_line_with_target(time, room_event, &target)
+            };
+            self.out.line(&line)?;
+        }
+        self.printed += u64::from(message);
+        if self.tail.count == Some(self.printed) {
+            return Err(TailExit::Code(commands::EXIT_OK));
+        }
+        Ok(())
+    }
+
+    /// Prints a timeline entry, preceded by the title and a date heading where needed.
+    fn print_markdown(&mut self, room_event: &RoomEvent, target: &str) -> Result<(), TailExit> {
+        if !std::mem::replace(&mut self.has_heading, true) {
+            self.out.line(&render::markdown_heading(&self.tail.room))?;
+        }
+        let (day, time) = self.tail.clock.get_or_insert_with(LocalClock::for_reports).format(room_event.time_ms);
+        if let Some(day) = day {
+            self.out.line(&format!("\n## {}\n", day.trim_matches(['-', ' '])))?;
+        }
+        self.out.line(&render::markdown_event(&time, room_event, target))?;
+        Ok(())
+    }
+}

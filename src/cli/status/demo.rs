@@ -1,0 +1,155 @@
+//! `syncnetctl demo`: runs the bundled cluster configuration on this machine until Ctrl-C. Clients find these servers
+//! by default.
+
+use std::fs::{self, DirBuilder, File};
+use std::net::TcpListener;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
+
+use super::health::Health;
+use super::query::{StatusClient, survey};
+use super::report::ClusterReport;
+use crate::cli::commands::time::now_ms;
+use crate::config;
+use crate::tls::trust::TlsConnector;
+use crate::types::{ServerId, Span};
+
+const CONFIG: &str = include_str!("../../../conf/cluster.toml");
+/// How long to wait for the cluster to become healthy before showing its status anyway.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const TIMEOUT: Span = Span::from_ms(1_000);
+
+/// A running demo. Dropping it kills the servers and removes their directory.
+struct Demo {
+    directory: PathBuf,
+    servers: Vec<(ServerId, Child)>,
+}
+
+/// Runs the demo until a signal arrives. `print` prints output; `default_servers` lists the clients' default servers.
+///
+/// # Errors
+/// Returns a message if the servers fail to start.
+pub fn run(default_servers: &[String], mut print: impl FnMut(&str)) -> Result<(), String> {
+    // Handle SIGHUP too, or closing the terminal would leave the servers running.
+    let mut signals =
+        Signals::new([SIGINT, SIGTERM, SIGHUP]).map_err(|error| format!("cannot install signal handler: {error}"))?;
+    let config = config::parse(CONFIG, Path::new(config::LOCAL_CONFIG)).map_err(|error| error.to_string())?.config;
+    let addresses: Vec<String> = config.servers.iter().map(|server| server.address(server.client_port)).collect();
+    for address in &addresses {
+        // Check the port first: an existing server would respond in place of the new one.
+        TcpListener::bind(address)
+            .map_err(|error| format!("{address}: {error}; is a cluster already running on this machine?"))?;
+    }
+    let mut demo = Demo::create().map_err(|error| format!("cannot create the demo directory: {error}"))?;
+    for server in &config.servers {
+        demo.launch(server.id)?;
+    }
+    print(&format!("Starting {} servers; logs are in {}\n", addresses.len(), demo.directory.display()));
+    let deadline = Instant::now() + STARTUP_TIMEOUT;
+    let report = loop {
+        let report = ClusterReport::new(survey(&addresses, TIMEOUT, &StatusClient::guest(TlsConnector::off())));
+        if report.verdict.health == Health::Healthy || Instant::now() > deadline {
+            break report;
+        }
+        if signals.pending().next().is_some() {
+            return Ok(());
+        }
+        demo.check()?;
+        std::thread::sleep(POLL_INTERVAL);
+    };
+    print(&format!(
+        "\n{}\n{}",
+        report.table(now_ms()),
+        demo.hints(&report, if addresses == default_servers { None } else { addresses.first() })
+    ));
+    signals.forever().next();
+    Ok(())
+}
+
+/// Returns the path of the `syncnetd` next to this executable.
+///
+/// # Errors
+/// Fails if there is none.
+pub fn daemon_path() -> Result<PathBuf, String> {
+    let program = std::env::current_exe().map_err(|error| format!("cannot locate the current executable: {error}"))?;
+    let daemon = program.with_file_name("syncnetd");
+    if daemon.exists() {
+        Ok(daemon)
+    } else {
+        Err(format!("{} not found: it must be in the same directory as this program", daemon.display()))
+    }
+}
+
+impl Demo {
+    fn create() -> std::io::Result<Demo> {
+        let name = format!("syncnet-demo-{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0));
+        let directory = std::env::temp_dir().join(name);
+        DirBuilder::new().mode(0o700).create(&directory)?;
+        fs::write(directory.join("cluster.toml"), CONFIG)?;
+        Ok(Demo { directory, servers: Vec::new() })
+    }
+
+    fn log(&self, id: ServerId) -> PathBuf {
+        self.directory.join(format!("{id}.log"))
+    }
+
+    fn launch(&mut self, id: ServerId) -> Result<(), String> {
+        let daemon = daemon_path()?;
+        let child = File::create(self.log(id)).and_then(|log| {
+            Command::new(&daemon)
+                .current_dir(&self.directory)
+                .args(["--config", "cluster.toml", "--server-id", id.as_str(), "--data-dir", id.as_str()])
+                .stdin(Stdio::null())
+                .stdout(Stdio::null())
+                .stderr(log)
+                .spawn()
+        });
+        self.servers.push((id, child.map_err(|error| format!("{}: {error}", daemon.display()))?));
+        Ok(())
+    }
+
+    /// Fails if a server has exited, quoting the last line of its log.
+    fn check(&mut self) -> Result<(), String> {
+        let mut exited = self.servers.iter_mut().filter_map(|(id, child)| child.try_wait().ok()?.map(|_| *id));
+        let Some(id) = exited.next() else { return Ok(()) };
+        let log = fs::read_to_string(self.log(id)).unwrap_or_default();
+        Err(format!("{id} exited: {}", log.lines().last().unwrap_or("its log is empty")))
+    }
+
+    /// Returns example commands, with `-s` if `address` is given.
+    fn hints(&self, report: &ClusterReport, address: Option<&String>) -> String {
+        // Use the path that this program was invoked by, since the others are in the same directory.
+        let invoked_as = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();
+        let option = address.map_or(String::new(), |address| format!(" -s {address}"));
+        let program = |name: &str| format!("{}{option}", invoked_as.with_file_name(name).display());
+        let mut hints = vec![
+            (program("syncnet") + " lobby", "chat (/help lists the commands, /quit exits)"),
+            (program("syncnet") + " send ops 'hello'", "send a message, or each line of stdin if no text is given"),
+            (program("syncnetctl") + " watch", "show cluster status every 5 seconds"),
+        ];
+        let leader = report.survey.rows.iter().find_map(|row| row.answer.as_ref()?.leader);
+        if let Some((_, child)) = self.servers.iter().find(|(id, _)| Some(*id) == leader) {
+            hints.push((format!("kill -9 {}", child.id()), "kill the leader; the chat keeps working"));
+        }
+        let width = hints.iter().map(|(command, _)| command.len()).max().unwrap_or(0);
+        let lines: String =
+            hints.iter().map(|(command, description)| format!("  {command:width$}  {description}\n")).collect();
+        format!("Try in a second terminal:\n{lines}\nCtrl-C stops the servers and removes their data.\n")
+    }
+}
+
+impl Drop for Demo {
+    fn drop(&mut self) {
+        for (_, child) in &mut self.servers {
+            let _ = child.kill();
+            let _ = child.wait();
+        }
+        let _ = fs::remove_dir_all(&self.directory);
+    }
+}

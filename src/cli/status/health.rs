@@ -1,0 +1,356 @@
+//! Derives cluster health from the status that each server reports. Does no I/O.
+//!
+//! `syncnetctl check` prints the reasons for monitoring systems, so their wording must not change.
+
+use std::collections::BTreeMap;
+
+use crate::model::{Role, ServerAddress, StatusRow};
+use crate::types::ServerId;
+
+/// Number of log entries by which a server may trail the leader and still count as caught up.
+pub const LAG_MAX: u64 = 1000;
+
+/// The known state of one server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerRow {
+    /// The server ID, or the queried address if the ID is unknown.
+    pub name: String,
+    /// `host:port` for clients.
+    pub address: String,
+    /// Ring position, if known.
+    pub ring: Option<u16>,
+    /// Heartbeat port, if known.
+    pub heartbeat_port: Option<u16>,
+    /// The server's status; `None` if it is offline.
+    pub answer: Option<StatusRow>,
+}
+
+impl ServerRow {
+    /// Creates a row for a known member of the cluster.
+    #[must_use]
+    pub fn known(server: &ServerAddress, response: Option<StatusRow>) -> ServerRow {
+        ServerRow {
+            name: server.id.to_string(),
+            address: server.address.clone(),
+            ring: Some(server.ring),
+            heartbeat_port: Some(server.heartbeat_port),
+            answer: response,
+        }
+    }
+
+    /// Creates a row for an unresponsive address that is not known to be a member.
+    #[must_use]
+    pub fn unknown(address: &str) -> ServerRow {
+        ServerRow {
+            name: address.to_string(),
+            address: address.to_string(),
+            ring: None,
+            heartbeat_port: None,
+            answer: None,
+        }
+    }
+}
+
+/// Overall cluster health.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Health {
+    /// All servers are online, caught up and agree on one leader.
+    Healthy,
+    /// The cluster has a quorum but at least one problem.
+    Degraded,
+    /// No majority agrees on a leader.
+    NoQuorum,
+    /// No server responded.
+    Unknown,
+}
+
+impl Health {
+    /// Returns the name used in JSON output.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Health::Healthy => "healthy",
+            Health::Degraded => "degraded",
+            Health::NoQuorum => "no-quorum",
+            Health::Unknown => "unknown",
+        }
+    }
+
+    /// Returns the name used in the status table.
+    #[must_use]
+    pub const fn title(self) -> &'static str {
+        match self {
+            Health::Healthy => "HEALTHY",
+            Health::Degraded => "DEGRADED",
+            Health::NoQuorum => "NO QUORUM",
+            Health::Unknown => "UNKNOWN",
+        }
+    }
+
+    /// Returns the monitoring plugin state.
+    #[must_use]
+    pub const fn state(self) -> &'static str {
+        match self {
+            Health::Healthy => "OK",
+            Health::Degraded => "WARNING",
+            Health::NoQuorum => "CRITICAL",
+            Health::Unknown => "UNKNOWN",
+        }
+    }
+
+    /// Returns the exit code of `syncnetctl status`, following the monitoring plugin convention.
+    #[must_use]
+    pub const fn exit_code(self) -> u8 {
+        match self {
+            Health::Healthy => 0,
+            Health::Degraded => 1,
+            Health::NoQuorum => 2,
+            Health::Unknown => 3,
+        }
+    }
+}
+
+/// Cluster health with its explanation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Verdict {
+    pub health: Health,
+    /// A one-line explanation.
+    pub reason: String,
+}
+
+impl std::fmt::Display for Verdict {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} - {}", self.health.title(), self.reason)
+    }
+}
+
+/// Evaluates cluster health. If any server responded, `rows` must list all servers of the cluster.
+#[must_use]
+pub fn evaluate(rows: &[ServerRow]) -> Verdict {
+    let verdict = |health, reason: String| Verdict { health, reason };
+    let online: Vec<&StatusRow> = rows.iter().filter_map(|row| row.answer.as_ref()).collect();
+    if online.is_empty() {
+        return verdict(Health::Unknown, "No server answers".to_string());
+    }
+    let majority = rows.len() / 2 + 1;
+    if online.len() < majority {
+        let (n, all) = (online.len(), rows.len());
+        let reason = format!("Only {n} of {all} servers online, {majority} are needed");
+        return verdict(Health::NoQuorum, reason);
+    }
+    let mut followers: BTreeMap<ServerId, usize> = BTreeMap::new();
+    for leader in online.iter().filter_map(|row| row.leader) {
+        *followers.entry(leader).or_default() += 1;
+    }
+    let Some((leader, _)) = followers.iter().find(|(_, n)| **n >= majority) else {
+        let reason = if followers.is_empty() {
+            "No server knows a leader".to_string()
+        } else {
+            "No majority agrees on a leader".to_string()
+        };
+        return verdict(Health::NoQuorum, reason);
+    };
+    let faults = faults(rows, &online, *leader);
+    if faults.is_empty() {
+        return verdict(Health::Healthy, "All servers online with single leader".to_string());
+    }
+    verdict(Health::Degraded, faults.join("; "))
+}
+
+/// Lists the problems of a cluster whose majority follows `leader`.
+fn faults(rows: &[ServerRow], online: &[&StatusRow], leader: ServerId) -> Vec<String> {
+    let mut faults = Vec::new();
+    let mut fault = |servers: Vec<String>, singular: &str, plural: &str| match servers.as_slice() {
+        [] => {}
+        [one] => faults.push(format!("{one} {singular}")),
+        more => faults.push(format!("{} {plural}", more.join(", "))),
+    };
+    let names = |select: &dyn Fn(&StatusRow) -> bool| -> Vec<String> {
+        let selected = online.iter().filter(|row| select(row));
+        selected.map(|row| row.id.to_string()).collect()
+    };
+
+    let offline = rows.iter().filter(|row| row.answer.is_none());
+    fault(offline.map(|row| row.name.clone()).collect(), "is offline", "are offline");
+
+    let leading = names(&|row| row.role == Role::Leader);
+    if leading.len() > 1 {
+        fault(vec![leading.join(" and ")], "both say that they lead", "");
+    }
+    fault(names(&|row| row.leader.is_none()), "knows no leader", "know no leader");
+    let other = names(&|row| row.leader.is_some_and(|other| other != leader));
+    fault(other, &format!("doesn't follow {leader}"), &format!("don't follow {leader}"));
+
+    let leader_status = online.iter().find(|row| row.id == leader);
+    if let Some(leader_status) = leader_status {
+        if leader_status.role != Role::Leader {
+            fault(vec![leader.to_string()], "doesn't say that it leads", "");
+        }
+        let in_other_term = names(&|row| row.leader == Some(leader) && row.term != leader_status.term);
+        fault(
+            in_other_term,
+            &format!("is in another term than {leader}"),
+            &format!("are in another term than {leader}"),
+        );
+        for row in online {
+            let behind = leader_status.last_log.saturating_sub(row.last_log);
+            if behind > LAG_MAX {
+                let singular = format!("is {behind} entries behind");
+                fault(vec![row.id.to_string()], &singular, "");
+            }
+        }
+    }
+    fault(names(&|row| row.repairing), "is repairing", "are repairing");
+    fault(names(&|row| row.role == Role::Learner), "doesn't vote", "don't vote");
+    faults.extend(auth_disagreement(online));
+    faults
+}
+
+/// Lists the servers' `auth` settings if they differ.
+fn auth_disagreement(online: &[&StatusRow]) -> Option<String> {
+    let settings = || online.iter().filter_map(|row| Some((row.id, row.configured_auth?)));
+    let strictest = settings().map(|(_, auth)| auth).max()?;
+    settings().any(|(_, auth)| auth != strictest).then(|| {
+        let listed: Vec<String> = settings().map(|(id, auth)| format!("{id}: {}", auth.name())).collect();
+        format!("auth differs between servers ({}), the strictest applies", listed.join(", "))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::FeatureLevel;
+
+    fn id(n: usize) -> ServerId {
+        ServerId::new(&format!("server{n}")).expect("an id")
+    }
+
+    /// Returns `n` healthy servers, of which the last is the leader.
+    fn cluster(n: usize) -> Vec<ServerRow> {
+        let rows = (1..=n).map(|i| {
+            let server = ServerAddress {
+                id: id(i),
+                address: format!("127.0.0.1:{}", 7999 + i),
+                ring: i as u16 - 1,
+                heartbeat_port: 8019 + i as u16,
+            };
+            let response = StatusRow {
+                id: server.id,
+                role: if i == n { Role::Leader } else { Role::Follower },
+                leader: Some(id(n)),
+                term: 2,
+                ring_position: server.ring,
+                uptime_ms: 41_800,
+                clients: 0,
+                messages: 15,
+                commit: 5000,
+                applied: 5000,
+                last_log: 5000,
+                repairing: false,
+                address: server.address.clone(),
+                level: FeatureLevel::RELEASED,
+                supports: FeatureLevel::RELEASED,
+                serves: true,
+                configured_auth: None,
+            };
+            ServerRow::known(&server, Some(response))
+        });
+        rows.collect()
+    }
+
+    fn change(rows: &mut [ServerRow], n: usize, change: impl FnOnce(&mut StatusRow)) {
+        change(rows[n - 1].answer.as_mut().expect("online"));
+    }
+
+    #[track_caller]
+    fn expect(rows: &[ServerRow], health: Health, reason: &str) {
+        let verdict = evaluate(rows);
+        assert_eq!((verdict.health, verdict.reason.as_str()), (health, reason));
+    }
+
+    #[test]
+    fn healthy_when_all_online_with_one_leader() {
+        for n in 1..=5 {
+            let verdict = evaluate(&cluster(n));
+            assert_eq!(verdict.to_string(), "HEALTHY - All servers online with single leader");
+            assert_eq!(verdict.health.exit_code(), 0);
+        }
+    }
+
+    #[test]
+    fn offline_minority_is_degraded_and_offline_majority_is_no_quorum() {
+        let mut rows = cluster(3);
+        rows[0].answer = None;
+        expect(&rows, Health::Degraded, "server1 is offline");
+        rows[1].answer = None;
+        expect(&rows, Health::NoQuorum, "Only 1 of 3 servers online, 2 are needed");
+        rows[2].answer = None;
+        expect(&rows, Health::Unknown, "No server answers");
+        expect(&[], Health::Unknown, "No server answers");
+        let mut rows = cluster(5);
+        (rows[0].answer, rows[1].answer) = (None, None);
+        expect(&rows, Health::Degraded, "server1, server2 are offline");
+        let mut rows = cluster(4);
+        (rows[0].answer, rows[1].answer) = (None, None);
+        expect(&rows, Health::NoQuorum, "Only 2 of 4 servers online, 3 are needed");
+    }
+
+    #[test]
+    fn no_quorum_unless_a_majority_agrees_on_a_leader() {
+        let mut rows = cluster(3);
+        for n in 1..=3 {
+            change(&mut rows, n, |row| row.leader = None);
+        }
+        expect(&rows, Health::NoQuorum, "No server knows a leader");
+        for n in 1..=3 {
+            change(&mut rows, n, |row| row.leader = Some(id(n)));
+        }
+        expect(&rows, Health::NoQuorum, "No majority agrees on a leader");
+    }
+
+    #[test]
+    fn disagreement_is_degraded() {
+        let mut rows = cluster(3);
+        change(&mut rows, 1, |row| row.leader = None);
+        expect(&rows, Health::Degraded, "server1 knows no leader");
+        let mut rows = cluster(3);
+        change(&mut rows, 1, |row| row.leader = Some(id(2)));
+        expect(&rows, Health::Degraded, "server1 doesn't follow server3");
+        let mut rows = cluster(3);
+        change(&mut rows, 1, |row| row.term = 1);
+        expect(&rows, Health::Degraded, "server1 is in another term than server3");
+        let mut rows = cluster(3);
+        change(&mut rows, 1, |row| row.role = Role::Leader);
+        expect(&rows, Health::Degraded, "server1 and server3 both say that they lead");
+        let mut rows = cluster(3);
+        change(&mut rows, 3, |row| row.role = Role::Follower);
+        expect(&rows, Health::Degraded, "server3 doesn't say that it leads");
+    }
+
+    #[test]
+    fn server_within_1000_entries_of_the_leader_is_caught_up() {
+        let mut rows = cluster(3);
+        change(&mut rows, 1, |row| row.last_log = 4000);
+        assert_eq!(evaluate(&rows).health, Health::Healthy);
+        change(&mut rows, 1, |row| row.last_log = 3999);
+        expect(&rows, Health::Degraded, "server1 is 1001 entries behind");
+        // A follower of a failed leader may have a longer log than the new leader.
+        change(&mut rows, 1, |row| row.last_log = 9000);
+        assert_eq!(evaluate(&rows).health, Health::Healthy);
+    }
+
+    #[test]
+    fn repairing_and_not_voting_are_degraded() {
+        let mut rows = cluster(3);
+        change(&mut rows, 1, |row| row.repairing = true);
+        change(&mut rows, 2, |row| row.role = Role::Learner);
+        expect(&rows, Health::Degraded, "server1 is repairing; server2 doesn't vote");
+    }
+
+    #[test]
+    fn names_and_exit_codes_are_stable() {
+        let all = [Health::Healthy, Health::Degraded, Health::NoQuorum, Health::Unknown];
+        assert_eq!(all.map(Health::name), ["healthy", "degraded", "no-quorum", "unknown"]);
+        assert_eq!(all.map(Health::exit_code), [0, 1, 2, 3]);
+    }
+}

@@ -1,0 +1,519 @@
+//! Blocking status queries to one server or to all servers in parallel. Each query uses its own connection, which suits
+//! occasional polling, and its own thread, so that an offline server does not delay the others.
+
+use std::fmt;
+use std::io::{ErrorKind, Read, Write};
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::{Duration, Instant};
+
+use super::health::ServerRow;
+use crate::limits;
+use crate::model::{AuthMode, ClusterEvent, KeySecret, Request, Response, Role, ServerAddress, StatusRow};
+use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
+use crate::protocol::wire::frame::{Split, split};
+use crate::tls::trust::TlsConnector;
+use crate::types::{FeatureLevel, ServerId, Span, Usage};
+
+/// A server's response to a status query.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StatusResponse {
+    /// The server's own status.
+    pub row: StatusRow,
+    /// All servers of the cluster, including this one.
+    pub servers: Vec<ServerAddress>,
+    /// The cluster name.
+    pub cluster: String,
+}
+
+/// Why a query failed. `syncnetctl check` prints these errors for monitoring systems, so their wording must not change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum QueryError {
+    /// The connection failed or was lost.
+    Unreachable(String),
+    /// No response before the deadline.
+    Timeout,
+    /// The peer is not a SyncNet server.
+    NotOurs(String),
+    /// The server rejected the request.
+    Refused(String),
+}
+
+impl fmt::Display for QueryError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            QueryError::Unreachable(reason) => write!(f, "no connection: {reason}"),
+            QueryError::Timeout => f.write_str("no answer in time"),
+            QueryError::NotOurs(reason) => write!(f, "not a SyncNet server: {reason}"),
+            QueryError::Refused(reason) => write!(f, "refused: {reason}"),
+        }
+    }
+}
+
+impl std::error::Error for QueryError {}
+
+impl From<std::io::Error> for QueryError {
+    fn from(error: std::io::Error) -> QueryError {
+        match error.kind() {
+            ErrorKind::TimedOut | ErrorKind::WouldBlock => QueryError::Timeout,
+            _ => QueryError::Unreachable(error.to_string()),
+        }
+    }
+}
+
+const REQUEST_ID: u64 = 1;
+/// The feature level from which servers keep a cluster history.
+const HISTORY_LEVEL: FeatureLevel = FeatureLevel(5);
+/// How often to poll for the completion of a leadership transfer.
+const TRANSFER_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Credentials and TLS trust for status queries.
+#[derive(Clone, Debug)]
+pub struct StatusClient {
+    pub trust: TlsConnector,
+    /// Presented to servers that require authentication.
+    pub key: KeySecret,
+}
+
+impl StatusClient {
+    /// Creates an unauthenticated client.
+    #[must_use]
+    pub fn guest(trust: TlsConnector) -> StatusClient {
+        StatusClient { trust, key: KeySecret::default() }
+    }
+}
+
+/// Queries the status of the server at `host:port`. Takes at most `timeout`, excluding DNS resolution.
+///
+/// # Errors
+/// Fails if the server is unreachable, times out or rejects the query.
+pub fn query_status(address: &str, timeout: Span, client: &StatusClient) -> Result<StatusResponse, QueryError> {
+    round_trip(address, timeout, client, &Request::Status { id: REQUEST_ID }, |response| match response {
+        Response::Status { id: REQUEST_ID, row, servers, cluster } => Some(StatusResponse { row, servers, cluster }),
+        _ => None,
+    })
+}
+
+/// Queries the resource usage of the server at `host:port`. Older servers respond with [`QueryError::Refused`].
+///
+/// # Errors
+/// Fails if the server is unreachable, times out or rejects the query.
+pub fn query_usage(address: &str, timeout: Span, client: &StatusClient) -> Result<Usage, QueryError> {
+    round_trip(address, timeout, client, &Request::Usage { id: REQUEST_ID }, |response| match response {
+        Response::Usage { id: REQUEST_ID, usage } => Some(usage),
+        _ => None,
+    })
+}
+
+/// Returns the cluster events since `since_ms` from the longest-running server, preferring those in the majority.
+/// Returns none if the query fails or all servers are too old to keep a history.
+#[must_use]
+pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &StatusClient) -> Vec<ClusterEvent> {
+    let online = survey.rows.iter().filter_map(|row| row.answer.as_ref()).filter(|row| row.supports >= HISTORY_LEVEL);
+    let Some(oldest) = online.max_by_key(|row| (row.serves, row.uptime_ms)) else { return Vec::new() };
+    let events =
+        round_trip(&oldest.address, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| {
+            match response {
+                Response::Past { id: REQUEST_ID, past } => Some(past.events),
+                _ => None,
+            }
+        });
+    events.unwrap_or_default()
+}
+
+/// Asks the leader in `survey` to transfer leadership to `to` and waits for the transfer to complete.
+///
+/// # Errors
+/// Returns [`QueryError::Refused`] if the transfer fails, or another error if the leader does not respond.
+pub fn transfer_leadership(
+    survey: &Survey,
+    to: ServerId,
+    timeout: Span,
+    client: &StatusClient,
+) -> Result<(), QueryError> {
+    let is_leader = |row: &&StatusRow| row.role == Role::Leader;
+    let online = || survey.rows.iter().filter_map(|row| row.answer.as_ref());
+    let Some(leader) = online().filter(is_leader).max_by_key(|row| row.term) else {
+        return Err(QueryError::Refused("the cluster has no leader; run `syncnetctl status` for details".to_string()));
+    };
+    if leader.id == to {
+        return Ok(());
+    }
+    round_trip(
+        &leader.address,
+        timeout,
+        client,
+        &Request::HandOver { id: REQUEST_ID, to },
+        |response| match response {
+            Response::Done { id: REQUEST_ID } => Some(()),
+            _ => None,
+        },
+    )?;
+    let deadline = Instant::now() + Duration::from_micros(timeout.0);
+    while Instant::now() < deadline {
+        if query_status(&leader.address, timeout, client)?.row.leader == Some(to) {
+            return Ok(());
+        }
+        std::thread::sleep(TRANSFER_POLL_INTERVAL);
+    }
+    Err(QueryError::Refused(format!("{to} did not become the leader in time")))
+}
+
+/// Sends one request and returns the first response that `pick` accepts.
+fn round_trip<T>(
+    address: &str,
+    timeout: Span,
+    client: &StatusClient,
+    request: &Request,
+    pick: impl Fn(Response) -> Option<T>,
+) -> Result<T, QueryError> {
+    let deadline = Instant::now() + Duration::from_micros(timeout.0);
+    let mut stream = client.trust.connect(connect(address, deadline)?, address)?;
+    let mut outgoing = Vec::new();
+    let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
+    // Pipeline the request with the hello, since it does not depend on the welcome.
+    encode_request(&hello, &mut outgoing);
+    encode_request(request, &mut outgoing);
+    stream.socket.set_write_timeout(Some(time_left(deadline)?))?;
+    stream.write_all(&outgoing)?;
+
+    let (mut bytes, mut version, mut is_unauthenticated) = (Vec::new(), 1, true);
+    let (mut chunk, mut rejections_to_skip) = ([0; 16 * 1024], 0);
+    loop {
+        let body = match split(&bytes, limits::CLIENT_FRAME_BYTES_MAX) {
+            Split::Complete { body, consumed } => Some((decode_response(version, body), consumed)),
+            Split::Incomplete => None,
+            Split::TooLong(length) => return Err(QueryError::NotOurs(format!("it announced {length} bytes"))),
+        };
+        if let Some((response, consumed)) = body {
+            bytes.drain(..consumed);
+            match response.map_err(|e| QueryError::NotOurs(e.to_string()))? {
+                ResponseFrame::Welcome(chosen, welcome) => {
+                    version = chosen;
+                    let requires_auth =
+                        matches!(welcome, Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. });
+                    if requires_auth && is_unauthenticated && !client.key.is_none() {
+                        is_unauthenticated = false;
+                        let mut retry = Vec::new();
+                        encode_request(&Request::Identify { key: client.key }, &mut retry);
+                        encode_request(request, &mut retry);
+                        stream.write_all(&retry)?;
+                        stream.flush()?;
+                        rejections_to_skip = 1;
+                    }
+                }
+                // Ignore the rejection of the request that was sent before authenticating.
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
+                    rejections_to_skip -= 1
+                }
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, text, .. } | Response::Fatal { text }) => {
+                    return Err(QueryError::Refused(text));
+                }
+                // Skip unsolicited messages.
+                ResponseFrame::Answer(answer) => {
+                    if let Some(answer) = pick(answer) {
+                        return Ok(answer);
+                    }
+                }
+                ResponseFrame::Unknown(_) => {}
+            }
+            continue;
+        }
+        stream.socket.set_read_timeout(Some(time_left(deadline)?))?;
+        match stream.read(&mut chunk) {
+            Ok(0) => return Err(QueryError::Unreachable("the server closed the connection".to_string())),
+            Ok(n) => bytes.extend(chunk.iter().take(n)),
+            Err(e) if e.kind() == ErrorKind::Interrupted => {}
+            Err(e) => return Err(e.into()),
+        }
+    }
+}
+
+fn connect(address: &str, deadline: Instant) -> Result<TcpStream, QueryError> {
+    connect_to_one(&address.to_socket_addrs()?.collect::<Vec<_>>(), deadline)
+}
+
+/// Tries each address in turn, dividing the remaining time so that an unresponsive one does not use it all.
+fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, QueryError> {
+    let mut last = QueryError::Unreachable("the name has no address".to_string());
+    for (address, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
+        match TcpStream::connect_timeout(address, time_left(deadline)? / untried) {
+            Ok(stream) => {
+                stream.set_nodelay(true)?;
+                return Ok(stream);
+            }
+            Err(e) => last = e.into(),
+        }
+    }
+    Err(last)
+}
+
+fn time_left(deadline: Instant) -> Result<Duration, QueryError> {
+    let left = deadline.saturating_duration_since(Instant::now());
+    if left.is_zero() { Err(QueryError::Timeout) } else { Ok(left) }
+}
+
+/// The status of all servers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Survey {
+    /// The cluster name, if any server responded.
+    pub cluster: Option<String>,
+    /// One row per server in ring order, or one per queried address if no server responded.
+    pub rows: Vec<ServerRow>,
+    /// The addresses that failed, with their errors.
+    pub failures: Vec<(String, QueryError)>,
+}
+
+type Reply = (String, Result<StatusResponse, QueryError>);
+
+/// Queries `addresses` in parallel, plus the servers listed in the first response. Takes at most about twice `timeout`:
+/// the first response may arrive at the last moment and list an unresponsive server.
+#[must_use]
+pub fn survey(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
+    let (sender, receiver) = channel();
+    let mut queried: Vec<String> = Vec::new();
+    for address in addresses {
+        spawn_query(address, timeout, client, &mut queried, &sender);
+    }
+    collect_replies(&mut queried, timeout, client, &sender, &receiver)
+}
+
+fn spawn_query(address: &str, timeout: Span, client: &StatusClient, queried: &mut Vec<String>, sender: &Sender<Reply>) {
+    if queried.iter().any(|other| other == address) {
+        return;
+    }
+    queried.push(address.to_string());
+    let (thread_address, thread_sender, client) = (address.to_string(), sender.clone(), client.clone());
+    let started = std::thread::Builder::new().name(format!("query {address}")).spawn(move || {
+        let result = query_status(&thread_address, timeout, &client);
+        // The receiver is gone if DNS resolution took too long.
+        let _ = thread_sender.send((thread_address, result));
+    });
+    if let Err(e) = started {
+        let result = Err(QueryError::Unreachable(format!("cannot spawn thread: {e}")));
+        let _ = sender.send((address.to_string(), result));
+    }
+}
+
+fn collect_replies(
+    queried: &mut Vec<String>,
+    timeout: Span,
+    client: &StatusClient,
+    sender: &Sender<Reply>,
+    receiver: &Receiver<Reply>,
+) -> Survey {
+    // Slightly longer than the timeout of the query threads.
+    let wait = Duration::from_micros(timeout.0) + Duration::from_millis(200);
+    let mut deadline = Instant::now() + wait;
+    let mut first: Option<StatusResponse> = None;
+    let mut responses: Vec<StatusRow> = Vec::new();
+    let mut failures = Vec::new();
+    let mut replies = 0;
+    while replies < queried.len() {
+        let Ok((address, result)) = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) else {
+            break;
+        };
+        replies += 1;
+        match result {
+            Err(error) => failures.push((address, error)),
+            Ok(response) => {
+                if first.is_none() {
+                    deadline = Instant::now() + wait;
+                    for server in response.servers.iter().filter(|s| s.id != response.row.id).take(limits::SERVERS_MAX)
+                    {
+                        spawn_query(&server.address, timeout, client, queried, sender);
+                    }
+                }
+                let first = first.get_or_insert_with(|| response.clone());
+                // Skip duplicates (one server with two addresses) and servers of other clusters.
+                let known = responses.iter().any(|row| row.id == response.row.id);
+                if first.cluster == response.cluster && !known {
+                    responses.push(response.row);
+                }
+            }
+        }
+    }
+    let Some(first) = first else {
+        return Survey {
+            cluster: None,
+            rows: queried.iter().map(|address| ServerRow::unknown(address)).collect(),
+            failures,
+        };
+    };
+    let status_of = |id: ServerId| responses.iter().find(|row| row.id == id).cloned();
+    let mut rows: Vec<ServerRow> =
+        first.servers.iter().map(|server| ServerRow::known(server, status_of(server.id))).collect();
+    rows.sort_by_key(|row| row.ring);
+    Survey { cluster: Some(first.cluster), rows, failures }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::native::{decode_request, encode_response};
+    use crate::types::ServerId;
+    use std::net::TcpListener;
+
+    const TIMEOUT: Span = Span::from_ms(2_000);
+    const SHORT: Span = Span::from_ms(100);
+
+    fn id(n: usize) -> ServerId {
+        ServerId::new(&format!("server{n}")).unwrap()
+    }
+
+    fn listener() -> (TcpListener, String) {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        (listener, address)
+    }
+
+    /// Returns an address where nothing listens, because its port was just released.
+    fn unused_address() -> String {
+        listener().1
+    }
+
+    fn addresses(all: &[&str]) -> Vec<ServerAddress> {
+        let server = |(n, address): (usize, &&str)| ServerAddress {
+            id: id(n + 1),
+            address: (*address).to_string(),
+            ring: n as u16,
+            heartbeat_port: 8020,
+        };
+        all.iter().enumerate().map(server).collect()
+    }
+
+    /// Serves these bytes to one client on a background thread, then closes the connection.
+    fn serve(listener: TcpListener, response: Vec<u8>) {
+        std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let mut bytes = Vec::new();
+            let mut requests = Vec::new();
+            while requests.len() < 2 {
+                let mut chunk = [0; 1024];
+                let n = stream.read(&mut chunk).unwrap();
+                bytes.extend(&chunk[..n]);
+                while let Split::Complete { body, consumed } = split(&bytes, 1 << 16) {
+                    requests.push(format!("{:?}", decode_request(1, body).unwrap()));
+                    bytes.drain(..consumed);
+                }
+            }
+            assert!(requests[0].starts_with("Hello") && requests[1].starts_with("Ask(Status"), "{requests:?}");
+            // Write in small chunks to simulate fragmentation.
+            for piece in response.chunks(100) {
+                stream.write_all(piece).unwrap();
+            }
+        });
+    }
+
+    fn status(cluster: &str, n: usize, servers: &[ServerAddress]) -> Vec<u8> {
+        let row = StatusRow {
+            id: id(n),
+            role: Role::Follower,
+            leader: None,
+            term: 1,
+            ring_position: 0,
+            uptime_ms: 0,
+            clients: 0,
+            messages: 0,
+            commit: 0,
+            applied: 0,
+            last_log: 0,
+            repairing: false,
+            address: String::new(),
+            level: FeatureLevel::RELEASED,
+            supports: FeatureLevel::RELEASED,
+            serves: true,
+            configured_auth: None,
+        };
+        let mut bytes = Vec::new();
+        let quorum = Response::Quorum { available: true, leader: None };
+        encode_response(1, &quorum, &mut bytes);
+        let status = Response::Status { id: REQUEST_ID, row, servers: servers.to_vec(), cluster: cluster.to_string() };
+        encode_response(1, &status, &mut bytes);
+        bytes
+    }
+
+    #[test]
+    fn servers_are_discovered_from_the_first_response() {
+        let ((one, a), (two, b), c) = (listener(), listener(), unused_address());
+        let servers = addresses(&[&a, &b, &c]);
+        serve(one, status("x", 1, &servers));
+        serve(two, status("x", 2, &servers));
+        let survey = survey(&[unused_address(), b], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
+        assert_eq!(survey.cluster.as_deref(), Some("x"));
+        let rows: Vec<(&str, bool)> = survey.rows.iter().map(|row| (row.name.as_str(), row.answer.is_some())).collect();
+        assert_eq!(rows, [("server1", true), ("server2", true), ("server3", false)]);
+    }
+
+    #[test]
+    fn server_with_two_addresses_is_counted_once() {
+        let ((one, a), (retry, alias)) = (listener(), listener());
+        let servers = addresses(&[&a]);
+        serve(one, status("x", 1, &servers));
+        serve(retry, status("x", 1, &servers));
+        let survey = survey(&[alias, a], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
+        assert_eq!(survey.rows.len(), 1);
+    }
+
+    #[test]
+    fn server_of_another_cluster_counts_as_offline() {
+        let ((one, a), (two, b)) = (listener(), listener());
+        let servers = addresses(&[&a, &b]);
+        serve(two, status("y", 2, &servers));
+        serve(one, status("x", 1, &servers));
+        let survey = survey(&[a], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
+        assert_eq!(survey.rows.iter().filter(|row| row.answer.is_some()).count(), 1);
+    }
+
+    #[test]
+    fn every_address_gets_a_row_if_no_server_responds() {
+        let queried = [unused_address(), unused_address()];
+        let survey = survey(&queried, TIMEOUT, &StatusClient::guest(TlsConnector::off()));
+        assert_eq!((survey.cluster, survey.rows.len(), survey.failures.len()), (None, 2, 2));
+    }
+
+    #[test]
+    fn unresponsive_address_leaves_time_for_the_next() {
+        // A listener with a full backlog ignores new connections.
+        let full = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
+        full.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
+        full.listen(0).unwrap();
+        let silent = full.local_addr().unwrap().as_socket().unwrap();
+        let waiting = std::iter::from_fn(|| TcpStream::connect_timeout(&silent, Duration::from_millis(50)).ok());
+        let _waiting: Vec<TcpStream> = waiting.take(16).collect();
+        let (listener, _) = listener();
+        let addresses = [silent, listener.local_addr().unwrap()];
+        let stream = connect_to_one(&addresses, Instant::now() + Duration::from_millis(500)).unwrap();
+        assert_eq!(stream.peer_addr().unwrap(), addresses[1]);
+    }
+
+    #[test]
+    fn failures_are_classified() {
+        assert!(matches!(
+            query_status(&unused_address(), TIMEOUT, &StatusClient::guest(TlsConnector::off())),
+            Err(QueryError::Unreachable(_))
+        ));
+        // The kernel accepts the connection, but nothing responds.
+        let (silent, address) = listener();
+        assert_eq!(query_status(&address, SHORT, &StatusClient::guest(TlsConnector::off())), Err(QueryError::Timeout));
+        drop(silent);
+        let mut rejection = Vec::new();
+        let text = "too old".to_string();
+        encode_response(1, &Response::Fatal { text: text.clone() }, &mut rejection);
+        for (bytes, error) in [
+            (rejection, QueryError::Refused(text)),
+            (b"HTTP/1.1 400".to_vec(), QueryError::NotOurs("it announced 1347703880 bytes".to_string())),
+            (vec![], QueryError::Unreachable("the server closed the connection".to_string())),
+        ] {
+            let (one, address) = listener();
+            serve(one, bytes);
+            assert_eq!(query_status(&address, TIMEOUT, &StatusClient::guest(TlsConnector::off())), Err(error));
+        }
+        let (one, address) = listener();
+        serve(one, vec![3, 0, 0, 0, 255, 255, 255]);
+        assert!(matches!(
+            query_status(&address, TIMEOUT, &StatusClient::guest(TlsConnector::off())),
+            Err(QueryError::NotOurs(_))
+        ));
+    }
+}

@@ -1,0 +1,435 @@
+//! Formats cluster status as a table, as JSON, for monitoring, or as changes since the previous report. Does no I/O.
+
+use serde::Serialize;
+
+use super::health::{ServerRow, Verdict, evaluate};
+use super::query::Survey;
+use crate::cli::commands::render::{columns, sanitize};
+use crate::cli::commands::time;
+use crate::model::{ClusterEvent, Role, StatusRow};
+use crate::types::FeatureLevel;
+
+/// Number of events shown below the table, chosen to fit a 24-line screen.
+const EVENTS_SHOWN: usize = 6;
+
+const COLUMNS: [&str; 7] = ["Server", "Status", "Leader", "Uptime", "Clients", "Messages", "Ports"];
+
+/// A survey with its health verdict.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterReport {
+    /// The servers' responses.
+    pub survey: Survey,
+    /// The health derived from them.
+    pub verdict: Verdict,
+}
+
+impl ClusterReport {
+    /// Evaluates a survey.
+    #[must_use]
+    pub fn new(survey: Survey) -> ClusterReport {
+        let verdict = evaluate(&survey.rows);
+        ClusterReport { survey, verdict }
+    }
+
+    /// Evaluates a follow-up survey. If no server responded, the previously known servers are listed as offline.
+    #[must_use]
+    pub fn next(survey: Survey, previous: Option<&ClusterReport>) -> ClusterReport {
+        let known = previous.map(|previous| &previous.survey).filter(|previous| previous.cluster.is_some());
+        let Some(known) = known.filter(|_| survey.cluster.is_none()) else {
+            return ClusterReport::new(survey);
+        };
+        let rows = known.rows.iter().map(|row| ServerRow { answer: None, ..row.clone() });
+        ClusterReport::new(Survey { cluster: known.cluster.clone(), rows: rows.collect(), failures: survey.failures })
+    }
+
+    /// Returns the `host:port` of each server.
+    pub fn addresses(&self) -> impl Iterator<Item = String> {
+        self.survey.rows.iter().map(|row| row.address.clone())
+    }
+
+    fn leaders(&self) -> usize {
+        let online = self.survey.rows.iter().filter_map(|row| row.answer.as_ref());
+        online.filter(|row| row.role == Role::Leader).count()
+    }
+
+    /// Formats the human-readable table. `now_ms` is the current Unix time in milliseconds.
+    #[must_use]
+    pub fn table(&self, now_ms: u64) -> String {
+        let rows = &self.survey.rows;
+        let mut cells = vec![COLUMNS.map(str::to_string)];
+        cells.extend(rows.iter().map(table_row));
+        let (lines, width) = columns(&cells);
+
+        let cluster = self.survey.cluster.as_deref().map_or(String::new(), |name| format!(": {}", sanitize(name)));
+        let mut text = format!("SyncNet cluster status{cluster}\n{}\n\n", time::format_utc(now_ms));
+        for (n, line) in lines.iter().enumerate() {
+            text += line;
+            text.push('\n');
+            if n == 0 {
+                text += &"-".repeat(width);
+                text.push('\n');
+            }
+        }
+        let online = rows.iter().filter(|row| row.answer.is_some()).count();
+        let (all, leaders) = (rows.len(), self.leaders());
+        text += &format!("\nSummary: {online}/{all} servers online, {leaders} leader(s)\n{}\n", self.verdict);
+        if let Some(upgrade) = self.upgrade() {
+            text += &upgrade;
+            text.push('\n');
+        }
+        text
+    }
+
+    /// Explains why the feature level is below what the newest server supports; `None` if it is not.
+    fn upgrade(&self) -> Option<String> {
+        let rows = &self.survey.rows;
+        let online = || rows.iter().filter_map(|row| row.answer.as_ref());
+        let level = online().map(|row| row.level).max()?;
+        let newest = online().map(|row| row.supports).max()?;
+        let names = |is_blocking: fn(&ServerRow, FeatureLevel) -> bool| {
+            let names: Vec<String> =
+                rows.iter().filter(|row| is_blocking(row, newest)).map(|row| sanitize(&row.name)).collect();
+            names.join(", ")
+        };
+        let older = names(|row, newest| row.answer.as_ref().is_some_and(|response| response.supports < newest));
+        let absent = names(|row, _| row.answer.is_none());
+        let reason = match (older.as_str(), absent.as_str()) {
+            ("", _) if level >= newest => return None,
+            ("", "") => "the leader is about to raise it".to_string(),
+            ("", absent) => format!("not seen since the upgrade: {absent}"),
+            (older, _) => format!("still to upgrade: {older}"),
+        };
+        Some(format!("Feature level {level} of {newest}; {reason}"))
+    }
+
+    /// Formats one line per server with its role, or `offline`.
+    #[must_use]
+    pub fn simple(&self) -> String {
+        let line = |row: &ServerRow| match &row.answer {
+            None => format!("{} offline\n", sanitize(&row.name)),
+            Some(response) => format!("{} online {}\n", sanitize(&row.name), response.role.name()),
+        };
+        self.survey.rows.iter().map(line).collect()
+    }
+
+    /// Formats monitoring plugin output. Alerts show only the first line, so it has the state, the cause and, after a
+    /// `|`, the performance data. Query failures follow on separate lines.
+    #[must_use]
+    pub fn check(&self) -> String {
+        // Another `|` would start more performance data.
+        let line = |text: &str| sanitize(text).replace('|', "/");
+        let Verdict { health, reason } = &self.verdict;
+        let mut text = format!("SYNCNET {} - {}", health.state(), line(reason));
+        let rows = &self.survey.rows;
+        let online: Vec<&StatusRow> = rows.iter().filter_map(|row| row.answer.as_ref()).collect();
+        if let Some(messages) = online.iter().map(|row| row.messages).max() {
+            let clients: u64 = online.iter().map(|row| row.clients).sum();
+            let servers = format!("{};;;0;{}", online.len(), rows.len());
+            text += &format!(" | servers={servers} clients={clients} messages={messages}c");
+        }
+        text.push('\n');
+        for (address, error) in &self.survey.failures {
+            text += &line(&format!("{address}: {error}"));
+            text.push('\n');
+        }
+        text
+    }
+
+    /// Formats one JSON object without a trailing newline.
+    #[must_use]
+    pub fn json(&self) -> String {
+        let report = JsonReport {
+            cluster: self.survey.cluster.as_deref(),
+            health: self.verdict.health.name(),
+            servers: self.survey.rows.iter().map(JsonRow::new).collect(),
+        };
+        // Serializing strings and numbers cannot fail.
+        serde_json::to_string(&report).unwrap_or_default()
+    }
+
+    /// Returns one line per change since `previous`, giving its kind and the new value. Without `previous`, returns the
+    /// full state.
+    #[must_use]
+    pub fn changes(&self, previous: Option<&ClusterReport>) -> Vec<String> {
+        let mut lines = Vec::new();
+        for row in &self.survey.rows {
+            let old = previous.and_then(|report| report.survey.rows.iter().find(|old| old.name == row.name));
+            if old.map(|old| old.answer.is_some()) != Some(row.answer.is_some()) {
+                let status = if row.answer.is_some() { "online" } else { "offline" };
+                lines.push(format!("server {} {status} ({})", sanitize(&row.name), sanitize(&row.address)));
+            } else if let (Some(old), Some(new)) = (old.and_then(|old| old.answer.as_ref()), &row.answer)
+                && new.uptime_ms < old.uptime_ms
+            {
+                // The server restarted between two polls.
+                let since = time::format_duration(new.uptime_ms);
+                lines.push(format!("server {} restarted ({since} ago)", row.name));
+            }
+        }
+        let old = previous.map(ClusterReport::leader);
+        let new = self.leader();
+        if old.as_ref() != Some(&new) {
+            lines.push(match &new {
+                Some((leader, term)) => format!("leader {leader} (term {term})"),
+                None => "leader none".to_string(),
+            });
+        }
+        if previous.map(|report| &report.verdict) != Some(&self.verdict) {
+            lines.push(format!("health {}", self.verdict));
+        }
+        let upgrade = self.upgrade();
+        if previous.and_then(ClusterReport::upgrade) != upgrade {
+            lines.push(format!("upgrade {}", upgrade.as_deref().unwrap_or("finished")));
+        }
+        lines
+    }
+
+    /// Returns the server that claims leadership, preferring the highest term.
+    fn leader(&self) -> Option<(String, u64)> {
+        let online = self.survey.rows.iter().filter_map(|row| row.answer.as_ref());
+        let leading = online.filter(|row| row.role == Role::Leader);
+        leading.max_by_key(|row| row.term).map(|row| (row.id.to_string(), row.term))
+    }
+}
+
+/// Formats recent cluster events, newest first, for display below the table.
+#[must_use]
+pub fn format_events(events: &[ClusterEvent]) -> String {
+    let recent = events.iter().rev().take(EVENTS_SHOWN);
+    let line = |event: &ClusterEvent| {
+        format!("{}  {}  {}\n", time::format_utc(event.at_ms), event.server, sanitize(&event.text))
+    };
+    let lines: String = recent.map(line).collect();
+    if lines.is_empty() { lines } else { format!("\n{lines}") }
+}
+
+fn table_row(row: &ServerRow) -> [String; 7] {
+    let port = row.address.rsplit(':').next().unwrap_or_default();
+    let ports = match row.heartbeat_port {
+        Some(heartbeat) => format!("{}/{heartbeat}", sanitize(port)),
+        None => sanitize(port),
+    };
+    let name = sanitize(&row.name);
+    let none = || "-".to_string();
+    match &row.answer {
+        None => [name, "offline".to_string(), none(), none(), none(), none(), ports],
+        Some(response) => [
+            name,
+            "online".to_string(),
+            response.leader.map_or_else(none, |leader| leader.to_string()),
+            time::format_duration(response.uptime_ms),
+            response.clients.to_string(),
+            response.messages.to_string(),
+            ports,
+        ],
+    }
+}
+
+#[derive(Serialize)]
+struct JsonReport<'a> {
+    cluster: Option<&'a str>,
+    health: &'static str,
+    servers: Vec<JsonRow<'a>>,
+}
+
+/// For an offline server, all fields except the ID, status, ring position and address are `null`.
+#[derive(Serialize)]
+struct JsonRow<'a> {
+    id: &'a str,
+    status: &'static str,
+    role: Option<&'static str>,
+    leader: Option<String>,
+    term: Option<u64>,
+    ring_position: Option<u16>,
+    uptime_s: Option<f64>,
+    clients: Option<u64>,
+    messages: Option<u64>,
+    commit: Option<u64>,
+    applied: Option<u64>,
+    last_log: Option<u64>,
+    repairing: Option<bool>,
+    address: &'a str,
+    feature_level: Option<u16>,
+    supported_level: Option<u16>,
+}
+
+impl<'a> JsonRow<'a> {
+    fn new(row: &'a ServerRow) -> JsonRow<'a> {
+        let response = row.answer.as_ref();
+        let number = |get: fn(&StatusRow) -> u64| response.map(get);
+        JsonRow {
+            id: &row.name,
+            status: if response.is_some() { "online" } else { "offline" },
+            role: response.map(|row| row.role.name()),
+            leader: response.and_then(|row| row.leader).map(|leader| leader.to_string()),
+            term: number(|row| row.term),
+            ring_position: row.ring,
+            // Truncate to tenths of a second to keep the output short.
+            uptime_s: response.map(|row| (row.uptime_ms / 100) as f64 / 10.0),
+            clients: number(|row| row.clients),
+            messages: number(|row| row.messages),
+            commit: number(|row| row.commit),
+            applied: number(|row| row.applied),
+            last_log: number(|row| row.last_log),
+            repairing: response.map(|row| row.repairing),
+            address: &row.address,
+            feature_level: response.map(|row| row.level.0),
+            supported_level: response.map(|row| row.supports.0),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::status::query::QueryError;
+    use crate::model::ServerAddress;
+    use crate::types::ServerId;
+
+    fn report(online: [bool; 3], leader: usize, term: u64) -> ClusterReport {
+        let id = |n: usize| ServerId::new(&format!("server{}", n + 1)).unwrap();
+        let row = |n: usize| {
+            let address = format!("127.0.0.1:{}", 8000 + n);
+            let server =
+                ServerAddress { id: id(n), address: address.clone(), ring: n as u16, heartbeat_port: 8020 + n as u16 };
+            let response = StatusRow {
+                id: id(n),
+                role: if n == leader { Role::Leader } else { Role::Follower },
+                leader: Some(id(leader)),
+                term,
+                ring_position: n as u16,
+                uptime_ms: 41_867,
+                clients: n as u64,
+                messages: 15,
+                commit: 17,
+                applied: 17,
+                last_log: 17,
+                repairing: false,
+                address,
+                level: FeatureLevel::RELEASED,
+                supports: FeatureLevel::RELEASED,
+                serves: true,
+                configured_auth: None,
+            };
+            ServerRow::known(&server, online[n].then_some(response))
+        };
+        ClusterReport::new(Survey {
+            cluster: Some("sync\u{1b}\u{202E}net".to_string()),
+            rows: vec![row(0), row(1), row(2)],
+            failures: vec![],
+        })
+    }
+
+    #[test]
+    fn table_lists_every_server() {
+        let expected = "\
+SyncNet cluster status: sync\u{FFFD}\u{FFFD}net
+2000-02-29 12:34:56 UTC
+
+Server   Status   Leader   Uptime  Clients  Messages  Ports
+---------------------------------------------------------------
+server1  offline  -        -       -        -         8000/8020
+server2  online   server3  41s     1        15        8001/8021
+server3  online   server3  41s     2        15        8002/8022
+
+Summary: 2/3 servers online, 1 leader(s)
+DEGRADED - server1 is offline
+";
+        assert_eq!(report([false, true, true], 2, 2).table(951_827_696_789), expected);
+        let healthy = report([true; 3], 2, 2).table(0);
+        assert!(healthy.ends_with(
+            "\nSummary: 3/3 servers online, 1 leader(s)\nHEALTHY - All servers online with single leader\n"
+        ));
+    }
+
+    #[test]
+    fn check_puts_everything_an_alert_needs_on_the_first_line() {
+        assert_eq!(
+            report([true, true, false], 1, 3).check(),
+            "SYNCNET WARNING - server3 is offline | servers=2;;;0;3 clients=1 messages=15c\n"
+        );
+        let failures = vec![("127.0.0.1:8000".to_string(), QueryError::Refused("a | b".to_string()))];
+        let silent = Survey { cluster: None, rows: vec![ServerRow::unknown("127.0.0.1:8000")], failures };
+        let lines = "SYNCNET UNKNOWN - No server answers\n127.0.0.1:8000: refused: a / b\n";
+        assert_eq!(ClusterReport::new(silent).check(), lines);
+    }
+
+    #[test]
+    fn json_keys_and_their_order_are_stable() {
+        let json = report([false, true, true], 2, 2).json();
+        let start = "{\"cluster\":\"sync\\u001b\u{202E}net\",\"health\":\"degraded\",\"servers\":[";
+        let offline = "{\"id\":\"server1\",\"status\":\"offline\",\"role\":null,\"leader\":null,\"term\":null,\
+             \"ring_position\":0,\"uptime_s\":null,\"clients\":null,\"messages\":null,\"commit\":null,\"applied\":null,\
+             \"last_log\":null,\"repairing\":null,\"address\":\"127.0.0.1:8000\",\
+             \"feature_level\":null,\"supported_level\":null},";
+        let online = "{\"id\":\"server2\",\"status\":\"online\",\"role\":\"follower\",\"leader\":\"server3\",\"term\":2,\
+             \"ring_position\":1,\"uptime_s\":41.8,\"clients\":1,\"messages\":15,\"commit\":17,\"applied\":17,\
+             \"last_log\":17,\"repairing\":false,\"address\":\"127.0.0.1:8001\",\
+             \"feature_level\":3,\"supported_level\":3},";
+        assert!(json.starts_with(&format!("{start}{offline}{online}")), "{json}");
+    }
+
+    #[test]
+    fn each_change_is_reported_once() {
+        let first = report([true; 3], 2, 2);
+        assert_eq!(first.changes(None).len(), 5);
+        assert!(first.changes(Some(&first)).is_empty());
+        let second = report([true, true, false], 1, 3);
+        assert_eq!(
+            second.changes(Some(&first)),
+            [
+                "server server3 offline (127.0.0.1:8002)",
+                "leader server2 (term 3)",
+                "health DEGRADED - server3 is offline"
+            ]
+        );
+        let none = ClusterReport::new(Survey {
+            cluster: None,
+            rows: vec![ServerRow::unknown("127.0.0.1:8000")],
+            failures: vec![],
+        });
+        assert_eq!(
+            none.changes(None),
+            ["server 127.0.0.1:8000 offline (127.0.0.1:8000)", "leader none", "health UNKNOWN - No server answers"]
+        );
+        let gone = ClusterReport::next(none.survey.clone(), Some(&second));
+        assert_eq!(
+            gone.changes(Some(&second)),
+            [
+                "server server1 offline (127.0.0.1:8000)",
+                "server server2 offline (127.0.0.1:8001)",
+                "leader none",
+                "health UNKNOWN - No server answers"
+            ]
+        );
+        assert_eq!(gone.addresses().count(), 3);
+        let mut restarted = first.clone();
+        if let Some(response) = &mut restarted.survey.rows[0].answer {
+            response.uptime_ms = 100;
+        }
+        assert_eq!(restarted.changes(Some(&first)), ["server server1 restarted (0s ago)"]);
+    }
+
+    #[test]
+    fn upgrade_is_shown_until_the_feature_level_is_raised() {
+        let with = |levels: [(u16, u16); 3], online: [bool; 3]| {
+            let mut report = report(online, 2, 2);
+            for (row, (level, supports)) in report.survey.rows.iter_mut().zip(levels) {
+                if let Some(response) = &mut row.answer {
+                    (response.level, response.supports) = (FeatureLevel(level), FeatureLevel(supports));
+                }
+            }
+            report
+        };
+        let behind = |reason: &str| Some(format!("Feature level 3 of 4; {reason}"));
+        let half = with([(3, 4), (3, 3), (3, 3)], [true; 3]);
+        assert_eq!(half.upgrade(), behind("still to upgrade: server2, server3"));
+        assert_eq!(with([(3, 4); 3], [true, false, true]).upgrade(), behind("not seen since the upgrade: server2"));
+        assert_eq!(with([(3, 4); 3], [true; 3]).upgrade(), behind("the leader is about to raise it"));
+        // One follower has not yet learned of the new level.
+        let done = with([(4, 4), (3, 4), (4, 4)], [true; 3]);
+        assert_eq!(done.upgrade(), None);
+        assert!(half.table(0).ends_with("still to upgrade: server2, server3\n"));
+        assert_eq!(done.changes(Some(&half)), ["upgrade finished"]);
+        assert_eq!(half.changes(Some(&done)), [format!("upgrade {}", half.upgrade().unwrap_or_default())]);
+    }
+}

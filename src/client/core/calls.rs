@@ -1,0 +1,374 @@
+//! The inputs and outputs of the client core: calls from the application, connection events, and events for the
+//! application. They are plain values, so the same core runs over a socket and over a simulated network.
+
+use std::fmt;
+
+use crate::chat::admission;
+use crate::model::{
+    AccountRequest, AccountResponse, ErrorCode, Hits, Name, Operation, Outcome, Request, Response, RoomEvent, RoomInfo,
+    Search, ServerAddress, StartAt, StatusRow, StopAt,
+};
+use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
+
+/// How a client finds the cluster and identifies itself.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Options {
+    /// Server addresses, as `host:port`.
+    pub servers: Vec<String>,
+    /// Try `servers` first and in order, because the user listed them. Otherwise all are tried in random order.
+    pub in_order: bool,
+    /// Use only `servers`, and none that are discovered.
+    pub only: bool,
+    /// The session's user name.
+    pub name: String,
+    /// The name is only a default, so the name of the key's account may be used instead.
+    pub is_guess: bool,
+    /// The client's key, which reserves the name. All zeros means no key.
+    pub key: [u8; 32],
+    /// Present the key to every server, even if the cluster allows guests.
+    pub shows_key: bool,
+    /// A random secret that authenticates the session when it moves to another server.
+    pub secret: [u8; 16],
+    /// The user agent (program and version), for the server logs.
+    pub agent: String,
+}
+
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("servers", &self.servers)
+            .field("name", &self.name)
+            .field("agent", &self.agent)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Identifies a command or query in events. The application chooses it, and uses it only once.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Ticket(pub u64);
+
+/// Normalizes a user name. An invalid name is left unchanged, for the server to reject.
+#[must_use]
+pub fn user_name(text: &str) -> Name {
+    admission::fold_user(text).unwrap_or_else(|_| text.into())
+}
+
+/// Like [`user_name`], for a room name.
+#[must_use]
+pub fn room_name(text: &str) -> Name {
+    admission::fold_room(text).unwrap_or_else(|_| text.into())
+}
+
+/// A query from the application. It is resent on the next connection if there is no response.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Query {
+    /// Look up a room by name.
+    Lookup {
+        /// The room's name.
+        name: String,
+        /// The response must reflect everything that was committed when the query arrived.
+        fresh: bool,
+    },
+    /// List the rooms.
+    Rooms,
+    /// List the user's rooms that are not public.
+    OwnRooms,
+    /// List the users in a room.
+    Who {
+        /// The room.
+        room: RoomId,
+    },
+    /// Search messages.
+    Search {
+        /// The search criteria.
+        search: Search,
+        /// Where the previous page ended. Only earlier messages are returned.
+        before: Option<Lamport>,
+    },
+    /// Get the server's status.
+    Status,
+    /// Measure the round-trip time.
+    Ping,
+    /// An account request.
+    Account(AccountRequest),
+}
+
+/// A call from the application.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Call {
+    /// Open the session now, to find out whether the name is free. The first operation also opens it.
+    Open,
+    /// Open the session under this name, after the previous name was rejected.
+    OpenAs(String),
+    /// Submit an operation. Operations are applied in order.
+    Submit {
+        /// Identifies the operation in events.
+        ticket: Ticket,
+        /// The operation.
+        act: Operation<'static>,
+        /// Emit [`Event::TimedOut`] if it is not acknowledged by this time.
+        deadline: Option<Tick>,
+    },
+    /// Send a query.
+    Ask {
+        /// Identifies the query in events.
+        ticket: Ticket,
+        /// The query.
+        question: Query,
+    },
+    /// Subscribe to a room, replacing any earlier subscription to it.
+    Subscribe {
+        /// The room.
+        room: RoomId,
+        /// Where to start.
+        from: StartAt,
+        /// Where to end.
+        until: StopAt,
+        /// Accept a server without a quorum.
+        stale: bool,
+    },
+    /// End the subscription to a room.
+    Unsubscribe(RoomId),
+    /// Mark the messages up to this number as read.
+    Seen(RoomId, Seq),
+    /// Close the session and the connection once everything is acknowledged. [`Event::Closed`] follows within
+    /// `limits::CLIENT_CLOSE_TIMEOUT`.
+    Close,
+}
+
+/// An input to the client core.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Input {
+    /// The requested connection is established.
+    Connected,
+    /// The connection attempt failed, with the reason.
+    ConnectFailed(String),
+    /// The connection was lost, with the reason.
+    Lost(String),
+    /// Part of a response arrived.
+    Heard,
+    /// A response from the server.
+    Answer(Response),
+    /// The application has paused (`true`) or resumed consuming events. The connection is not read while it is paused.
+    Held(bool),
+    /// The deadline has passed.
+    Timer,
+    /// A call from the application.
+    Call(Call),
+}
+
+/// An action for the I/O layer to perform.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Output {
+    /// Connect to this address. No other connection is open at this point.
+    Connect {
+        /// `host:port`.
+        address: String,
+    },
+    /// Send this on the connection.
+    Send(Request),
+    /// Close the connection or abort the attempt. No further input from it may be delivered.
+    Disconnect,
+    /// Pass this event to the application.
+    Event(Event),
+}
+
+/// The status of an operation that was not acknowledged in time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum DeliveryStatus {
+    /// Never sent, because no server is reachable.
+    Unreached,
+    /// Never sent, because the server has no quorum.
+    NoQuorum,
+    /// Sent, but the outcome is unknown.
+    Unknown,
+}
+
+/// An event for the application.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Event {
+    /// The handshake with a server completed.
+    Connected {
+        /// The server's id.
+        server: ServerId,
+        /// The server's address.
+        address: String,
+        /// The cluster's name.
+        cluster: String,
+        /// All servers.
+        servers: Vec<ServerAddress>,
+        /// The leader, if the server knows it.
+        leader: Option<ServerId>,
+        /// Whether the server has a quorum.
+        quorum: bool,
+        /// The maximum size of a message text, in bytes.
+        message_bytes_max: u32,
+    },
+    /// The permitted servers redirect commands to a leader that this client is not permitted to use.
+    Elsewhere {
+        /// The leader.
+        leader: ServerAddress,
+    },
+    /// An established connection was lost.
+    Disconnected {
+        /// The server's address.
+        address: String,
+        /// The cause.
+        reason: String,
+    },
+    /// A connection attempt failed.
+    Unreachable {
+        /// The server's address.
+        address: String,
+        /// The cause.
+        reason: String,
+    },
+    /// No reachable server has a quorum. Commands stay queued.
+    NoQuorum,
+    /// The quorum is restored.
+    QuorumBack,
+    /// The leader has changed. `None` if it is unknown.
+    Leader(Option<ServerId>),
+    /// The session is open on this connection.
+    Opened {
+        /// The session.
+        session: SessionId,
+        /// The session's name, as the cluster stores it.
+        name: String,
+        /// Whether this is the client's first session, or differs from its previous one.
+        new: bool,
+    },
+    /// The session cannot be opened. Nothing is sent until [`Call::OpenAs`].
+    OpenRefused {
+        /// The error code.
+        code: ErrorCode,
+        /// The error message.
+        text: String,
+    },
+    /// The session has expired. Operations that were never sent move to a new session.
+    Expired,
+    /// The user was added to this room, or another user started a direct message in it.
+    Invited(RoomInfo),
+    /// The response to an account request.
+    Account {
+        /// The request's ticket.
+        ticket: Ticket,
+        /// The response.
+        told: AccountResponse,
+    },
+    /// The outcome of an operation. Outcomes arrive in submission order.
+    Done {
+        /// The operation's ticket.
+        ticket: Ticket,
+        /// Its session.
+        session: SessionId,
+        /// Its sequence number in the session.
+        seq: ClientSeq,
+        /// Its outcome.
+        outcome: Outcome,
+    },
+    /// The operation was sent, but the session expired and its outcome is unknown. It is never resent.
+    Unknown {
+        /// The operation's ticket.
+        ticket: Ticket,
+    },
+    /// The operation's deadline has passed. If it was sent, it stays in the outbox.
+    TimedOut {
+        /// The operation's ticket.
+        ticket: Ticket,
+        /// Whether it was sent.
+        fate: DeliveryStatus,
+    },
+    /// An event in a subscribed room. Each is delivered once, in order.
+    Item(RoomEvent<'static>),
+    /// A range of events in a subscribed room is permanently unavailable.
+    Gap {
+        /// The room.
+        room: RoomId,
+        /// The first and last missing position. The first is 0 if it can no longer be determined.
+        positions: (Position, Position),
+        /// The first and last missing message number. The last is below the first if no message is missing.
+        seqs: (Seq, Seq),
+    },
+    /// A subscription has reached its end.
+    End {
+        /// The room.
+        room: RoomId,
+        /// Whether the events were as fresh as requested. False only without a quorum.
+        fresh: bool,
+    },
+    /// A subscription was rejected.
+    SubscribeRefused {
+        /// The room.
+        room: RoomId,
+        /// The error code.
+        code: ErrorCode,
+        /// The error message.
+        text: String,
+    },
+    /// The response to a lookup.
+    Room {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The room, if it exists.
+        room: Option<RoomInfo>,
+        /// Whether the response is as fresh as requested. False only without a quorum.
+        fresh: bool,
+    },
+    /// A page of the room list.
+    Rooms {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The rooms, sorted by id.
+        rooms: Vec<RoomInfo>,
+        /// Whether another page follows.
+        more: bool,
+    },
+    /// The users in a room.
+    Who {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// Names, sorted.
+        users: Vec<String>,
+        /// The members who are currently offline.
+        away: Vec<String>,
+    },
+    /// Search results.
+    Found {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The hits, newest first.
+        hits: Hits,
+    },
+    /// The server's status.
+    Status {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The status of the connected server.
+        row: StatusRow,
+        /// All servers.
+        servers: Vec<ServerAddress>,
+        /// The cluster's name.
+        cluster: String,
+    },
+    /// The response to a ping.
+    Pong {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The round-trip time.
+        span: Span,
+    },
+    /// A query was rejected.
+    AskRefused {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The error code.
+        code: ErrorCode,
+        /// The error message.
+        text: String,
+    },
+    /// A message from the server to show to the user.
+    Remark(String),
+    /// The client has shut down. This is the last event.
+    Closed,
+}

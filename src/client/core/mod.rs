@@ -1,0 +1,688 @@
+//! The client's sans-IO core: server selection, session, outbox, subscriptions and queries. It works like the server's
+//! core: `step` takes an input, `poll` returns the resulting outputs, and `deadline` returns when it needs a timer
+//! input. After feeding inputs, drain all outputs before feeding more.
+
+pub mod calls;
+mod keepalive;
+pub mod outbox;
+pub mod proxy_pool;
+pub mod proxy_session;
+mod queries;
+mod quorum;
+mod servers;
+mod session;
+pub mod subscriptions;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use crate::limits;
+use crate::model::{Ack, AuthMode, ErrorCode, KeySecret, Operation, Outcome, Request, Response, StartAt};
+use crate::types::{ClientSeq, Lamport, RoomId, Seq, ServerId, SessionId, Span, Tick};
+use crate::util::rng::Rng;
+use calls::{Call, DeliveryStatus, Event, Input, Options, Output, Ticket};
+use keepalive::{Expectation, Keepalive, Liveness};
+use outbox::Outbox;
+use queries::{ClientQueries, QueryResult};
+use quorum::QuorumSearch;
+use servers::ServerList;
+use session::ClientSession;
+use subscriptions::{SubscribeResult, Subscriptions};
+
+/// Query ids start above this, so that the rejection of a command's sequence number is not mistaken for a query
+/// response.
+const QUERY_ID_BASE: u64 = 1 << 40;
+
+/// The ticket of operations that the core submits itself.
+const INTERNAL_TICKET: Ticket = Ticket(u64::MAX);
+
+/// The state of the connection.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum LinkStage {
+    /// Disconnected. The next attempt starts immediately.
+    Down,
+    /// Disconnected. The next attempt starts at this time.
+    BackingOff(Tick),
+    /// Connecting, with the deadline.
+    Connecting(Tick),
+    /// Connected and waiting for the response to the hello, with the deadline.
+    Handshaking(Tick),
+    /// Ready for requests.
+    Up { since: Tick, quorum: bool, leader: Option<ServerId> },
+    /// The client has shut down.
+    Closed,
+}
+
+/// The timing of command resends.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct ResendTimers {
+    /// The number of resends that servers have requested since the last acknowledgement.
+    count: u32,
+    /// Nothing is sent before this time, to avoid flooding a server that cannot accept commands.
+    paused_until: Option<Tick>,
+    /// When to resend everything if no acknowledgement arrives.
+    resend_at: Option<Tick>,
+}
+
+/// The client's state machine.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ClientCore {
+    user_agent: String,
+    rng: Rng,
+    servers: ServerList,
+    link: LinkStage,
+    quorum_search: QuorumSearch,
+    session: ClientSession,
+    outbox: Outbox,
+    resends: ResendTimers,
+    subscriptions: Subscriptions,
+    /// Read markers that are not sent yet, and when to send them.
+    read_markers: (BTreeMap<RoomId, Seq>, Tick),
+    queries: ClientQueries,
+    keepalive: Keepalive,
+    lamport: Lamport,
+    last_id: u64,
+    /// The server's `auth` mode. `None` if the server does not support accounts.
+    auth: Option<AuthMode>,
+    key: KeySecret,
+    always_identify: bool,
+    /// The deadline for shutting down, once the application has requested it.
+    closing: Option<Tick>,
+    outputs: VecDeque<Output>,
+}
+
+impl ClientCore {
+    /// Creates a client that connects at its first [`ClientCore::step`].
+    #[must_use]
+    pub fn new(options: Options, seed: u64) -> ClientCore {
+        let mut rng = Rng::new(seed);
+        let servers = ServerList::new(&options.servers, options.in_order, options.only, rng.child());
+        ClientCore {
+            user_agent: options.agent,
+            rng,
+            servers,
+            link: LinkStage::Down,
+            quorum_search: QuorumSearch::default(),
+            session: ClientSession::new(options.name, options.is_guess, options.key, options.secret),
+            outbox: Outbox::default(),
+            resends: ResendTimers::default(),
+            subscriptions: Subscriptions::default(),
+            read_markers: Default::default(),
+            queries: ClientQueries::default(),
+            keepalive: Keepalive::default(),
+            lamport: Lamport(0),
+            last_id: QUERY_ID_BASE,
+            auth: None,
+            key: KeySecret(options.key),
+            always_identify: options.shows_key,
+            closing: None,
+            outputs: VecDeque::new(),
+        }
+    }
+
+    /// Returns whether the outbox has capacity for another operation. If not, the application should wait, but anything
+    /// that it submits is still queued.
+    #[must_use]
+    pub fn has_outbox_capacity(&self) -> bool {
+        self.outbox.has_capacity()
+    }
+
+    /// Returns the number of commands in flight without an outcome.
+    #[must_use]
+    pub fn unacknowledged(&self) -> usize {
+        self.outbox.unacknowledged()
+    }
+
+    /// Returns the highest Lamport time seen.
+    #[must_use]
+    pub fn lamport(&self) -> Lamport {
+        self.lamport
+    }
+
+    /// Handles one input.
+    pub fn step(&mut self, now: Tick, input: Input) {
+        if self.link == LinkStage::Closed {
+            return;
+        }
+        match input {
+            Input::Connected => self.on_connected(now),
+            Input::ConnectFailed(reason) => self.on_connection_lost(now, &reason),
+            Input::Lost(reason) => self.on_connection_lost(now, &reason),
+            Input::Heard => self.keepalive.on_received(now),
+            Input::Answer(response) => self.on_response(now, response),
+            Input::Held(held) => self.keepalive.set_paused(now, held),
+            Input::Call(call) => self.on_call(now, call),
+            Input::Timer => {}
+        }
+        self.run_timers(now);
+        self.advance(now);
+    }
+
+    /// Returns the next output.
+    pub fn poll(&mut self) -> Option<Output> {
+        self.outputs.pop_front()
+    }
+
+    /// Returns when [`Input::Timer`] must be delivered.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Tick> {
+        let link = match &self.link {
+            LinkStage::Closed => return None,
+            LinkStage::Down => None,
+            LinkStage::BackingOff(at) | LinkStage::Connecting(at) | LinkStage::Handshaking(at) => Some(*at),
+            LinkStage::Up { quorum, .. } => [
+                self.keepalive.deadline(self.expectation()),
+                self.queries.deadline(),
+                self.subscriptions.deadline(),
+                self.quorum_search.next_round.filter(|_| self.wants_quorum()),
+                self.session.deadline().filter(|_| *quorum),
+                self.resends.paused_until,
+                self.resends.resend_at,
+                (!self.read_markers.0.is_empty()).then_some(self.read_markers.1),
+            ]
+            .into_iter()
+            .flatten()
+            .min(),
+        };
+        [link, self.outbox.deadline(), self.closing].into_iter().flatten().min()
+    }
+
+    // --- Inputs -----------------------------------------------------------------------------------
+
+    fn on_call(&mut self, now: Tick, call: Call) {
+        self.keepalive.on_request(now, self.expectation());
+        match call {
+            Call::Open => self.session.want(),
+            Call::OpenAs(name) => self.session.want_as(name),
+            Call::Submit { ticket, act: operation, deadline } => {
+                if self.closing.is_none() {
+                    self.session.want();
+                    self.outbox.push(ticket, operation, deadline);
+                }
+            }
+            Call::Ask { ticket, question } => {
+                if !self.queries.add(ticket, question, &mut self.rng) {
+                    let code = ErrorCode::Busy;
+                    let text = "too many pending queries".to_string();
+                    self.emit(Event::AskRefused { ticket, code, text });
+                }
+            }
+            Call::Subscribe { room, from, until, stale } => {
+                if !self.subscriptions.add(now, room, from, until, stale) {
+                    let code = ErrorCode::TooManyRooms;
+                    let text = code.to_string();
+                    self.emit(Event::SubscribeRefused { room, code, text });
+                }
+            }
+            Call::Unsubscribe(room) => {
+                if self.subscriptions.remove(room) && matches!(self.link, LinkStage::Up { .. }) {
+                    self.send(Request::Unsubscribe { room });
+                }
+            }
+            Call::Seen(room, seq) => {
+                if self.read_markers.0.is_empty() {
+                    self.read_markers.1 = now.after(limits::CLIENT_READ_MARKER_DELAY);
+                }
+                self.read_markers.0.insert(room, seq);
+            }
+            Call::Close => self.close(now),
+        }
+    }
+
+    fn close(&mut self, now: Tick) {
+        if self.closing.is_some() {
+            return;
+        }
+        self.closing = Some(now.after(limits::CLIENT_CLOSE_TIMEOUT));
+        self.read_markers.1 = now;
+        let opened = self.session.id().is_some() || self.session.is_requested();
+        if opened || (self.session.pending() && !self.outbox.is_empty()) {
+            self.outbox.push(INTERNAL_TICKET, Operation::Close, None);
+        } else {
+            self.shut_down();
+        }
+    }
+
+    fn on_connected(&mut self, now: Tick) {
+        if !matches!(self.link, LinkStage::Connecting(_)) {
+            return;
+        }
+        self.link = LinkStage::Handshaking(now.after(limits::CLIENT_HELLO_TIMEOUT));
+        self.auth = None;
+        self.send(Request::Hello { agent: self.user_agent.clone() });
+    }
+
+    fn on_response(&mut self, now: Tick, response: Response) {
+        self.keepalive.on_received(now);
+        let expected = match self.link {
+            LinkStage::Handshaking(_) => matches!(response, Response::Welcome { .. } | Response::Fatal { .. }),
+            LinkStage::Up { .. } => !matches!(response, Response::Welcome { .. }),
+            _ => false,
+        };
+        if !expected {
+            return;
+        }
+        match response {
+            Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
+                let is_first = self.auth.is_none();
+                self.auth = auth;
+                let needs_identify = self.always_identify || auth > Some(AuthMode::Open);
+                if is_first && auth.is_some() && needs_identify && !self.key.is_none() {
+                    // The second welcome contains the information that this key is authorized to see.
+                    self.link =
+                        LinkStage::Handshaking(now.after(limits::READ_TIMEOUT).after(limits::CLIENT_HELLO_TIMEOUT));
+                    return self.send(Request::Identify { key: self.key });
+                }
+                self.servers.learn(server, &servers);
+                self.emit(Event::Connected {
+                    server,
+                    address: self.servers.address().to_string(),
+                    cluster,
+                    servers,
+                    leader,
+                    quorum,
+                    message_bytes_max,
+                });
+                self.link = LinkStage::Up { since: now, quorum, leader };
+                self.keepalive = Keepalive::new(now);
+                self.on_quorum_status(quorum);
+            }
+            Response::Quorum { available, leader } => self.quorum_changed(available, leader),
+            Response::Opened { session, last, name } => self.on_opened(now, session, last, name),
+            Response::OpenRefused { code, text } => self.on_open_rejected(now, code, text),
+            Response::Acks(acks) => self.on_acks(now, acks),
+            Response::Resend { from } => self.on_resend(now, from),
+            Response::Redirect { leader } => self.redirect(now, &leader),
+            Response::Item(item) => {
+                self.servers.reset_backoff();
+                self.observe_lamport(item.lamport);
+                let events = self.subscriptions.item(now, item);
+                self.emit_all(events);
+            }
+            Response::Subscribed { id, room, exists, fresh } => {
+                let is_last_server = self.is_round_over();
+                match self.subscriptions.subscribed(now, id, room, exists, fresh, is_last_server) {
+                    SubscribeResult::Tell(events) => self.emit_all(events),
+                    SubscribeResult::NotFresh => self.on_no_quorum(now),
+                }
+            }
+            Response::Gap { room, positions, seqs } => {
+                self.servers.reset_backoff();
+                let events = self.subscriptions.gap(now, room, positions, seqs);
+                self.emit_all(events);
+            }
+            Response::End { room } => {
+                let events = self.subscriptions.end(room);
+                self.emit_all(events);
+            }
+            Response::Refused { id, code, text } if id <= QUERY_ID_BASE => self.on_command_rejected(now, code, &text),
+            Response::Refused { id, code, text } => {
+                if let Some(events) = self.subscriptions.on_rejected(now, id, code, &text) {
+                    self.emit_all(events);
+                } else {
+                    self.on_query_response(now, Response::Refused { id, code, text });
+                }
+            }
+            Response::Fatal { text } => {
+                self.disconnect_with_reason(now, &text);
+            }
+            // An unsolicited notification.
+            Response::Room { id: 0, room: Some(room), .. } => self.emit(Event::Invited(room)),
+            response @ (Response::Room { .. }
+            | Response::Rooms { .. }
+            | Response::Who { .. }
+            | Response::Found { .. }
+            | Response::Status { .. }
+            | Response::Pong { .. }
+            | Response::Account { .. }) => self.on_query_response(now, response),
+            // The core never sends these requests.
+            Response::Usage { .. } | Response::Past { .. } | Response::Done { .. } => {}
+        }
+    }
+
+    fn on_query_response(&mut self, now: Tick, response: Response) {
+        let is_last_server = self.is_round_over();
+        match self.queries.on_response(now, response, is_last_server) {
+            QueryResult::Emit(event) => {
+                self.servers.reset_backoff();
+                if matches!(event, Event::Room { fresh: true, .. }) {
+                    self.quorum_search.inferred = false;
+                }
+                self.emit(event);
+            }
+            QueryResult::Nothing => {}
+            QueryResult::NotFresh => self.on_no_quorum(now),
+        }
+    }
+
+    // --- The session and its commands ------------------------------------------------------------
+
+    fn on_opened(&mut self, now: Tick, session: SessionId, last: ClientSeq, name: String) {
+        // The server counts as working only from the first acknowledgement, because one of our commands may make it
+        // close every connection.
+        self.confirm_quorum();
+        let new = self.session.opened(session);
+        // A lagging server may not have applied a rename whose outcome we already know.
+        if new || last >= self.outbox.acknowledged() {
+            self.session.renamed(name);
+        }
+        let name = self.session.name().to_string();
+        self.outbox.rewind();
+        self.resends = ResendTimers::default();
+        self.resends.resend_at = self.resend_deadline(now);
+        self.emit(Event::Opened { session, name, new });
+    }
+
+    fn on_open_rejected(&mut self, now: Tick, code: ErrorCode, text: String) {
+        match code {
+            ErrorCode::Busy => self.session.retry_later(now),
+            ErrorCode::NoSuchSession | ErrorCode::WrongSecret if self.session.id().is_some() => self.expire(),
+            _ if self.closing.is_some() => self.shut_down(),
+            _ => {
+                self.session.reject(code == ErrorCode::Suspended);
+                self.emit(Event::OpenRefused { code, text });
+            }
+        }
+    }
+
+    /// Handles the expiry of the session. It is unknown whether sent commands were applied before that, and resending
+    /// them in a new session could apply them twice.
+    fn expire(&mut self) {
+        self.session.forget();
+        self.emit(Event::Expired);
+        for ticket in self.outbox.forget_session() {
+            if ticket == INTERNAL_TICKET {
+                self.shut_down();
+                return;
+            }
+            self.emit(Event::Unknown { ticket });
+        }
+    }
+
+    fn on_acks(&mut self, now: Tick, acks: Vec<Ack>) {
+        let Some(session) = self.session.attached() else {
+            return;
+        };
+        self.servers.reset_backoff();
+        let expired = |ack: &Ack| ack.outcome == Outcome::Refused(ErrorCode::NoSuchSession);
+        let forgotten = acks.iter().any(expired);
+        for ack in acks.into_iter().filter(|ack| !expired(ack)) {
+            if let Outcome::Posted { lamport, .. } = ack.outcome {
+                self.observe_lamport(lamport);
+            }
+            self.outbox.acknowledge(ack.seq, ack.outcome);
+        }
+        let mut any = false;
+        while let Some(finished) = self.outbox.finished() {
+            any = true;
+            match (&finished.act, &finished.outcome) {
+                (Operation::Close, _) => {
+                    self.shut_down();
+                    return;
+                }
+                (Operation::Rename { name }, Outcome::Done) => self.session.renamed(name.shown.to_string()),
+                _ => {}
+            }
+            self.emit(Event::Done { ticket: finished.ticket, session, seq: finished.seq, outcome: finished.outcome });
+        }
+        if any {
+            self.resends.count = 0;
+            self.resends.resend_at = self.resend_deadline(now);
+        }
+        if forgotten {
+            self.expire();
+        }
+    }
+
+    /// Handles a resend request. The first resend is immediate, and later ones back off exponentially. Many commands in
+    /// flight may trigger the same request many times.
+    fn on_resend(&mut self, now: Tick, from: ClientSeq) {
+        if self.outbox.rewind_to(from) && self.resends.paused_until.is_none() {
+            if self.resends.count > 0 {
+                let delay = limits::CLIENT_RESEND_BACKOFF_MIN
+                    .times(1 << (self.resends.count - 1).min(16))
+                    .min(limits::CLIENT_BACKOFF_MAX);
+                self.resends.paused_until = Some(now.after(delay));
+            }
+            self.resends.count = self.resends.count.saturating_add(1);
+        }
+    }
+
+    fn resend_deadline(&self, now: Tick) -> Option<Tick> {
+        (self.outbox.unacknowledged() > 0).then(|| now.after(limits::CLIENT_RESEND_AFTER).after(self.transmit_time()))
+    }
+
+    fn on_command_rejected(&mut self, now: Tick, code: ErrorCode, text: &str) {
+        match code {
+            // The connection is not bound to the session, so attach again.
+            ErrorCode::NotOpen if self.session.attached().is_some() => {
+                self.session.rewind();
+                self.session.retry_later(now);
+            }
+            ErrorCode::Busy if self.session.is_requested() => self.session.retry_later(now),
+            ErrorCode::Busy | ErrorCode::NotOpen => {
+                self.outbox.rewind();
+                self.resends.paused_until = Some(now.after(limits::CLIENT_BUSY_RETRY_DELAY));
+            }
+            _ => self.emit(Event::Remark(text.to_string())),
+        }
+    }
+
+    // --- The connection --------------------------------------------------------------------------
+
+    /// Closes the connection in order to try another server.
+    fn switch_server(&mut self, now: Tick) {
+        self.outputs.push_back(Output::Disconnect);
+        self.reset_connection(now);
+    }
+
+    /// Like [`ClientCore::switch_server`], but reports the reason to the application.
+    fn disconnect_with_reason(&mut self, now: Tick, reason: &str) {
+        self.outputs.push_back(Output::Disconnect);
+        self.on_connection_lost(now, reason);
+    }
+
+    fn on_connection_lost(&mut self, now: Tick, reason: &str) {
+        let address = self.servers.address().to_string();
+        let reason = reason.to_string();
+        match self.link {
+            LinkStage::Connecting(_) | LinkStage::Handshaking(_) => {
+                // During a search for a quorum, an unreachable server counts as tried.
+                if self.quorum_search.tried > 0 {
+                    self.quorum_search.tried += 1;
+                }
+                self.emit(Event::Unreachable { address, reason });
+            }
+            LinkStage::Up { since, .. } => {
+                if now.since(since) >= limits::CLIENT_BACKOFF_MAX {
+                    self.servers.reset_backoff();
+                }
+                self.emit(Event::Disconnected { address, reason });
+            }
+            LinkStage::Down | LinkStage::BackingOff(_) | LinkStage::Closed => return,
+        }
+        self.reset_connection(now);
+    }
+
+    fn reset_connection(&mut self, now: Tick) {
+        self.quorum_search.next_round = None;
+        self.session.rewind();
+        self.outbox.rewind();
+        self.resends = ResendTimers::default();
+        self.subscriptions.rewind();
+        self.queries.rewind();
+        self.link = match self.servers.backoff() {
+            Some(delay) => LinkStage::BackingOff(now.after(delay)),
+            None => LinkStage::Down,
+        };
+    }
+
+    fn shut_down(&mut self) {
+        if !matches!(self.link, LinkStage::Down | LinkStage::BackingOff(_)) {
+            self.outputs.push_back(Output::Disconnect);
+        }
+        self.link = LinkStage::Closed;
+        self.emit(Event::Closed);
+    }
+
+    fn expectation(&self) -> Expectation {
+        let awaits_response = self.outbox.unacknowledged() > 0
+            || self.session.is_requested()
+            || !self.queries.is_empty()
+            || self.subscriptions.awaits_response();
+        if awaits_response {
+            let silence = match self.outbox.sent_bytes() {
+                ..=limits::CLIENT_LARGE_BYTES => limits::CLIENT_SILENCE,
+                _ => limits::CLIENT_SILENCE_LARGE,
+            };
+            let transmit = self.session.attached().map_or(Span(0), |_| self.transmit_time());
+            Expectation::Response(Span(silence.0 + transmit.0))
+        } else if self.subscriptions.is_empty() && !self.wants_quorum() {
+            Expectation::Nothing
+        } else {
+            // This includes waiting for a quorum, because a server that loses power does not close its connections.
+            Expectation::Events
+        }
+    }
+
+    /// Returns how long a slow link needs to transmit the oldest unacknowledged text. No response can arrive before
+    /// that.
+    fn transmit_time(&self) -> Span {
+        Span(self.outbox.first_bytes() as u64 * 1_000_000 / limits::CLIENT_LINK_BYTES_PER_S)
+    }
+
+    // --- Timers and progress ---------------------------------------------------------------------
+
+    fn run_timers(&mut self, now: Tick) {
+        if self.link == LinkStage::Closed {
+            return;
+        }
+        if self.closing.is_some_and(|at| at <= now) {
+            self.shut_down();
+            return;
+        }
+        let unsent = match self.link {
+            LinkStage::Up { .. } => DeliveryStatus::NoQuorum,
+            // Still cycling through the servers after leaving one without a quorum, which is retried last.
+            _ if (1..=self.servers.len()).contains(&self.quorum_search.tried) => DeliveryStatus::NoQuorum,
+            _ => DeliveryStatus::Unreached,
+        };
+        for (ticket, fate) in self.outbox.expired(now, unsent) {
+            self.emit(Event::TimedOut { ticket, fate });
+        }
+        match self.link {
+            LinkStage::BackingOff(at) if at <= now => self.link = LinkStage::Down,
+            LinkStage::Connecting(at) if at <= now => {
+                self.disconnect_with_reason(now, "connection timed out");
+            }
+            LinkStage::Handshaking(at) if at <= now => {
+                self.disconnect_with_reason(now, "handshake timed out");
+            }
+            LinkStage::Up { .. } => match self.keepalive.check(now, self.expectation()) {
+                Liveness::Alive => {}
+                Liveness::Ping => {
+                    let id = self.next_id();
+                    self.send(Request::Ping { id });
+                }
+                Liveness::Dead => {
+                    self.disconnect_with_reason(now, "the server is not responding");
+                }
+            },
+            _ => {}
+        }
+        if self.resends.paused_until.is_some_and(|at| at <= now) {
+            self.resends.paused_until = None;
+        }
+        if self.resends.resend_at.is_some_and(|at| at <= now) {
+            self.outbox.rewind();
+            self.resends.resend_at = self.resend_deadline(now);
+        }
+    }
+
+    /// Connects and sends whatever is possible now.
+    fn advance(&mut self, now: Tick) {
+        self.search_for_quorum(now);
+        if self.link == LinkStage::Down {
+            if let Some(address) = self.servers.choose().map(str::to_string) {
+                self.link = LinkStage::Connecting(now.after(limits::CLIENT_CONNECT_TIMEOUT));
+                self.outputs.push_back(Output::Connect { address });
+            } else {
+                self.link = LinkStage::BackingOff(now.after(limits::CLIENT_BACKOFF_MAX));
+            }
+        }
+        let LinkStage::Up { quorum, .. } = self.link else {
+            return;
+        };
+        while self.auth.is_none()
+            && let Some(ticket) = self.queries.pop_unsupported()
+        {
+            let text = "this server is too old to support this request: upgrade it".to_string();
+            self.emit(Event::AskRefused { ticket, code: ErrorCode::NotYet, text });
+        }
+        loop {
+            let id = self.last_id + 1;
+            let subscribe = |core: &mut ClientCore| core.subscriptions.next_request(now, id, quorum);
+            let Some(request) = self.queries.next_request(now, id, quorum).or_else(|| subscribe(self)) else {
+                break;
+            };
+            self.last_id = id;
+            self.send(if self.auth.is_none() { downgrade_for_first_release(request) } else { request });
+        }
+        if now >= self.read_markers.1 {
+            let seen = std::mem::take(&mut self.read_markers.0).into_iter().filter(|_| self.auth.is_some());
+            seen.collect::<Vec<_>>().into_iter().for_each(|(room, seq)| self.send(Request::Seen { room, seq }));
+        }
+        // Send no new commands to a server without a quorum, because the outcome of an unsent command is known.
+        if !quorum {
+            return;
+        }
+        if let Some(request) = self.session.next_request(now, self.lamport, self.auth.is_some()) {
+            self.send(request);
+        }
+        if self.resends.paused_until.is_some() {
+            return;
+        }
+        let Some(session) = self.session.attached() else {
+            return;
+        };
+        while let Some(operation) = self.outbox.next(session, self.session.name(), self.lamport) {
+            self.send(Request::Act(operation));
+        }
+        if self.resends.resend_at.is_none() {
+            self.resends.resend_at = self.resend_deadline(now);
+        }
+    }
+
+    fn next_id(&mut self) -> u64 {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    fn observe_lamport(&mut self, lamport: Lamport) {
+        self.lamport = self.lamport.max(lamport);
+    }
+
+    fn send(&mut self, request: Request) {
+        self.outputs.push_back(Output::Send(request));
+    }
+
+    fn emit(&mut self, event: Event) {
+        self.outputs.push_back(Output::Event(event));
+    }
+
+    fn emit_all(&mut self, events: Vec<Event>) {
+        self.outputs.extend(events.into_iter().map(Output::Event));
+    }
+}
+
+/// Rewrites a request for a server of the first release, which cannot start a subscription at a time.
+fn downgrade_for_first_release(request: Request) -> Request {
+    match request {
+        Request::Subscribe { id, room, from: StartAt::Time(_) | StartAt::Ago(_), until } => {
+            Request::Subscribe { id, room, from: StartAt::AfterSeq(Seq(0)), until }
+        }
+        other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests;

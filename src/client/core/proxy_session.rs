@@ -1,0 +1,597 @@
+//! A client core that runs inside a server, for protocols whose clients have no outbox. Their messages go through a
+//! session that the server owns: they are numbered, resent when the leader changes, and acknowledged once a majority
+//! has persisted them. Performs no I/O.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::ClientCore;
+use super::calls::{Call, DeliveryStatus, Event, Input, Options, Output, Query, Ticket, room_name};
+use crate::limits;
+use crate::model::{Ack, ErrorCode, IdempotencyKey, KeySecret, Notice, Operation, Outcome, Request, Response};
+use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
+
+/// A message from a client that has no outbox. Its room is created if it does not exist.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct ProxyMessage {
+    /// The author name shown in the room.
+    pub author: &'static str,
+    pub room: String,
+    pub notice: Notice<'static>,
+    /// The idempotency key. A key posts only once, through any server.
+    pub dedup: Option<IdempotencyKey>,
+    /// The key of the account that the client authenticated as, whose name then becomes the author. All zeros if the
+    /// server authorized the client in another way.
+    pub key: KeySecret,
+    /// The client's network, to which rooms created by an account are charged. With a cluster token it is the token's
+    /// synthetic origin.
+    pub origin: Origin,
+}
+
+impl ProxyMessage {
+    /// Returns the operation that posts this in a room. A notice with only text becomes a plain message, as does one
+    /// that an older server could not apply (`is_plain`).
+    fn to_operation(&self, room: RoomId, is_plain: bool) -> Operation<'static> {
+        let (notice, dedup) = (&self.notice, self.dedup);
+        let is_text = Notice { text: "".into(), ..notice.by_ref() } == Notice::default();
+        if is_plain || is_text {
+            Operation::Post { room, text: notice.plain().into(), dedup }
+        } else {
+            Operation::Notify { room, notice: notice.clone().into(), dedup }
+        }
+    }
+}
+
+/// An action that the server must perform for a proxy session.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum ProxyAction {
+    /// Open a connection to the node with this origin, and report it with [`ProxySession::connected`].
+    Connect(Origin),
+    /// Pass this request to the node on that connection.
+    Ask(ConnId, Request),
+    /// Close that connection.
+    Disconnect(ConnId),
+    /// Respond to the client on that connection: `Acks` with one entry, or `Refused` if the message has no known
+    /// outcome.
+    Tell(ConnId, Response),
+}
+
+/// A message whose client is waiting for the outcome.
+#[derive(Clone, Debug)]
+struct PendingMessage {
+    requester: ConnId,
+    message: ProxyMessage,
+    /// The deadline.
+    deadline: Tick,
+    /// The room to which it was sent.
+    sent: Option<RoomId>,
+}
+
+/// A session through which the server posts on behalf of clients.
+#[derive(Clone, Debug)]
+pub struct ProxySession {
+    author: &'static str,
+    options: Options,
+    core: ClientCore,
+    seed: u64,
+    conn: Option<ConnId>,
+    last_ticket: u64,
+    waiting: BTreeMap<Ticket, PendingMessage>,
+    waiting_bytes: usize,
+    /// Cached room ids, keyed by the names that clients used.
+    pub(super) rooms: BTreeMap<String, RoomId>,
+    /// Whether the name is taken, so that another must be chosen.
+    needs_name: bool,
+    /// When it last received a message.
+    last_used: Tick,
+    origin: Origin,
+    /// Whether the session has lost its name to another user. Messages in flight are rejected, and then a new session
+    /// is opened.
+    has_lost_name: bool,
+    /// Whether opening the session failed. The next message tries again.
+    open_failed: bool,
+    actions: VecDeque<ProxyAction>,
+}
+
+/// The error message for a client whose message may still be stored.
+const OUTCOME_UNKNOWN: &str =
+    "the message may or may not have been stored; send it again, with the same Idempotency-Key if it had one";
+
+/// Appended to a name that another user has taken.
+const NAME_SUFFIX: char = '+';
+
+impl ProxySession {
+    /// Creates a proxy that opens its session at the first message.
+    #[must_use]
+    pub fn new(author: &'static str, key: KeySecret, origin: Origin, secret: [u8; 16], seed: u64) -> ProxySession {
+        let options = Options {
+            servers: vec!["this server".to_string()],
+            in_order: true,
+            only: true,
+            name: author.to_string(),
+            is_guess: !key.is_none(),
+            key: key.0,
+            shows_key: false,
+            secret,
+            agent: "agent".to_string(),
+        };
+        let core = ClientCore::new(options.clone(), seed);
+        ProxySession {
+            author,
+            options,
+            core,
+            seed,
+            conn: None,
+            last_ticket: 0,
+            waiting: BTreeMap::new(),
+            waiting_bytes: 0,
+            rooms: BTreeMap::new(),
+            needs_name: false,
+            last_used: Tick(0),
+            origin,
+            has_lost_name: false,
+            open_failed: false,
+            actions: VecDeque::new(),
+        }
+    }
+
+    /// Returns whether this session is the one for the message.
+    #[must_use]
+    pub fn is_for(&self, message: &ProxyMessage) -> bool {
+        // Cluster tokens share one key, and with it their idempotency keys, but each has its own sessions.
+        self.author == message.author
+            && self.options.key == message.key.0
+            && (!message.key.is_none() || self.origin == message.origin)
+    }
+
+    /// Returns the number of waiting messages and their bytes.
+    pub(super) fn queued(&self) -> (usize, usize) {
+        (self.waiting.len(), self.waiting_bytes)
+    }
+
+    fn take_waiting(&mut self, ticket: Ticket) -> Option<PendingMessage> {
+        self.waiting.remove(&ticket).inspect(|waiting| self.waiting_bytes -= waiting.message.notice.len())
+    }
+
+    /// Returns since when no client has been waiting, or `None` if one is.
+    #[must_use]
+    pub fn idle_since(&self) -> Option<Tick> {
+        self.waiting.is_empty().then_some(self.last_used)
+    }
+
+    /// Closes the session and its connection.
+    pub fn close(&mut self, now: Tick) {
+        self.step(now, Input::Call(Call::Close));
+        self.actions.extend(self.conn.take().map(ProxyAction::Disconnect));
+    }
+
+    /// Posts a message. `requester` always receives a response.
+    pub fn post(&mut self, now: Tick, requester: ConnId, message: ProxyMessage) {
+        self.last_used = now;
+        if std::mem::take(&mut self.open_failed) {
+            self.reopen(now);
+        }
+        let is_full = self.waiting.len() >= limits::SESSION_RESULTS_MAX || !self.core.has_outbox_capacity();
+        if is_full || self.has_lost_name {
+            return self.respond_busy(requester, "too many messages are queued on this server; retry in a moment");
+        }
+        self.resolve_room(
+            now,
+            PendingMessage { requester, message, deadline: now.after(limits::PROXY_TIMEOUT), sent: None },
+        );
+    }
+
+    /// Resolves the room of a message.
+    fn resolve_room(&mut self, now: Tick, waiting: PendingMessage) {
+        let name = waiting.message.room.clone();
+        let room = self.rooms.get(&name).copied();
+        let ticket = self.register(waiting);
+        match (room, self.has_account()) {
+            (Some(room), false) => self.post_to_room(now, ticket, room, false),
+            // A name resolves to the account's private room, rather than a public one, only within the account's
+            // session.
+            (None, true) => self.create(now, ticket),
+            // This server may lag behind a change that gave an account's cached name to a private room.
+            (_, fresh) => {
+                let query = Query::Lookup { name, fresh };
+                self.step(now, Input::Call(Call::Ask { ticket, question: query }));
+            }
+        }
+    }
+
+    fn has_account(&self) -> bool {
+        !KeySecret(self.options.key).is_none()
+    }
+
+    fn cached_room(&self, ticket: Ticket) -> Option<RoomId> {
+        self.rooms.get(&self.waiting.get(&ticket)?.message.room).copied()
+    }
+
+    /// Reports that the requested connection is open.
+    pub fn connected(&mut self, now: Tick, conn: ConnId) {
+        self.conn = Some(conn);
+        self.step(now, Input::Connected);
+    }
+
+    /// Returns whether a connection belongs to this session, so that the node's responses go to [`ProxySession::on_response`].
+    #[must_use]
+    pub fn is_own(&self, conn: ConnId) -> bool {
+        self.conn == Some(conn)
+    }
+
+    pub fn on_response(&mut self, now: Tick, response: Response) {
+        self.step(now, Input::Answer(response));
+    }
+
+    pub fn timer(&mut self, now: Tick) {
+        self.step(now, Input::Timer);
+    }
+
+    /// Returns when [`ProxySession::timer`] must be called. `None` before the first message.
+    #[must_use]
+    pub fn deadline(&self) -> Option<Tick> {
+        self.core.deadline().filter(|_| self.last_ticket > 0)
+    }
+
+    pub fn poll(&mut self) -> Option<ProxyAction> {
+        self.actions.pop_front()
+    }
+
+    fn register(&mut self, waiting: PendingMessage) -> Ticket {
+        self.last_ticket += 1;
+        let ticket = Ticket(self.last_ticket);
+        self.waiting_bytes += waiting.message.notice.len();
+        self.waiting.insert(ticket, waiting);
+        ticket
+    }
+
+    fn step(&mut self, now: Tick, input: Input) {
+        self.core.step(now, input);
+        while let Some(output) = self.core.poll() {
+            match output {
+                Output::Connect { .. } => self.actions.push_back(ProxyAction::Connect(self.origin)),
+                // The node was already notified when the connection was opened.
+                Output::Send(Request::Hello { .. }) => {}
+                Output::Send(request) => self.actions.extend(self.conn.map(|conn| ProxyAction::Ask(conn, request))),
+                Output::Disconnect => self.actions.extend(self.conn.take().map(ProxyAction::Disconnect)),
+                Output::Event(event) => self.on_event(now, event),
+            }
+        }
+        if std::mem::take(&mut self.needs_name) || (self.has_lost_name && self.waiting.is_empty()) {
+            self.options.name.push(NAME_SUFFIX);
+            if self.options.name.len() > limits::NAME_BYTES_MAX {
+                self.options.name = self.author.to_string();
+                return self.fail_all();
+            }
+            self.reopen(now);
+        }
+    }
+
+    fn on_event(&mut self, now: Tick, event: Event) {
+        match event {
+            Event::Room { ticket, room: Some(info), fresh }
+                if !self.has_account() || (fresh && self.cached_room(ticket) == Some(info.room)) =>
+            {
+                self.on_room_found(now, ticket, info.room)
+            }
+            Event::Room { ticket, .. } => self.create(now, ticket),
+            Event::AskRefused { ticket, .. } if self.has_account() => self.create(now, ticket),
+            Event::Done { ticket, outcome: Outcome::Room { room, .. }, .. } => self.on_room_found(now, ticket, room),
+            Event::Done { ticket, seq, outcome, .. } => {
+                let sent = self.waiting.get(&ticket).and_then(|waiting| waiting.sent);
+                // While a server still runs the first release, the log contains only codes that it can decode.
+                let not_yet = [ErrorCode::NotYet, ErrorCode::NotYet.to_legacy()].map(Outcome::Refused);
+                match (outcome, sent) {
+                    (outcome, Some(room)) if not_yet.contains(&outcome) => self.post_to_room(now, ticket, room, true),
+                    (outcome, _) => {
+                        self.has_lost_name |= matches!(outcome, Outcome::Refused(code) if code.is_name_conflict());
+                        self.respond(ticket, seq, outcome);
+                    }
+                }
+            }
+            Event::TimedOut { ticket, fate } => {
+                let text = match fate {
+                    DeliveryStatus::Unreached | DeliveryStatus::NoQuorum => "no quorum: the message was not sent",
+                    DeliveryStatus::Unknown => OUTCOME_UNKNOWN,
+                };
+                self.fail(ticket, text);
+            }
+            Event::Unknown { ticket } => self.fail(ticket, OUTCOME_UNKNOWN),
+            Event::AskRefused { ticket, code: ErrorCode::Busy, .. } => {
+                self.fail(ticket, "this server is overloaded; retry in a moment");
+            }
+            // The key is not authorized for that room.
+            Event::AskRefused { ticket, code, .. } => self.respond(ticket, ClientSeq(0), Outcome::Refused(code)),
+            Event::OpenRefused { code, .. } if code.is_name_conflict() => self.needs_name = true,
+            Event::OpenRefused { code, .. } if !self.options.is_guess || code == ErrorCode::SessionsFull => {
+                self.fail_all()
+            }
+            // The account or its key was removed after the protocol layer checked it.
+            Event::OpenRefused { code, .. } => {
+                self.open_failed = true;
+                while let Some((&ticket, _)) = self.waiting.first_key_value() {
+                    self.respond(ticket, ClientSeq(0), Outcome::Refused(code));
+                }
+            }
+            Event::Elsewhere { .. } => self.fail_all(),
+            _ => {}
+        }
+    }
+
+    fn on_room_found(&mut self, now: Tick, ticket: Ticket, room: RoomId) {
+        if let Some(waiting) = self.waiting.get(&ticket) {
+            if self.rooms.len() >= limits::PROXY_ROOMS_MAX {
+                self.rooms.clear();
+            }
+            self.rooms.insert(waiting.message.room.clone(), room);
+        }
+        self.post_to_room(now, ticket, room, false);
+    }
+
+    fn create(&mut self, now: Tick, ticket: Ticket) {
+        if let Some(waiting) = self.take_waiting(ticket) {
+            let operation = Operation::Create { room: room_name(&waiting.message.room), or_find: true };
+            self.submit(now, waiting, operation);
+        }
+    }
+
+    fn post_to_room(&mut self, now: Tick, ticket: Ticket, room: RoomId, is_plain: bool) {
+        if let Some(mut waiting) = self.take_waiting(ticket) {
+            waiting.sent = Some(room).filter(|_| !is_plain);
+            let operation = waiting.message.to_operation(room, is_plain);
+            self.submit(now, waiting, operation);
+        }
+    }
+
+    fn submit(&mut self, now: Tick, waiting: PendingMessage, operation: Operation<'static>) {
+        let deadline = Some(waiting.deadline);
+        let ticket = self.register(waiting);
+        self.step(now, Input::Call(Call::Submit { ticket, act: operation, deadline }));
+    }
+
+    /// Opens a new session. Waiting messages were never sent, because nothing is numbered before a session exists.
+    fn reopen(&mut self, now: Tick) {
+        self.actions.extend(self.conn.take().map(ProxyAction::Disconnect));
+        self.seed = self.seed.wrapping_add(1);
+        self.core = ClientCore::new(self.options.clone(), self.seed);
+        self.has_lost_name = false;
+        self.waiting_bytes = 0;
+        for waiting in std::mem::take(&mut self.waiting).into_values() {
+            self.resolve_room(now, waiting);
+        }
+    }
+
+    /// Fails all waiting messages because no session could be opened.
+    fn fail_all(&mut self) {
+        self.open_failed = true;
+        while let Some((&ticket, _)) = self.waiting.first_key_value() {
+            self.fail(ticket, "this server cannot accept messages now; try another server");
+        }
+    }
+
+    fn respond(&mut self, ticket: Ticket, seq: ClientSeq, outcome: Outcome) {
+        if let Some(PendingMessage { requester, message, .. }) = self.take_waiting(ticket) {
+            if outcome == Outcome::Refused(ErrorCode::NoSuchRoom) {
+                self.rooms.remove(&message.room);
+            }
+            self.actions.push_back(ProxyAction::Tell(requester, Response::Acks(vec![Ack { seq, outcome }])));
+        }
+    }
+
+    fn fail(&mut self, ticket: Ticket, text: &str) {
+        if let Some(PendingMessage { requester, .. }) = self.take_waiting(ticket) {
+            self.respond_busy(requester, text);
+        }
+    }
+
+    fn respond_busy(&mut self, requester: ConnId, text: &str) {
+        let (id, code, text) = (0, ErrorCode::Busy, text.to_string());
+        self.actions.push_back(ProxyAction::Tell(requester, Response::Refused { id, code, text }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{AuthMode, SequencedOperation};
+    use crate::types::{Lamport, Position, Seq, SessionId};
+
+    const REQUESTER: ConnId = ConnId(9);
+
+    /// A proxy session and a fake node, which acknowledges operations only if `acknowledges` is set.
+    struct ProxyFixture {
+        proxy: ProxySession,
+        conns: u64,
+        acknowledges: bool,
+        /// The sequence number and text of every operation sent to the node.
+        operations: Vec<(u64, String)>,
+        responses: Vec<Response>,
+        /// The rejections for upcoming opens (`true`) and operations (`false`).
+        rejections: VecDeque<(bool, ErrorCode)>,
+        /// The names under which sessions were opened.
+        names: Vec<String>,
+    }
+
+    impl ProxyFixture {
+        fn run(&mut self, now: Tick) {
+            while let Some(action) = self.proxy.poll() {
+                let response = match action {
+                    ProxyAction::Connect(_) => {
+                        self.conns += 1;
+                        self.proxy.connected(now, ConnId(self.conns));
+                        let server = crate::types::ServerId::new("s1").unwrap();
+                        let (cluster, servers) = ("c".to_string(), Vec::new());
+                        let leader = Some(server);
+                        let auth = Some(AuthMode::Closed);
+                        Response::Welcome {
+                            cluster,
+                            server,
+                            servers,
+                            leader,
+                            quorum: true,
+                            message_bytes_max: 100,
+                            auth,
+                        }
+                    }
+                    ProxyAction::Ask(_, Request::Lookup { id, .. }) => Response::Room { id, room: None, fresh: true },
+                    ProxyAction::Ask(_, Request::Open { .. }) if self.next_rejection(true).is_some() => {
+                        let code = self.rejections.pop_front().unwrap().1;
+                        Response::OpenRefused { code, text: String::new() }
+                    }
+                    ProxyAction::Ask(_, Request::Open { name, .. }) => {
+                        self.names.push(name.clone());
+                        Response::Opened { session: SessionId(5), last: ClientSeq(0), name }
+                    }
+                    ProxyAction::Ask(_, Request::Attach { session, .. }) => {
+                        Response::Opened { session, last: ClientSeq(0), name: "web".to_string() }
+                    }
+                    ProxyAction::Ask(_, Request::Act(SequencedOperation { head, act: operation, .. })) => {
+                        let (room, seq) = (RoomId(7), head.seq);
+                        let rejection = self.next_rejection(false);
+                        let (text, outcome) = match operation {
+                            _ if rejection.is_some() => {
+                                self.rejections.pop_front();
+                                (String::new(), Outcome::Refused(rejection.unwrap()))
+                            }
+                            Operation::Create { .. } => {
+                                let (name, topic, position) = ("ops".into(), "".into(), Position(1));
+                                ("create".to_string(), Outcome::Room { room, name, topic, position, created: true })
+                            }
+                            Operation::Post { text, .. } => {
+                                let (position, lamport) = (Position(2), Lamport(3));
+                                (
+                                    text.into_owned(),
+                                    Outcome::Posted { room, seq: Seq(1), position, lamport, time_ms: 4 },
+                                )
+                            }
+                            other => panic!("{other:?}"),
+                        };
+                        self.operations.push((seq.0, text));
+                        if !self.acknowledges {
+                            continue;
+                        }
+                        Response::Acks(vec![Ack { seq, outcome }])
+                    }
+                    ProxyAction::Ask(_, Request::Ping { id }) => Response::Pong { id },
+                    ProxyAction::Ask(_, other) => panic!("{other:?}"),
+                    ProxyAction::Disconnect(_) => continue,
+                    ProxyAction::Tell(REQUESTER, response) => {
+                        self.responses.push(response);
+                        continue;
+                    }
+                    ProxyAction::Tell(other, _) => panic!("{other:?}"),
+                };
+                self.proxy.on_response(now, response);
+            }
+        }
+    }
+
+    impl ProxyFixture {
+        fn new(acknowledges: bool, rejections: &[(bool, ErrorCode)]) -> ProxyFixture {
+            let proxy = ProxySession::new("web", KeySecret::default(), Origin(0), [2; 16], 1);
+            let (operations, responses, names, rejections) =
+                (Vec::new(), Vec::new(), Vec::new(), rejections.iter().copied().collect());
+            ProxyFixture { proxy, conns: 0, acknowledges, operations, responses, rejections, names }
+        }
+
+        fn next_rejection(&self, open: bool) -> Option<ErrorCode> {
+            self.rejections.front().filter(|(is_open, _)| *is_open == open).map(|(_, code)| *code)
+        }
+
+        fn post(&mut self, text: &'static str) {
+            let notice = Notice { text: text.into(), ..Notice::default() };
+            let message = ProxyMessage {
+                author: "web",
+                room: "ops".to_string(),
+                notice,
+                dedup: None,
+                key: KeySecret::default(),
+                origin: Origin(0),
+            };
+            self.proxy.post(Tick(0), REQUESTER, message);
+            self.run(Tick(0));
+        }
+
+        /// Returns the outcome of the last message.
+        fn outcome(&self) -> Option<&Outcome> {
+            match self.responses.last() {
+                Some(Response::Acks(acks)) => Some(&acks[0].outcome),
+                _ => None,
+            }
+        }
+    }
+
+    fn posted(acknowledges: bool) -> ProxyFixture {
+        let mut fixture = ProxyFixture::new(acknowledges, &[]);
+        fixture.post("hello");
+        fixture
+    }
+
+    #[test]
+    fn picks_another_name_if_a_user_has_taken_its_own() {
+        let mut fixture = ProxyFixture::new(true, &[(true, ErrorCode::NameTaken)]);
+        fixture.post("hello");
+        assert!(
+            matches!(fixture.outcome(), Some(Outcome::Posted { .. })) && fixture.responses.len() == 1,
+            "{:?}",
+            fixture.responses
+        );
+        assert_eq!(fixture.names, ["web+"]);
+        // A user takes the name while the session is cut off for a long time.
+        fixture.rejections.push_back((false, ErrorCode::NameTaken));
+        fixture.post("two");
+        assert_eq!(fixture.outcome(), Some(&Outcome::Refused(ErrorCode::NameTaken)), "the client must resend");
+        fixture.post("two");
+        assert!(matches!(fixture.outcome(), Some(Outcome::Posted { .. })), "{:?}", fixture.responses);
+        assert_eq!(fixture.names, ["web+", "web++"]);
+    }
+
+    #[test]
+    fn retries_a_rejected_open_at_the_next_message() {
+        let mut fixture = ProxyFixture::new(true, &[(true, ErrorCode::SessionsFull)]);
+        fixture.post("hello");
+        assert!(
+            matches!(&fixture.responses[..], [Response::Refused { code: ErrorCode::Busy, .. }]),
+            "{:?}",
+            fixture.responses
+        );
+        fixture.post("hello");
+        assert!(matches!(fixture.outcome(), Some(Outcome::Posted { .. })), "{:?}", fixture.responses);
+    }
+
+    #[test]
+    fn acknowledges_a_message_once_it_is_stored() {
+        let fixture = posted(true);
+        assert_eq!(fixture.operations, [(1, "create".to_string()), (2, "hello".to_string())]);
+        assert!(
+            matches!(&fixture.responses[..], [Response::Acks(acks)] if matches!(acks[0].outcome, Outcome::Posted { .. }))
+        );
+    }
+
+    #[test]
+    fn resends_with_the_same_sequence_number() {
+        let mut fixture = posted(false);
+        fixture.acknowledges = true;
+        fixture.proxy.on_response(Tick(5), Response::Resend { from: ClientSeq(1) });
+        fixture.run(Tick(5));
+        let numbers: Vec<u64> = fixture.operations.iter().map(|(seq, _)| *seq).collect();
+        assert_eq!(numbers, [1, 1, 2], "the create is sent twice with the same number");
+        assert_eq!(fixture.responses.len(), 1);
+    }
+
+    #[test]
+    fn reports_a_timeout_once() {
+        let mut fixture = posted(false);
+        let mut now = Tick(0);
+        while fixture.responses.is_empty() {
+            now = fixture.proxy.deadline().expect("a client is waiting").max(Tick(now.0 + 1));
+            fixture.proxy.timer(now);
+            fixture.run(now);
+        }
+        assert!(now <= Tick(0).after(limits::PROXY_TIMEOUT), "{now:?}");
+        assert!(
+            matches!(&fixture.responses[..], [Response::Refused { code: ErrorCode::Busy, .. }]),
+            "{:?}",
+            fixture.responses
+        );
+    }
+}

@@ -1,0 +1,142 @@
+//! Follows redirects to the leader, and searches for a server that has a quorum.
+
+use super::calls::Event;
+use super::{ClientCore, LinkStage};
+use crate::limits;
+use crate::model::ServerAddress;
+use crate::types::{ServerId, Span, Tick};
+
+/// The search for a server with a quorum.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct QuorumSearch {
+    /// The number of servers abandoned since the search began.
+    pub(super) tried: usize,
+    /// When the next round starts, after all servers were tried.
+    pub(super) next_round: Option<Tick>,
+    /// Whether the application was notified that there is no quorum.
+    pub(super) notified: bool,
+    /// Whether the loss of the quorum was inferred from a response. The server did not announce it, so it may not
+    /// announce the recovery either.
+    pub(super) inferred: bool,
+}
+
+impl ClientCore {
+    pub(super) fn redirect(&mut self, now: Tick, leader: &ServerAddress) {
+        if self.servers.prefer(leader) {
+            self.switch_server(now);
+        } else {
+            // This server accepts no commands, and the leader is either not permitted or is this same server by now.
+            self.session.rewind();
+            self.session.retry_later(now);
+            if self.servers.is_excluded(leader) && !self.quorum_search.notified {
+                self.quorum_search.notified = true;
+                self.emit(Event::Elsewhere { leader: leader.clone() });
+            }
+            self.on_no_quorum(now);
+        }
+    }
+
+    pub(super) fn quorum_changed(&mut self, available: bool, new_leader: Option<ServerId>) {
+        let LinkStage::Up { quorum, leader, .. } = &mut self.link else {
+            return;
+        };
+        if !available && self.session.is_requested() {
+            // The failure may affect only this request, so a later one is worth trying.
+            self.quorum_search.inferred = true;
+            self.session.rewind();
+        }
+        // Commands that were in flight when the quorum was lost may be lost too.
+        let is_restored = available && !*quorum;
+        *quorum = available;
+        let changed = *leader != new_leader;
+        *leader = new_leader;
+        if changed {
+            self.emit(Event::Leader(new_leader));
+        }
+        if is_restored {
+            self.outbox.rewind();
+        }
+        if available {
+            self.confirm_quorum();
+        }
+    }
+
+    /// Records that the server has demonstrated a quorum.
+    pub(super) fn confirm_quorum(&mut self) {
+        self.quorum_search.inferred = false;
+        self.on_quorum_status(true);
+    }
+
+    pub(super) fn on_quorum_status(&mut self, available: bool) {
+        // A server that cannot complete requests may still claim a quorum, so its welcome alone does not end the
+        // search.
+        if available && !self.quorum_search.inferred {
+            if self.quorum_search.notified {
+                self.emit(Event::QuorumBack);
+            }
+            self.quorum_search = QuorumSearch::default();
+        }
+    }
+
+    /// Handles a response that shows that the server has no quorum, regardless of what it claimed.
+    pub(super) fn on_no_quorum(&mut self, now: Tick) {
+        self.set_link_quorum(false);
+        self.quorum_search.inferred = true;
+        self.search_for_quorum(now);
+        if matches!(self.link, LinkStage::Up { .. }) {
+            // As a last resort, ask this server again and accept a stale response.
+            self.subscriptions.rewind();
+            self.queries.rewind();
+        }
+    }
+
+    pub(super) fn set_link_quorum(&mut self, value: bool) {
+        if let LinkStage::Up { quorum, .. } = &mut self.link {
+            *quorum = value;
+        }
+    }
+
+    /// Returns whether no other server is left to try in this round.
+    pub(super) fn is_round_over(&self) -> bool {
+        self.quorum_search.tried + 1 >= self.servers.len()
+    }
+
+    /// Moves from a server without a quorum to the next one, trying each at most once per round.
+    pub(super) fn search_for_quorum(&mut self, now: Tick) {
+        if !matches!(self.link, LinkStage::Up { quorum: false, .. }) || !self.wants_quorum() {
+            return;
+        }
+        if self.quorum_search.next_round.is_some_and(|again| again <= now) {
+            self.quorum_search.next_round = None;
+            self.quorum_search.tried = 0;
+            self.servers.reset_backoff();
+            if self.is_round_over() && self.quorum_search.inferred {
+                // There is no other server, so trust this one again.
+                self.quorum_search.inferred = false;
+                self.set_link_quorum(true);
+                return;
+            }
+        }
+        if self.quorum_search.next_round.is_some() {
+            return;
+        }
+        if !self.is_round_over() {
+            self.quorum_search.tried += 1;
+            self.switch_server(now);
+            return;
+        }
+        if !self.quorum_search.notified {
+            self.quorum_search.notified = true;
+            self.emit(Event::NoQuorum);
+        }
+        let retry = limits::CLIENT_QUORUM_RETRY;
+        self.quorum_search.next_round = Some(now.after(Span(self.rng.between(retry.0, retry.0 + retry.0 / 4))));
+    }
+
+    pub(super) fn wants_quorum(&self) -> bool {
+        !self.outbox.is_empty()
+            || self.session.pending()
+            || self.subscriptions.need_quorum()
+            || self.queries.need_quorum()
+    }
+}

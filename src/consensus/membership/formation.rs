@@ -1,0 +1,182 @@
+//! Cluster bootstrap: on the first start, the server with the highest ring position writes the membership entry (log
+//! index 1) and sends it to the others.
+//!
+//! All configured servers must be connected and have empty logs. If a majority were enough, a server that lost its disk
+//! and one that never joined could bootstrap a second cluster next to the first. The author sends the entry only after
+//! it is durable locally, so there can never be two different first entries.
+
+use crate::consensus::members::{config_mismatch, configured_digest, encode_members, is_valid};
+use crate::consensus::membership::peer::PeerHello;
+use crate::consensus::message::{ClusterMember, ClusterMembers, ClusterMessage, Entry, EntryKind};
+use crate::consensus::{Cluster, ClusterOutput};
+use crate::limits;
+use crate::types::{Blob, ClusterId, LogIndex, LogLevel, ServerId, Term};
+
+/// The reason why a server with an empty log can still block the bootstrap: servers that hold the old log may be about
+/// to start.
+const REPLACED_REASON: &str = "its data directory replaces an earlier one, so it cannot bootstrap a cluster";
+
+impl Cluster {
+    /// Returns whether this server knows the cluster to be bootstrapped, that is, the first entry is committed.
+    #[must_use]
+    pub fn formed(&self) -> bool {
+        self.member_count() > 0 && self.commit.0 >= 1
+    }
+
+    pub(in crate::consensus) fn on_hello(&mut self, from: ServerId, cluster: ClusterId, digest: u64, replaced: bool) {
+        if digest != configured_digest(&self.config) {
+            let text = format!("{from} has a mismatched configuration (servers or ring positions)");
+            self.log_event(LogLevel::Error, text);
+        }
+        let ours = self.sender().cluster;
+        if cluster.0 != 0 && ours.0 != 0 && cluster != ours {
+            self.log_event(LogLevel::Error, format!("{from} belongs to another cluster"));
+        }
+        if let Some(link) = self.peers.get_mut(&from).and_then(|peer| peer.link.as_mut()) {
+            link.hello = Some(PeerHello { cluster, digest, replaced });
+        }
+        self.send_first_entry(from);
+        self.try_bootstrap();
+    }
+
+    pub(in crate::consensus) fn send_hello(&mut self, to: ServerId) {
+        let hello = ClusterMessage::Hello {
+            cluster: self.sender().cluster,
+            members: configured_digest(&self.config),
+            replaced: self.replaced,
+        };
+        self.send(to, hello);
+    }
+
+    /// Sends the first entry to a member whose log is empty.
+    pub(in crate::consensus) fn send_first_entry(&mut self, server: ServerId) {
+        let Some(link) = self.peer(server).and_then(|peer| peer.link.as_ref()) else {
+            return;
+        };
+        let empty = link.hello.is_some_and(|hello| hello.cluster.0 == 0);
+        if empty
+            && self.formed()
+            && self.durability.index().0 >= 1
+            && self.is_member(server, link.directory)
+            && let Some(members) = self.roster.first_entry().cloned()
+        {
+            self.send(server, ClusterMessage::Form { members });
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.member_count() == 0 && self.log.last().index.0 == 0
+    }
+
+    /// Lists the servers that block the bootstrap, each with the reason.
+    fn bootstrap_blockers(&self) -> Vec<String> {
+        let digest = configured_digest(&self.config);
+        let mut blockers = Vec::new();
+        for (server, peer) in &self.peers {
+            match peer.link.as_ref().map(|link| link.hello) {
+                None => blockers.push(format!("{server} (not connected)")),
+                Some(None) => blockers.push(format!("{server} (no hello received)")),
+                Some(Some(hello)) if hello.cluster.0 != 0 => {
+                    blockers.push(format!("{server} (has not sent the membership yet)"))
+                }
+                Some(Some(hello)) if hello.digest != digest => {
+                    blockers.push(format!("{server} (different configuration)"))
+                }
+                Some(Some(hello)) if hello.replaced => blockers.push(format!("{server} ({REPLACED_REASON})")),
+                Some(Some(_)) => {}
+            }
+        }
+        if self.replaced {
+            blockers.push(format!("{} ({REPLACED_REASON})", self.me));
+        }
+        blockers
+    }
+
+    /// Bootstraps the cluster if all servers are connected with empty logs and this one has the highest ring position.
+    pub(in crate::consensus) fn try_bootstrap(&mut self) {
+        let highest = self.config.servers.iter().max_by_key(|server| server.ring).map(|server| server.id);
+        if !self.is_empty() || highest != Some(self.me) || !self.bootstrap_blockers().is_empty() {
+            return;
+        }
+        let mut members = Vec::new();
+        for server in &self.config.servers {
+            let link = self.peer(server.id).and_then(|peer| peer.link.as_ref());
+            let directory = if server.id == self.me { Some(self.directory) } else { link.map(|link| link.directory) };
+            let Some(directory) = directory else {
+                return;
+            };
+            members.push(ClusterMember { id: server.id, ring: server.ring, directory });
+        }
+        members.sort_unstable_by_key(|member| member.id);
+        let cluster = ClusterId(self.rng.between(1, u64::MAX - 1));
+        self.log_event(LogLevel::Info, format!("all {} servers are connected: cluster formed", members.len()));
+        self.write_first_entry(ClusterMembers { cluster, members });
+    }
+
+    /// Writes the first entry, which is committed as soon as it is durable locally.
+    fn write_first_entry(&mut self, members: ClusterMembers) {
+        let term = Term(1);
+        if self.hard_state.term < term {
+            self.set_term(term, None);
+        }
+        let payload = Blob::new(&encode_members(&members));
+        self.roster.push(LogIndex(1), members);
+        self.write_entry(Entry { index: LogIndex(1), term, kind: EntryKind::Members, payload });
+    }
+
+    pub(in crate::consensus) fn on_form(&mut self, from: ServerId, members: ClusterMembers) {
+        if !self.is_empty() || !is_valid(&members) {
+            return;
+        }
+        if let Some(mismatch) = config_mismatch(&members, &self.config) {
+            self.outputs.push_back(ClusterOutput::Misconfigured(mismatch));
+            return;
+        }
+        let ours = members.members.iter().any(|member| member.id == self.me && member.directory == self.directory);
+        if !ours {
+            let text =
+                format!("{from} belongs to a cluster in which {} is listed with another data directory", self.me);
+            self.log_event(LogLevel::Error, text);
+            return;
+        }
+        self.log_event(LogLevel::Info, format!("cluster formed by {from}"));
+        self.write_first_entry(members);
+    }
+
+    /// Commits the first entry as soon as it is durable locally. No quorum is needed, because no other first entry can
+    /// exist.
+    pub(in crate::consensus) fn commit_first_entry(&mut self) {
+        let ours = self.is_member(self.me, self.directory);
+        if ours
+            && self.commit.0 == 0
+            && self.durability.index().0 >= 1
+            && self.log.term_at(LogIndex(1)) == Some(Term(1))
+        {
+            self.set_commit(LogIndex(1));
+        }
+    }
+
+    /// Notifies the peers immediately after this server has joined the cluster.
+    pub(in crate::consensus) fn on_cluster_formed(&mut self) {
+        self.heartbeat_due = true;
+        let linked: Vec<_> = self.links().collect();
+        for server in linked {
+            self.send_hello(server);
+            self.send_first_entry(server);
+        }
+        self.reset_election_timer();
+        self.maybe_campaign();
+    }
+
+    /// Periodically logs which servers block the bootstrap.
+    pub(in crate::consensus) fn report_formation(&mut self) {
+        if self.formed() || self.now.tick < self.formation_report_at {
+            return;
+        }
+        self.formation_report_at = self.now.tick.after(limits::FORMATION_REPORT_INTERVAL);
+        let blockers = self.bootstrap_blockers();
+        if !blockers.is_empty() && self.is_empty() {
+            self.log_event(LogLevel::Info, format!("cluster bootstrap is waiting for {}", blockers.join(", ")));
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! Per-peer state, derived from the peer's link and heartbeats.
+
+use crate::config::Timing;
+use crate::consensus::message::{HeartbeatFlags, LogPosition};
+use crate::types::{Boot, ClusterId, DirectoryId, LogIndex, RingPosition, ServerId, Span, Term, Tick};
+
+/// The status of a peer as seen by this server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct PeerStatus {
+    pub server: ServerId,
+    /// Whether the failure detector considers the peer alive.
+    pub is_here: bool,
+    /// Whether the peer has announced that it is shutting down.
+    pub is_stopping: bool,
+    /// The peer's last log index, and when it was reported.
+    pub last: Option<(LogIndex, Tick)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::consensus) struct PeerState {
+    pub(in crate::consensus) ring: RingPosition,
+    pub(in crate::consensus) link: Option<PeerLink>,
+    pub(in crate::consensus) last_heartbeat: Option<PeerHeartbeat>,
+    /// When the last link was reset. `None` while a link is up.
+    pub(super) reset_at: Option<Tick>,
+    /// Whether the peer was last logged as alive. `None` until it is first heard from.
+    pub(super) reported_alive: Option<bool>,
+    /// The last index at which a digest mismatch was logged.
+    pub(super) digest_reported: LogIndex,
+    /// The peer's data directory and the last index at which its state digest matched ours.
+    pub(super) agreed: Option<(DirectoryId, LogIndex)>,
+    /// The peer's digest for an index that we have not applied yet.
+    pub(super) pending_digest: Option<(DirectoryId, (LogIndex, u64))>,
+    /// The last non-member data directory that was logged for this peer, and when.
+    pub(in crate::consensus) unknown_directory_reported: Option<(DirectoryId, Tick)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::consensus) struct PeerLink {
+    pub(in crate::consensus) directory: DirectoryId,
+    pub(in crate::consensus) boot: Boot,
+    pub(super) last_received_at: Tick,
+    /// Whether nothing has been received for the failure timeout.
+    pub(super) is_silent: bool,
+    /// Whether anything was sent since the last heartbeat.
+    pub(in crate::consensus) is_busy: bool,
+    pub(in crate::consensus) hello: Option<PeerHello>,
+}
+
+/// The contents of a peer's `Hello`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(in crate::consensus) struct PeerHello {
+    /// 0 until the peer has joined a cluster.
+    pub(in crate::consensus) cluster: ClusterId,
+    /// The digest of the peer's configured servers.
+    pub(in crate::consensus) digest: u64,
+    /// Whether the peer's data directory replaces an earlier one.
+    pub(in crate::consensus) replaced: bool,
+}
+
+/// A peer's last heartbeat.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(in crate::consensus) struct PeerHeartbeat {
+    pub(in crate::consensus) at: Tick,
+    pub(in crate::consensus) directory: DirectoryId,
+    pub(in crate::consensus) flags: HeartbeatFlags,
+    pub(in crate::consensus) links: Vec<ServerId>,
+    pub(in crate::consensus) term: Term,
+    pub(in crate::consensus) leader: Option<ServerId>,
+    pub(in crate::consensus) last: LogPosition,
+}
+
+impl PeerState {
+    pub(in crate::consensus) fn new(ring: RingPosition) -> PeerState {
+        PeerState {
+            ring,
+            link: None,
+            last_heartbeat: None,
+            reset_at: None,
+            reported_alive: None,
+            digest_reported: LogIndex(0),
+            agreed: None,
+            pending_digest: None,
+            unknown_directory_reported: None,
+        }
+    }
+
+    pub(in crate::consensus) fn status(&self, server: ServerId) -> PeerStatus {
+        let heartbeat = self.last_heartbeat.as_ref();
+        PeerStatus {
+            server,
+            is_here: self.reported_alive == Some(true),
+            is_stopping: heartbeat.is_some_and(|heartbeat| heartbeat.flags.stopping),
+            last: heartbeat.map(|heartbeat| (heartbeat.last.index, heartbeat.at)),
+        }
+    }
+
+    /// Returns whether the peer was heard from within the failure timeout. After a link reset, a heartbeat counts only
+    /// if it arrived at least half an interval later, because earlier heartbeats from a dead process may still have
+    /// been queued in our socket.
+    pub(in crate::consensus) fn is_alive(&self, now: Tick, timing: &Timing) -> bool {
+        let recent = |at: Tick| now.since(at) <= timing.failure_timeout;
+        let grace = Span(timing.heartbeat_interval.0 / 2);
+        let after_reset = |at: Tick| self.reset_at.is_none_or(|reset| at > reset.after(grace));
+        self.link.as_ref().is_some_and(|link| recent(link.last_received_at))
+            || self.last_heartbeat.as_ref().is_some_and(|heartbeat| recent(heartbeat.at) && after_reset(heartbeat.at))
+    }
+
+    pub(in crate::consensus) fn has_working_link(&self) -> bool {
+        self.link.as_ref().is_some_and(|link| !link.is_silent)
+    }
+}

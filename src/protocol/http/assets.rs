@@ -1,0 +1,66 @@
+//! The embedded files of the web UI. Every server serves them, and they load nothing from other hosts.
+
+use std::sync::LazyLock;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use sha2::{Digest, Sha256};
+
+use crate::types::ServerId;
+
+/// The service worker, which lets a browser open the web UI while its server is down. It is served from the root so
+/// that its scope covers all files.
+pub const WORKER: (&str, &str) = (SCRIPT, include_str!("../../web/worker.js"));
+
+const SCRIPT: &str = "text/javascript; charset=utf-8";
+const STYLE: &str = include_str!("../../web/style.css");
+
+macro_rules! scripts {
+    ($($name:literal)*) => { &[$(($name, include_str!(concat!("../../web/", $name)))),*] };
+}
+
+/// The JavaScript modules.
+const SCRIPTS: &[(&str, &str)] = scripts!(
+    "main.js" "base/dialog.js" "base/dom.js" "base/store.js" "base/time.js" "talk/alerts.js" "talk/chat.js" "talk/link.js" "talk/rooms.js"
+    "talk/session.js" "messages/composer.js" "messages/messages.js" "messages/rows.js" "around/about.js" "around/keys.js" "around/notify.js"
+    "around/people.js" "around/search.js" "around/settings.js" "around/sidebar.js" "around/switcher.js" "around/welcome.js"
+    "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
+);
+
+/// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render.
+static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
+    let scripts = SCRIPTS.iter().map(|(name, _)| format!("<link rel=\"modulepreload\" href=\"/app/{name}\">\n"));
+    let head = format!("<style>{STYLE}</style>\n{}", scripts.collect::<String>());
+    include_str!("../../web/index.html").replace("<!-- style and scripts -->\n", &head)
+});
+
+/// The hash that allows the inline style sheet in the content security policy.
+static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
+
+#[must_use]
+pub fn document() -> (&'static str, &'static str) {
+    ("text/html; charset=utf-8", &DOCUMENT)
+}
+
+/// Returns the content type and content of a file under `/app/`.
+#[must_use]
+pub fn file(name: &str) -> Option<(&'static str, &'static str)> {
+    if name == "mark.svg" {
+        return Some(("image/svg+xml", include_str!("../../web/mark.svg")));
+    }
+    SCRIPTS.iter().find(|(known, _)| *known == name).map(|(_, text)| (SCRIPT, *text))
+}
+
+/// Returns the content security policy, which allows only the UI's own scripts and connections to the cluster's
+/// servers.
+#[must_use]
+pub fn policy(servers: &[(ServerId, String)]) -> String {
+    let hosts =
+        servers.iter().flat_map(|(_, address)| ["http", "https", "ws", "wss"].map(|s| format!(" {s}://{address}")));
+    let hosts: String = hosts.collect();
+    let style = &*STYLE_HASH;
+    format!(
+        "default-src 'none'; script-src 'self'; style-src 'sha256-{style}'; img-src 'self'; worker-src 'self'; connect-src 'self'{hosts}; \
+         base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+    )
+}

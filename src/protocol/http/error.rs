@@ -1,0 +1,57 @@
+//! HTTP error responses.
+
+use serde::Serialize;
+
+use crate::model::ErrorCode;
+
+/// An HTTP error with a machine-readable code and a human-readable message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HttpError {
+    pub status: u16,
+    /// A stable, machine-readable error code.
+    pub code: String,
+    /// A description of the problem and how to fix it.
+    pub text: String,
+}
+
+impl HttpError {
+    #[must_use]
+    pub fn new(status: u16, code: &str, text: &str) -> HttpError {
+        HttpError { status, code: code.to_string(), text: text.to_string() }
+    }
+
+    /// Converts a rejection by the cluster. Transient errors map to 503, the only status on which alert senders retry.
+    #[must_use]
+    pub fn from_code(code: ErrorCode, text: &str) -> HttpError {
+        let status = match code {
+            ErrorCode::Busy
+            | ErrorCode::KeysFull
+            | ErrorCode::SessionsFull
+            | ErrorCode::NoSuchSession
+            | ErrorCode::NameTaken
+            | ErrorCode::NameOwned
+            | ErrorCode::TooFast
+            | ErrorCode::NotYet => 503,
+            ErrorCode::LoginNeeded => 401,
+            ErrorCode::NotPermitted | ErrorCode::Suspended | ErrorCode::Muted | ErrorCode::Archived => 403,
+            ErrorCode::TextTooLong => 413,
+            ErrorCode::NoSuchRoom => 404,
+            ErrorCode::RoomMoved | ErrorCode::AmbiguousRoom | ErrorCode::ConfusableName => 409,
+            _ => 400,
+        };
+        HttpError::new(status, code.name(), text)
+    }
+
+    #[must_use]
+    pub fn json(&self) -> String {
+        #[derive(Serialize)]
+        struct ErrorBody<'a> {
+            code: &'a str,
+            http: u16,
+            error: &'a str,
+        }
+        let body = ErrorBody { code: &self.code, http: self.status, error: &self.text };
+        // Serializing strings and a number cannot fail.
+        serde_json::to_string(&body).unwrap_or_default()
+    }
+}

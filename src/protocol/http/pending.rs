@@ -1,0 +1,86 @@
+//! The HTTP response that a request is waiting for, and how it is built from the node's response.
+
+use super::error::HttpError;
+use super::reply::Responder;
+use super::{OK, PLAIN, monitoring, stream};
+use crate::client::core::proxy_session::ProxyMessage;
+use crate::model::{Ack, EventKind, Notice, Outcome, Response, RoomEvent, StatusRow};
+use crate::types::{ClientSeq, SessionId};
+
+/// The ntfy CLI reads at most this many bytes of a response and treats a longer one as a failure.
+const RESPONSE_BYTES_MAX: usize = 4096;
+
+/// The kind of HTTP response to build from the node's response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum PendingResponse {
+    Ready,
+    Health,
+    /// A health check in ntfy's format.
+    Healthy,
+    /// Prometheus metrics.
+    Metrics,
+    /// The posted message and its author's name.
+    Message(Box<ProxyMessage>, Box<str>),
+    /// The fixed body that webhook senders expect.
+    Webhook,
+}
+
+impl PendingResponse {
+    /// Writes the HTTP response if `response` completes the request. Returns false for unsolicited messages.
+    pub(super) fn respond(&self, responder: Responder, response: &Response, out: &mut Vec<u8>) -> bool {
+        match response {
+            Response::Status { row, .. } => self.write_health(responder, row, out),
+            Response::Acks(acks) => self.write_post_result(responder, acks, out),
+            Response::Refused { code, text, .. } => {
+                responder.error(&HttpError::from_code(*code, text), out);
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// Writes the response to a health check. Returns false if none was pending.
+    fn write_health(&self, responder: Responder, row: &StatusRow, out: &mut Vec<u8>) -> bool {
+        let problem = monitoring::not_ready_reason(row);
+        let status = if problem.is_none() { 200 } else { 503 };
+        match self {
+            PendingResponse::Ready => {
+                let text = problem.map_or("ready".to_string(), |why| format!("not ready: {why}"));
+                responder.text(status, &text, out);
+            }
+            PendingResponse::Health => responder.json(status, &monitoring::health(row), out),
+            PendingResponse::Healthy => responder.json(status, &format!(r#"{{"healthy":{}}}"#, problem.is_none()), out),
+            PendingResponse::Metrics | PendingResponse::Message(..) | PendingResponse::Webhook => return false,
+        }
+        true
+    }
+
+    /// Writes the result of posting a message. Returns false if `acks` does not answer this request.
+    fn write_post_result(&self, responder: Responder, acks: &[Ack], out: &mut Vec<u8>) -> bool {
+        let Some(Ack { outcome, .. }) = acks.first() else { return false };
+        match (outcome, self) {
+            (Outcome::Refused(code), _) => responder.error(&HttpError::from_code(*code, &code.to_string()), out),
+            (Outcome::Posted { .. }, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
+            (&Outcome::Posted { room, seq, position, lamport, time_ms }, PendingResponse::Message(posting, author)) => {
+                let ProxyMessage { room: name, notice, .. } = &**posting;
+                let to_json = |notice: &Notice<'_>| {
+                    let (session, client_seq, user) = (SessionId(0), ClientSeq(0), (**author).into());
+                    let what = EventKind::Notice(notice.by_ref().into());
+                    stream::json(
+                        name,
+                        &RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what },
+                    )
+                };
+                let mut json = to_json(notice);
+                if json.len() >= RESPONSE_BYTES_MAX {
+                    // Truncate the echoed text, which the client already has.
+                    let text: String = notice.text.chars().take(200).chain(['…']).collect();
+                    json = to_json(&Notice { text: text.into(), ..notice.by_ref() });
+                }
+                responder.json(200, &json, out);
+            }
+            _ => return false,
+        }
+        true
+    }
+}

@@ -1,0 +1,355 @@
+//! An incremental parser for HTTP/1.1 requests.
+
+use std::ops::Range;
+
+use super::error::HttpError;
+use crate::limits;
+
+/// A complete HTTP request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HttpRequest {
+    pub method: String,
+    /// The percent-decoded path segments.
+    pub path: Vec<String>,
+    pub query: Vec<(String, String)>,
+    pub headers: Vec<(String, Vec<u8>)>,
+    pub body: Vec<u8>,
+    /// Whether the request is HTTP/1.1, which allows a chunked response.
+    pub is_modern: bool,
+    /// Whether the connection may be kept alive after the response.
+    pub stays: bool,
+}
+
+impl HttpRequest {
+    /// Returns the value of a header. The name is case-insensitive.
+    #[must_use]
+    pub fn header(&self, name: &str) -> Option<String> {
+        let found = self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name));
+        found.map(|(_, value)| String::from_utf8_lossy(value).trim().to_string())
+    }
+
+    /// Returns true if a comma-separated header contains `word`.
+    #[must_use]
+    pub fn header_contains(&self, name: &str, word: &str) -> bool {
+        let all = self.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
+        let has = |value: &[u8]| {
+            String::from_utf8_lossy(value).split(',').any(|found| found.trim().eq_ignore_ascii_case(word))
+        };
+        all.into_iter().any(|(_, value)| has(value))
+    }
+}
+
+/// The result of parsing the input so far.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ParseResult {
+    /// More bytes are needed.
+    Incomplete,
+    /// More bytes are needed, and the client is waiting for `100 Continue`.
+    ExpectsContinue,
+    /// A request and the number of bytes consumed.
+    Complete(HttpRequest, usize),
+}
+
+/// Parser state for the request at the start of the input. Each byte is scanned once, however slowly the bytes arrive.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HttpParser {
+    /// The number of bytes already scanned for the end of the head.
+    scanned: usize,
+    head: Option<Head>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Head {
+    request: HttpRequest,
+    body: Body,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Body {
+    Sized(Range<usize>),
+    /// The chunks received so far, and the offset of the next one.
+    Chunked {
+        chunks: Vec<Range<usize>>,
+        next: usize,
+        bytes: usize,
+    },
+}
+
+impl HttpParser {
+    /// Returns true if part of a request has been received.
+    #[must_use]
+    pub fn has_started(&self) -> bool {
+        self.scanned > 0 || self.head.is_some()
+    }
+
+    /// Parses the unconsumed input.
+    ///
+    /// # Errors
+    /// The error to send before closing the connection, since the start of the next request is unknown.
+    pub fn read(&mut self, bytes: &[u8]) -> Result<ParseResult, HttpError> {
+        if self.head.is_none() {
+            let Some(head) = self.read_head(bytes)? else { return Ok(ParseResult::Incomplete) };
+            let expects_continue =
+                head.request.header_contains("Expect", "100-continue") && !head.body.is_received(bytes);
+            self.head = Some(head);
+            if expects_continue {
+                return Ok(ParseResult::ExpectsContinue);
+            }
+        }
+        let Some(head) = &mut self.head else { return Ok(ParseResult::Incomplete) };
+        let Some(end) = head.body.read(bytes)? else { return Ok(ParseResult::Incomplete) };
+        let mut request = std::mem::take(&mut head.request);
+        request.body = match &head.body {
+            Body::Sized(range) => bytes[range.clone()].to_vec(),
+            Body::Chunked { chunks, .. } => chunks.iter().flat_map(|chunk| &bytes[chunk.clone()]).copied().collect(),
+        };
+        *self = HttpParser::default();
+        Ok(ParseResult::Complete(request, end))
+    }
+
+    fn read_head(&mut self, bytes: &[u8]) -> Result<Option<Head>, HttpError> {
+        let is_first_read = self.scanned == 0;
+        let unscanned = &bytes[self.scanned.saturating_sub(3)..];
+        let has_end =
+            unscanned.windows(2).any(|pair| pair == b"\n\n") || unscanned.windows(3).any(|three| three == b"\n\r\n");
+        self.scanned = bytes.len();
+        if !has_end && bytes.len() > limits::HTTP_HEAD_BYTES_MAX {
+            return Err(head_too_large("the request headers are too large"));
+        }
+        if !has_end && !is_first_read {
+            return Ok(None);
+        }
+        let mut headers = [httparse::EMPTY_HEADER; limits::HTTP_HEADERS_MAX];
+        let mut request = httparse::Request::new(&mut headers);
+        let length = match request.parse(bytes) {
+            Ok(httparse::Status::Complete(length)) if length <= limits::HTTP_HEAD_BYTES_MAX => length,
+            // Empty lines may precede a request.
+            Ok(httparse::Status::Partial) if bytes.len() <= limits::HTTP_HEAD_BYTES_MAX => return Ok(None),
+            Ok(_) => return Err(head_too_large("the request headers are too large")),
+            Err(httparse::Error::TooManyHeaders) => return Err(head_too_large("the request has too many headers")),
+            Err(error) => return Err(HttpError::new(400, "not_http", &format!("not an HTTP request: {error}"))),
+        };
+        let (path, query) =
+            request.path.unwrap_or_default().split_once('?').unwrap_or((request.path.unwrap_or(""), ""));
+        // Proxies may send an absolute URL.
+        let path = path.split_once("://").map_or(path, |(_, rest)| rest.find('/').map_or("/", |at| &rest[at..]));
+        let decode = |part: &str| {
+            percent_encoding::percent_decode_str(part).decode_utf8().map(String::from).map_err(|_| {
+                HttpError::new(400, "not_utf8", &format!("path segment \"{part}\" does not decode to valid UTF-8"))
+            })
+        };
+        let is_http_11 = request.version == Some(1);
+        let mut parsed = HttpRequest {
+            method: request.method.unwrap_or_default().to_string(),
+            path: path.split('/').filter(|part| !part.is_empty()).map(decode).collect::<Result<_, _>>()?,
+            query: form_urlencoded::parse(query.as_bytes()).into_owned().collect(),
+            headers: request.headers.iter().map(|header| (header.name.to_string(), header.value.to_vec())).collect(),
+            body: Vec::new(),
+            is_modern: is_http_11,
+            stays: is_http_11,
+        };
+        parsed.stays = if is_http_11 {
+            !parsed.header_contains("Connection", "close")
+        } else {
+            parsed.header_contains("Connection", "keep-alive")
+        };
+        let body = body_of(&parsed, length)?;
+        Ok(Some(Head { request: parsed, body }))
+    }
+}
+
+/// Determines the body's framing. Ambiguous framing is rejected to prevent request smuggling.
+fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
+    let ambiguous = |text: &str| HttpError::new(400, "bad_length", text);
+    let all = |name: &str| -> Vec<&[u8]> {
+        let found = request.headers.iter().filter(|(other, _)| other.eq_ignore_ascii_case(name));
+        found.map(|(_, value)| &**value).collect()
+    };
+    let (encodings, lengths) = (all("Transfer-Encoding"), all("Content-Length"));
+    match (&encodings[..], &lengths[..]) {
+        ([], []) => Ok(Body::Sized(head..head)),
+        ([encoding], []) if request.is_modern && encoding.trim_ascii().eq_ignore_ascii_case(b"chunked") => {
+            Ok(Body::Chunked { chunks: Vec::new(), next: head, bytes: 0 })
+        }
+        ([], [length]) => {
+            let length = length.trim_ascii();
+            let digits = std::str::from_utf8(length).ok().filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
+            let digits = digits.filter(|text| !text.is_empty());
+            let digits = digits.ok_or_else(|| ambiguous("Content-Length must be a number"))?;
+            // A length that overflows is also too large.
+            let length = digits.parse().unwrap_or(usize::MAX);
+            if length > limits::HTTP_BODY_BYTES_MAX { Err(too_long()) } else { Ok(Body::Sized(head..head + length)) }
+        }
+        ([], _) => Err(ambiguous("the request has more than one Content-Length")),
+        (_, []) => Err(HttpError::new(501, "unknown_encoding", "only chunked Transfer-Encoding is supported")),
+        _ => Err(ambiguous("the request has both Content-Length and Transfer-Encoding")),
+    }
+}
+
+fn head_too_large(text: &str) -> HttpError {
+    HttpError::new(431, "head_too_long", text)
+}
+
+fn too_long() -> HttpError {
+    let text = format!("the body exceeds the limit of {} KiB", limits::HTTP_BODY_BYTES_MAX / 1024);
+    HttpError::new(413, "body_too_long", &text)
+}
+
+impl Body {
+    fn is_received(&self, bytes: &[u8]) -> bool {
+        match self {
+            Body::Sized(range) => bytes.len() >= range.end,
+            Body::Chunked { next, .. } => bytes.len() > *next,
+        }
+    }
+
+    /// Returns the end offset of the request once it is complete.
+    fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, HttpError> {
+        match self {
+            Body::Sized(range) => Ok((bytes.len() >= range.end).then_some(range.end)),
+            Body::Chunked { chunks, next, bytes: length } => loop {
+                let bad = || HttpError::new(400, "bad_chunk", "invalid chunk size in the request body");
+                let rest = bytes.get(*next..).unwrap_or_default();
+                let (start, size) = match httparse::parse_chunk_size(rest) {
+                    Ok(httparse::Status::Complete((used, size))) => {
+                        (*next + used, usize::try_from(size).unwrap_or(usize::MAX))
+                    }
+                    Ok(httparse::Status::Partial) if rest.len() <= limits::HTTP_CHUNK_HEAD_BYTES_MAX => {
+                        return Ok(None);
+                    }
+                    Ok(httparse::Status::Partial) | Err(_) => return Err(bad()),
+                };
+                if size == 0 {
+                    return trailers_end(bytes, start);
+                }
+                *length = length.saturating_add(size);
+                if *length > limits::HTTP_BODY_BYTES_MAX || chunks.len() >= limits::HTTP_CHUNKS_MAX {
+                    return Err(too_long());
+                }
+                let end = start + size;
+                match bytes.get(end..end + 2) {
+                    Some(b"\r\n") => {
+                        chunks.push(start..end);
+                        *next = end + 2;
+                    }
+                    Some(_) => return Err(bad()),
+                    None => {
+                        *length -= size;
+                        return Ok(None);
+                    }
+                }
+            },
+        }
+    }
+}
+
+/// Returns the end offset of the trailers, which are ignored.
+fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, HttpError> {
+    let start = at;
+    while let Some(end) = bytes[at..].iter().position(|byte| *byte == b'\n') {
+        let line = &bytes[at..at + end];
+        at += end + 1;
+        if line.is_empty() || line == b"\r" {
+            return Ok(Some(at));
+        }
+    }
+    if bytes.len() - start > limits::HTTP_HEAD_BYTES_MAX {
+        return Err(HttpError::new(431, "head_too_long", "the request trailers are too large"));
+    }
+    Ok(None)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::util::rng::Rng;
+
+    fn parse_complete(text: &str) -> Result<(HttpRequest, usize), u16> {
+        match HttpParser::default().read(text.as_bytes()) {
+            Ok(ParseResult::Complete(request, used)) => Ok((request, used)),
+            Ok(other) => panic!("{other:?}"),
+            Err(rejection) => Err(rejection.status),
+        }
+    }
+
+    #[test]
+    fn parses_a_request() {
+        let text = "PUT /o%20ps//x?a=1+2&b=%C3%A9 HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhelloGET / ";
+        let (request, used) = parse_complete(text).unwrap();
+        assert_eq!((request.method.as_str(), used), ("PUT", text.len() - 6));
+        assert_eq!(request.path, ["o ps", "x"]);
+        assert_eq!(request.query, [("a".to_string(), "1 2".to_string()), ("b".to_string(), "é".to_string())]);
+        assert_eq!((&*request.body, request.header("host")), (&b"hello"[..], Some("x".to_string())));
+        assert!(request.stays);
+        assert!(!parse_complete("GET / HTTP/1.0\r\n\r\n").unwrap().0.stays);
+        assert!(!parse_complete("GET / HTTP/1.1\r\nConnection: Close\r\n\r\n").unwrap().0.stays);
+        assert_eq!(parse_complete("GET http://x:1/ops?a HTTP/1.1\r\n\r\n").unwrap().0.path, ["ops"]);
+    }
+
+    #[test]
+    fn reassembles_a_chunked_body_from_arbitrary_splits() {
+        let text = "POST /ops HTTP/1.1\r\ntransfer-encoding: Chunked\r\n\r\n5;x=y\r\nhello\r\n1\r\n \r\n006\r\nworld!\r\n0\r\nA: b\r\n\r\n";
+        let mut rng = Rng::new(1);
+        for _ in 0..200 {
+            let (mut parser, mut end) = (HttpParser::default(), 0);
+            loop {
+                end = (end + 1 + rng.below(20) as usize).min(text.len());
+                match parser.read(&text.as_bytes()[..end]).unwrap() {
+                    ParseResult::Complete(request, used) => {
+                        assert_eq!((&*request.body, used), (&b"hello world!"[..], text.len()));
+                        break;
+                    }
+                    _ => assert!(end < text.len()),
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn rejects_ambiguous_framing() {
+        let with = |headers: &str| parse_complete(&format!("POST /ops HTTP/1.1\r\n{headers}\r\n0\r\n\r\n")).map(|_| ());
+        for (headers, status) in [
+            ("Content-Length: 5\r\nContent-Length: 5\r\n", 400),
+            ("Content-Length: 5\r\nTransfer-Encoding: chunked\r\n", 400),
+            ("Content-Length: +5\r\n", 400),
+            ("Content-Length: 5, 5\r\n", 400),
+            ("Content-Length: \r\n", 400),
+            ("Content-Length: 99999999999999999999999\r\n", 413),
+            ("Transfer-Encoding: gzip, chunked\r\n", 501),
+            ("Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n", 501),
+        ] {
+            assert_eq!(with(headers), Err(status), "{headers}");
+        }
+        assert_eq!(with("Transfer-Encoding: chunked\r\n"), Ok(()));
+        assert_eq!(
+            parse_complete("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello0\r\n\r\n").unwrap_err(),
+            400
+        );
+        assert_eq!(parse_complete("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n").unwrap_err(), 400);
+    }
+
+    #[test]
+    fn rejects_oversized_requests() {
+        let long = format!("GET / HTTP/1.1\r\nX: {}", "x".repeat(limits::HTTP_HEAD_BYTES_MAX));
+        assert_eq!(parse_complete(&long).unwrap_err(), 431);
+        assert_eq!(parse_complete(&format!("{long}\r\n\r\n")).unwrap_err(), 431);
+        let many = format!("GET / HTTP/1.1\r\n{}\r\n", "X: y\r\n".repeat(limits::HTTP_HEADERS_MAX + 1));
+        assert_eq!(parse_complete(&many).unwrap_err(), 431);
+        let chunks = "1\r\nx\r\n".repeat(limits::HTTP_CHUNKS_MAX + 1);
+        assert_eq!(
+            parse_complete(&format!("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n{chunks}")).unwrap_err(),
+            413
+        );
+        assert_eq!(parse_complete("\u{1}\u{2}\u{3}\r\n\r\n").unwrap_err(), 400);
+    }
+
+    #[test]
+    fn sends_100_continue_once() {
+        let head = "POST /ops HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n";
+        let mut parser = HttpParser::default();
+        assert_eq!(parser.read(head.as_bytes()), Ok(ParseResult::ExpectsContinue));
+        assert_eq!(parser.read(head.as_bytes()), Ok(ParseResult::Incomplete));
+        assert!(matches!(parser.read(format!("{head}hi").as_bytes()), Ok(ParseResult::Complete(..))));
+        assert!(matches!(HttpParser::default().read(format!("{head}hi").as_bytes()), Ok(ParseResult::Complete(..))));
+    }
+}

@@ -1,0 +1,196 @@
+//! Determines which client a request comes from, given the TCP peer and the forwarding headers.
+//!
+//! A proxy sets some of these headers and passes the others on from the client, and the server cannot tell which.
+//! An address is therefore used only if all headers agree on it.
+
+use core::net::{IpAddr, SocketAddr};
+
+use super::request::HttpRequest;
+use crate::config::HttpTrust;
+use crate::types::Origin;
+
+const FORWARDED: &str = "Forwarded";
+const HEADERS: [&str; 3] = [FORWARDED, "X-Forwarded-For", "X-Real-IP"];
+
+/// The client of one request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RequestSource {
+    /// The key for rate limits and quotas. It is the exempt `Origin(0)` only for direct, trusted connections.
+    pub origin: Origin,
+    /// Whether the client has the rights of a local user.
+    pub is_local: bool,
+    /// The client addresses that a trusted proxy passed on, one per header. Bans apply to each of them.
+    pub forwarded: Vec<IpAddr>,
+}
+
+/// Server-level checks for requests, including those that never reach the node.
+pub(crate) trait Gate {
+    /// Decides whether a request from this client is served.
+    fn admit(&mut self, source: &RequestSource) -> Result<(), super::HttpError>;
+    /// Records that a request carried a wrong cluster token or signature.
+    fn token_rejected(&mut self, origin: Origin);
+}
+
+/// Admits every request.
+pub(super) struct NoGate;
+
+impl Gate for NoGate {
+    fn admit(&mut self, _: &RequestSource) -> Result<(), super::HttpError> {
+        Ok(())
+    }
+
+    fn token_rejected(&mut self, _: Origin) {}
+}
+
+impl RequestSource {
+    /// Resolves the client. `peer_origin` is `Origin(0)` if the peer is on this machine, under any of its addresses.
+    pub(super) fn of(request: &HttpRequest, (peer, peer_origin): (IpAddr, Origin), trust: &HttpTrust) -> RequestSource {
+        let peer = peer.to_canonical();
+        let present = || HEADERS.into_iter().filter(|name| request.header(name).is_some());
+        if trust.loopback && present().next().is_none() {
+            return RequestSource { origin: peer_origin, is_local: peer.is_loopback(), forwarded: Vec::new() };
+        }
+        let is_proxy = |address: IpAddr| match &trust.proxies {
+            Some(ranges) => ranges.iter().any(|range| range.contains(&address)),
+            None => address.is_loopback() || (address == peer && peer_origin == Origin(0)),
+        };
+        let trusted = present().filter(|_| is_proxy(peer));
+        let mut claims: Vec<Option<IpAddr>> = trusted.map(|name| client_in(request, name, is_proxy)).collect();
+        // In a chain of proxies, X-Real-IP may name only the previous one.
+        if !claims.iter().all(|claim| claim.is_some_and(is_proxy)) {
+            claims.retain(|claim| !claim.is_some_and(is_proxy));
+        }
+        claims.dedup();
+        let agreed = if let [claim] = claims[..] { claim } else { None };
+        let address = agreed.into_iter().chain([peer]).find(is_remote);
+        RequestSource {
+            origin: address.map_or(Origin::UNTRUSTED_LOOPBACK, Origin::of),
+            is_local: false,
+            forwarded: claims.into_iter().flatten().filter(is_remote).collect(),
+        }
+    }
+}
+
+/// Excludes addresses whose origin would alias this machine, a cluster token or an IPv4 client.
+fn is_remote(address: &IpAddr) -> bool {
+    let origin = Origin::of(*address);
+    origin != Origin(0) && !origin.is_cluster_token() && (address.is_ipv4() || origin.0 > u32::MAX.into())
+}
+
+/// Returns the rightmost hop that is not a trusted proxy, or else the leftmost. Returns `None` if that hop cannot be
+/// parsed, because the client may have forged anything to its left.
+fn client_in(request: &HttpRequest, header: &str, is_proxy: impl Fn(IpAddr) -> bool) -> Option<IpAddr> {
+    let mut client = None;
+    for (_, line) in request.headers.iter().rev().filter(|(name, _)| name.eq_ignore_ascii_case(header)) {
+        for hop in rsplit_unquoted(&String::from_utf8_lossy(line), ',') {
+            let address = parse_address(if header == FORWARDED { for_parameter(hop)? } else { hop })?;
+            if !is_proxy(address) {
+                return Some(address);
+            }
+            client = Some(address);
+        }
+    }
+    client
+}
+
+/// Splits from the right, so that an unclosed quote from the client cannot hide what the proxy appended.
+fn rsplit_unquoted(text: &str, separator: char) -> impl Iterator<Item = &str> {
+    let mut is_quoted = false;
+    text.rsplit(move |c| {
+        is_quoted ^= c == '"';
+        c == separator && !is_quoted
+    })
+}
+
+/// Returns the only `for` parameter of an RFC 7239 element. Escapes are rejected: no address or host needs them.
+fn for_parameter(element: &str) -> Option<&str> {
+    let pairs = rsplit_unquoted(element, ';').filter_map(|pair| pair.trim().split_once('='));
+    let mut values = pairs.filter(|(name, _)| name.eq_ignore_ascii_case("for"));
+    let (_, value) = values.next()?;
+    (values.next().is_none() && !element.contains('\\')).then(|| value.trim_matches('"'))
+}
+
+/// Parses an address with optional brackets and port.
+fn parse_address(text: &str) -> Option<IpAddr> {
+    let text = text.trim();
+    let with_port = text.parse().map(|address: SocketAddr| address.ip());
+    with_port.or_else(|_| text.trim_matches(['[', ']']).parse()).ok().map(|address| address.to_canonical())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::util::rng::Rng;
+
+    fn origin(address: &str) -> Origin {
+        Origin::of(address.parse().unwrap())
+    }
+
+    fn request(headers: &str) -> HttpRequest {
+        let headers = headers.lines().map(|line| line.split_once(": ").unwrap());
+        HttpRequest {
+            headers: headers.map(|(name, value)| (name.into(), value.into())).collect(),
+            ..HttpRequest::default()
+        }
+    }
+
+    fn source(peer: &str, headers: &str, trust: &HttpTrust) -> RequestSource {
+        RequestSource::of(&request(headers), (peer.parse().unwrap(), origin(peer)), trust)
+    }
+
+    #[test]
+    fn the_client_is_the_rightmost_untrusted_hop() {
+        let trust = HttpTrust { proxies: Some(vec!["10.0.0.0/24".parse().unwrap()]), loopback: true };
+        for (headers, client) in [
+            ("X-Forwarded-For: 198.51.100.1, 192.0.2.7:80, 10.0.0.2", "192.0.2.7"),
+            ("X-Forwarded-For: 198.51.100.1\nx-forwarded-for: ::ffff:192.0.2.7", "192.0.2.7"),
+            ("X-Forwarded-For: 192.0.2.7, 10.0.0.2\nX-Real-IP: 10.0.0.2", "192.0.2.7"),
+            ("X-Forwarded-For: 192.0.2.7\nX-Real-IP: 192.0.2.7", "192.0.2.7"),
+            ("X-Real-IP: 10.0.0.9", "10.0.0.9"),
+            ("Forwarded: for=198.51.100.1, For=\"[2001:db8::17]:4711\";proto=https", "2001:db8::17"),
+            ("Forwarded: for=192.0.2.7;host=\"x,for=198.51.100.1;y\"", "192.0.2.7"),
+            ("X-Forwarded-For: 198.51.100.1, unknown", "10.0.0.1"),
+            ("X-Forwarded-For: 198.51.100.1\nX-Real-IP: 192.0.2.7", "10.0.0.1"),
+        ] {
+            assert_eq!(source("10.0.0.1", headers, &trust).origin, origin(client), "{headers}");
+            assert_eq!(source("10.0.1.1", headers, &trust).origin, origin("10.0.1.1"), "{headers}");
+            assert_eq!(source("127.0.0.1", headers, &trust).origin, Origin::UNTRUSTED_LOOPBACK, "{headers}");
+        }
+    }
+
+    #[test]
+    fn by_default_only_this_machine_is_a_proxy() {
+        let (request, peer) = (request("X-Real-IP: 192.0.2.7"), "10.0.0.1".parse().unwrap());
+        let resolve = |peer_origin| RequestSource::of(&request, (peer, peer_origin), &HttpTrust::default()).origin;
+        assert_eq!((resolve(Origin(0)), resolve(Origin::of(peer))), (origin("192.0.2.7"), Origin::of(peer)));
+    }
+
+    #[test]
+    fn a_forwarded_request_is_never_local() {
+        for claim in ["127.0.0.1", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::2", "0:0:c000:207::", "ff00::1", ""] {
+            let source = source("127.0.0.1", &format!("X-Forwarded-For: {claim}"), &HttpTrust::default());
+            assert_eq!((source.origin, source.is_local), (Origin::UNTRUSTED_LOOPBACK, false), "{claim}");
+        }
+    }
+
+    #[test]
+    fn no_client_header_selects_another_address_or_hides_the_real_one() {
+        let pieces = ["198.51.100.1", "127.0.0.1", "for=", "\"", "\\", ",", ";", " ", "[", "é", "unknown"];
+        let mut rng = Rng::new(5);
+        for _ in 0..10_000 {
+            let set_by_proxy = HEADERS[rng.below(3) as usize];
+            let mut headers = String::new();
+            for name in HEADERS {
+                let sent: String = (0..rng.below(5)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
+                if name == set_by_proxy {
+                    headers += &format!("{name}: {sent}, {}192.0.2.7\n", if name == FORWARDED { "for=" } else { "" });
+                } else if rng.chance(50) {
+                    headers += &format!("{name}: {sent}\n");
+                }
+            }
+            let source = source("127.0.0.1", &headers, &HttpTrust::default());
+            assert!([origin("192.0.2.7"), Origin::UNTRUSTED_LOOPBACK].contains(&source.origin), "{headers}");
+            assert!(!source.is_local && source.forwarded.contains(&[192, 0, 2, 7].into()), "{headers}");
+        }
+    }
+}

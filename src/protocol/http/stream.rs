@@ -1,0 +1,206 @@
+//! Encodes messages for HTTP subscribers in ntfy's formats, one per chunk or WebSocket frame. Other events, such as
+//! joins and topic changes, are omitted.
+
+use serde::Serialize;
+
+use crate::model::{EventKind, Notice, RoomEvent};
+use crate::protocol::websocket::frame;
+
+/// The format of a subscription stream.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum StreamFormat {
+    /// One JSON object per line.
+    Json,
+    /// Server-sent events with the same objects.
+    Sse,
+    /// One message text per line.
+    Raw,
+    /// The same objects over a WebSocket.
+    Socket,
+}
+
+/// An event in ntfy's JSON format.
+#[derive(Serialize)]
+struct NtfyEvent<'a> {
+    id: &'a str,
+    /// Unix time in seconds.
+    time: u64,
+    event: &'a str,
+    topic: &'a str,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    title: &'a str,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    message: &'a str,
+    /// Omitted for the default priority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    priority: Option<u8>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tags: Vec<&'a str>,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    click: &'a str,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    sequence_id: &'a str,
+    /// The author.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    user: &'a str,
+    /// Whether this is an edit of an earlier message.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    edited: bool,
+}
+
+impl StreamFormat {
+    /// The largest value in the `Ord` order.
+    pub const LAST: StreamFormat = StreamFormat::Socket;
+
+    #[must_use]
+    pub fn content_type(self) -> &'static str {
+        match self {
+            StreamFormat::Json | StreamFormat::Socket => "application/x-ndjson; charset=utf-8",
+            StreamFormat::Sse => "text/event-stream; charset=utf-8",
+            StreamFormat::Raw => "text/plain; charset=utf-8",
+        }
+    }
+
+    /// Appends an event if it is a message or an edit.
+    pub fn encode_event(self, room: &str, item: &RoomEvent<'_>, out: &mut Vec<u8>) {
+        let Some(text) = item.what.text() else { return };
+        if self == StreamFormat::Raw {
+            return match &item.what {
+                EventKind::Notice(notice) => raw(&notice.plain(), out),
+                _ => raw(text, out),
+            };
+        }
+        self.frame(("id", &item.id()), &json(room, item), out);
+    }
+
+    /// Appends a control event: `open` at the start of the stream, then a periodic `keepalive`.
+    pub fn encode_control(self, event: &str, rooms: &str, now_ms: u64, out: &mut Vec<u8>) {
+        let sent = NtfyEvent {
+            id: event,
+            time: now_ms / 1000,
+            event,
+            topic: rooms,
+            title: "",
+            message: "",
+            priority: None,
+            tags: Vec::new(),
+            click: "",
+            sequence_id: "",
+            user: "",
+            edited: false,
+        };
+        self.frame(("event", event), &text(&sent), out);
+    }
+
+    /// Appends a JSON object. For server-sent events, `field` and `value` precede it.
+    fn frame(self, (field, value): (&str, &str), json: &str, out: &mut Vec<u8>) {
+        match self {
+            StreamFormat::Json => chunk(&[json, "\n"], out),
+            StreamFormat::Sse => chunk(&[field, ": ", value, "\ndata: ", json, "\n\n"], out),
+            StreamFormat::Raw => chunk(&["\n"], out),
+            StreamFormat::Socket => frame::text(json.as_bytes(), out),
+        }
+    }
+}
+
+/// Serializes a message as one JSON object, without a trailing newline.
+#[must_use]
+pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
+    let none = Notice::default();
+    let notice = if let EventKind::Notice(notice) = &item.what { &**notice } else { &none };
+    let body = item.what.text().unwrap_or_default();
+    text(&NtfyEvent {
+        id: &item.id(),
+        time: item.time_ms / 1000,
+        event: "message",
+        topic: room,
+        title: &notice.title,
+        // Some clients show nothing if this is empty.
+        message: if body.is_empty() { &notice.title } else { body },
+        priority: (notice.priority != Notice::DEFAULT_PRIORITY).then_some(notice.priority),
+        tags: notice.tags.split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect(),
+        click: &notice.link,
+        sequence_id: &notice.key,
+        user: &item.user,
+        edited: !item.what.is_message(),
+    })
+}
+
+fn text(sent: &NtfyEvent<'_>) -> String {
+    // Serializing strings and numbers cannot fail.
+    serde_json::to_string(sent).unwrap_or_default()
+}
+
+fn raw(text: &str, out: &mut Vec<u8>) {
+    chunk(&[&text.replace('\n', " "), "\n"], out);
+}
+
+/// Appends one chunk of a chunked body.
+fn chunk(parts: &[&str], out: &mut Vec<u8>) {
+    let length: usize = parts.iter().map(|part| part.len()).sum();
+    out.extend_from_slice(format!("{length:x}\r\n").as_bytes());
+    parts.iter().for_each(|part| out.extend_from_slice(part.as_bytes()));
+    out.extend_from_slice(b"\r\n");
+}
+
+/// The final chunk, which ends the body.
+pub const END: &[u8] = b"0\r\n\r\n";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
+
+    fn written(form: StreamFormat, what: EventKind<'static>) -> String {
+        let item = RoomEvent {
+            room: RoomId(1),
+            position: Position(3),
+            seq: Seq(2),
+            lamport: Lamport(70_000),
+            time_ms: 1_795_179_600_123,
+            session: SessionId(1),
+            client_seq: ClientSeq(1),
+            user: "ann".into(),
+            what,
+        };
+        let mut out = Vec::new();
+        form.encode_event("ops", &item, &mut out);
+        String::from_utf8_lossy(&out).into_owned()
+    }
+
+    #[test]
+    fn messages_use_the_ntfy_format() {
+        let json =
+            r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","message":"a\nb","user":"ann"}"#;
+        let encode = |form| written(form, EventKind::Message("a\nb".into()));
+        assert_eq!(encode(StreamFormat::Json), format!("{:x}\r\n{json}\n\r\n", json.len() + 1));
+        assert_eq!(
+            encode(StreamFormat::Sse),
+            format!("{:x}\r\nid: 000000070000\ndata: {json}\n\n\r\n", json.len() + 25)
+        );
+        assert_eq!(encode(StreamFormat::Raw), "4\r\na b\n\r\n");
+        assert!(encode(StreamFormat::Socket).ends_with(json));
+    }
+
+    #[test]
+    fn a_notice_includes_all_its_fields() {
+        let notice = Notice {
+            title: "disk".into(),
+            link: "http://db1/".into(),
+            tags: "a, b".into(),
+            key: "k".into(),
+            priority: 5,
+            ..Notice::default()
+        };
+        let text = written(StreamFormat::Json, EventKind::Notice(notice.into()));
+        let rest = r#""title":"disk","message":"disk","priority":5,"tags":["a","b"],"click":"http://db1/","sequence_id":"k","user":"ann"}"#;
+        assert!(text.ends_with(&format!("{rest}\n\r\n")), "{text}");
+    }
+
+    #[test]
+    fn other_events_are_omitted() {
+        for form in [StreamFormat::Json, StreamFormat::Sse, StreamFormat::Raw, StreamFormat::Socket] {
+            assert_eq!(written(form, EventKind::Joined), "");
+        }
+    }
+}

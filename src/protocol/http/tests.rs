@@ -1,0 +1,395 @@
+//! Request and response tests for a single HTTP connection.
+
+use core::net::Ipv4Addr;
+
+use super::routes::{HOME, OPENAPI};
+use super::*;
+use crate::config::Secret;
+use crate::model::{Ack, ErrorCode, Notice, Outcome, Role, RoomInfo, StatusRow};
+use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, Seq, SessionId};
+
+/// A connection and its output.
+struct TestConnection {
+    conversation: HttpProtocol,
+    out: Vec<u8>,
+}
+
+impl TestConnection {
+    fn new() -> TestConnection {
+        TestConnection {
+            conversation: HttpProtocol::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open),
+            out: Vec::new(),
+        }
+    }
+
+    /// Feeds in `text`. Returns the decoded messages and the number of unconsumed bytes.
+    fn send(&mut self, text: &str) -> (Vec<ClientMessage<'static>>, usize) {
+        let (mut rest, mut messages) = (text.as_bytes(), Vec::new());
+        while !rest.is_empty() || self.conversation.has_pending() {
+            match self.conversation.next(rest, 1_795_179_600_000, &mut self.out) {
+                DecodeResult::Complete(next, used) => {
+                    rest = &rest[used..];
+                    messages.extend(next.map(|next| match next {
+                        ClientMessage::Ask(fetch) => ClientMessage::Ask(fetch),
+                        ClientMessage::Post(posting) => ClientMessage::Post(posting),
+                        ClientMessage::Metrics => ClientMessage::Metrics,
+                        ClientMessage::Hello(codec) => ClientMessage::Hello(codec),
+                        ClientMessage::Act(..) => panic!("unexpected operation over HTTP"),
+                    }));
+                }
+                _ => break,
+            }
+        }
+        (messages, rest.len())
+    }
+
+    fn respond(&mut self, response: &Response) {
+        self.conversation.write_response(response, &mut self.out);
+    }
+
+    fn take_output(&mut self) -> String {
+        String::from_utf8(std::mem::take(&mut self.out)).unwrap()
+    }
+}
+
+fn get(path: &str) -> String {
+    format!("GET {path} HTTP/1.1\r\nHost: x\r\n\r\n")
+}
+
+fn post(path: &str, headers: &str, body: &str) -> String {
+    format!("POST {path} HTTP/1.1\r\nHost: x\r\nContent-Length: {}\r\n{headers}\r\n{body}", body.len())
+}
+
+fn posted_ack() -> Response {
+    let (room, seq, position, lamport) = (RoomId(1), Seq(2), Position(3), Lamport(70_000));
+    let outcome = Outcome::Posted { room, seq, position, lamport, time_ms: 1_795_179_600_123 };
+    Response::Acks(vec![Ack { seq: ClientSeq(1), outcome }])
+}
+
+fn status(serves: bool) -> Response {
+    let row = StatusRow {
+        id: crate::types::ServerId::new("s1").unwrap(),
+        role: Role::Follower,
+        leader: None,
+        term: 3,
+        ring_position: 0,
+        uptime_ms: 4,
+        clients: 5,
+        messages: 6,
+        commit: 7,
+        applied: 8,
+        last_log: 9,
+        repairing: false,
+        address: "a:1".to_string(),
+        level: FeatureLevel(4),
+        supports: FeatureLevel(4),
+        serves,
+        configured_auth: None,
+    };
+    Response::Status { id: 0, row, servers: Vec::new(), cluster: "x".to_string() }
+}
+
+use crate::types::RoomId;
+
+#[test]
+fn success_is_reported_only_after_the_commit() {
+    let mut connection = TestConnection::new();
+    let (messages, _) = connection.send(&post("/ops", "Title: disk\r\n", "full"));
+    let [ClientMessage::Post(posting)] = &messages[..] else { panic!("{messages:?}") };
+    assert_eq!((posting.author, &*posting.room, &*posting.notice.title), ("web", "ops", "disk"));
+    assert_eq!(connection.take_output(), "", "not committed yet");
+    connection.respond(&posted_ack());
+    let output = connection.take_output();
+    assert!(output.starts_with("HTTP/1.1 200 OK\r\n"), "{output}");
+    let json = r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","title":"disk","message":"full","user":"web"}"#;
+    assert!(output.ends_with(&format!("\r\n\r\n{json}\n")), "{output}");
+    assert!(connection.conversation.is_idle(), "the connection is kept alive");
+}
+
+#[test]
+fn a_long_message_is_truncated_in_the_response() {
+    let mut connection = TestConnection::new();
+    connection.send(&post("/ops", "", &"\"".repeat(40_000)));
+    connection.respond(&posted_ack());
+    let output = connection.take_output();
+    let (_, json) = output.split_once("\r\n\r\n").unwrap();
+    let json: serde_json::Value = serde_json::from_str(json).unwrap();
+    assert!(output.len() < 4096 && json["message"].as_str().unwrap().ends_with("\"…"), "{output}");
+}
+
+#[test]
+fn transient_errors_map_to_503() {
+    for (code, status) in
+        [(ErrorCode::Busy, 503), (ErrorCode::KeysFull, 503), (ErrorCode::TextTooLong, 413), (ErrorCode::BadText, 400)]
+    {
+        let mut connection = TestConnection::new();
+        connection.send(&post("/ops", "", "x"));
+        connection.respond(&Response::Refused { id: 0, code, text: "why".to_string() });
+        let output = connection.take_output();
+        assert!(output.starts_with(&format!("HTTP/1.1 {status} ")), "{output}");
+        assert_eq!(output.contains("Retry-After: 1\r\n"), status == 503);
+        assert!(output.contains(&format!(r#"{{"code":"{}","http":{status},"error":"why"}}"#, code.name())), "{output}");
+    }
+}
+
+#[test]
+fn pipelined_requests_are_answered_in_order() {
+    let mut connection = TestConnection::new();
+    let all = format!("{}{}{}", get("/livez"), post("/ops", "", "one"), get("/livez"));
+    let (messages, left) = connection.send(&all);
+    assert!(matches!(&messages[..], [ClientMessage::Post(_)]));
+    assert_eq!(left, get("/livez").len(), "the last request waits for the previous response");
+    assert!(connection.take_output().ends_with("\r\n\r\nok\n"));
+    connection.respond(&posted_ack());
+    connection.send(&get("/livez"));
+    let output = connection.take_output();
+    assert!(output.find("\"id\"") < output.find("ok\n"), "{output}");
+}
+
+#[test]
+fn a_webhook_is_answered_with_ok() {
+    let mut connection = TestConnection::new();
+    let (messages, _) = connection.send(&post("/hooks/slack/ops", "", r#"{"text":"hi"}"#));
+    let [ClientMessage::Post(posting)] = &messages[..] else { panic!("{messages:?}") };
+    assert_eq!((posting.author, &*posting.room), ("slack", "ops"));
+    connection.respond(&posted_ack());
+    assert!(connection.take_output().ends_with("\r\n\r\nok"));
+    connection.send(&post("/hooks/nagios/ops", "", "{}"));
+    assert!(connection.take_output().contains("supported: alertmanager, grafana"));
+}
+
+#[test]
+fn a_subscription_streams_with_keepalives() {
+    let mut connection = TestConnection::new();
+    let (messages, _) = connection.send(&get("/ops/json?since=all"));
+    assert!(
+        matches!(
+            &messages[..],
+            [ClientMessage::Hello(Codec::Web(StreamFormat::Json)), ClientMessage::Ask(Request::Lookup { .. })]
+        ),
+        "{messages:?}"
+    );
+    assert_eq!(connection.take_output(), "", "the read is not authorized yet");
+    let (name, topic) = ("ops".to_string(), String::new());
+    let room = RoomInfo {
+        room: RoomId(7),
+        name,
+        topic,
+        members: 0,
+        position: Position(9),
+        seq: Seq(9),
+        ..RoomInfo::default()
+    };
+    connection.respond(&Response::Room { id: 0, room: Some(room), fresh: true });
+    let output = connection.take_output();
+    assert!(
+        output.contains("Transfer-Encoding: chunked\r\n") && output.contains(r#""event":"open","topic":"ops""#),
+        "{output}"
+    );
+    let (messages, _) = connection.send("");
+    assert!(matches!(&messages[..], [ClientMessage::Ask(Request::Subscribe { room: RoomId(7), .. })]), "{messages:?}");
+    for _ in 0..9 {
+        connection.conversation.keepalive_tick(1_795_179_600_000, &mut connection.out);
+    }
+    assert!(connection.take_output().contains("keepalive"));
+    // Further input is ignored.
+    assert_eq!(connection.send(&get("/livez")).1, 0);
+    assert_eq!(connection.take_output(), "");
+}
+
+#[test]
+fn a_poll_ends_its_body_and_its_connection() {
+    let mut connection = TestConnection::new();
+    connection.send(&get("/ops/raw?poll=1"));
+    connection.respond(&Response::Room { id: 0, room: None, fresh: true });
+    assert!(
+        connection.take_output().ends_with(stream::END.escape_ascii().to_string().replace("\\r\\n", "\r\n").as_str())
+    );
+    assert!(connection.conversation.is_finished());
+}
+
+#[test]
+fn health_checks_report_readiness() {
+    let fetch = |path: &str, serves| {
+        let mut connection = TestConnection::new();
+        assert!(matches!(&connection.send(&get(path)).0[..], [ClientMessage::Ask(Request::Status { .. })]));
+        connection.respond(&status(serves));
+        connection.take_output()
+    };
+    assert!(
+        fetch("/readyz", true).starts_with("HTTP/1.1 200 ") && fetch("/healthz", true).contains(r#""role":"follower""#)
+    );
+    assert!(fetch("/readyz", false).ends_with("not ready: no leader is known, so there may be no quorum\n"));
+    assert!(fetch("/healthz", false).starts_with("HTTP/1.1 503 "));
+    let mut connection = TestConnection::new();
+    assert_eq!(connection.send(&get("/metrics")).0, [ClientMessage::Metrics]);
+    connection.conversation.write_metrics("a 1\n", &mut connection.out);
+    assert!(connection.take_output().ends_with("\r\n\r\na 1\n"));
+}
+
+#[test]
+fn head_responses_have_no_body() {
+    let mut connection = TestConnection::new();
+    connection.send("HEAD /livez HTTP/1.1\r\n\r\n");
+    let output = connection.take_output();
+    assert!(output.contains("Content-Length: 3\r\n") && output.ends_with("\r\n\r\n"), "{output}");
+}
+
+#[test]
+fn slow_requests_get_more_time_once() {
+    let mut connection = TestConnection::new();
+    assert_eq!(connection.conversation.on_timeout(), TimeoutAction::End(None), "the connection was only idle");
+    connection.send("POST /ops HTTP/1.1\r\n");
+    assert_eq!(connection.conversation.on_timeout(), TimeoutAction::Wait);
+    assert!(matches!(connection.conversation.on_timeout(), TimeoutAction::End(Some(_))));
+    connection.respond(&Response::Fatal { text: "timed out waiting for a complete request".to_string() });
+    assert!(connection.take_output().starts_with("HTTP/1.1 408 "));
+}
+
+/// Every documented path has a route, and every route is documented.
+#[test]
+fn the_openapi_document_matches_the_routes() {
+    let description: serde_json::Value = serde_json::from_str(OPENAPI).unwrap();
+    let mut found = std::collections::BTreeSet::new();
+    for (path, operations) in description["paths"].as_object().unwrap() {
+        for method in operations.as_object().unwrap().keys() {
+            let path = path
+                .replace("{sender}", "github")
+                .replace("{room}", "ops")
+                .replace("{rooms}", "ops")
+                .replace("{key}", "k");
+            let path = path.split('/').filter(|part| !part.is_empty()).map(str::to_string).collect();
+            let request = HttpRequest { method: method.to_uppercase(), path, ..HttpRequest::default() };
+            let route =
+                route(&request).unwrap_or_else(|rejection| panic!("{method} {:?}: {rejection:?}", request.path));
+            found.insert(match route {
+                Route::Text(HOME) => "home".to_string(),
+                Route::Publish(_, key) => format!("publish {}", key.is_some()),
+                Route::Subscribe(form, _) => format!("{form:?}"),
+                Route::Json(json) => json.chars().take(12).collect(),
+                other => format!("{other:?}").chars().take(14).collect(),
+            });
+        }
+    }
+    // One for each arm of `route` that is not an error.
+    assert_eq!(found.len(), 17, "{found:?}");
+}
+
+#[test]
+fn remote_clients_need_a_token_except_for_monitoring() {
+    let status = |from: [u8; 4], request: String| {
+        let access = HttpAccess { tokens: Tokens(vec![Secret(b"0123456789abcdef".to_vec())]), ..HttpAccess::default() };
+        let conversation = HttpProtocol::new(access.into(), (from.into(), Origin(0)), AuthMode::Open);
+        let mut connection = TestConnection { conversation, out: Vec::new() };
+        let messages = connection.send(&request).0.len();
+        let output = connection.take_output();
+        output.split(' ').nth(1).map_or(messages.to_string(), str::to_string)
+    };
+    let (local, remote) = ([127, 0, 0, 1], [10, 0, 0, 7]);
+    assert_eq!(status(local, post("/ops", "", "x")), "1", "the post is forwarded");
+    assert_eq!(
+        status(local, post("/ops", "X-Forwarded-For: 10.0.0.7\r\n", "x")),
+        "401",
+        "proxied clients are not local"
+    );
+    assert_eq!(status(remote, post("/ops", "Authorization: Bearer 0123456789abcdef\r\n", "x")), "1");
+    for path in ["/ops/json", "/ops/ws", "/ops/auth", "/ops/publish?message=x"] {
+        assert_eq!(status(remote, get(path)), "401", "{path}");
+    }
+    for path in ["/hooks/slack/ops", "/ops", "/ops/key", "/"] {
+        assert_eq!(status(remote, post(path, "", "{}")), "401", "{path}");
+    }
+    assert_eq!((status(remote, get("/livez")), status(remote, get("/metrics"))), ("200".to_string(), "1".to_string()));
+}
+
+#[test]
+fn local_clients_have_guest_permissions() {
+    let status = |auth, request: String| {
+        let conversation = HttpProtocol::new(Arc::default(), (Ipv4Addr::LOCALHOST.into(), Origin(0)), auth);
+        let mut connection = TestConnection { conversation, out: Vec::new() };
+        connection.send(&request);
+        connection.respond(&Response::Room { id: 0, room: None, fresh: true });
+        connection.take_output().split(' ').nth(1).unwrap_or_default().to_string()
+    };
+    let (read, write) = (get("/ops/json"), post("/ops", "", "x"));
+    for (auth, reads, writes) in
+        [(AuthMode::Open, "200", ""), (AuthMode::Accounts, "200", "403"), (AuthMode::Closed, "403", "403")]
+    {
+        assert_eq!((&*status(auth, read.clone()), &*status(auth, write.clone())), (reads, writes), "{auth:?}");
+    }
+}
+
+#[test]
+fn omitted_notice_fields_have_defaults() {
+    let mut connection = TestConnection::new();
+    let (messages, _) = connection.send(&post("/ops", "", "x"));
+    let [ClientMessage::Post(posting)] = &messages[..] else { panic!("{messages:?}") };
+    assert_eq!(posting.notice, Notice { text: "x".into(), ..Notice::default() });
+}
+
+/// Builds a masked client frame.
+fn masked(text: &str) -> Vec<u8> {
+    let mut frame = vec![0x81, 0x80 | 126, (text.len() >> 8) as u8, text.len() as u8, 1, 2, 3, 4];
+    frame.extend(text.bytes().enumerate().map(|(n, byte)| byte ^ (n % 4 + 1) as u8));
+    frame
+}
+
+#[test]
+fn the_chat_protocol_runs_over_one_websocket() {
+    let servers = vec![(ServerId::new("server1").unwrap(), "a:8010".into())];
+    let access = HttpAccess { servers, has_remote_page: true, ..HttpAccess::default() };
+    let remote = ("10.0.0.9".parse().unwrap(), Origin(7));
+    let mut page = HttpProtocol::new(Arc::new(access), remote, AuthMode::Open);
+    let mut out = Vec::new();
+    let handshake = "GET /api/v1/chat HTTP/1.1\r\nHost: 10.0.0.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
+                 Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
+    assert_eq!(page.next(handshake.as_bytes(), 0, &mut out), DecodeResult::Complete(None, handshake.len()));
+    assert!(out.starts_with(b"HTTP/1.1 101 "));
+    assert_eq!(page.next(b"", 0, &mut out), DecodeResult::Complete(Some(ClientMessage::Hello(Codec::WebUi)), 0));
+    let answered = |page: &mut HttpProtocol, response: &Response| {
+        let mut out = Vec::new();
+        page.write_response(response, &mut out);
+        String::from_utf8_lossy(&out).into_owned()
+    };
+    let opened = Response::Opened { session: SessionId(17), last: ClientSeq(0), name: "mara".into() };
+    assert!(answered(&mut page, &opened).ends_with(r#"{"type":"opened","session":17,"last":0,"name":"mara"}"#));
+    let operation = masked(r#"{"type":"act","n":1,"oldest":1,"act":{"post":{"room":1,"text":"hi"}}}"#);
+    for end in [1, 7, operation.len() - 1] {
+        assert_eq!(page.next(&operation[..end], 0, &mut out), DecodeResult::Incomplete);
+    }
+    for _ in 0..2 {
+        // The same bytes are decoded again until the server has capacity for them.
+        let DecodeResult::Complete(Some(ClientMessage::Act(operation, _)), _) = page.next(&operation, 0, &mut out)
+        else {
+            panic!("expected an operation")
+        };
+        assert_eq!((operation.head.session, &*operation.user), (SessionId(17), "mara"));
+    }
+    out.clear();
+    let invalid = masked(r#"{"type":"dance"}"#);
+    assert_eq!(page.next(&invalid, 0, &mut out), DecodeResult::Complete(None, invalid.len()));
+    assert!(String::from_utf8_lossy(&out).contains(r#""code":"malformed""#));
+    assert!(answered(&mut page, &Response::Fatal { text: "why".into() }).contains("why") && page.is_finished());
+}
+
+#[test]
+fn browsers_get_the_web_ui_and_other_clients_the_endpoint_list() {
+    let fetch_from = |from: &str, accept: &str, path: &str| {
+        let mut page = HttpProtocol::new(Arc::default(), (from.parse().unwrap(), Origin(0)), AuthMode::Closed);
+        let mut out = Vec::new();
+        let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\nAccept: {accept}\r\n\r\n");
+        page.next(request.as_bytes(), 0, &mut out);
+        String::from_utf8_lossy(&out).into_owned()
+    };
+    let fetch = |accept, path| fetch_from("127.0.0.1", accept, path);
+    for path in ["/", "/api/v1/chat"] {
+        let rejected = fetch_from("10.0.0.9", "text/html", path);
+        assert!(rejected.starts_with("HTTP/1.1 403") && rejected.contains("remote_page"), "{rejected}");
+    }
+    let page = fetch("text/html,*/*", "/");
+    assert!(page.contains("<!doctype html>") && page.contains("connect-src 'self'") && page.contains("/app/main.js"));
+    assert!(fetch("*/*", "/").contains("/hooks/alertmanager/ROOM"));
+    for file in page.split('"').filter(|part| part.starts_with("/app/")) {
+        assert!(fetch("*/*", file).starts_with("HTTP/1.1 200"), "{file}");
+    }
+}

@@ -1,0 +1,174 @@
+//! Token authentication for HTTP. Local clients need no token where guests are allowed. All others need a cluster token
+//! or an account token, which is accepted in any of the places where clients can put one.
+
+use base64::Engine;
+use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
+use hmac::{Hmac, KeyInit, Mac};
+use sha2::{Digest, Sha256};
+
+use super::error::HttpError;
+use super::request::HttpRequest;
+use crate::config::Secret;
+use crate::model::KeySecret;
+use crate::types::Origin;
+
+/// The cluster's tokens.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tokens(pub Vec<Secret>);
+
+/// Identifies a cluster token by its hash, which can be compared without leaking the token through timing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct TokenId([u8; 32]);
+
+impl TokenId {
+    fn of(token: &[u8]) -> TokenId {
+        TokenId(Sha256::new().chain_update(b"syncnet cluster token").chain_update(token).finalize().into())
+    }
+
+    pub fn origin(self) -> Origin {
+        Origin::of_cluster_token(u64::from_le_bytes(std::array::from_fn(|n| self.0[n])))
+    }
+}
+
+impl Tokens {
+    /// Checks that the request has a cluster token.
+    ///
+    /// # Errors
+    /// Fails if the token is missing or unknown.
+    pub fn check(&self, request: &HttpRequest) -> Result<(), HttpError> {
+        self.find(request).map(|_| ()).ok_or_else(|| self.rejection())
+    }
+
+    /// Returns the token that the request carries or is signed with.
+    pub(super) fn find(&self, request: &HttpRequest) -> Option<TokenId> {
+        let candidates: Vec<TokenId> = candidates(request).iter().map(|token| TokenId::of(token.as_bytes())).collect();
+        let mut tokens = self.0.iter().map(|token| (TokenId::of(&token.0), token));
+        tokens.find(|(id, token)| candidates.contains(id) || is_signed_with(token, request)).map(|(id, _)| id)
+    }
+
+    pub(super) fn contains(&self, id: TokenId) -> bool {
+        self.0.iter().any(|token| TokenId::of(&token.0) == id)
+    }
+
+    /// Returns the response to a request without a valid token.
+    pub(super) fn rejection(&self) -> HttpError {
+        if self.0.is_empty() {
+            let text = "authentication required: use an account token (`syncnet token new`), or set `token_file` in \
+                        the [http] section of the server configuration and use a cluster token";
+            return HttpError::new(403, "no_tokens", text);
+        }
+        let text = "authentication required: send an account token or cluster token as `Authorization: Bearer \
+                    TOKEN`, as the password with any username, or as the webhook secret";
+        HttpError::new(401, "no_token", text)
+    }
+}
+
+/// Returns the account key in the request, if any.
+#[must_use]
+pub fn key(request: &HttpRequest) -> Option<KeySecret> {
+    candidates(request).iter().find_map(|token| KeySecret::from_token(token))
+}
+
+/// Returns whether the request carries a token or signature, valid or not.
+pub(super) fn is_presented(request: &HttpRequest) -> bool {
+    candidates(request).iter().any(|token| !token.is_empty()) || request.header("X-Hub-Signature-256").is_some()
+}
+
+/// Returns whether the request tries to authenticate as an account. Its sender may mean a private room.
+pub(super) fn claims_account(request: &HttpRequest) -> bool {
+    // The token may lack its scheme or encoding, or be where other services expect one.
+    let headers = ["Authorization", "X-Api-Key", "X-Auth-Token", "X-Token", "Token"].map(|name| request.header(name));
+    let is_credential =
+        |name: &str| ["auth", "token", "api"].iter().any(|word| name.to_ascii_lowercase().contains(word));
+    let query = request.query.iter().filter(|(name, _)| is_credential(name)).map(|(_, value)| value);
+    candidates(request)
+        .iter()
+        .chain(headers.iter().flatten())
+        .chain(query)
+        .any(|token| KeySecret::resembles_token(token))
+}
+
+/// Returns all candidate tokens in a request.
+fn candidates(request: &HttpRequest) -> Vec<String> {
+    let in_query = |name: &str| request.query.iter().find(|(other, _)| other == name).map(|(_, value)| value.clone());
+    let decoded = |text: &str| {
+        let text = text.trim().trim_end_matches('=');
+        let bytes = STANDARD_NO_PAD.decode(text).or_else(|_| URL_SAFE_NO_PAD.decode(text)).ok()?;
+        String::from_utf8(bytes).ok()
+    };
+    // ntfy clients that cannot set headers put the header value in the query string.
+    let header = request.header("Authorization").or_else(|| decoded(&in_query("auth")?));
+    // An unencoded plus sign decodes as a space.
+    let token = in_query("token").map(|token| token.replace(' ', "+"));
+    let mut candidates: Vec<String> = request.header("X-Gitlab-Token").into_iter().chain(token).collect();
+    match header.as_deref().and_then(|header| header.split_once(' ')) {
+        Some((kind, text)) if kind.eq_ignore_ascii_case("basic") => {
+            // Some clients only have a username field.
+            candidates.extend(decoded(text).iter().flat_map(|pair| pair.splitn(2, ':')).map(str::to_string));
+        }
+        Some((_, token)) => candidates.push(token.trim().to_string()),
+        None => {}
+    }
+    candidates
+}
+
+/// Returns true if the body has a GitHub-style webhook signature made with `token`.
+fn is_signed_with(token: &Secret, request: &HttpRequest) -> bool {
+    let signature = request.header("X-Hub-Signature-256").unwrap_or_default();
+    let bytes = signature.strip_prefix("sha256=").and_then(|digits| hex::decode(digits).ok());
+    let mac = Hmac::<Sha256>::new_from_slice(&token.0).ok();
+    let checked = mac.zip(bytes).map(|(mac, bytes)| mac.chain_update(&request.body).verify_slice(&bytes));
+    matches!(checked, Some(Ok(())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TOKEN: &str = "0123456789abcdef";
+
+    fn check(headers: &[(&str, &str)], query: &[(&str, &str)]) -> Result<(), u16> {
+        let request = HttpRequest {
+            headers: headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect(),
+            query: query.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
+            body: b"hello".to_vec(),
+            ..HttpRequest::default()
+        };
+        let tokens = Tokens(vec![Secret(b"another, which is older".to_vec()), Secret(TOKEN.into())]);
+        tokens.check(&request).map_err(|rejection| rejection.status)
+    }
+
+    #[test]
+    fn accepts_a_token_in_every_supported_place() {
+        let basic = |pair: &str| format!("Basic {}", base64::engine::general_purpose::STANDARD.encode(pair));
+        for header in [format!("Bearer {TOKEN}"), basic(&format!("ann:{TOKEN}")), basic(&format!("{TOKEN}:"))] {
+            assert_eq!(check(&[("Authorization", &header)], &[]), Ok(()), "{header}");
+            assert_eq!(check(&[], &[("auth", &URL_SAFE_NO_PAD.encode(&header))]), Ok(()), "{header}");
+        }
+        assert_eq!(check(&[("X-Gitlab-Token", TOKEN)], &[]), Ok(()));
+        assert_eq!(check(&[], &[("token", TOKEN)]), Ok(()));
+    }
+
+    #[test]
+    fn rejects_invalid_tokens_with_a_hint() {
+        let signature = |digits: &str| format!("sha256={digits}");
+        for header in [
+            ("Authorization", "Bearer 0123456789abcdeF"),
+            ("Authorization", "Basic ?"),
+            ("Authorization", "x"),
+            ("X-Hub-Signature-256", &signature(&"0".repeat(64))),
+            ("X-Hub-Signature-256", &signature(&"é".repeat(32))),
+        ] {
+            assert_eq!(check(&[header], &[]), Err(401), "{header:?}");
+        }
+        let rejection = Tokens::default().check(&HttpRequest::default()).unwrap_err();
+        assert!(rejection.status == 403 && rejection.text.contains("token_file"), "{rejection:?}");
+    }
+
+    #[test]
+    fn accepts_a_signed_body() {
+        let mac = Hmac::<Sha256>::new_from_slice(TOKEN.as_bytes()).unwrap().chain_update(b"hello").finalize();
+        let digits = hex::encode(mac.into_bytes());
+        assert_eq!(check(&[("X-Hub-Signature-256", &format!("sha256={digits}"))], &[]), Ok(()));
+    }
+}

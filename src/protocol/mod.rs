@@ -1,0 +1,202 @@
+//! Client-facing protocols, without I/O. A protocol decodes bytes into [`Request`]s and operations, and encodes [`Response`]s
+//! and room events. It contains no chat logic. To add one, add a directory here, a variant of [`Conversation`] and, if
+//! its clients read rooms, a variant of [`Codec`].
+
+pub mod http;
+pub(crate) mod json;
+pub mod native;
+pub mod webhooks;
+pub mod websocket;
+pub mod wire;
+
+use std::borrow::Cow;
+
+use crate::client::core::proxy_session::ProxyMessage;
+use crate::limits;
+use crate::model::{Request, Response, RoomEvent, SequencedOperation};
+use crate::types::Span;
+
+/// The encoding of room events for one kind of client. Each event is encoded once for all readers with the same codec.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Codec {
+    /// Native frames of the given protocol version.
+    Native(u16),
+    Web(http::StreamFormat),
+    /// JSON for the web UI's WebSocket protocol.
+    WebUi,
+}
+
+impl Codec {
+    /// The smallest value in the `Ord` order.
+    pub const FIRST: Codec = Codec::Native(0);
+    /// The largest value in the `Ord` order.
+    pub const LAST: Codec = Codec::WebUi;
+
+    /// Returns true if a reader of several rooms uses one cursor for all of them, so events must be merged in creation
+    /// order.
+    #[must_use]
+    pub fn is_merged(self) -> bool {
+        matches!(self, Codec::Web(_))
+    }
+
+    /// Appends an event, unless this kind of client does not receive it. `room` is the name of its room.
+    pub fn encode_event(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+        match self {
+            Codec::Native(version) => native::encode_event(version, event, out),
+            Codec::Web(form) => form.encode_event(room, event, out),
+            Codec::WebUi => websocket::responses::encode_event(event, out),
+        }
+    }
+
+    /// Appends a response that is ordered with the events, such as a gap.
+    pub fn write_response(self, response: &Response, out: &mut Vec<u8>) {
+        match self {
+            Codec::Native(version) => native::encode_response(version, response, out),
+            // HTTP streams have no way to report gaps.
+            Codec::Web(_) => {}
+            Codec::WebUi => websocket::responses::encode_response(response, &[], out),
+        }
+    }
+}
+
+/// The result of decoding the start of a client's input.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DecodeResult<'a> {
+    /// More bytes are needed.
+    Incomplete,
+    /// A decoded message and the number of bytes consumed. `None` if the protocol handled it internally.
+    Complete(Option<ClientMessage<'a>>, usize),
+    /// The previous request must be answered first.
+    Busy,
+    /// A protocol violation. The connection is closed with this reason.
+    Invalid(String),
+}
+
+/// A decoded client message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ClientMessage<'a> {
+    /// Starts the connection and selects the codec for its room events.
+    Hello(Codec),
+    /// An operation and its log encoding.
+    Act(SequencedOperation<'a>, Cow<'a, [u8]>),
+    Ask(Request),
+    /// A message from a client without an outbox, to be posted through a proxy session.
+    Post(Box<ProxyMessage>),
+    /// A request for the server's metrics, to be answered through [`Conversation::write_metrics`].
+    Metrics,
+}
+
+/// The action to take when a client has not completed a request in time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TimeoutAction {
+    /// None, because a request is being processed.
+    Busy,
+    /// Extend the deadline.
+    Wait,
+    /// Close the connection, with this error message if there is one.
+    End(Option<String>),
+}
+
+/// The server-side protocol state of one client connection.
+#[derive(Clone, Debug)]
+pub enum ClientProtocol {
+    Native(native::NativeProtocol),
+    Web(Box<http::HttpProtocol>),
+}
+
+impl ClientProtocol {
+    /// Decodes the next message from the client's unconsumed input. Immediate responses are appended to `out`. `now_ms`
+    /// is the Unix time in milliseconds.
+    pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> DecodeResult<'a> {
+        match self {
+            ClientProtocol::Native(native) => native.next(bytes, out),
+            ClientProtocol::Web(web) => web.next(bytes, now_ms, out),
+        }
+    }
+
+    /// Encodes a response into `out`.
+    pub fn write_response(&mut self, response: &Response, out: &mut Vec<u8>) {
+        match self {
+            ClientProtocol::Native(native) => native.write_response(response, out),
+            ClientProtocol::Web(web) => web.write_response(response, out),
+        }
+    }
+
+    /// Appends the error that TLS is required. Nothing may be sent after it.
+    pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
+        match self {
+            ClientProtocol::Native(native) => {
+                let text = "this server requires TLS for remote clients: add --tls FILE with the cluster's ca.crt, \
+                            or set SYNCNET_TLS";
+                native.write_response(&Response::Fatal { text: text.to_string() }, out);
+            }
+            ClientProtocol::Web(web) => web.reject_plaintext(out),
+        }
+    }
+
+    /// Appends the response to a metrics request.
+    pub fn write_metrics(&mut self, metrics: &str, out: &mut Vec<u8>) {
+        match self {
+            // Native clients never request metrics.
+            ClientProtocol::Native(_) => {}
+            ClientProtocol::Web(web) => web.write_metrics(metrics, out),
+        }
+    }
+
+    /// Returns true if [`Conversation::next`] will yield a message without further input.
+    #[must_use]
+    pub fn has_pending(&self) -> bool {
+        match self {
+            ClientProtocol::Native(_) => false,
+            ClientProtocol::Web(web) => web.has_pending(),
+        }
+    }
+
+    /// Returns true if a client that has closed its sending side is still waiting for output. `is_flushed` is whether
+    /// all responses so far have been sent.
+    #[must_use]
+    pub fn expects_output(&self, is_flushed: bool) -> bool {
+        match self {
+            // A native client drains its outbox before it closes.
+            ClientProtocol::Native(_) => false,
+            ClientProtocol::Web(web) => !is_flushed || web.awaits_response(),
+        }
+    }
+
+    /// Returns the timeout for the client's next request, or `None` if it may stay idle indefinitely.
+    #[must_use]
+    pub fn request_timeout(&self) -> Option<Span> {
+        match self {
+            ClientProtocol::Native(native) => (!native.has_hello()).then_some(limits::HELLO_TIMEOUT),
+            ClientProtocol::Web(web) => web.is_idle().then_some(limits::HTTP_TIMEOUT),
+        }
+    }
+
+    /// Handles the expiry of that timeout.
+    pub fn on_timeout(&mut self) -> TimeoutAction {
+        match self {
+            ClientProtocol::Native(native) if native.has_hello() => TimeoutAction::Busy,
+            ClientProtocol::Native(_) => TimeoutAction::End(Some(
+                "timed out waiting for a hello; this port uses SyncNet's native protocol".to_string(),
+            )),
+            ClientProtocol::Web(web) => web.on_timeout(),
+        }
+    }
+
+    /// Runs periodic work such as keepalives. Call it every [`limits::KEEPALIVE_TICK`].
+    pub fn keepalive_tick(&mut self, now_ms: u64, out: &mut Vec<u8>) {
+        match self {
+            ClientProtocol::Native(_) => {}
+            ClientProtocol::Web(web) => web.keepalive_tick(now_ms, out),
+        }
+    }
+
+    /// Returns true if the connection should close once all responses are sent.
+    #[must_use]
+    pub fn is_finished(&self) -> bool {
+        match self {
+            ClientProtocol::Native(_) => false,
+            ClientProtocol::Web(web) => web.is_finished(),
+        }
+    }
+}

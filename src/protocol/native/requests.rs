@@ -1,0 +1,181 @@
+//! Encoding of requests, which is identical in both protocol versions.
+
+use super::accounts;
+use super::fields::{FieldReader, FieldWriter};
+use super::{MAGIC, RECORDS_VERSION, VERSIONS};
+use crate::model::{Request, Search, SequencedOperation, StartAt, StopAt};
+use crate::protocol::wire::{Error, command, common_version, frame, varint};
+use crate::types::Blob;
+
+const HELLO: u8 = 0;
+const OPEN: u8 = 1;
+const ATTACH: u8 = 2;
+const OPERATION: u8 = 3;
+const LOOKUP: u8 = 4;
+const ROOMS: u8 = 5;
+const WHO: u8 = 6;
+const SUBSCRIBE: u8 = 7;
+const UNSUBSCRIBE: u8 = 8;
+const STATUS: u8 = 9;
+const PING: u8 = 10;
+const USAGE: u8 = 11;
+const IDENTIFY: u8 = 12;
+const ACCOUNT: u8 = 13;
+const OPEN_GUESS: u8 = 14;
+const OWN_ROOMS: u8 = 15;
+const MARK_READ: u8 = 16;
+const SEARCH: u8 = 17;
+const CLUSTER_HISTORY: u8 = 18;
+const TRANSFER_LEADERSHIP: u8 = 19;
+
+/// A decoded client frame.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RequestFrame<'a> {
+    /// The first frame, with the negotiated protocol version and the client's user agent.
+    Hello {
+        version: u16,
+        agent: String,
+    },
+    /// An operation and its log encoding.
+    Act(SequencedOperation<'a>, &'a [u8]),
+    Ask(Request),
+    /// A frame type from a newer version.
+    Unknown(u8),
+}
+
+/// Appends a request frame.
+pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
+    frame::frame(out, |out| {
+        let mut out = FieldWriter { version: VERSIONS.0, out };
+        match request {
+            Request::Hello { agent } => out.field(HELLO).field((MAGIC, VERSIONS, agent)),
+            Request::Open { name, key, secret, lamport, is_guess } => {
+                out.field(if *is_guess { OPEN_GUESS } else { OPEN }).field((name, key, secret, lamport))
+            }
+            Request::Attach { session, secret } => out.field(ATTACH).field((session, secret)),
+            Request::Act(operation) => {
+                let mut bytes = Vec::with_capacity(128);
+                command::encode_operation(operation, &mut bytes);
+                out.field(OPERATION).field(Blob::new(&bytes))
+            }
+            Request::Lookup { id, name, fresh } => out.field(LOOKUP).field((id, name, fresh)),
+            Request::Rooms { id, after } => out.field(ROOMS).field((id, after)),
+            Request::OwnRooms { id } => out.field(OWN_ROOMS).field(id),
+            Request::Seen { room, seq } => out.field(MARK_READ).field((room, seq)),
+            Request::Search { id, search, before } => {
+                let Search { words, user, room, since_ms, until_ms } = search;
+                out.field(SEARCH).field((id, before, words, user, room, since_ms, until_ms))
+            }
+            Request::Who { id, room } => out.field(WHO).field((id, room)),
+            Request::Subscribe { id, room, from, until } => {
+                let (kind, number) = match from {
+                    StartAt::Position(at) => (0u8, at.0),
+                    StartAt::AfterSeq(seq) => (1, seq.0),
+                    StartAt::Last(count) => (2, u64::from(*count)),
+                    StartAt::After(lamport) => (3, lamport.0),
+                    StartAt::Time(ms) => (4, *ms),
+                    StartAt::Ago(ms) => (5, *ms),
+                };
+                let until = match until {
+                    StopAt::Forever => 0u8,
+                    StopAt::Now => 1,
+                    StopAt::Here => 2,
+                };
+                out.field(SUBSCRIBE).field((id, room, kind, number, until))
+            }
+            Request::Unsubscribe { room } => out.field(UNSUBSCRIBE).field(room),
+            Request::Status { id } => out.field(STATUS).field(id),
+            Request::Ping { id } => out.field(PING).field(id),
+            Request::Usage { id } => out.field(USAGE).field(id),
+            Request::Past { id, since_ms } => out.field(CLUSTER_HISTORY).field((id, since_ms)),
+            Request::HandOver { id, to } => out.field(TRANSFER_LEADERSHIP).field((id, to)),
+            Request::Identify { key } => out.field(IDENTIFY).field(key),
+            Request::Account { id, once, ask: request } => {
+                out.version = RECORDS_VERSION;
+                accounts::write_request(request, out.field(ACCOUNT).field((id, once)));
+                &mut out
+            }
+        };
+    });
+}
+
+/// Decodes the body of a request frame. `version` is the connection's protocol version.
+///
+/// # Errors
+/// [`Error::Malformed`], [`Error::NotOurs`], or [`Error::Version`] if the two sides have no version in common.
+pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Error> {
+    let Some((&kind, mut rest)) = body.split_first() else {
+        return Err(Error::Malformed { what: "request", why: "empty frame".to_string() });
+    };
+    if kind == OPERATION {
+        let bytes = varint::take_bytes(&mut rest).filter(|_| rest.is_empty());
+        let bytes = bytes.ok_or_else(|| Error::Malformed { what: "operation", why: "wrong length".to_string() })?;
+        return Ok(RequestFrame::Act(command::decode_operation(bytes)?, bytes));
+    }
+    let mut fields = FieldReader { version, rest };
+    let request = match kind {
+        HELLO => {
+            let (magic, versions, agent): (u32, _, _) = fields.field()?;
+            if magic != MAGIC {
+                return Err(Error::NotOurs);
+            }
+            return Ok(RequestFrame::Hello { version: common_version(VERSIONS, versions)?, agent });
+        }
+        OPEN | OPEN_GUESS => {
+            let (name, key, secret, lamport) = fields.field()?;
+            Request::Open { name, key, secret, lamport, is_guess: kind == OPEN_GUESS }
+        }
+        ATTACH => Request::Attach { session: fields.field()?, secret: fields.field()? },
+        LOOKUP => Request::Lookup { id: fields.field()?, name: fields.field()?, fresh: fields.field()? },
+        ROOMS => Request::Rooms { id: fields.field()?, after: fields.field()? },
+        OWN_ROOMS => Request::OwnRooms { id: fields.field()? },
+        MARK_READ => Request::Seen { room: fields.field()?, seq: fields.field()? },
+        SEARCH => {
+            let (id, before, words, user, room, since_ms, until_ms) = fields.field()?;
+            Request::Search { id, search: Search { words, user, room, since_ms, until_ms }, before }
+        }
+        WHO => Request::Who { id: fields.field()?, room: fields.field()? },
+        SUBSCRIBE => {
+            let (id, room) = fields.field()?;
+            let from = match fields.field::<u8>()? {
+                0 => StartAt::Position(fields.field()?),
+                1 => StartAt::AfterSeq(fields.field()?),
+                2 => StartAt::Last(fields.field()?),
+                3 if version >= RECORDS_VERSION => StartAt::After(fields.field()?),
+                4 if version >= RECORDS_VERSION => StartAt::Time(fields.field()?),
+                5 if version >= RECORDS_VERSION => StartAt::Ago(fields.field()?),
+                other => return Err(unknown_tag("start", other)),
+            };
+            let until = match fields.field::<u8>()? {
+                0 => StopAt::Forever,
+                1 => StopAt::Now,
+                2 => StopAt::Here,
+                other => return Err(unknown_tag("end", other)),
+            };
+            Request::Subscribe { id, room, from, until }
+        }
+        UNSUBSCRIBE => Request::Unsubscribe { room: fields.field()? },
+        STATUS => Request::Status { id: fields.field()? },
+        PING => Request::Ping { id: fields.field()? },
+        USAGE => Request::Usage { id: fields.field()? },
+        CLUSTER_HISTORY if version >= RECORDS_VERSION => {
+            Request::Past { id: fields.field()?, since_ms: fields.field()? }
+        }
+        TRANSFER_LEADERSHIP if version >= RECORDS_VERSION => {
+            Request::HandOver { id: fields.field()?, to: fields.field()? }
+        }
+        IDENTIFY => Request::Identify { key: fields.field()? },
+        ACCOUNT if version >= RECORDS_VERSION => Request::Account {
+            id: fields.field()?,
+            once: fields.field()?,
+            ask: accounts::read_request(&mut fields)?.into(),
+        },
+        other => return Ok(RequestFrame::Unknown(other)),
+    };
+    fields.end()?;
+    Ok(RequestFrame::Ask(request))
+}
+
+fn unknown_tag(what: &'static str, number: u8) -> Error {
+    Error::Malformed { what: "subscription", why: format!("unknown {what} tag {number}") }
+}

@@ -1,0 +1,409 @@
+//! Encoding of responses and room events. Extensible data (rooms, users, servers) is wrapped in records.
+
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use super::fields::{FieldReader, FieldWriter};
+use super::{RECORDS_VERSION, accounts};
+use crate::model::{
+    Ack, Amendment, ErrorCode, EventKind, Hit, Hits, Notice, Outcome, Response, Role, RoomEvent, RoomInfo,
+    ServerAddress, StatusRow,
+};
+use crate::protocol::wire::{Error, frame};
+use crate::types::{FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, Usage};
+
+const WELCOME: u8 = 0;
+const OPENED: u8 = 1;
+const OPEN_REJECTED: u8 = 2;
+const ACKS: u8 = 3;
+const RESEND: u8 = 4;
+const REDIRECT: u8 = 5;
+const QUORUM: u8 = 6;
+const ROOM: u8 = 7;
+const ROOMS: u8 = 8;
+const WHO: u8 = 9;
+const SUBSCRIBED: u8 = 10;
+const END: u8 = 11;
+const EVENT: u8 = 12;
+const STATUS: u8 = 13;
+const PONG: u8 = 14;
+const REJECTED: u8 = 15;
+const FATAL: u8 = 16;
+const GAP: u8 = 17;
+const USAGE: u8 = 18;
+const ACCOUNT: u8 = 19;
+const FOUND: u8 = 20;
+const CLUSTER_HISTORY: u8 = 21;
+const DONE: u8 = 22;
+
+/// A decoded server frame.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ResponseFrame {
+    /// The first response, with the negotiated protocol version.
+    Welcome(u16, Response),
+    Answer(Response),
+    /// A frame type from a newer version, which the client skips.
+    Unknown(u8),
+}
+
+impl ResponseFrame {
+    /// Returns the response, or `None` if its type is unknown.
+    #[must_use]
+    pub fn into_response(self) -> Option<Response> {
+        match self {
+            ResponseFrame::Welcome(_, response) | ResponseFrame::Answer(response) => Some(response),
+            ResponseFrame::Unknown(_) => None,
+        }
+    }
+}
+
+/// The wire form of an outcome in an acknowledgment.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Outcome")]
+enum OutcomeFields {
+    Posted { room: RoomId, seq: Seq, position: Position, lamport: Lamport, time_ms: u64 },
+    Room { room: RoomId, name: Arc<str>, topic: Arc<str>, position: Position, created: bool },
+    Done,
+    Refused(ErrorCode),
+}
+
+#[derive(Serialize)]
+struct OutcomeOut<'a>(#[serde(with = "OutcomeFields")] &'a Outcome);
+
+#[derive(Deserialize)]
+struct OutcomeIn(#[serde(with = "OutcomeFields")] Outcome);
+
+/// Appends a response frame in the given protocol version.
+pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
+    if let Response::Item(event) = response {
+        return encode_event(version, event, out);
+    }
+    // Version 1 clients get the closest error code that they know.
+    let known = |code: &ErrorCode| if version < RECORDS_VERSION { code.to_legacy() } else { *code };
+    frame::frame(out, |out| {
+        let out = &mut FieldWriter { version, out };
+        match response {
+            Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
+                // Encoded as version 1, because this frame tells the client the negotiated version.
+                let mut first = FieldWriter { version: 1, out: out.out };
+                first.field((WELCOME, version, cluster, server)).records(servers, write_address);
+                first.field((leader, quorum, message_bytes_max));
+                if version >= RECORDS_VERSION && auth.is_some() { out.field(auth) } else { out }
+            }
+            Response::Opened { session, last, name } => out.field((OPENED, session, last, name)),
+            Response::OpenRefused { code, text } => out.field((OPEN_REJECTED, known(code), text)),
+            Response::Acks(acks) => {
+                out.field((ACKS, acks.len() as u64));
+                for Ack { seq, outcome } in acks {
+                    match outcome {
+                        Outcome::Refused(code) => out.field((seq, OutcomeOut(&Outcome::Refused(known(code))))),
+                        outcome => out.field((seq, OutcomeOut(outcome))),
+                    };
+                }
+                out
+            }
+            Response::Resend { from } => out.field((RESEND, from)),
+            Response::Redirect { leader } => out.field(REDIRECT).record(|out| write_address(leader, out)),
+            Response::Quorum { available, leader } => out.field((QUORUM, available, leader)),
+            Response::Room { id, room: info, fresh } => {
+                out.field((ROOM, id, info.is_some()));
+                if let Some(info) = info {
+                    out.record(|out| write_room(info, out));
+                }
+                out.field(fresh)
+            }
+            Response::Rooms { id, rooms, more } => out.field((ROOMS, id)).records(rooms, write_room).field(more),
+            Response::Who { id, users, away } => {
+                out.field((WHO, id)).records(users, write_user);
+                if version >= RECORDS_VERSION { out.records(away, write_user) } else { out }
+            }
+            Response::Found { id, hits } => out.field((FOUND, id, hits.more)).records(&hits.hits, write_hit),
+            Response::Subscribed { id, room, exists, fresh } => out.field((SUBSCRIBED, id, room, exists, fresh)),
+            Response::End { room } => out.field((END, room)),
+            Response::Item(_) => out,
+            Response::Status { id, row, servers, cluster } => out
+                .field((STATUS, id))
+                .record(|out| write_status(row, out))
+                .records(servers, write_address)
+                .field(cluster),
+            Response::Pong { id } => out.field((PONG, id)),
+            Response::Refused { id, code, text } => out.field((REJECTED, id, known(code), text)),
+            Response::Fatal { text } => out.field((FATAL, text)),
+            Response::Gap { room, positions, seqs } => out.field((GAP, room, positions, seqs)),
+            Response::Usage { id, usage } => out.field((USAGE, id, usage)),
+            Response::Past { id, past } => out.field((CLUSTER_HISTORY, id, past)),
+            Response::Done { id } => out.field((DONE, id)),
+            Response::Account { id, told } => {
+                accounts::write_response(told, out.field((ACCOUNT, id)));
+                out
+            }
+        };
+    });
+}
+
+/// Appends an event frame in the given protocol version.
+pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+    if version < RECORDS_VERSION
+        && !matches!(event.what, EventKind::Notice(_))
+        && !VERSION_1_KINDS.contains(&kind_tag(&event.what))
+    {
+        // Version 1 cannot decode this event, so send a gap that only advances the position.
+        let positions = (event.position, event.position);
+        return encode_response(version, &Response::Gap { room: event.room, positions, seqs: (Seq(1), Seq(0)) }, out);
+    }
+    let location = (event.room, event.position, event.seq);
+    let provenance = (event.lamport, event.time_ms, event.session, event.client_seq);
+    let head = (EVENT, location, provenance, &event.user);
+    let kind = kind_tag(&event.what);
+    match &event.what {
+        EventKind::Notice(notice) if version >= RECORDS_VERSION => {
+            let Notice { title, text, link, tags, key, priority } = &**notice;
+            write_frame(version, (head, kind, text, title, link, tags, key, priority), out);
+        }
+        EventKind::Notice(notice) => write_frame(version, (head, 0u8, notice.plain()), out),
+        EventKind::Message(text) | EventKind::Topic(text) | EventKind::Renamed(text) | EventKind::Titled(text) => {
+            write_frame(version, (head, kind, text), out);
+        }
+        EventKind::Created | EventKind::Joined | EventKind::Left => write_frame(version, (head, kind), out),
+        EventKind::Placed(principal, standing) => write_frame(version, (head, kind, principal, standing), out),
+        EventKind::Archived(is_archived) => write_frame(version, (head, kind, is_archived), out),
+        EventKind::Amended(seq, amendment) => write_frame(version, (head, kind, seq, amendment), out),
+    }
+}
+
+fn write_frame(version: u16, fields: impl Serialize, out: &mut Vec<u8>) {
+    frame::frame(out, |out| {
+        FieldWriter { version, out }.field(fields);
+    });
+}
+
+/// The event tags that version 1 supports.
+const VERSION_1_KINDS: std::ops::RangeInclusive<u8> = 0..=5;
+
+/// Returns the wire tag of an event kind.
+fn kind_tag(what: &EventKind<'_>) -> u8 {
+    match what {
+        EventKind::Message(_) => 0,
+        EventKind::Created => 1,
+        EventKind::Joined => 2,
+        EventKind::Left => 3,
+        EventKind::Topic(_) => 4,
+        EventKind::Renamed(_) => 5,
+        EventKind::Notice(_) => 6,
+        EventKind::Placed(..) => 7,
+        EventKind::Titled(_) => 8,
+        EventKind::Archived(_) => 9,
+        EventKind::Amended(..) => 10,
+    }
+}
+
+/// Decodes the body of a response frame. `version` is the connection's protocol version.
+///
+/// # Errors
+/// [`Error::Malformed`].
+pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error> {
+    let mut fields = FieldReader { version, rest: body };
+    let kind: u8 = fields.field()?;
+    let response = match kind {
+        WELCOME => {
+            let mut fields = FieldReader { version: 1, ..fields };
+            let version = fields.field()?;
+            let (cluster, server, servers) = (fields.field()?, fields.field()?, fields.records(read_address)?);
+            let (leader, quorum, message_bytes_max) = fields.field()?;
+            fields.version = version;
+            let auth = if version >= RECORDS_VERSION { fields.field()? } else { None };
+            let welcome = Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth };
+            return Ok(ResponseFrame::Welcome(version, welcome));
+        }
+        OPENED => Response::Opened { session: fields.field()?, last: fields.field()?, name: fields.field()? },
+        OPEN_REJECTED => Response::OpenRefused { code: fields.field()?, text: fields.field()? },
+        ACKS => {
+            let acks: Vec<(_, OutcomeIn)> = fields.field()?;
+            Response::Acks(acks.into_iter().map(|(seq, outcome)| Ack { seq, outcome: outcome.0 }).collect())
+        }
+        RESEND => Response::Resend { from: fields.field()? },
+        REDIRECT => Response::Redirect { leader: fields.record(read_address)? },
+        QUORUM => Response::Quorum { available: fields.field()?, leader: fields.field()? },
+        ROOM => {
+            let (id, exists) = fields.field()?;
+            let room = if exists { Some(fields.record(read_room)?) } else { None };
+            Response::Room { id, room, fresh: fields.field()? }
+        }
+        ROOMS => Response::Rooms { id: fields.field()?, rooms: fields.records(read_room)?, more: fields.field()? },
+        WHO => {
+            let (id, users) = (fields.field()?, fields.records(FieldReader::field)?);
+            let away = if version >= RECORDS_VERSION { fields.records(FieldReader::field)? } else { Vec::new() };
+            Response::Who { id, users, away }
+        }
+        FOUND if version >= RECORDS_VERSION => {
+            let (id, more) = fields.field()?;
+            let hits = fields.records(read_hit)?.into_iter().flatten().collect();
+            Response::Found { id, hits: Hits { hits, more } }
+        }
+        SUBSCRIBED => {
+            let (id, room, exists, fresh) = fields.field()?;
+            Response::Subscribed { id, room, exists, fresh }
+        }
+        END => Response::End { room: fields.field()? },
+        EVENT => read_event(&mut fields)?,
+        STATUS => Response::Status {
+            id: fields.field()?,
+            row: fields.record(read_status)?,
+            servers: fields.records(read_address)?,
+            cluster: fields.field()?,
+        },
+        PONG => Response::Pong { id: fields.field()? },
+        REJECTED => Response::Refused { id: fields.field()?, code: fields.field()?, text: fields.field()? },
+        FATAL => Response::Fatal { text: fields.field()? },
+        GAP => Response::Gap { room: fields.field()?, positions: fields.field()?, seqs: fields.field()? },
+        USAGE => Response::Usage { id: fields.field()?, usage: fields.field::<Usage>()? },
+        CLUSTER_HISTORY if version >= RECORDS_VERSION => Response::Past { id: fields.field()?, past: fields.field()? },
+        DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
+        ACCOUNT if version >= RECORDS_VERSION => {
+            Response::Account { id: fields.field()?, told: accounts::read_response(&mut fields)? }
+        }
+        other if version >= RECORDS_VERSION => return Ok(ResponseFrame::Unknown(other)),
+        other => return Err(Error::Malformed { what: "response", why: format!("unknown type {other}") }),
+    };
+    fields.end()?;
+    Ok(ResponseFrame::Answer(response))
+}
+
+/// Decodes a room event. An unknown kind becomes a gap without messages, which only advances the position.
+fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
+    let (room, position, seq) = fields.field()?;
+    let (lamport, time_ms, session, client_seq) = fields.field()?;
+    let user = Cow::Owned(fields.field()?);
+    let text = |fields: &mut FieldReader<'_>| fields.field().map(Cow::Owned);
+    let what = match fields.field::<u8>()? {
+        0 => EventKind::Message(text(fields)?),
+        1 => EventKind::Created,
+        2 => EventKind::Joined,
+        3 => EventKind::Left,
+        4 => EventKind::Topic(text(fields)?),
+        5 => EventKind::Renamed(text(fields)?),
+        6 if fields.version >= RECORDS_VERSION => {
+            let (body, title, link, tags, key): (String, String, String, String, String) = fields.field()?;
+            let (title, body, link) = (title.into(), body.into(), link.into());
+            let (tags, key, priority) = (tags.into(), key.into(), fields.field()?);
+            EventKind::Notice(Notice { title, text: body, link, tags, key, priority }.into())
+        }
+        7 if fields.version >= RECORDS_VERSION => {
+            let (principal, standing): (String, _) = fields.field()?;
+            EventKind::Placed(principal.into(), standing)
+        }
+        8 if fields.version >= RECORDS_VERSION => EventKind::Titled(text(fields)?),
+        9 if fields.version >= RECORDS_VERSION => EventKind::Archived(fields.field()?),
+        10 if fields.version >= RECORDS_VERSION => {
+            let (seq, amendment): (_, Amendment<'static>) = fields.field()?;
+            EventKind::Amended(seq, amendment.into())
+        }
+        _ if fields.version >= RECORDS_VERSION => {
+            return Ok(Response::Gap { room, positions: (position, position), seqs: (Seq(1), Seq(0)) });
+        }
+        other => return Err(Error::Malformed { what: "event", why: format!("unknown kind {other}") }),
+    };
+    Ok(Response::Item(RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what }))
+}
+
+fn write_user(name: &String, out: &mut FieldWriter<'_>) {
+    out.field(name);
+}
+
+fn write_hit(hit: &Hit, out: &mut FieldWriter<'_>) {
+    let mut event = Vec::new();
+    encode_event(out.version, &hit.item, &mut event);
+    out.field((&hit.room, event.split_off(frame::LENGTH_BYTES)));
+}
+
+/// Decodes a search hit. Returns `None` if its event kind is unknown.
+fn read_hit(fields: &mut FieldReader<'_>) -> Result<Option<Hit>, Error> {
+    let (room, event): (_, Vec<u8>) = fields.field()?;
+    let mut event = FieldReader { version: fields.version, rest: &event };
+    if event.field::<u8>()? != EVENT {
+        return Err(Error::Malformed { what: "response", why: "search hit is not an event".to_string() });
+    }
+    Ok(match read_event(&mut event)? {
+        Response::Item(event) => Some(Hit { room, item: event }),
+        _ => None,
+    })
+}
+
+fn write_address(server: &ServerAddress, out: &mut FieldWriter<'_>) {
+    let ServerAddress { id, address, ring, heartbeat_port } = server;
+    out.field((id, address, ring, heartbeat_port));
+}
+
+fn read_address(fields: &mut FieldReader<'_>) -> Result<ServerAddress, Error> {
+    let (id, address, ring, heartbeat_port) = fields.field()?;
+    Ok(ServerAddress { id, address, ring, heartbeat_port })
+}
+
+fn write_room(info: &RoomInfo, out: &mut FieldWriter<'_>) {
+    let RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread } = info;
+    out.field((room, name, topic, members, position, seq));
+    if out.version >= RECORDS_VERSION {
+        out.field((privacy, is_archived, unread, standing));
+    }
+}
+
+fn read_room(fields: &mut FieldReader<'_>) -> Result<RoomInfo, Error> {
+    let (room, name, topic, members, position, seq) = fields.field()?;
+    let (privacy, is_archived, unread, standing) =
+        if fields.version >= RECORDS_VERSION { fields.field()? } else { Default::default() };
+    Ok(RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread })
+}
+
+fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
+    let role = match row.role {
+        Role::Leader => 0u8,
+        Role::Follower => 1,
+        Role::Candidate => 2,
+        Role::Learner => 3,
+    };
+    out.field((row.id, role, row.leader, row.term, row.ring_position, row.uptime_ms, row.clients, row.messages));
+    out.field((row.commit, row.applied, row.last_log, row.repairing, &row.address));
+    if out.version >= RECORDS_VERSION {
+        out.field((row.level, row.supports, row.serves)).field(row.configured_auth);
+    }
+}
+
+fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
+    let id = fields.field()?;
+    let role = match fields.field::<u8>()? {
+        0 => Role::Leader,
+        1 => Role::Follower,
+        2 => Role::Candidate,
+        3 => Role::Learner,
+        other => return Err(Error::Malformed { what: "status", why: format!("unknown role {other}") }),
+    };
+    let (leader, term, ring_position, uptime_ms, clients, messages): (Option<ServerId>, _, _, _, _, _) =
+        fields.field()?;
+    let (commit, applied, last_log, repairing, address): (_, _, _, bool, _) = fields.field()?;
+    let (level, supports, serves) = match fields.version {
+        RECORDS_VERSION.. => fields.field()?,
+        // Version 1 servers do not send these fields.
+        _ => (FeatureLevel::RELEASED, FeatureLevel::RELEASED, leader.is_some() && !repairing),
+    };
+    let configured_auth = if fields.version >= RECORDS_VERSION { fields.field()? } else { None };
+    Ok(StatusRow {
+        id,
+        role,
+        leader,
+        term,
+        ring_position,
+        uptime_ms,
+        clients,
+        messages,
+        commit,
+        applied,
+        last_log,
+        repairing,
+        address,
+        level,
+        supports,
+        serves,
+        configured_auth,
+    })
+}

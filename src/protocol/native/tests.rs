@@ -1,0 +1,298 @@
+//! Wire format tests for both protocol versions.
+
+use super::*;
+use crate::model::{
+    Ack, ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, EventKind, Notice, Outcome, Request, Response, Role,
+    RoomEvent, RoomInfo, Sample, ServerActivity, ServerAddress, StatusRow,
+};
+use crate::protocol::wire::frame::LENGTH_BYTES;
+use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
+
+fn body(version: u16, response: &Response) -> Vec<u8> {
+    let mut out = Vec::new();
+    encode_response(version, response, &mut out);
+    out.split_off(LENGTH_BYTES)
+}
+
+fn server() -> ServerAddress {
+    ServerAddress { id: ServerId::new("s1").unwrap(), address: "a:1".to_string(), ring: 1, heartbeat_port: 2 }
+}
+
+fn room() -> RoomInfo {
+    let (name, topic) = ("Ops".to_string(), "t".to_string());
+    RoomInfo { room: RoomId(300), name, topic, members: 2, position: Position(7), seq: Seq(5), ..RoomInfo::default() }
+}
+
+fn status() -> StatusRow {
+    StatusRow {
+        id: server().id,
+        role: Role::Learner,
+        leader: Some(server().id),
+        term: 2,
+        ring_position: 3,
+        uptime_ms: 4,
+        clients: 5,
+        messages: 6,
+        commit: 7,
+        applied: 8,
+        last_log: 9,
+        repairing: false,
+        address: "a:1".to_string(),
+        level: FeatureLevel::RELEASED,
+        supports: FeatureLevel::RELEASED,
+        serves: true,
+        configured_auth: None,
+    }
+}
+
+fn event(what: EventKind<'static>) -> Response {
+    Response::Item(RoomEvent {
+        room: RoomId(1),
+        position: Position(300),
+        seq: Seq(3),
+        lamport: Lamport(4),
+        time_ms: 1_790_000_000_000,
+        session: SessionId(7),
+        client_seq: ClientSeq(8),
+        user: "ann".into(),
+        what,
+    })
+}
+
+/// Responses with the golden bytes that the first release's servers send.
+fn golden_responses() -> Vec<(Response, &'static str)> {
+    let posted =
+        Outcome::Posted { room: RoomId(1), seq: Seq(2), position: Position(3), lamport: Lamport(4), time_ms: 300 };
+    let created =
+        Outcome::Room { room: RoomId(1), name: "Ops".into(), topic: "".into(), position: Position(7), created: true };
+    let outcomes = [posted, created, Outcome::Done, Outcome::Refused(ErrorCode::Busy)];
+    let acks = (9..).zip(outcomes).map(|(seq, outcome)| Ack { seq: ClientSeq(seq), outcome }).collect();
+    let (id, code, text) = (5, ErrorCode::Busy, "why".to_string());
+    let leader = Some(server().id);
+    let usage = Usage {
+        user_us: 300,
+        system_us: 2,
+        resident_bytes: 1 << 20,
+        processors: vec![0, 1],
+        processor: 1,
+        turn_most_us: 250,
+        turn_longest_us: 300,
+    };
+    vec![
+        (Response::Opened { session: SessionId(300), last: ClientSeq(7), name: "Ann".into() }, "01fb2c010703416e6e"),
+        (Response::OpenRefused { code, text: text.clone() }, "021203776879"),
+        (Response::Acks(acks), "030409000102 0304fb2c010a 0101034f707300 07010b020c0312"),
+        (Response::Resend { from: ClientSeq(9) }, "0409"),
+        (Response::Redirect { leader: server() }, "05 02733103613a310102"),
+        (Response::Quorum { available: true, leader }, "060101027331"),
+        (Response::Room { id, room: Some(room()), fresh: true }, "070501 fb2c01034f70730174020705 01"),
+        (Response::Room { id, room: None, fresh: false }, "07050000"),
+        (Response::Rooms { id, rooms: vec![room()], more: false }, "080501 fb2c01034f70730174020705 00"),
+        (Response::Who { id, users: vec!["ann".into(), "bob".into()], away: Vec::new() }, "090502 03616e6e 03626f62"),
+        (Response::Subscribed { id, room: RoomId(1), exists: true, fresh: false }, "0a05010100"),
+        (Response::End { room: RoomId(1) }, "0b01"),
+        (event(EventKind::Message("hi".into())), "0c01fb2c010304fd006c50c4a0010000070803616e6e00026869"),
+        (event(EventKind::Created), "0c01fb2c010304fd006c50c4a0010000070803616e6e01"),
+        (event(EventKind::Joined), "0c01fb2c010304fd006c50c4a0010000070803616e6e02"),
+        (event(EventKind::Left), "0c01fb2c010304fd006c50c4a0010000070803616e6e03"),
+        (event(EventKind::Topic("t".into())), "0c01fb2c010304fd006c50c4a0010000070803616e6e040174"),
+        (event(EventKind::Renamed("bob".into())), "0c01fb2c010304fd006c50c4a0010000070803616e6e0503626f62"),
+        (
+            Response::Status { id, row: status(), servers: vec![server()], cluster: "x".into() },
+            "0d05 0273310301027331020304050607080900 03613a31 01 02733103613a310102 0178",
+        ),
+        (Response::Pong { id }, "0e05"),
+        (Response::Refused { id, code, text: text.clone() }, "0f051203776879"),
+        (Response::Fatal { text }, "1003776879"),
+        (
+            Response::Gap { room: RoomId(1), positions: (Position(2), Position(300)), seqs: (Seq(3), Seq(4)) },
+            "110102fb2c010304",
+        ),
+        (Response::Usage { id, usage }, "1205fb2c0102fc0000100002000101fafb2c01"),
+    ]
+}
+
+#[test]
+fn version_1_responses_match_the_golden_bytes() {
+    for (response, golden) in golden_responses() {
+        let golden = golden.replace(' ', "");
+        let body = body(1, &response);
+        assert_eq!(hex::encode(&body), golden, "{response:?}");
+        assert_eq!(decode_response(1, &body), Ok(ResponseFrame::Answer(response)));
+        let longer = [&body[..], &[0]].concat();
+        assert!(decode_response(1, &longer).is_err(), "{golden}");
+    }
+}
+
+#[test]
+fn unknown_types_and_fields_are_skipped() {
+    for (response, _) in golden_responses() {
+        let body = body(2, &response);
+        assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response.clone())));
+        let longer = [&body[..], b"more"].concat();
+        assert_eq!(decode_response(2, &longer), Ok(ResponseFrame::Answer(response)));
+    }
+    assert_eq!(decode_response(2, &[200, 1, 2, 3]), Ok(ResponseFrame::Unknown(200)));
+    assert_eq!(decode_request(2, &[200, 1, 2, 3]), Ok(RequestFrame::Unknown(200)));
+}
+
+#[test]
+fn version_1_receives_notices_as_plain_text() {
+    let notice = Notice {
+        title: "disk".into(),
+        text: "full".into(),
+        link: "l".into(),
+        tags: "a,b".into(),
+        key: "k".into(),
+        priority: 5,
+    };
+    let response = event(EventKind::Notice(notice.into()));
+    let bytes = |version| body(version, &response);
+    let golden =
+        "0c01fb2c010304fd006c50c4a0010000070803616e6e06".to_string() + "0466756c6c046469736b016c03612c62016b05";
+    assert_eq!(hex::encode(bytes(2)), golden);
+    assert_eq!(decode_response(2, &bytes(2)), Ok(ResponseFrame::Answer(response.clone())));
+    let plain = event(EventKind::Message("disk: full l".into()));
+    assert_eq!(decode_response(1, &bytes(1)), Ok(ResponseFrame::Answer(plain)));
+}
+
+#[test]
+fn unknown_fields_in_list_records_are_skipped() {
+    let rooms = Response::Rooms { id: 5, rooms: vec![room(), room()], more: true };
+    let body = body(2, &rooms);
+    // Type, ID and room count, then each room with its length prefix.
+    let (head, records) = body.split_at(3);
+    let length = usize::from(records[0]);
+    let mut longer = head.to_vec();
+    for record in records[..2 * (length + 1)].chunks(length + 1) {
+        longer.push(record[0] + 2);
+        longer.extend_from_slice(&record[1..]);
+        longer.extend_from_slice(&[7, 7]);
+    }
+    longer.push(1);
+    assert_eq!(decode_response(2, &longer), Ok(ResponseFrame::Answer(rooms)));
+}
+
+#[test]
+fn missing_fields_decode_as_zero() {
+    let status = Response::Status { id: 5, row: status(), servers: Vec::new(), cluster: "x".into() };
+    let mut body = body(2, &status);
+    // Remove the row's last four fields: both feature levels, `serves` and the auth setting.
+    let length = usize::from(body[2]);
+    body[2] -= 4;
+    body.drain(3 + length - 4..3 + length);
+    let Ok(ResponseFrame::Answer(Response::Status { row, .. })) = decode_response(2, &body) else { panic!("{body:?}") };
+    assert_eq!((row.level, row.supports, row.serves), (FeatureLevel(0), FeatureLevel(0), false));
+}
+
+#[test]
+fn an_unknown_event_kind_decodes_as_a_gap() {
+    let mut body = body(2, &event(EventKind::Created));
+    *body.last_mut().unwrap() = 99;
+    body.extend_from_slice(b"what it says");
+    let (positions, seqs) = ((Position(300), Position(300)), (Seq(1), Seq(0)));
+    assert_eq!(
+        decode_response(2, &body),
+        Ok(ResponseFrame::Answer(Response::Gap { room: RoomId(1), positions, seqs }))
+    );
+}
+
+#[test]
+fn version_1_receives_the_closest_known_error_code() {
+    let refused = Response::Refused { id: 5, code: ErrorCode::NotYet, text: String::new() };
+    assert_eq!(body(1, &refused), [15, 5, ErrorCode::Malformed.number() as u8, 0]);
+    assert_eq!(body(2, &refused), [15, 5, ErrorCode::NotYet.number() as u8, 0]);
+}
+
+#[test]
+fn hello_and_welcome_negotiate_a_version() {
+    let mut hello = Vec::new();
+    encode_request(&Request::Hello { agent: "x".to_string() }, &mut hello);
+    assert_eq!(hello, b"\x0a\0\0\0\0\xfcSYNC\x01\x02\x01x");
+    // The first release offers the versions (1, 1).
+    let old = b"\0\xfcSYNC\x01\x01\x01x";
+    assert_eq!(decode_request(1, old), Ok(RequestFrame::Hello { version: 1, agent: "x".to_string() }));
+    assert_eq!(
+        decode_request(1, &hello[LENGTH_BYTES..]),
+        Ok(RequestFrame::Hello { version: 2, agent: "x".to_string() })
+    );
+    let welcome = Response::Welcome {
+        cluster: "c".into(),
+        server: server().id,
+        servers: vec![server()],
+        leader: None,
+        quorum: true,
+        message_bytes_max: 300,
+        auth: None,
+    };
+    for version in [1, 2] {
+        let body = body(version, &welcome);
+        assert_eq!(body[..2], [0, version as u8]);
+        assert_eq!(body[2..], *b"\x01c\x02s1\x01\x02s1\x03a:1\x01\x02\0\x01\xfb\x2c\x01");
+        assert_eq!(decode_response(1, &body), Ok(ResponseFrame::Welcome(version, welcome.clone())));
+    }
+}
+
+#[test]
+fn requests_match_the_golden_bytes() {
+    use crate::model::{StartAt, StopAt};
+    let subscribe = |from, until| Request::Subscribe { id: 4, room: RoomId(1), from, until };
+    let requests = [
+        (
+            Request::Open { name: "Ann".into(), key: [1; 32], secret: [2; 16], lamport: Lamport(300), is_guess: false },
+            format!("0103416e6e{}{}fb2c01", "01".repeat(32), "02".repeat(16)),
+        ),
+        (Request::Attach { session: SessionId(7), secret: [2; 16] }, format!("0207{}", "02".repeat(16))),
+        (Request::Lookup { id: 1, name: "ops".into(), fresh: true }, "0401036f707301".into()),
+        (Request::Rooms { id: 2, after: RoomId(0) }, "050200".into()),
+        (Request::Who { id: 3, room: RoomId(1) }, "060301".into()),
+        (subscribe(StartAt::AfterSeq(Seq(300)), StopAt::Now), "07040101fb2c0101".into()),
+        (subscribe(StartAt::Position(Position(9)), StopAt::Forever), "070401000900".into()),
+        (subscribe(StartAt::Last(10), StopAt::Here), "070401020a02".into()),
+        (Request::Unsubscribe { room: RoomId(1) }, "0801".into()),
+        (Request::Status { id: 5 }, "0905".into()),
+        (Request::Ping { id: 5 }, "0a05".into()),
+        (Request::Usage { id: 5 }, "0b05".into()),
+    ];
+    for (request, golden) in requests {
+        let mut out = Vec::new();
+        encode_request(&request, &mut out);
+        let body = &out[LENGTH_BYTES..];
+        assert_eq!(hex::encode(body), golden, "{request:?}");
+        assert_eq!(decode_request(1, body), Ok(RequestFrame::Ask(request.clone())));
+        assert_eq!(decode_request(2, body), Ok(RequestFrame::Ask(request)));
+    }
+}
+
+#[test]
+fn cluster_history_and_leadership_transfer_need_version_2() {
+    let id = server().id;
+    let past = ClusterHistory {
+        now_ms: 300,
+        since_ms: 2,
+        changes: vec![ActivityChange { at_ms: 3, server: id, does: ServerActivity::Silent }],
+        samples: vec![Sample { at_ms: 4, messages_a_minute: 5, write_us: 6 }],
+        events: vec![ClusterEvent { at_ms: 7, server: id, text: "x".into() }],
+        people: 8,
+        disk: (9, 10),
+        heirs: vec![id],
+        goes_back: true,
+    };
+    for (response, golden) in [
+        (Response::Past { id: 5, past }, "1505fb2c01020103027331030104050601070273310178 08090a0102733101"),
+        (Response::Done { id: 5 }, "1605"),
+    ] {
+        let body = body(2, &response);
+        assert_eq!(hex::encode(&body), golden.replace(' ', ""));
+        assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
+    }
+    for request in [Request::Past { id: 5, since_ms: 300 }, Request::HandOver { id: 5, to: id }] {
+        let mut out = Vec::new();
+        encode_request(&request, &mut out);
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]), Ok(RequestFrame::Ask(request)));
+        assert!(
+            matches!(decode_request(1, &out[LENGTH_BYTES..]), Ok(RequestFrame::Unknown(_))),
+            "version 1 must not support this request"
+        );
+    }
+}

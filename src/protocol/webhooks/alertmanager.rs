@@ -1,0 +1,279 @@
+//! Alertmanager webhooks, and the parts that Grafana's format shares. A request describes a group of alerts. Each group
+//! is one notice, which is updated in place from firing to resolved.
+
+use std::collections::BTreeMap;
+
+use super::payload::{first, list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, duration, key, line, link, priority, seconds_between};
+use crate::model::Notice;
+use crate::protocol::json::Json;
+
+/// Maximum alerts listed individually. More would push other messages out of view.
+const ALERTS_SHOWN: usize = 5;
+/// Maximum labels shown per alert, followed by the maximum length of each in bytes.
+const LABELS_SHOWN: usize = 5;
+const LABEL_BYTES_MAX: usize = 80;
+
+/// Human-readable annotations, shortest first.
+const TEXT_ANNOTATIONS: [&str; 4] = ["summary", "title", "description", "message"];
+/// Labels that are shown elsewhere in the notice or say nothing about the problem.
+const HIDDEN: [&str; 3] = ["severity", "grafana_folder", "prometheus"];
+
+/// Converts an alert group into a notice. Returns `None` if the group is empty.
+///
+/// # Errors
+/// Fails if the payload is not an alert group.
+pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+    if !json.get("alerts").is_array() {
+        return Err("missing `alerts` field: expected an Alertmanager webhook payload".to_string());
+    }
+    let group = Group::new(json);
+    Ok((group.count > 0).then(|| group.notice()))
+}
+
+/// The labels or annotations that all alerts have in common. Values other than strings are empty.
+type Common<'a> = BTreeMap<&'a str, &'a str>;
+
+/// Reads the common labels or annotations from the group. If the sender omits that field (Alertmanager never does),
+/// compares the alerts instead.
+fn common<'a>(json: Json<'a>, of_group: &str, of_alert: &str) -> Common<'a> {
+    let (given, alerts) = (json.get(of_group), list(json, "alerts").map(|alert| alert.get(of_alert)));
+    let candidates = if given.is_object() { Some(given) } else { alerts.clone().next() };
+    // Skip nulls. Missing members also read as null, so each would be compared with every alert of a long list.
+    let is_common = |(name, value): &(&str, Json<'a>)| {
+        !value.is_null() && (given.is_object() || alerts.clone().all(|alert| alert.get(name) == *value))
+    };
+    let common = candidates.into_iter().flat_map(Json::members).filter(is_common);
+    common.map(|(name, value)| (name, value.as_str().unwrap_or_default())).collect()
+}
+
+/// Returns the alerts that are resolved, or those that are not.
+fn alerts(json: Json<'_>, resolved: bool) -> impl Iterator<Item = Json<'_>> {
+    let default = text(json, "status");
+    list(json, "alerts").filter(move |alert| {
+        let status = alert.get("status").as_str().filter(|status| !status.is_empty());
+        (status.unwrap_or(default) == "resolved") == resolved
+    })
+}
+
+struct Group<'a> {
+    json: Json<'a>,
+    labels: Common<'a>,
+    annotations: Common<'a>,
+    /// The alerts that the text lists, firing ones first.
+    listed: Vec<Json<'a>>,
+    count: usize,
+    firing: usize,
+    /// The number of alerts that the sender truncated.
+    truncated: usize,
+}
+
+impl<'a> Group<'a> {
+    fn new(json: Json<'a>) -> Group<'a> {
+        Group {
+            json,
+            labels: common(json, "commonLabels", "labels"),
+            annotations: common(json, "commonAnnotations", "annotations"),
+            listed: alerts(json, false).chain(alerts(json, true)).take(ALERTS_SHOWN).collect(),
+            count: list(json, "alerts").count(),
+            firing: alerts(json, false).count(),
+            truncated: usize::try_from(json.get("truncatedAlerts").as_u64().unwrap_or(0)).unwrap_or(usize::MAX),
+        }
+    }
+
+    fn annotation(&self, name: &str) -> &'a str {
+        self.annotations.get(name).copied().unwrap_or_default()
+    }
+
+    fn notice(&self) -> Notice<'static> {
+        let is_firing = self.firing > 0;
+        let severities =
+            alerts(self.json, !is_firing).map(|alert| alert.get("labels").get("severity").as_str().unwrap_or_default());
+        let severity = severities.max_by_key(|severity| priority(severity)).unwrap_or_default();
+        let state = if is_firing { "firing" } else { "resolved" };
+        let priority = if is_firing { priority(severity) } else { priority(severity).min(Notice::DEFAULT_PRIORITY) };
+        let tags =
+            if severity.is_empty() { state.to_string() } else { format!("{state},{}", severity.replace(',', " ")) };
+        // Without a group key, later requests cannot be matched to this group. The organization is included because
+        // Grafana groups in different organizations can have the same key.
+        let group = text(self.json, "groupKey");
+        let key = if group.is_empty() { String::new() } else { key(&["alerts", group, &scalar(self.json, "orgId")]) };
+        Notice {
+            title: self.title().into(),
+            text: self.text().into(),
+            link: self.link().to_string().into(),
+            tags: tags.into(),
+            key: key.into(),
+            priority,
+        }
+    }
+
+    /// Returns a title such as `FIRING: DiskFull (3, 1 resolved)` or `RESOLVED: DiskFull (4), after 12m`.
+    fn title(&self) -> String {
+        let name = self.name();
+        let resolved = self.count - self.firing;
+        // The state of truncated alerts is unknown.
+        let more = if self.truncated > 0 { "+" } else { "" };
+        let count = match (self.firing, resolved) {
+            (1, 0) | (0, 1) if more.is_empty() => String::new(),
+            (firing, 0) => format!(" ({firing}{more})"),
+            (0, resolved) => format!(" ({resolved}{more})"),
+            (firing, resolved) => format!(" ({firing}{more}, {resolved} resolved)"),
+        };
+        if self.firing > 0 {
+            return format!("FIRING: {name}{count}");
+        }
+        let after = self.duration().map(|seconds| format!(", after {}", duration(seconds))).unwrap_or_default();
+        format!("RESOLVED: {name}{count}{after}")
+    }
+
+    /// Returns the display name of the group.
+    fn name(&self) -> String {
+        let common = self.labels.get("alertname").copied().filter(|name| !name.trim().is_empty());
+        let common = common.unwrap_or_else(|| first(self.json, &["groupLabels.alertname"]));
+        if !common.is_empty() {
+            return line(common, LABEL_BYTES_MAX);
+        }
+        // The alerts have different names and are grouped by other labels.
+        let place: Vec<&str> =
+            labels(self.json.get("groupLabels")).map(|(_, value)| value).take(LABELS_SHOWN).collect();
+        match (place.join(" "), self.listed.first().copied().map(|alert| text(alert, "labels.alertname"))) {
+            (place, _) if !place.is_empty() => line(&place, LABEL_BYTES_MAX),
+            (_, Some(name)) if !name.is_empty() => line(name, LABEL_BYTES_MAX),
+            _ => "alert".to_string(),
+        }
+    }
+
+    /// Returns the duration of the longest alert, in seconds.
+    fn duration(&self) -> Option<u64> {
+        list(self.json, "alerts")
+            .filter_map(|alert| seconds_between(alert.get("startsAt").as_str()?, alert.get("endsAt").as_str()?))
+            .filter(|seconds| *seconds > 0)
+            .max()
+    }
+
+    /// Returns the body: what the alerts have in common, then how they differ.
+    fn text(&self) -> String {
+        let mut lines: Vec<String> = Vec::new();
+        for annotation in TEXT_ANNOTATIONS.map(|name| self.annotation(name)) {
+            let annotation = line(annotation, SUMMARY_BYTES_MAX);
+            if !annotation.is_empty() && !lines.iter().any(|existing| existing.contains(&annotation)) {
+                lines.push(annotation);
+            }
+        }
+        let is_single = self.count == 1 && self.truncated == 0;
+        let mut details = self.common_labels(&format!("{} {}", self.name(), lines.join(" ")));
+        details.extend(self.listed.first().copied().filter(|_| is_single).and_then(values));
+        let details = details.join(", ");
+        match lines.last_mut() {
+            Some(last) if !details.is_empty() => *last = format!("{last} ({details})"),
+            None => lines.push(details),
+            _ => {}
+        }
+        lines.extend((!is_single).then(|| self.differences()));
+        let runbook = ["runbook_url", "runbook"].map(|name| self.annotation(name));
+        let runbook = link(runbook.into_iter().find(|runbook| !runbook.trim().is_empty()));
+        lines.extend((self.firing > 0 && !runbook.is_empty()).then(|| format!("runbook: {runbook}")));
+        lines.retain(|line| !line.is_empty());
+        lines.join("\n")
+    }
+
+    /// Returns the common labels that locate the problem: the grouping labels and the instance. If no alert has a
+    /// description, returns all common labels.
+    fn common_labels(&self, existing: &str) -> Vec<String> {
+        let common = self.labels.iter().map(|(name, value)| (*name, *value)).filter(is_shown);
+        let mut annotations = list(self.json, "alerts").flat_map(|alert| alert.get("annotations").members());
+        let lacks_description = annotations
+            .all(|(name, value)| !TEXT_ANNOTATIONS.contains(&name) || value.as_str().is_none_or(str::is_empty));
+        let is_relevant =
+            |name: &str| name == "instance" || lacks_description || !self.json.get("groupLabels").get(name).is_null();
+        format_labels(common.filter(|(name, _)| *name != "alertname" && is_relevant(name)), existing)
+    }
+
+    /// Describes how the alerts differ: one line each if any has its own description, otherwise a single line.
+    fn differences(&self) -> String {
+        let mut has_description = false;
+        let mut alerts: Vec<String> = Vec::new();
+        for (n, alert) in self.listed.iter().copied().enumerate() {
+            let mut own = TEXT_ANNOTATIONS.iter().filter(|name| !self.annotations.contains_key(*name));
+            let own = own.find_map(|name| Some(text(alert.get("annotations"), name)).filter(|own| !own.is_empty()));
+            let own = line(own.unwrap_or_default(), SUMMARY_BYTES_MAX);
+            let mut words =
+                format_labels(labels(alert.get("labels")).filter(|(name, _)| !self.labels.contains_key(name)), &own);
+            words.extend(values(alert));
+            has_description |= !own.is_empty();
+            let colon = if own.is_empty() || words.is_empty() { "" } else { ": " };
+            let state = if n >= self.firing && self.firing > 0 { "resolved: " } else { "" };
+            alerts.push(format!("{state}{}{colon}{own}", words.join(", ")));
+        }
+        let more = (self.count - alerts.len()).saturating_add(self.truncated);
+        alerts.retain(|alert| !alert.is_empty());
+        alerts.extend((more > 0).then(|| format!("and {more} more")));
+        alerts.join(if has_description { "\n" } else { "; " })
+    }
+
+    /// Returns the best link: the panel or dashboard, the generating query, or the sender's UI.
+    fn link(&self) -> &'a str {
+        let pages = ["panelURL", "dashboardURL", "generatorURL"];
+        let of_alert = self.listed.first().copied().map(|alert| pages.map(|page| text(alert, page)));
+        link(of_alert.into_iter().flatten().chain([text(self.json, "externalURL")]))
+    }
+}
+
+/// Returns the labels to display.
+fn labels(labels: Json<'_>) -> impl Iterator<Item = (&str, &str)> {
+    labels.members().map(|(name, value)| (name, value.as_str().unwrap_or_default())).filter(is_shown)
+}
+
+fn is_shown((name, value): &(&str, &str)) -> bool {
+    !value.is_empty() && !name.starts_with("__") && !HIDDEN.contains(name)
+}
+
+/// Formats labels, such as `db1` or `mountpoint=/var`. Omits values that already occur in `existing`.
+fn format_labels<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>, existing: &str) -> Vec<String> {
+    let is_name = |name: &str| matches!(name, "alertname" | "instance");
+    // A value of one or two characters would match almost any text.
+    let mut labels: Vec<(&str, &str)> =
+        labels.filter(|(_, value)| value.len() < 3 || !existing.contains(value)).collect();
+    labels.sort_by_key(|(name, _)| !is_name(name));
+    let shown = labels.into_iter().take(LABELS_SHOWN);
+    shown
+        .map(|(name, value)| {
+            line(&if is_name(name) { value.to_string() } else { format!("{name}={value}") }, LABEL_BYTES_MAX)
+        })
+        .collect()
+}
+
+/// Formats Grafana's measured values, such as `B=93.25`. Omits boolean expressions (0 or 1), which add nothing.
+fn values(alert: Json<'_>) -> Option<String> {
+    let values = alert.get("values").members().filter_map(|(name, value)| Some((name, value.as_f64()?)));
+    let shown: Vec<String> = values
+        .filter(|(_, value)| *value != 0.0 && *value != 1.0)
+        .take(LABELS_SHOWN)
+        .map(|(name, value)| format!("{}={}", line(name, LABEL_BYTES_MAX), rounded(value)))
+        .collect();
+    (!shown.is_empty()).then(|| shown.join(", "))
+}
+
+/// Rounds to four significant digits, keeping the integer part: 0.004123, 93.25, 14151.
+fn rounded(value: f64) -> f64 {
+    let places = (3.0 - value.abs().log10().floor()).clamp(0.0, 12.0);
+    let scale = 10_f64.powf(places);
+    (value * scale).round() / scale
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn null_labels_are_not_compared_across_alerts() {
+        let alerts = [json!({"labels": {"a": null, "b": "x", "c": "y"}}), json!({"labels": {"b": "x"}}), json!(0)];
+        let parse =
+            |alerts: &[_]| super::super::payload::parse(json!({"alerts": alerts}).to_string().as_bytes()).unwrap();
+        assert_eq!(common(parse(&alerts[..2]).root(), "commonLabels", "labels"), [("b", "x")].into());
+        assert!(common(parse(&alerts).root(), "commonLabels", "labels").is_empty());
+    }
+}

@@ -1,0 +1,270 @@
+//! GitHub webhooks, which Gitea and Forgejo also send. The simplest setting is "send me everything", so events that a
+//! team would consider noise are filtered out here.
+
+use super::code_host::{Build, Push, activity, excerpt, newest, subject};
+use super::payload::{at, first, list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, key, line, priority, seconds_between};
+use crate::model::Notice;
+use crate::protocol::json::Json;
+
+/// Converts an event into a notice. Returns `None` if it is filtered out.
+///
+/// # Errors
+/// Fails if the request is not a GitHub event.
+pub fn read(event: &str, json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+    if event.is_empty() {
+        return Err("missing `X-GitHub-Event` header: expected a GitHub webhook".to_string());
+    }
+    if event != "ping"
+        && !["repository", "organization", "sender", "action"].iter().any(|name| !json.get(name).is_null())
+    {
+        return Err(format!("missing `repository` field: expected a GitHub `{}` event", line(event, 40)));
+    }
+    let place = first(json, &["repository.full_name", "organization.login"]);
+    Ok(GithubEvent { json, place, who: text(json, "sender.login"), action: text(json, "action") }.notice(event))
+}
+
+struct GithubEvent<'a> {
+    json: Json<'a>,
+    place: &'a str,
+    who: &'a str,
+    action: &'a str,
+}
+
+impl GithubEvent<'_> {
+    fn notice(&self, event: &str) -> Option<Notice<'static>> {
+        match event {
+            "push" => self.push(),
+            "pull_request" => self.pull_request(),
+            "issues" => self.issue(),
+            "issue_comment" => self.comment("issue", "#"),
+            "discussion_comment" => self.comment("discussion", "#"),
+            "commit_comment" => self.comment("comment", ""),
+            "pull_request_review" => self.review(),
+            "discussion" if self.action == "created" => {
+                Some(self.activity_on("opened discussion", "discussion", &excerpt(text(self.json, "discussion.body"))))
+            }
+            "release" => self.release(),
+            "workflow_run" => self.workflow_run(),
+            "check_run" => self.check("check_run"),
+            "check_suite" => self.check("check_suite"),
+            "status" => self.status(),
+            "deployment_status" => self.deployment(),
+            "dependabot_alert" | "code_scanning_alert" | "secret_scanning_alert" => self.security_alert(event),
+            // `create` and `delete` are covered by the push, `workflow_job` by its run, and
+            // `pull_request_review_comment` by its review. Stars, forks, labels, milestones and settings only interest
+            // maintainers. Unknown events are ignored too.
+            _ => None,
+        }
+    }
+
+    /// Builds a notice about an action on the payload member named `object`.
+    fn activity_on(&self, verb: &str, object: &str, body: &str) -> Notice<'static> {
+        let object = self.json.get(object);
+        let subject = subject("#", &scalar(object, "number"), text(object, "title"));
+        activity(self.place, self.who, &format!("{verb} {subject}"), body.to_string(), text(object, "html_url"))
+    }
+
+    fn push(&self) -> Option<Notice<'static>> {
+        let commits = list(self.json, "commits");
+        let is = |name: &str| self.json.get(name) == true;
+        let push = Push {
+            place: self.place,
+            who: first(self.json, &["sender.login", "pusher.name"]),
+            reference: text(self.json, "ref"),
+            is_deleted: is("deleted") || is_null_hash(text(self.json, "after")),
+            is_forced: is("forced"),
+            commits: commits.clone().count(),
+            messages: newest(commits.map(|commit| text(commit, "message"))),
+            link: first(self.json, &["compare", "compare_url", "repository.html_url"]),
+        };
+        push.notice()
+    }
+
+    fn pull_request(&self) -> Option<Notice<'static>> {
+        let is = |name: &str| self.json.get("pull_request").get(name) == true;
+        let body = excerpt(text(self.json, "pull_request.body"));
+        let (verb, body) = match self.action {
+            "opened" if is("draft") => ("opened draft", body),
+            "opened" => ("opened", body),
+            "ready_for_review" => ("asks for a review of", body),
+            "reopened" => ("reopened", String::new()),
+            "closed" if is("merged") => ("merged", String::new()),
+            "closed" => ("closed", String::new()),
+            // Commits, labels, assignments and review requests: GitHub notifies the affected users itself.
+            _ => return None,
+        };
+        Some(self.activity_on(verb, "pull_request", &body))
+    }
+
+    fn issue(&self) -> Option<Notice<'static>> {
+        let body = excerpt(text(self.json, "issue.body"));
+        match self.action {
+            "opened" => Some(self.activity_on("opened", "issue", &body)),
+            "closed" | "reopened" => Some(self.activity_on(self.action, "issue", "")),
+            _ => None,
+        }
+    }
+
+    /// Builds a notice about a new comment on the payload member named `object`. Bot comments are skipped, because they
+    /// repeat build results.
+    fn comment(&self, object: &str, sign: &str) -> Option<Notice<'static>> {
+        if self.action != "created" || text(self.json, "sender.type") == "Bot" {
+            return None;
+        }
+        let object = self.json.get(object);
+        let commit: String = text(object, "commit_id").chars().take(8).collect();
+        let number = if sign.is_empty() { commit } else { scalar(object, "number") };
+        let subject = subject(sign, &number, text(object, "title"));
+        let comment = self.json.get("comment");
+        let body = excerpt(text(comment, "body"));
+        Some(activity(self.place, self.who, &format!("commented on {subject}"), body, text(comment, "html_url")))
+    }
+
+    fn review(&self) -> Option<Notice<'static>> {
+        let body = excerpt(text(self.json, "review.body"));
+        let verb = match text(self.json, "review.state") {
+            _ if self.action != "submitted" => return None,
+            "approved" => "approved",
+            "changes_requested" => "asks for changes to",
+            // A review without a body has only line comments, which concern just the author and the reviewer.
+            "commented" if !body.is_empty() => "reviewed",
+            _ => return None,
+        };
+        let link = text(self.json, "review.html_url").to_string();
+        Some(Notice { link: link.into(), ..self.activity_on(verb, "pull_request", &body) })
+    }
+
+    /// Reports only `published`, because `created`, `released` and `edited` accompany or follow it.
+    fn release(&self) -> Option<Notice<'static>> {
+        let release = self.json.get("release");
+        let (tag, name) = (text(release, "tag_name"), text(release, "name"));
+        let kind = if release.get("prerelease") == true { "pre-release" } else { "release" };
+        let name = if name.contains(tag) { name.to_string() } else { format!("{tag} {name}") };
+        let what = format!("published {kind} {}", name.trim());
+        let body = excerpt(text(release, "body"));
+        (self.action == "published").then(|| activity(self.place, self.who, &what, body, text(release, "html_url")))
+    }
+
+    fn workflow_run(&self) -> Option<Notice<'static>> {
+        let run = self.json.get("workflow_run");
+        let is_completed = self.action == "completed";
+        let branch = text(run, "head_branch");
+        let build = Build {
+            place: self.place,
+            name: first(self.json, &["workflow_run.name", "workflow.name", "workflow_run.path"]),
+            branch,
+            state: state(run),
+            seconds: seconds_between(text(run, "run_started_at"), text(run, "updated_at")).filter(|_| is_completed),
+            text: line(first(run, &["display_title", "head_commit.message"]), SUMMARY_BYTES_MAX),
+            link: text(run, "html_url"),
+            key: self.key("run", &scalar(run, "id")),
+            is_shared: self.is_main(branch),
+        };
+        build.notice()
+    }
+
+    /// Reports a third-party check. GitHub Actions also sends these, but its `workflow_run` has more detail.
+    fn check(&self, kind: &str) -> Option<Notice<'static>> {
+        let check = self.json.get(kind);
+        if text(check, "app.slug") == "github-actions" {
+            return None;
+        }
+        let branch = first(check, &["head_branch", "check_suite.head_branch"]);
+        let build = Build {
+            place: self.place,
+            name: first(check, &["name", "app.name"]),
+            branch,
+            state: state(check),
+            seconds: seconds_between(text(check, "started_at"), text(check, "completed_at")),
+            text: line(first(check, &["output.title", "head_commit.message"]), SUMMARY_BYTES_MAX),
+            link: first(check, &["details_url", "html_url"]),
+            key: self.key(kind, &scalar(check, "id")),
+            is_shared: self.is_main(branch),
+        };
+        build.notice()
+    }
+
+    /// Reports a legacy commit status, as one notice per context and commit.
+    fn status(&self) -> Option<Notice<'static>> {
+        let context = text(self.json, "context");
+        let branch = list(self.json, "branches").next().map(|branch| text(branch, "name")).unwrap_or_default();
+        let build = Build {
+            place: self.place,
+            name: context,
+            branch,
+            state: match text(self.json, "state") {
+                "pending" => "running",
+                state => state,
+            },
+            text: line(text(self.json, "description"), SUMMARY_BYTES_MAX),
+            link: first(self.json, &["target_url", "commit.html_url"]),
+            key: self.key(context, text(self.json, "sha")),
+            is_shared: self.is_main(branch),
+            ..Build::default()
+        };
+        build.notice()
+    }
+
+    fn deployment(&self) -> Option<Notice<'static>> {
+        let status = self.json.get("deployment_status");
+        let environment = first(self.json, &["deployment_status.environment", "deployment.environment"]);
+        let build = Build {
+            place: self.place,
+            name: &format!("deployment to {}", line(environment, 80)),
+            state: text(status, "state"),
+            text: line(
+                first(self.json, &["deployment_status.description", "deployment.description"]),
+                SUMMARY_BYTES_MAX,
+            ),
+            link: first(status, &["environment_url", "target_url", "log_url"]),
+            key: self.key("deployment", &scalar(self.json, "deployment.id")),
+            is_shared: environment.to_ascii_lowercase().starts_with("prod"),
+            ..Build::default()
+        };
+        build.notice()
+    }
+
+    /// Reports a security alert about the code or its dependencies.
+    fn security_alert(&self, event: &str) -> Option<Notice<'static>> {
+        if !matches!(self.action, "created" | "reopened") {
+            return None;
+        }
+        let alert = self.json.get("alert");
+        let what =
+            first(alert, &["security_advisory.summary", "rule.description", "secret_type_display_name", "secret_type"]);
+        let severity = first(alert, &["security_advisory.severity", "rule.security_severity_level", "rule.severity"]);
+        Some(Notice {
+            title: format!("{}: {}: {what}", self.place, event.replace('_', " ")).into(),
+            text: line(
+                first(alert, &["dependency.package.name", "most_recent_instance.location.path"]),
+                SUMMARY_BYTES_MAX,
+            )
+            .into(),
+            link: first(self.json, &["alert.html_url", "repository.html_url"]).to_string().into(),
+            tags: severity.replace(',', " ").into(),
+            // High priority, but not enough to page anyone.
+            priority: if severity.is_empty() { 4 } else { priority(severity).min(4) },
+            ..Notice::default()
+        })
+    }
+
+    /// Returns true for the default branch.
+    fn is_main(&self, branch: &str) -> bool {
+        !branch.is_empty() && branch == text(self.json, "repository.default_branch")
+    }
+
+    fn key(&self, kind: &str, id: &str) -> String {
+        key(&["github", text(self.json, "repository.html_url"), kind, id])
+    }
+}
+
+/// Returns the run's conclusion, or its status if it has not finished.
+fn state(run: Json<'_>) -> &str {
+    if at(run, "conclusion").as_str().is_some() { text(run, "conclusion") } else { text(run, "status") }
+}
+
+/// Returns true for the all-zero hash, which means no commit.
+pub fn is_null_hash(hash: &str) -> bool {
+    !hash.is_empty() && hash.bytes().all(|digit| digit == b'0')
+}

@@ -1,0 +1,244 @@
+//! GitLab webhooks. Each event type is enabled explicitly in GitLab, so almost all are posted, if only as one short
+//! line.
+
+use super::code_host::{Build, Push, activity, excerpt, newest, subject};
+use super::github::is_null_hash;
+use super::payload::{first, list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, key, line};
+use crate::model::Notice;
+use crate::protocol::json::Json;
+
+/// Maximum failed jobs listed for a pipeline.
+const JOBS_SHOWN: usize = 5;
+
+/// Converts an event into a notice. Returns `None` if it is filtered out.
+///
+/// # Errors
+/// Fails if the payload is not a GitLab event.
+pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+    let kind = first(json, &["object_kind", "event_name"]);
+    if kind.is_empty() {
+        return Err("missing `object_kind` or `event_name` field: expected a GitLab webhook payload".to_string());
+    }
+    let place = first(json, &["project.path_with_namespace", "project_name", "group.full_path", "group_path"]);
+    let who = first(json, &["user.username", "user_username", "user.name", "user_name"]);
+    Ok(GitlabEvent { json, kind, place, who, action: first(json, &["object_attributes.action", "action"]) }.notice())
+}
+
+struct GitlabEvent<'a> {
+    json: Json<'a>,
+    kind: &'a str,
+    place: &'a str,
+    who: &'a str,
+    action: &'a str,
+}
+
+impl GitlabEvent<'_> {
+    fn notice(&self) -> Option<Notice<'static>> {
+        match self.kind {
+            "push" | "tag_push" => self.push(),
+            "merge_request" => self.merge_request(),
+            "issue" | "work_item" => self.issue(),
+            "note" => self.note(),
+            "pipeline" => self.pipeline(),
+            "build" => self.job(),
+            "deployment" => self.deployment(),
+            "release" => self.release(),
+            // Reactions only interest the author.
+            "emoji" => None,
+            _ => Some(self.other()),
+        }
+    }
+
+    /// Builds a notice about an action on the event's merge request or issue.
+    fn activity_on(&self, verb: &str, sign: &str, body: &str) -> Notice<'static> {
+        let object = self.json.get("object_attributes");
+        let subject = subject(sign, &scalar(object, "iid"), text(object, "title"));
+        activity(self.place, self.who, &format!("{verb} {subject}"), body.to_string(), text(object, "url"))
+    }
+
+    fn push(&self) -> Option<Notice<'static>> {
+        let (before, after) = (text(self.json, "before"), text(self.json, "after"));
+        let project = text(self.json, "project.web_url");
+        let reference = text(self.json, "ref");
+        let name = reference.splitn(3, '/').last().unwrap_or_default();
+        let link = if is_null_hash(before) || is_null_hash(after) || before.is_empty() {
+            format!("{project}/-/commits/{name}")
+        } else {
+            format!("{project}/-/compare/{before}...{after}")
+        };
+        let commits = list(self.json, "commits");
+        // The list is truncated at twenty commits.
+        let count = self.json.get("total_commits_count").as_u64().and_then(|count| usize::try_from(count).ok());
+        let push = Push {
+            place: self.place,
+            who: self.who,
+            reference,
+            is_deleted: is_null_hash(after),
+            // GitLab does not report this.
+            is_forced: false,
+            commits: count.unwrap_or(commits.clone().count()),
+            messages: newest(commits.map(|commit| text(commit, "message"))),
+            link: if is_null_hash(after) { project } else { &link },
+        };
+        push.notice()
+    }
+
+    fn merge_request(&self) -> Option<Notice<'static>> {
+        let body = excerpt(text(self.json, "object_attributes.description"));
+        let is_ready = self.json.get("changes").get("draft").get("previous") == true
+            && self.json.get("changes").get("draft").get("current") == false;
+        let (verb, body) = match self.action {
+            "open" if self.json.get("object_attributes").get("draft") == true => ("opened draft", body),
+            "open" => ("opened", body),
+            "update" if is_ready => ("asks for a review of", body),
+            "reopen" => ("reopened", String::new()),
+            "merge" => ("merged", String::new()),
+            "close" => ("closed", String::new()),
+            // One of several approvals, or the final one.
+            "approval" | "approved" => ("approved", String::new()),
+            "unapproval" | "unapproved" => ("took back the approval of", String::new()),
+            // Commits, labels and assignments.
+            _ => return None,
+        };
+        Some(self.activity_on(verb, "!", &body))
+    }
+
+    fn issue(&self) -> Option<Notice<'static>> {
+        let body = excerpt(text(self.json, "object_attributes.description"));
+        match self.action {
+            "open" => Some(self.activity_on("opened", "#", &body)),
+            "close" => Some(self.activity_on("closed", "#", "")),
+            "reopen" => Some(self.activity_on("reopened", "#", "")),
+            _ => None,
+        }
+    }
+
+    /// Reports a comment. System notes are skipped, because they repeat other events.
+    fn note(&self) -> Option<Notice<'static>> {
+        let note = self.json.get("object_attributes");
+        if self.action == "update" || note.get("system") == true {
+            return None;
+        }
+        let commit: String = text(self.json, "commit.id").chars().take(8).collect();
+        let titled = |sign: &str, object: &str| {
+            let object = self.json.get(object);
+            subject(sign, &first_scalar(object, &["iid", "id"]), text(object, "title"))
+        };
+        let subject = match text(note, "noteable_type") {
+            "MergeRequest" => titled("!", "merge_request"),
+            "Issue" => titled("#", "issue"),
+            "Snippet" => titled("$", "snippet"),
+            _ => commit,
+        };
+        let body = excerpt(text(note, "note"));
+        Some(activity(self.place, self.who, &format!("commented on {subject}"), body, text(note, "url")))
+    }
+
+    fn pipeline(&self) -> Option<Notice<'static>> {
+        let pipeline = self.json.get("object_attributes");
+        let (id, branch) = (scalar(pipeline, "id"), text(pipeline, "ref"));
+        let has_failed = |job: &Json<'_>| text(*job, "status") == "failed" && job.get("allow_failure") != true;
+        let failed = list(self.json, "builds").filter(has_failed).take(JOBS_SHOWN);
+        let failed: Vec<String> = failed.map(|job| line(text(job, "name"), 80)).collect();
+        let commit = text(self.json, "commit.message").trim().lines().next().unwrap_or_default();
+        let mut body = vec![line(commit, SUMMARY_BYTES_MAX)];
+        body.extend((!failed.is_empty()).then(|| format!("failed: {}", failed.join(", "))));
+        body.retain(|body| !body.is_empty());
+        let page = format!("{}/-/pipelines/{id}", text(self.json, "project.web_url"));
+        let build = Build {
+            place: self.place,
+            name: "pipeline",
+            branch,
+            state: text(pipeline, "status"),
+            seconds: seconds(pipeline.get("duration")),
+            text: body.join("\n"),
+            link: Some(text(pipeline, "url")).filter(|url| !url.is_empty()).unwrap_or(&page),
+            key: self.key("pipeline", &id),
+            is_shared: pipeline.get("tag") == true || self.is_main(branch),
+        };
+        build.notice()
+    }
+
+    /// Reports a job. A retry updates the same notice.
+    fn job(&self) -> Option<Notice<'static>> {
+        let (name, branch) = (text(self.json, "build_name"), text(self.json, "ref"));
+        let is_needed = self.json.get("build_allow_failure") != true;
+        let page = format!("{}/-/jobs/{}", text(self.json, "project.web_url"), scalar(self.json, "build_id"));
+        let build = Build {
+            place: self.place,
+            name: &format!("job {}", line(name, 80)),
+            branch,
+            state: text(self.json, "build_status"),
+            seconds: seconds(self.json.get("build_duration")),
+            text: line(text(self.json, "commit.message"), SUMMARY_BYTES_MAX),
+            link: &page,
+            key: self.key(name, &scalar(self.json, "pipeline_id")),
+            is_shared: is_needed && self.is_main(branch),
+        };
+        build.notice()
+    }
+
+    fn deployment(&self) -> Option<Notice<'static>> {
+        let environment = text(self.json, "environment");
+        let build = Build {
+            place: self.place,
+            name: &format!("deployment to {}", line(environment, 80)),
+            state: text(self.json, "status"),
+            text: line(text(self.json, "commit_title"), SUMMARY_BYTES_MAX),
+            link: first(self.json, &["deployable_url", "environment_external_url", "commit_url"]),
+            key: self.key("deployment", &scalar(self.json, "deployment_id")),
+            is_shared: text(self.json, "environment_tier") == "production",
+            ..Build::default()
+        };
+        build.notice()
+    }
+
+    fn release(&self) -> Option<Notice<'static>> {
+        let who = first(self.json, &["commit.author.name"]);
+        let what = format!("published release {}", first(self.json, &["name", "tag"]));
+        let body = excerpt(text(self.json, "description"));
+        (self.action == "create").then(|| activity(self.place, who, &what, body, text(self.json, "url")))
+    }
+
+    /// Reports events without a dedicated format: wiki pages, milestones, feature flags, expiring tokens,
+    /// vulnerabilities and members.
+    fn other(&self) -> Notice<'static> {
+        let object = match self.json.get("object_attributes") {
+            object if object.is_null() => self.json,
+            object => object,
+        };
+        let details = ["action", "state", "active", "severity", "expires_at", "group_access"];
+        let details =
+            details.map(|name| (name, scalar(object, name))).into_iter().filter(|(_, value)| !value.is_empty());
+        let details: Vec<String> = details.map(|(name, value)| format!("{name}={}", line(&value, 80))).collect();
+        let place = if self.place.is_empty() { "GitLab" } else { self.place };
+        let name = first(object, &["title", "name", "user_username", "username", "full_path", "path_with_namespace"]);
+        Notice {
+            title: format!("{place}: {} {name}", self.kind.replace('_', " ")).into(),
+            text: details.join(", ").into(),
+            link: first(self.json, &["object_attributes.url", "project.web_url"]).to_string().into(),
+            ..Notice::default()
+        }
+    }
+
+    /// Returns true for the default branch.
+    fn is_main(&self, branch: &str) -> bool {
+        !branch.is_empty() && branch == text(self.json, "project.default_branch")
+    }
+
+    /// Builds a replacement key. It includes the project URL, because IDs are only unique per GitLab instance.
+    fn key(&self, kind: &str, id: &str) -> String {
+        key(&["gitlab", text(self.json, "project.web_url"), kind, id])
+    }
+}
+
+/// Returns the first of these members that is a number or a nonempty string.
+fn first_scalar(json: Json<'_>, names: &[&str]) -> String {
+    names.iter().map(|name| scalar(json, name)).find(|word| !word.is_empty()).unwrap_or_default()
+}
+
+/// Truncates a duration to whole seconds.
+fn seconds(duration: Json<'_>) -> Option<u64> {
+    duration.as_f64().filter(|seconds| *seconds >= 0.0).map(|seconds| seconds as u64)
+}

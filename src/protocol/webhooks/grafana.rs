@@ -1,0 +1,61 @@
+//! Grafana's webhook contact point. Since version 9, it sends a superset of Alertmanager's format. Legacy alerting sent
+//! one rule per request.
+
+use super::alertmanager;
+use super::payload::{list, scalar, text};
+use super::text::{SUMMARY_BYTES_MAX, key, line, priority};
+use crate::model::Notice;
+use crate::protocol::json::Json;
+
+/// Maximum series shown for a legacy alert.
+const SERIES_SHOWN: usize = 5;
+
+/// Converts a notification into a notice.
+///
+/// # Errors
+/// Fails if the payload is not a Grafana notification.
+pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+    if !json.get("alerts").is_array() {
+        let rule = text(json, "ruleName");
+        if rule.is_empty() {
+            return Err("missing `alerts` or `ruleName` field: expected a Grafana webhook payload".to_string());
+        }
+        return Ok(Some(legacy_notice(json, rule)));
+    }
+    let Some(mut notice) = alertmanager::read(json)? else { return Ok(None) };
+    // Use the title and message only if they are customized. Grafana's default template repeats every label on its own
+    // line.
+    let (title, message) = (text(json, "title").trim(), text(json, "message").trim());
+    if !title.is_empty() && !["[FIRING", "[RESOLVED"].iter().any(|usual| title.starts_with(usual)) {
+        notice.title = title.to_string().into();
+    }
+    if !message.is_empty() && !["**Firing**", "**Resolved**"].iter().any(|usual| message.starts_with(usual)) {
+        notice.text = message.to_string().into();
+    }
+    Ok(Some(notice))
+}
+
+/// Converts a legacy notification (before version 9).
+fn legacy_notice(json: Json<'_>, rule: &str) -> Notice<'static> {
+    let (state, tag) = match text(json, "state") {
+        "ok" => ("RESOLVED".to_string(), "resolved"),
+        "alerting" | "" => ("FIRING".to_string(), "firing"),
+        // `no_data`, `pending`, `paused`.
+        other => (line(other, 20).replace('_', " ").to_uppercase(), ""),
+    };
+    let series = list(json, "evalMatches").take(SERIES_SHOWN).filter(|series| !series.get("metric").is_null());
+    let series: Vec<String> = series
+        .map(|series| line(&format!("{}={}", scalar(series, "metric"), scalar(series, "value")), SUMMARY_BYTES_MAX))
+        .collect();
+    let parts = [text(json, "message").trim().to_string(), series.join(", ")];
+    let parts: Vec<String> = parts.into_iter().filter(|parts| !parts.is_empty()).collect();
+    let severity = priority(text(json, "tags.severity"));
+    Notice {
+        title: format!("{state}: {rule}").into(),
+        text: parts.join("\n").into(),
+        link: text(json, "ruleUrl").to_string().into(),
+        tags: tag.into(),
+        key: key(&["rule", &scalar(json, "orgId"), &scalar(json, "ruleId")]).into(),
+        priority: if tag == "resolved" { severity.min(Notice::DEFAULT_PRIORITY) } else { severity },
+    }
+}

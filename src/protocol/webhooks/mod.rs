@@ -1,0 +1,102 @@
+//! Converts webhooks from monitoring and code hosting services into notices. This module does no I/O and knows nothing
+//! about rooms or connections.
+//!
+//! Each sender has a file that selects what is worth posting. They share [`payload`], which reads untrusted JSON, and
+//! [`text`], which sanitizes and truncates text. GitHub and GitLab also share [`code_host`].
+
+mod alertmanager;
+mod code_host;
+mod github;
+mod gitlab;
+mod grafana;
+mod payload;
+mod slack;
+mod text;
+
+#[cfg(test)]
+mod tests;
+
+use crate::model::Notice;
+
+/// The service that sends a webhook. Its name is the path segment after `/hooks/` and the author of its notices.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum WebhookSender {
+    Alertmanager,
+    Grafana,
+    Github,
+    Gitlab,
+    /// Any sender that uses the format of Slack's incoming webhooks.
+    Slack,
+}
+
+impl WebhookSender {
+    pub const ALL: [WebhookSender; 5] = [
+        WebhookSender::Alertmanager,
+        WebhookSender::Grafana,
+        WebhookSender::Github,
+        WebhookSender::Gitlab,
+        WebhookSender::Slack,
+    ];
+
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            WebhookSender::Alertmanager => "alertmanager",
+            WebhookSender::Grafana => "grafana",
+            WebhookSender::Github => "github",
+            WebhookSender::Gitlab => "gitlab",
+            WebhookSender::Slack => "slack",
+        }
+    }
+}
+
+/// A parsed webhook request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct WebhookDelivery {
+    /// `None` if there is nothing to post, as for a ping.
+    pub notice: Option<Notice<'static>>,
+    /// The idempotency key, which is identical for retries of this delivery and for nothing else.
+    pub once: Option<String>,
+}
+
+/// Parses a webhook request. `header` looks up a header case-insensitively, and `bytes_max` is the message size limit.
+///
+/// # Errors
+/// An error message for the person who configured the webhook.
+pub fn read(
+    sender: WebhookSender,
+    header: &dyn Fn(&str) -> Option<String>,
+    body: &[u8],
+    bytes_max: usize,
+) -> Result<WebhookDelivery, String> {
+    let document = payload::parse(body)?;
+    let json = document.root();
+    let notice = match sender {
+        WebhookSender::Alertmanager => alertmanager::read(json)?,
+        WebhookSender::Grafana => grafana::read(json)?,
+        WebhookSender::Github => github::read(&header("X-GitHub-Event").unwrap_or_default(), json)?,
+        WebhookSender::Gitlab => gitlab::read(json)?,
+        WebhookSender::Slack => Some(slack::read(json)?),
+    };
+    let notice = notice.map(|notice| text::fit(&notice, bytes_max));
+    if notice.as_ref().is_some_and(Notice::is_empty) {
+        return Err("the payload has no displayable content: check the sender's template".to_string());
+    }
+    Ok(WebhookDelivery { notice, once: delivery_id(sender, header, body) })
+}
+
+/// Returns the unique ID of a delivery, if the sender provides one.
+fn delivery_id(sender: WebhookSender, header: &dyn Fn(&str) -> Option<String>, body: &[u8]) -> Option<String> {
+    let named = |name: &str| header(name).filter(|value| !value.is_empty());
+    match sender {
+        WebhookSender::Github => named("X-GitHub-Delivery"),
+        // Before GitLab 17.4, the only ID is shared by all events caused by one request, so combine it with the body.
+        WebhookSender::Gitlab => named("Idempotency-Key").or_else(|| {
+            let event = named("X-Gitlab-Event-UUID")?;
+            Some(text::key(&[&event, &String::from_utf8_lossy(body)]))
+        }),
+        // These resend identical payloads as reminders, which are not retries. The replacement key keeps them to one
+        // line.
+        WebhookSender::Alertmanager | WebhookSender::Grafana | WebhookSender::Slack => None,
+    }
+}

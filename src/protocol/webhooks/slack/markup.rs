@@ -1,0 +1,91 @@
+//! Converts Slack's markup to plain text.
+
+use crate::protocol::json::Json;
+use crate::protocol::webhooks::payload::{first, list, text};
+use crate::protocol::webhooks::text::link;
+
+/// Strips the markup from a text. If `main_link` is empty, the first named link is stored there and only its name is kept in
+/// the text.
+pub fn plain(markup: &str, main_link: &mut String) -> String {
+    let mut plain = String::with_capacity(markup.len());
+    let mut rest = markup;
+    while let Some((before, tail)) = rest.split_once('<') {
+        plain.push_str(before);
+        let Some((inside, tail)) = tail.split_once('>') else {
+            plain.push('<');
+            rest = tail;
+            break;
+        };
+        // A reference cannot contain `<`, so everything before the last one is literal text.
+        let inside = match inside.rsplit_once('<') {
+            Some((text, inside)) => {
+                plain.push('<');
+                plain.push_str(text);
+                inside
+            }
+            None => inside,
+        };
+        append_reference(inside, &mut plain, main_link);
+        rest = tail;
+    }
+    plain.push_str(rest);
+    unescaped(&plain)
+}
+
+/// Appends the plain text of a reference, which is the part between `<` and `>`.
+fn append_reference(inside: &str, plain: &mut String, main_link: &mut String) {
+    let (target, name) = inside.split_once('|').unwrap_or((inside, ""));
+    let is_address = ["http://", "https://", "mailto:", "tel:"].iter().any(|scheme| target.starts_with(scheme));
+    match target.chars().next() {
+        _ if is_address && (name.is_empty() || target.ends_with(name)) => {
+            plain.push_str(target.trim_start_matches("mailto:").trim_start_matches("tel:"));
+        }
+        _ if is_address => {
+            plain.push_str(name);
+            let address = unescaped(target);
+            if main_link.is_empty() {
+                *main_link = link([&*address]).to_string();
+            }
+            if *main_link != address {
+                plain.push_str(&format!(" ({target})"));
+            }
+        }
+        // `<@U1>`, `<#C1|ops>`, `<!here>`, `<!subteam^S1|@ops>`, `<!date^…|today>`.
+        Some(sign @ ('@' | '#' | '!')) => {
+            let label = if name.is_empty() { &target[1..] } else { name };
+            let sign = if sign == '!' { '@' } else { sign };
+            if !label.starts_with(sign) && !target.starts_with("!date") {
+                plain.push(sign);
+            }
+            plain.push_str(label);
+        }
+        // Not a reference: the sender did not escape its angle brackets.
+        _ => plain.push_str(&format!("<{inside}>")),
+    }
+}
+
+fn unescaped(text: &str) -> String {
+    text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
+}
+
+/// Appends the markup of a `rich_text` block or element. The JSON parser's depth limit bounds the recursion.
+pub fn rich(part: Json<'_>, markup: &mut String) {
+    match text(part, "type") {
+        "text" => markup.push_str(text(part, "text")),
+        "link" => markup.push_str(&format!("<{}|{}>", text(part, "url"), text(part, "text"))),
+        "emoji" => markup.push_str(&format!(":{}:", text(part, "name"))),
+        "broadcast" => markup.push_str(&format!("<!{}>", text(part, "range"))),
+        "date" => markup.push_str(text(part, "fallback")),
+        "user" | "usergroup" => markup.push_str(&format!("<@{}>", first(part, &["user_id", "usergroup_id"]))),
+        "channel" => markup.push_str(&format!("<#{}>", text(part, "channel_id"))),
+        kind => {
+            for element in list(part, "elements") {
+                markup.push_str(if kind == "rich_text_list" { "• " } else { "" });
+                rich(element, markup);
+                if kind == "rich_text_list" || kind == "rich_text" && !markup.ends_with('\n') {
+                    markup.push('\n');
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Slack-format payloads as tools and scripts send them.
+
+use super::{Sample, check, notice, render};
+use crate::protocol::webhooks::WebhookSender;
+use serde_json::json;
+
+pub const SLACK: &[Sample] = &[
+    ("", r##"{"text": "backup done"}"##, "backup done"),
+    (
+        "",
+        r##"{"channel": "#ops", "username": "backup", "icon_emoji": ":floppy_disk:", "text": "<!here> <@U1|ann>: 3 &lt; 4 :tada:"}"##,
+        "backup: @here @ann: 3 < 4 :tada:",
+    ),
+    // Alertmanager.
+    (
+        "",
+        r##"{"channel": "#ops", "username": "Alertmanager", "attachments": [{"title": "[FIRING:1] DiskFull (db1 critical)",
+        "title_link": "http://alerts.example.org/#/alerts?receiver=chat", "pretext": "", "text": "", "fallback": "[FIRING:1] DiskFull | http://x",
+        "callback_id": "", "footer": "", "color": "danger", "mrkdwn_in": ["fallback", "pretext", "text"], "fields": [{"title": "Severity",
+        "value": "critical", "short": true}]}]}"##,
+        "! [FIRING:1] DiskFull (db1 critical): Severity: critical <http://alerts.example.org/#/alerts?receiver=chat>",
+    ),
+    // Grafana.
+    (
+        "",
+        r##"{"channel": "ops", "username": "Grafana", "attachments": [{"title": "[RESOLVED] High CPU", "title_link":
+        "https://grafana.example.org/alerting/list", "fallback": "[RESOLVED] High CPU", "footer": "Grafana v12", "color": "#36a64f", "ts": 1}]}"##,
+        "[RESOLVED] High CPU <https://grafana.example.org/alerting/list>",
+    ),
+    // Uptime Kuma.
+    (
+        "",
+        r##"{"text": "Uptime Kuma Alert\n[shop] [🔴 Down] timeout <!channel>", "username": "Kuma", "attachments": [{"color": "#e01e5a", "blocks": [
+        {"type": "header", "text": {"type": "plain_text", "text": "Uptime Kuma Alert"}},
+        {"type": "section", "fields": [{"type": "mrkdwn", "text": "*Message*\n[shop] [🔴 Down] timeout <!channel>"},
+        {"type": "mrkdwn", "text": "*Time (UTC)*\n2026-03-01 10:00:00"}]},
+        {"type": "actions", "elements": [{"type": "button", "text": {"type": "plain_text", "text": "Visit Uptime Kuma"}, "value": "Uptime-Kuma",
+        "url": "https://status.example.org/dashboard/3"}]}]}]}"##,
+        "! Uptime Kuma Alert: [shop] [🔴 Down] timeout @channel\nTime (UTC): 2026-03-01 10:00:00 <https://status.example.org/dashboard/3>",
+    ),
+    // Blocks with a fallback text for notifications.
+    (
+        "",
+        r##"{"text": "New version", "blocks": [{"type": "header", "text": {"type": "plain_text", "text": "Version 2"}}, {"type": "divider"},
+        {"type": "section", "text": {"type": "mrkdwn", "text": "See <https://example.org/v2|the notes> and <https://example.org/faq|questions>"}},
+        {"type": "context", "elements": [{"type": "mrkdwn", "text": "by ann"}, {"type": "image", "image_url": "http://x/"}]},
+        {"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": [{"type": "text", "text": "New:"}]}, {"type":
+        "rich_text_list", "style": "bullet", "elements": [{"type": "rich_text_section", "elements": [{"type": "text", "text": "faster "}, {"type":
+        "emoji", "name": "rocket"}]}, {"type": "rich_text_section", "elements": [{"type": "link", "url": "http://db1/"}]}]}]}]}"##,
+        "Version 2: See the notes and questions (https://example.org/faq)\nby ann\nNew:\n• faster :rocket:\n• http://db1/ \
+         <https://example.org/v2>",
+    ),
+    ("", r##"{"attachments": [{"fallback": "only this", "color": "warning"}]}"##, "only this"),
+];
+
+#[test]
+fn slack_messages_are_rendered_as_plain_text() {
+    check(WebhookSender::Slack, SLACK);
+}
+
+#[test]
+fn form_encoded_payloads_are_accepted() {
+    assert_eq!(render(WebhookSender::Slack, "", "payload=%7B%22text%22%3A%22a+b%22%7D"), "a b");
+    assert_eq!(render(WebhookSender::Slack, "", r#"payload={"text": "1 + 1 & more"}"#), "1 + 1 & more");
+}
+
+#[test]
+fn references_are_resolved_and_other_brackets_preserved() {
+    for (markup, wanted) in [
+        ("a < b and <b>bold</b>", "a < b and <b>bold</b>"),
+        ("if a < 3 see <http://db1/|db1>", "if a < 3 see db1"),
+        (
+            "<mailto:ops@example.org|ops@example.org> <#C1|ops> <!subteam^S1|@team> <!date^1^{date}|today>",
+            "ops@example.org #ops @team today",
+        ),
+        ("<http://example.org|example.org>", "http://example.org"),
+        ("open <", "open <"),
+        ("<>", "<>"),
+        ("&amp;lt;", "&lt;"),
+    ] {
+        assert_eq!(notice(WebhookSender::Slack, "", &json!({"text": markup})).text, wanted, "{markup}");
+    }
+}

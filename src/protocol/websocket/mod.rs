@@ -1,0 +1,69 @@
+//! The WebSocket protocol used by the web UI and by bots: JSON objects with the same sessions, sequence numbers,
+//! positions and permissions as the native protocol. [`asked`] decodes requests and [`told`] encodes responses.
+//!
+//! [`files`] embeds the web UI. Its entry point is `main.js`. `talk/` holds the client state and networking;
+//! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `base/` has DOM, time and storage
+//! utilities.
+
+pub(crate) mod frame;
+pub mod requests;
+pub mod responses;
+
+use crate::model::{Operation, Outcome, Response};
+use crate::protocol::ClientMessage;
+use crate::types::{ClientSeq, SessionId};
+
+/// Timer ticks between keepalives. Proxies drop connections that are idle for a minute.
+const KEEPALIVE_TICKS: u8 = 9;
+
+/// The state of a WebSocket protocol connection.
+#[derive(Clone, Debug, Default)]
+pub struct WebSocketState {
+    /// The session, which is added to every operation together with `name`.
+    session: SessionId,
+    name: Box<str>,
+    /// A pending rename: its sequence number and the name that applies to later operations.
+    pending_rename: Option<(ClientSeq, Box<str>)>,
+    ticks: u8,
+}
+
+impl WebSocketState {
+    /// Updates the session and name from a response.
+    pub fn on_response(&mut self, response: &Response) {
+        match response {
+            Response::Opened { session, name, .. } => {
+                (self.session, self.name, self.pending_rename) = (*session, name.as_str().into(), None);
+            }
+            Response::Acks(acks) => {
+                let Some((seq, _)) = &self.pending_rename else { return };
+                let Some(ack) = acks.iter().find(|ack| ack.seq == *seq) else { return };
+                let is_rejected = matches!(ack.outcome, Outcome::Refused(_));
+                if let Some((_, name)) = self.pending_rename.take().filter(|_| !is_rejected) {
+                    self.name = name;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Records a pending rename.
+    pub fn on_request(&mut self, message: &ClientMessage<'_>) {
+        if let ClientMessage::Act(operation, _) = message
+            && let Operation::Rename { name } = &operation.act
+        {
+            self.pending_rename = Some((operation.head.seq, (&*name.shown).into()));
+        }
+    }
+
+    /// Returns the username for the operation with this sequence number.
+    fn name_at(&self, seq: ClientSeq) -> &str {
+        let pending_rename = self.pending_rename.as_ref().filter(|(rename_seq, _)| seq > *rename_seq);
+        pending_rename.map_or(&self.name, |(_, name)| name)
+    }
+
+    /// Counts a timer tick. Returns true if a keepalive is due.
+    pub fn keepalive_tick(&mut self) -> bool {
+        self.ticks = if self.ticks == KEEPALIVE_TICKS { 1 } else { self.ticks + 1 };
+        self.ticks == KEEPALIVE_TICKS
+    }
+}

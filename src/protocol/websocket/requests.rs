@@ -1,0 +1,340 @@
+//! Decodes requests of the WebSocket protocol.
+
+use std::borrow::Cow;
+
+use serde::Deserialize;
+
+use super::WebSocketState;
+use crate::limits;
+use crate::model::{
+    AccountRequest, AdminRequest, Amendment, KeySecret, KeySpec, Name, Operation, OperationHeader, Request, RoomChange,
+    RoomRole, Search, SecretString, SequencedOperation, StartAt, StopAt,
+};
+use crate::protocol::ClientMessage;
+use crate::protocol::json::{Document, nodes_at_most};
+use crate::protocol::wire::command;
+use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
+
+/// A client request, tagged by `type`.
+#[derive(Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum WebSocketRequest {
+    Open {
+        name: String,
+        key: String,
+        secret: String,
+        #[serde(default)]
+        guess: bool,
+    },
+    Attach {
+        session: SessionId,
+        secret: String,
+    },
+    Identify {
+        key: String,
+    },
+    Login(Credentials),
+    Register(Credentials),
+    /// Queries the account that this connection is authenticated as.
+    Whoami {
+        id: u64,
+    },
+    Logout {
+        id: u64,
+        once: u64,
+    },
+    Password {
+        id: u64,
+        once: u64,
+        old: SecretString,
+        new: SecretString,
+    },
+    /// Creates an invitation. Anyone with the code can register.
+    Invite {
+        id: u64,
+        once: u64,
+        code: SecretString,
+        uses: u32,
+        /// Expiry as Unix time in milliseconds.
+        until: u64,
+    },
+    Act {
+        n: ClientSeq,
+        /// The lowest sequence number whose outcome the client has not received.
+        oldest: ClientSeq,
+        act: WebSocketOperation,
+    },
+    Lookup {
+        id: u64,
+        name: String,
+    },
+    Rooms {
+        id: u64,
+        #[serde(default)]
+        after: RoomId,
+    },
+    OwnRooms {
+        id: u64,
+    },
+    Who {
+        id: u64,
+        room: RoomId,
+    },
+    Subscribe {
+        id: u64,
+        room: RoomId,
+        from: SubscribeFrom,
+    },
+    Unsubscribe {
+        room: RoomId,
+    },
+    Seen {
+        room: RoomId,
+        seq: Seq,
+    },
+    Search {
+        id: u64,
+        #[serde(default)]
+        words: Vec<String>,
+        user: Option<String>,
+        room: Option<String>,
+        #[serde(default)]
+        since: u64,
+        until: Option<u64>,
+        before: Option<Lamport>,
+    },
+    Status {
+        id: u64,
+    },
+    Past {
+        id: u64,
+        #[serde(default)]
+        since: u64,
+    },
+    HandOver {
+        id: u64,
+        to: ServerId,
+    },
+    Ping {
+        id: u64,
+    },
+}
+
+#[derive(Deserialize)]
+struct Credentials {
+    id: u64,
+    /// A random idempotency key.
+    once: u64,
+    name: String,
+    password: SecretString,
+    /// The login key that will authenticate as the account.
+    key: String,
+    #[serde(default)]
+    label: String,
+    #[serde(default)]
+    invitation: SecretString,
+}
+
+/// The start of a subscription.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum SubscribeFrom {
+    Position(Position),
+    After(Seq),
+    Last(u32),
+    Time(u64),
+}
+
+/// An operation within a session.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum WebSocketOperation {
+    Post { room: RoomId, text: String },
+    Create { room: String, reuse_name: Option<bool> },
+    Join { room: String },
+    Leave { room: RoomId },
+    Topic { room: RoomId, text: String },
+    Rename { name: String },
+    Gather { name: Option<String>, people: Vec<String> },
+    Place { room: RoomId, person: String, standing: Option<String> },
+    Title { room: RoomId, name: String },
+    Archive { room: RoomId, on: bool },
+    Remove { room: RoomId },
+    Edit { room: RoomId, seq: Seq, text: String },
+    Delete { room: RoomId, seq: Seq },
+    React { room: RoomId, seq: Seq, sign: String, on: bool },
+    Take { room: RoomId, seq: Seq },
+    Settle { room: RoomId, seq: Seq },
+    Close,
+}
+
+impl WebSocketOperation {
+    fn into_operation(self) -> Result<Operation<'static>, String> {
+        let name = |text: String| Name::from(text.as_str());
+        let amend = |room, seq, amendment| Operation::Amend { room, seq, amendment };
+        Ok(match self {
+            WebSocketOperation::Post { room, text } => Operation::Post { room, text: text.into(), dedup: None },
+            WebSocketOperation::Create { room, reuse_name } => {
+                Operation::Create { room: name(room), or_find: reuse_name != Some(true) }
+            }
+            WebSocketOperation::Join { room } => Operation::Join { room: name(room) },
+            WebSocketOperation::Leave { room } => Operation::Leave { room },
+            WebSocketOperation::Topic { room, text } => Operation::Topic { room, text: text.into() },
+            WebSocketOperation::Rename { name: new } => Operation::Rename { name: name(new) },
+            WebSocketOperation::Gather { name: room_name, people } => {
+                Operation::Gather { name: room_name.map(name), people: people.into_iter().map(name).collect() }
+            }
+            WebSocketOperation::Place { room, person: principal, standing } => {
+                let named =
+                    |text: String| RoomRole::from_name(&text).ok_or_else(|| format!("unknown room role {text:?}"));
+                Operation::Place { room, person: name(principal), standing: standing.map(named).transpose()? }
+            }
+            WebSocketOperation::Title { room, name: title } => {
+                Operation::Change { room, change: RoomChange::Name(name(title)) }
+            }
+            WebSocketOperation::Archive { room, on } => Operation::Change { room, change: RoomChange::Archived(on) },
+            WebSocketOperation::Remove { room } => Operation::Change { room, change: RoomChange::Deleted },
+            WebSocketOperation::Edit { room, seq, text } => amend(room, seq, Amendment::Text(text.into())),
+            WebSocketOperation::Delete { room, seq } => amend(room, seq, Amendment::Deleted),
+            WebSocketOperation::React { room, seq, sign, on } => amend(room, seq, Amendment::Reaction(sign.into(), on)),
+            WebSocketOperation::Take { room, seq } => amend(room, seq, Amendment::Taken),
+            WebSocketOperation::Settle { room, seq } => amend(room, seq, Amendment::Settled),
+            WebSocketOperation::Close => Operation::Close,
+        })
+    }
+}
+
+/// Decodes one request.
+///
+/// # Errors
+/// A description of why the request is invalid.
+pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'static>, String> {
+    // To find the `type`, serde buffers all values, including those of unknown fields.
+    if nodes_at_most(bytes) > limits::WEBSOCKET_VALUES_MAX {
+        Document::parse(bytes, limits::WEBSOCKET_VALUES_MAX).map_err(|error| error.to_string())?;
+    }
+    let decoded: WebSocketRequest = serde_json::from_slice(bytes).map_err(|error| error.to_string())?;
+    Ok(ClientMessage::Ask(match decoded {
+        WebSocketRequest::Open { name, key, secret, guess } => {
+            Request::Open { name, key: digits(&key)?, secret: digits(&secret)?, lamport: Lamport(0), is_guess: guess }
+        }
+        WebSocketRequest::Attach { session, secret } => Request::Attach { session, secret: digits(&secret)? },
+        WebSocketRequest::Identify { key } => Request::Identify { key: KeySecret(digits(&key)?) },
+        WebSocketRequest::Login(Credentials { id, once, name, password, key, label, .. }) => {
+            let key = KeySpec { secret: KeySecret(digits(&key)?), label, ..KeySpec::default() };
+            Request::Account { id, once, ask: AccountRequest::Login { name, password, key }.into() }
+        }
+        WebSocketRequest::Register(Credentials { id, once, name, password, key, label, invitation }) => {
+            let key = KeySpec { secret: KeySecret(digits(&key)?), label, ..KeySpec::default() };
+            Request::Account { id, once, ask: AccountRequest::Register { name, password, key, invitation }.into() }
+        }
+        WebSocketRequest::Whoami { id } => Request::Account { id, once: 0, ask: AccountRequest::Whoami.into() },
+        WebSocketRequest::Logout { id, once } => Request::Account { id, once, ask: AccountRequest::Logout.into() },
+        WebSocketRequest::Password { id, once, old, new } => {
+            Request::Account { id, once, ask: AccountRequest::Password { old, new }.into() }
+        }
+        WebSocketRequest::Invite { id, once, code, uses, until } => {
+            let invite = AdminRequest::Invite { code, uses, expires_ms: until };
+            Request::Account { id, once, ask: AccountRequest::Administer(invite).into() }
+        }
+        WebSocketRequest::Act { n, oldest, act: operation } => {
+            let head = OperationHeader { session: state.session, seq: n, unacknowledged: oldest, lamport: Lamport(0) };
+            let operation = SequencedOperation {
+                head,
+                user: state.name_at(n).to_string().into(),
+                act: operation.into_operation()?,
+            };
+            let mut bytes = Vec::new();
+            command::encode_operation(&operation, &mut bytes);
+            return Ok(ClientMessage::Act(operation, Cow::Owned(bytes)));
+        }
+        WebSocketRequest::Lookup { id, name } => Request::Lookup { id, name, fresh: true },
+        WebSocketRequest::Rooms { id, after } => Request::Rooms { id, after },
+        WebSocketRequest::OwnRooms { id } => Request::OwnRooms { id },
+        WebSocketRequest::Who { id, room } => Request::Who { id, room },
+        WebSocketRequest::Subscribe { id, room, from } => {
+            let from = match from {
+                SubscribeFrom::Position(at) => StartAt::Position(at),
+                SubscribeFrom::After(seq) => StartAt::AfterSeq(seq),
+                SubscribeFrom::Last(count) => StartAt::Last(count),
+                SubscribeFrom::Time(ms) => StartAt::Time(ms),
+            };
+            Request::Subscribe { id, room, from, until: StopAt::Forever }
+        }
+        WebSocketRequest::Unsubscribe { room } => Request::Unsubscribe { room },
+        WebSocketRequest::Seen { room, seq } => Request::Seen { room, seq },
+        WebSocketRequest::Search { id, words, user, room, since, until, before } => {
+            Request::Search { id, search: Search { words, user, room, since_ms: since, until_ms: until }, before }
+        }
+        WebSocketRequest::Status { id } => Request::Status { id },
+        WebSocketRequest::Past { id, since } => Request::Past { id, since_ms: since },
+        WebSocketRequest::HandOver { id, to } => Request::HandOver { id, to },
+        WebSocketRequest::Ping { id } => Request::Ping { id },
+    }))
+}
+
+/// Decodes exactly `N` bytes from hexadecimal.
+fn digits<const N: usize>(text: &str) -> Result<[u8; N], String> {
+    let bytes = hex::decode(text).ok().and_then(|bytes| bytes.try_into().ok());
+    bytes.ok_or_else(|| format!("a key or secret must have {} hexadecimal digits", 2 * N))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{Ack, ErrorCode, Outcome, Response};
+
+    fn opened_state() -> WebSocketState {
+        let mut state = WebSocketState::default();
+        state.on_response(&Response::Opened { session: SessionId(17), last: ClientSeq(0), name: "mara".into() });
+        state
+    }
+
+    #[test]
+    fn an_operation_uses_the_session_and_name_of_its_connection() {
+        let text = br#"{"type":"act","n":3,"oldest":2,"act":{"post":{"room":1,"text":"hi"}}}"#;
+        let Ok(ClientMessage::Act(operation, bytes)) = read(text, &opened_state()) else {
+            panic!("expected an operation")
+        };
+        assert_eq!(
+            (operation.head.session, operation.head.seq, &*operation.user),
+            (SessionId(17), ClientSeq(3), "mara")
+        );
+        assert_eq!(command::decode_operation(&bytes), Ok(operation));
+    }
+
+    #[test]
+    fn a_rename_applies_to_later_operations_unless_rejected() {
+        let operation = |n: u64, operation: &str| format!(r#"{{"type":"act","n":{n},"oldest":1,"act":{operation}}}"#);
+        for (outcome, after) in [(Outcome::Done, "eve"), (Outcome::Refused(ErrorCode::NameTaken), "mara")] {
+            let mut state = opened_state();
+            let submit = |state: &mut WebSocketState, text: String| {
+                let message = read(text.as_bytes(), state).unwrap();
+                state.on_request(&message);
+                let ClientMessage::Act(operation, _) = message else { panic!("expected an operation") };
+                operation.user.into_owned()
+            };
+            assert_eq!(submit(&mut state, operation(3, r#"{"rename":{"name":"eve"}}"#)), "mara");
+            let post = r#"{"post":{"room":1,"text":"hi"}}"#;
+            assert_eq!(
+                [submit(&mut state, operation(4, post)), submit(&mut state, operation(2, post))],
+                ["eve", "mara"]
+            );
+            state.on_response(&Response::Acks(vec![Ack { seq: ClientSeq(3), outcome }]));
+            assert_eq!(submit(&mut state, operation(5, post)), after);
+        }
+    }
+
+    #[test]
+    fn errors_name_the_invalid_input() {
+        for (text, named) in [
+            ("{", "EOF"),
+            (r#"{"type":"dance"}"#, "dance"),
+            (r#"{"type":"open","name":"a","key":"00","secret":"00"}"#, "64 hexadecimal"),
+            (r#"{"type":"act","n":1,"oldest":1,"act":{"place":{"room":1,"person":"a","standing":"king"}}}"#, "king"),
+        ] {
+            let error = read(text.as_bytes(), &opened_state()).unwrap_err();
+            assert!(error.contains(named), "{text}: {error}");
+        }
+    }
+}

@@ -1,0 +1,374 @@
+//! Encodes responses and room events of the WebSocket protocol, each as one JSON object tagged by `type`.
+
+use serde::Serialize;
+
+use crate::model::{
+    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, EventKind, Hit, Notice, Outcome,
+    Privacy, Response, RoomEvent, RoomInfo, RoomRole,
+};
+use crate::protocol::websocket::frame;
+use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
+
+/// The protocol version. Later versions only add types and fields; existing ones keep their meaning.
+const VERSION: u8 = 1;
+
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+enum WebSocketResponse<'a> {
+    Welcome {
+        version: u8,
+        cluster: &'a str,
+        server: ServerId,
+        /// The HTTP addresses of the servers.
+        servers: Vec<ServerJson<'a>>,
+        leader: Option<ServerId>,
+        quorum: bool,
+        text_bytes_max: u32,
+        auth: &'a str,
+    },
+    Opened {
+        session: SessionId,
+        last: ClientSeq,
+        name: &'a str,
+    },
+    OpenRefused {
+        code: &'a str,
+        text: &'a str,
+    },
+    Acks {
+        acks: Vec<AckJson<'a>>,
+    },
+    Resend {
+        from: ClientSeq,
+    },
+    Quorum {
+        available: bool,
+        leader: Option<ServerId>,
+    },
+    Room {
+        id: u64,
+        room: Option<RoomJson<'a>>,
+        fresh: bool,
+    },
+    Rooms {
+        id: u64,
+        rooms: Vec<RoomJson<'a>>,
+        more: bool,
+    },
+    Who {
+        id: u64,
+        here: &'a [String],
+        away: &'a [String],
+    },
+    Subscribed {
+        id: u64,
+        room: RoomId,
+        exists: bool,
+    },
+    Item(EventJson<'a>),
+    Gap {
+        room: RoomId,
+        positions: (Position, Position),
+        seqs: (Seq, Seq),
+    },
+    Found {
+        id: u64,
+        hits: Vec<HitJson<'a>>,
+        more: Option<Lamport>,
+    },
+    /// The status of the connected server.
+    Status {
+        id: u64,
+        server: ServerId,
+        role: &'a str,
+        leader: Option<ServerId>,
+        /// Whether the server is ready to serve clients.
+        serves: bool,
+        clients: u64,
+        messages: u64,
+        term: u64,
+        /// The last log index. `commit` is the last index known to be committed.
+        last: u64,
+        commit: u64,
+        uptime: u64,
+    },
+    Past {
+        id: u64,
+        #[serde(flatten)]
+        past: &'a ClusterHistory,
+    },
+    Done {
+        id: u64,
+    },
+    Pong {
+        id: u64,
+    },
+    Account {
+        id: u64,
+        name: Option<&'a str>,
+        administrator: bool,
+    },
+    Refused {
+        id: u64,
+        code: &'a str,
+        text: &'a str,
+    },
+    Fatal {
+        text: &'a str,
+    },
+}
+
+#[derive(Serialize)]
+struct ServerJson<'a> {
+    id: ServerId,
+    address: &'a str,
+}
+
+#[derive(Serialize)]
+struct AckJson<'a> {
+    n: ClientSeq,
+    #[serde(flatten)]
+    outcome: OutcomeJson<'a>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum OutcomeJson<'a> {
+    Posted { room: RoomId, seq: Seq, position: Position, lamport: Lamport, time: u64 },
+    Room { room: RoomId, name: &'a str, topic: &'a str, position: Position, created: bool },
+    Done {},
+    Refused { code: &'a str, text: String },
+}
+
+#[derive(Serialize)]
+struct RoomJson<'a> {
+    room: RoomId,
+    name: &'a str,
+    topic: &'a str,
+    members: u32,
+    position: Position,
+    seq: Seq,
+    privacy: &'a str,
+    archived: bool,
+    standing: Option<&'a str>,
+    /// The number of unread messages. `mentions` counts those that mention the user.
+    unread: u64,
+    mentions: u64,
+}
+
+#[derive(Serialize)]
+struct HitJson<'a> {
+    name: &'a str,
+    #[serde(flatten)]
+    line: EventJson<'a>,
+}
+
+/// A room event. `event` is its kind and determines which optional fields are present.
+#[derive(Serialize)]
+struct EventJson<'a> {
+    room: RoomId,
+    position: Position,
+    seq: Seq,
+    lamport: Lamport,
+    /// Unix time in milliseconds.
+    time: u64,
+    session: SessionId,
+    n: ClientSeq,
+    user: &'a str,
+    event: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<&'a str>,
+    /// The sequence number of the message that this event refers to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    of: Option<Seq>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    person: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    standing: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    on: Option<bool>,
+    #[serde(flatten, skip_serializing_if = "Option::is_none")]
+    notice: Option<NoticeJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct NoticeJson<'a> {
+    title: &'a str,
+    link: &'a str,
+    tags: &'a str,
+    key: &'a str,
+    priority: u8,
+}
+
+/// Appends a response frame. `servers` are the servers' HTTP addresses. Responses that this protocol has no use for are
+/// dropped.
+pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
+    let message = match response {
+        Response::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => {
+            WebSocketResponse::Welcome {
+                version: VERSION,
+                cluster,
+                server: *server,
+                // Hidden from unauthenticated clients.
+                servers: servers
+                    .iter()
+                    .filter(|_| !known.is_empty())
+                    .map(|(id, address)| ServerJson { id: *id, address })
+                    .collect(),
+                leader: *leader,
+                quorum: *quorum,
+                text_bytes_max: *message_bytes_max,
+                auth: auth.unwrap_or_default().name(),
+            }
+        }
+        Response::Opened { session, last, name } => WebSocketResponse::Opened { session: *session, last: *last, name },
+        Response::OpenRefused { code, text } => WebSocketResponse::OpenRefused { code: code.name(), text },
+        Response::Acks(acks) => WebSocketResponse::Acks { acks: acks.iter().map(ack_json).collect() },
+        Response::Resend { from } => WebSocketResponse::Resend { from: *from },
+        Response::Quorum { available, leader } => WebSocketResponse::Quorum { available: *available, leader: *leader },
+        Response::Room { id, room: info, fresh } => {
+            WebSocketResponse::Room { id: *id, room: info.as_ref().map(room_json), fresh: *fresh }
+        }
+        Response::Rooms { id, rooms, more } => {
+            WebSocketResponse::Rooms { id: *id, rooms: rooms.iter().map(room_json).collect(), more: *more }
+        }
+        Response::Who { id, users, away } => WebSocketResponse::Who { id: *id, here: users, away },
+        Response::Subscribed { id, room, exists, .. } => {
+            WebSocketResponse::Subscribed { id: *id, room: *room, exists: *exists }
+        }
+        Response::Gap { room, positions, seqs } => {
+            WebSocketResponse::Gap { room: *room, positions: *positions, seqs: *seqs }
+        }
+        Response::Found { id, hits } => {
+            let found =
+                hits.hits.iter().map(|Hit { room, item: event }| HitJson { name: room, line: event_json(event) });
+            WebSocketResponse::Found { id: *id, hits: found.collect(), more: hits.more }
+        }
+        Response::Status { id, row, .. } => WebSocketResponse::Status {
+            id: *id,
+            server: row.id,
+            role: row.role.name(),
+            leader: row.leader,
+            serves: row.serves,
+            clients: row.clients,
+            messages: row.messages,
+            term: row.term,
+            last: row.last_log,
+            commit: row.commit,
+            uptime: row.uptime_ms,
+        },
+        Response::Past { id, past } => WebSocketResponse::Past { id: *id, past },
+        Response::Done { id } => WebSocketResponse::Done { id: *id },
+        Response::Pong { id } => WebSocketResponse::Pong { id: *id },
+        Response::Account { id, told: message } => {
+            let (name, administrator) = match message {
+                AccountResponse::Account(AccountInfo { name, rank, .. }) => {
+                    (Some(&**name), *rank == AccountRole::Administrator)
+                }
+                _ => (None, false),
+            };
+            WebSocketResponse::Account { id: *id, name, administrator }
+        }
+        Response::Refused { id, code, text } => WebSocketResponse::Refused { id: *id, code: code.name(), text },
+        Response::Fatal { text } => WebSocketResponse::Fatal { text },
+        Response::Item(event) => WebSocketResponse::Item(event_json(event)),
+        Response::End { .. } | Response::Usage { .. } | Response::Redirect { .. } => return,
+    };
+    frame(&message, out);
+}
+
+/// Appends an event frame.
+pub fn encode_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
+    frame(&WebSocketResponse::Item(event_json(event)), out);
+}
+
+fn frame(message: &WebSocketResponse<'_>, out: &mut Vec<u8>) {
+    // Serializing these types cannot fail.
+    frame::text(&serde_json::to_vec(message).unwrap_or_default(), out);
+}
+
+fn ack_json(ack: &Ack) -> AckJson<'_> {
+    let outcome = match &ack.outcome {
+        &Outcome::Posted { room, seq, position, lamport, time_ms } => {
+            OutcomeJson::Posted { room, seq, position, lamport, time: time_ms }
+        }
+        Outcome::Room { room, name, topic, position, created } => {
+            OutcomeJson::Room { room: *room, name, topic, position: *position, created: *created }
+        }
+        Outcome::Done => OutcomeJson::Done {},
+        Outcome::Refused(code) => OutcomeJson::Refused { code: code.name(), text: code.to_string() },
+    };
+    AckJson { n: ack.seq, outcome }
+}
+
+fn room_json(info: &RoomInfo) -> RoomJson<'_> {
+    RoomJson {
+        room: info.room,
+        name: &info.name,
+        topic: &info.topic,
+        members: info.members,
+        position: info.position,
+        seq: info.seq,
+        privacy: match info.privacy {
+            Privacy::Everybody => "everybody",
+            Privacy::Members => "members",
+            Privacy::Direct => "direct",
+        },
+        archived: info.is_archived,
+        standing: info.standing.map(RoomRole::name),
+        unread: info.unread.0,
+        mentions: info.unread.1,
+    }
+}
+
+fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
+    let RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what } = event;
+    let base = EventJson {
+        room: *room,
+        position: *position,
+        seq: *seq,
+        lamport: *lamport,
+        time: *time_ms,
+        session: *session,
+        n: *client_seq,
+        user,
+        event: "",
+        text: None,
+        of: None,
+        person: None,
+        standing: None,
+        on: None,
+        notice: None,
+    };
+    match what {
+        EventKind::Message(text) => EventJson { event: "message", text: Some(text), ..base },
+        EventKind::Notice(notice) => {
+            let Notice { title, text, link, tags, key, priority } = &**notice;
+            let more = NoticeJson { title, link, tags, key, priority: *priority };
+            EventJson { event: "notice", text: Some(text), notice: Some(more), ..base }
+        }
+        EventKind::Created => EventJson { event: "created", ..base },
+        EventKind::Joined => EventJson { event: "joined", ..base },
+        EventKind::Left => EventJson { event: "left", ..base },
+        EventKind::Topic(text) => EventJson { event: "topic", text: Some(text), ..base },
+        EventKind::Renamed(name) => EventJson { event: "renamed", person: Some(name), ..base },
+        EventKind::Placed(principal, standing) => {
+            EventJson { event: "placed", person: Some(principal), standing: standing.map(RoomRole::name), ..base }
+        }
+        EventKind::Titled(name) => EventJson { event: "titled", text: Some(name), ..base },
+        EventKind::Archived(on) => EventJson { event: "archived", on: Some(*on), ..base },
+        EventKind::Amended(of, amendment) => {
+            let base = EventJson { of: Some(*of), ..base };
+            match &**amendment {
+                Amendment::Text(text) => EventJson { event: "edited", text: Some(text), ..base },
+                Amendment::Deleted => EventJson { event: "deleted", ..base },
+                Amendment::Reaction(emoji, on) => {
+                    EventJson { event: "reacted", text: Some(emoji), on: Some(*on), ..base }
+                }
+                Amendment::Taken => EventJson { event: "taken", ..base },
+                Amendment::Settled => EventJson { event: "settled", ..base },
+                Amendment::Reminder { text, .. } => EventJson { event: "reminder", text: Some(text), ..base },
+            }
+        }
+    }
+}

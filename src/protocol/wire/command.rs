@@ -1,0 +1,579 @@
+//! The command encoding, used both on the wire and in the log: kind, version, length, body. The bytes that a client
+//! sends are stored in the log unchanged (see [`super::entry`]). Kind numbers are assigned here and must never change.
+//! 48, 49 and 50 are reserved for cross-group commands (prepare, decide, forget).
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Error, decode as decode_body, encode as encode_body, varint};
+use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
+use crate::limits;
+use crate::model::{IdempotencyKey, Notice, Operation, OperationHeader, SequencedOperation};
+use crate::types::{Blob, ClientSeq, Lamport, Origin, RoomId, SessionId};
+
+/// The size of the kind, version and length that precede the body.
+pub(super) const ENVELOPE_BYTES: usize = 8;
+/// The current body version of every command kind.
+const VERSION: u16 = 1;
+
+const POST: u16 = 1;
+const CREATE: u16 = 2;
+const JOIN: u16 = 3;
+const LEAVE: u16 = 4;
+const TOPIC: u16 = 5;
+const RENAME: u16 = 6;
+const SKIP: u16 = 7;
+const CLOSE: u16 = 8;
+const NOTIFY: u16 = 9;
+const GATHER: u16 = 10;
+const PLACE: u16 = 11;
+const CHANGE: u16 = 12;
+const AMEND: u16 = 13;
+const OPEN: u16 = 16;
+const OPEN_FROM: u16 = 17;
+const TOUCH: u16 = 32;
+const RELEASE: u16 = 33;
+const EXPIRE: u16 = 34;
+const FORGET_KEYS: u16 = 35;
+const SETTINGS: u16 = 36;
+const TRIM: u16 = 40;
+const RAISE: u16 = 41;
+const ADMIT: u16 = 42;
+const SEEN: u16 = 43;
+const REMIND: u16 = 44;
+const ACCOUNT: u16 = 64;
+
+/// Encodes a command.
+#[must_use]
+pub fn encode(command: &Command<'_>) -> Blob {
+    let mut out = Vec::with_capacity(128);
+    encode_into(command, &mut out);
+    Blob::new(&out)
+}
+
+/// Encodes a command, appending it to `out`.
+pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
+    match command {
+        Command::Act(operation) => encode_operation(operation, out),
+        Command::Open(open) => {
+            let OpenCommand { name, key, secret, lamport, is_guess, origin } = open;
+            // Use the first release's encoding when the newer fields have their defaults.
+            match (is_guess, origin) {
+                (false, Origin(0)) => write_command(OPEN, (name, key, secret, lamport), out),
+                _ => write_command(OPEN_FROM, (name, key, secret, lamport, is_guess, origin), out),
+            }
+        }
+        Command::Account(account) => {
+            let AccountCommand { ticket, by, author, name, change } = &**account;
+            write_command(ACCOUNT, (ticket, by, author, name, change), out);
+        }
+        Command::Server(ServerCommand::Skip { head, code }) => write_command(SKIP, (head, code), out),
+        Command::Server(ServerCommand::Touch { server, sessions }) => write_command(TOUCH, (server, sessions), out),
+        Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
+        Command::Leader(command) => match command {
+            LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
+            LeaderCommand::Release { session, user } => write_command(RELEASE, (session, user), out),
+            LeaderCommand::Expire { session } => write_command(EXPIRE, session, out),
+            LeaderCommand::ForgetKeys => write_command(FORGET_KEYS, (), out),
+            LeaderCommand::Settings(settings) => write_command(SETTINGS, settings, out),
+            LeaderCommand::Trim { index } => write_command(TRIM, index, out),
+            LeaderCommand::Raise { level } => write_command(RAISE, level, out),
+            LeaderCommand::Admit { auth } => write_command(ADMIT, auth, out),
+        },
+    }
+}
+
+/// Encodes an operation as clients send it, appending it to `out`.
+pub fn encode_operation(operation: &SequencedOperation<'_>, out: &mut Vec<u8>) {
+    let SequencedOperation { head, user, act: operation } = operation;
+    match operation {
+        Operation::Post { room, text, dedup } => write_command(POST, (head, room, user, text, dedup), out),
+        Operation::Notify { room, notice, dedup } => {
+            let Notice { title, text, link, tags, key, priority } = &**notice;
+            write_command(NOTIFY, (head, room, user, text, dedup, (title, link, tags, key, priority)), out);
+        }
+        Operation::Create { room, or_find } => write_command(CREATE, (head, user, room, or_find), out),
+        Operation::Join { room } => write_command(JOIN, (head, user, room), out),
+        Operation::Leave { room } => write_command(LEAVE, (head, user, room), out),
+        Operation::Topic { room, text } => write_command(TOPIC, (head, user, room, text), out),
+        Operation::Rename { name } => write_command(RENAME, (head, user, name), out),
+        Operation::Close => write_command(CLOSE, (head, user), out),
+        Operation::Gather { name, people: users } => write_command(GATHER, (head, user, name, users), out),
+        Operation::Place { room, person: principal, standing: role } => {
+            write_command(PLACE, (head, user, room, principal, role), out)
+        }
+        Operation::Change { room, change } => write_command(CHANGE, (head, user, room, change), out),
+        Operation::Amend { room, seq, amendment } => write_command(AMEND, (head, user, room, seq, amendment), out),
+    }
+}
+
+fn write_command(kind: u16, body: impl Serialize, out: &mut Vec<u8>) {
+    let start = out.len();
+    out.extend_from_slice(&[0; ENVELOPE_BYTES]);
+    encode_body(&body, out);
+    let length = (out.len() - start - ENVELOPE_BYTES) as u32;
+    let envelope = &mut out[start..start + ENVELOPE_BYTES];
+    envelope[0..2].copy_from_slice(&kind.to_le_bytes());
+    envelope[2..4].copy_from_slice(&VERSION.to_le_bytes());
+    envelope[4..8].copy_from_slice(&length.to_le_bytes());
+}
+
+/// Decodes a command that occupies all of `bytes`.
+///
+/// # Errors
+/// Returns [`Error::Upgrade`] for a kind or version from a newer release, and [`Error::Malformed`] for any other
+/// invalid input.
+pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
+    let (kind, body) = split_envelope(bytes)?;
+    if let Some(operation) = parse_operation(kind, body)? {
+        return Ok(Command::Act(operation));
+    }
+    Ok(match kind {
+        OPEN => {
+            let (name, key, secret, lamport) = read_body(body, "open")?;
+            Command::Open(OpenCommand { name, key, secret, lamport, ..OpenCommand::default() })
+        }
+        OPEN_FROM => {
+            let (name, key, secret, lamport, is_guess, origin) = read_body(body, "open")?;
+            Command::Open(OpenCommand { name, key, secret, lamport, is_guess, origin })
+        }
+        ACCOUNT => {
+            let (ticket, by, author, name, change): (_, _, &str, &str, _) = read_body(body, "account")?;
+            Command::Account(AccountCommand { ticket, by, author: author.into(), name: name.into(), change }.into())
+        }
+        SKIP => {
+            let (head, code) = read_body(body, "skip")?;
+            Command::Server(ServerCommand::Skip { head, code })
+        }
+        TOUCH => {
+            let (server, sessions) = read_body(body, "touch")?;
+            Command::Server(ServerCommand::Touch { server, sessions })
+        }
+        RELEASE => {
+            let (session, user) = read_body(body, "release")?;
+            Command::Leader(LeaderCommand::Release { session, user: Cow::Borrowed(user) })
+        }
+        EXPIRE => Command::Leader(LeaderCommand::Expire { session: read_body(body, "expire")? }),
+        FORGET_KEYS => {
+            read_body::<()>(body, "forget")?;
+            Command::Leader(LeaderCommand::ForgetKeys)
+        }
+        SETTINGS => Command::Leader(LeaderCommand::Settings(read_body(body, "settings")?)),
+        TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
+        RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
+        SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
+        REMIND => {
+            let (room, seq, user, text): (_, _, &str, &str) = read_body(body, "remind")?;
+            Command::Leader(LeaderCommand::Remind { room, seq, user: user.into(), text: text.into() })
+        }
+        ADMIT => Command::Leader(LeaderCommand::Admit { auth: read_body(body, "auth")? }),
+        version => return Err(Error::Upgrade { what: "command kind", version }),
+    })
+}
+
+/// Like [`decode`], but accepts only operations that a session may submit.
+///
+/// # Errors
+/// See [`decode`].
+pub fn decode_operation(bytes: &[u8]) -> Result<SequencedOperation<'_>, Error> {
+    let (kind, body) = split_envelope(bytes)?;
+    let why = || format!("clients may not send command kind {kind}");
+    parse_operation(kind, body)?.ok_or_else(|| Error::Malformed { what: "operation", why: why() })
+}
+
+/// Splits a command into its kind and body.
+fn split_envelope(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
+    let malformed = |why| Error::Malformed { what: "command", why };
+    let Some((envelope, body)) = bytes.split_first_chunk::<ENVELOPE_BYTES>() else {
+        return Err(malformed(format!("only {} bytes", bytes.len())));
+    };
+    let kind = u16::from_le_bytes([envelope[0], envelope[1]]);
+    let version = u16::from_le_bytes([envelope[2], envelope[3]]);
+    let length = u32::from_le_bytes([envelope[4], envelope[5], envelope[6], envelope[7]]);
+    if length as usize != body.len() {
+        return Err(malformed(format!("expected {length} bytes, found {}", body.len())));
+    }
+    if version != VERSION {
+        return Err(Error::Upgrade { what: "command", version });
+    }
+    Ok((kind, body))
+}
+
+fn read_body<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) -> Result<T, Error> {
+    decode_body::<_, { 2 * limits::PAYLOAD_BYTES_MAX }>(body, what)
+}
+
+/// Decodes the operation in a command body. Returns `None` if `kind` is not a session operation.
+fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'_>>, Error> {
+    let (head, user, operation): (_, &str, _) = match kind {
+        POST => {
+            if let Some(post) = decode_post_fast(body) {
+                return Ok(Some(post));
+            }
+            let (head, room, user, text, dedup): (_, _, _, &str, _) = read_body(body, "post")?;
+            (head, user, Operation::Post { room, text: text.into(), dedup })
+        }
+        NOTIFY => {
+            let (head, room, user, text, dedup, details): (_, _, _, &str, _, _) = read_body(body, "notice")?;
+            let (title, link, tags, key, priority): (&str, &str, &str, &str, _) = details;
+            let (text, title, link) = (text.into(), title.into(), link.into());
+            let notice = Notice { title, text, link, tags: tags.into(), key: key.into(), priority };
+            (head, user, Operation::Notify { room, notice: notice.into(), dedup })
+        }
+        CREATE => {
+            let (head, user, room, or_find) = read_body(body, "create")?;
+            (head, user, Operation::Create { room, or_find })
+        }
+        JOIN => {
+            let (head, user, room) = read_body(body, "join")?;
+            (head, user, Operation::Join { room })
+        }
+        LEAVE => {
+            let (head, user, room) = read_body(body, "leave")?;
+            (head, user, Operation::Leave { room })
+        }
+        TOPIC => {
+            let (head, user, room, text): (_, _, _, &str) = read_body(body, "topic")?;
+            (head, user, Operation::Topic { room, text: text.into() })
+        }
+        RENAME => {
+            let (head, user, name) = read_body(body, "rename")?;
+            (head, user, Operation::Rename { name })
+        }
+        CLOSE => {
+            let (head, user) = read_body(body, "close")?;
+            (head, user, Operation::Close)
+        }
+        GATHER => {
+            let (head, user, name, users) = read_body(body, "gather")?;
+            (head, user, Operation::Gather { name, people: users })
+        }
+        PLACE => {
+            let (head, user, room, principal, role) = read_body(body, "place")?;
+            (head, user, Operation::Place { room, person: principal, standing: role })
+        }
+        CHANGE => {
+            let (head, user, room, change) = read_body(body, "change")?;
+            (head, user, Operation::Change { room, change })
+        }
+        AMEND => {
+            let (head, user, room, seq, amendment) = read_body(body, "amend")?;
+            (head, user, Operation::Amend { room, seq, amendment })
+        }
+        _ => return Ok(None),
+    };
+    Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
+}
+
+/// A fast path for decoding ordinary posts, with the same result as the generic deserializer in a tenth of the time.
+/// Almost all commands are posts, and each is decoded several times.
+fn decode_post_fast(body: &[u8]) -> Option<SequencedOperation<'_>> {
+    let mut rest = body;
+    let head = OperationHeader {
+        session: SessionId(varint::take(&mut rest)?),
+        seq: ClientSeq(varint::take(&mut rest)?),
+        unacknowledged: ClientSeq(varint::take(&mut rest)?),
+        lamport: Lamport(varint::take(&mut rest)?),
+    };
+    let room = RoomId(varint::take(&mut rest)?);
+    let user = take_str(&mut rest)?.into();
+    let text = take_str(&mut rest)?.into();
+    let dedup = match rest {
+        [0] => None,
+        [1, key @ ..] => Some(IdempotencyKey(key.try_into().ok()?)),
+        _ => return None,
+    };
+    let operation = Operation::Post { room, text, dedup };
+    (body.len() <= limits::PAYLOAD_BYTES_MAX).then_some(SequencedOperation { head, user, act: operation })
+}
+
+fn take_str<'a>(rest: &mut &'a [u8]) -> Option<&'a str> {
+    std::str::from_utf8(varint::take_bytes(rest)?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::borrow::Cow;
+
+    use super::*;
+    use crate::chat::command::{
+        Actor, Change, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash, ServerCommand, Settings,
+    };
+    use crate::model::{
+        AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Name, Operation, OperationHeader, RoomChange,
+        RoomRole, Scope, SequencedOperation, TokenScope,
+    };
+    use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, RoomId, Seq, ServerId, SessionId};
+
+    fn head() -> OperationHeader {
+        OperationHeader {
+            session: SessionId(300),
+            seq: ClientSeq(7),
+            unacknowledged: ClientSeq(5),
+            lamport: Lamport(70_000),
+        }
+    }
+
+    fn name(text: &str) -> Name {
+        Name::new(text, &text.to_lowercase())
+    }
+
+    fn account_command(change: Change) -> Command<'static> {
+        let (author, name) = ("root".into(), "Ann".into());
+        Command::Account(AccountCommand { ticket: 7, by: Actor::Key(KeyId([3; 16])), author, name, change }.into())
+    }
+
+    fn operation_command(operation: Operation<'static>) -> Command<'static> {
+        Command::Act(SequencedOperation { head: head(), user: "Ann".into(), act: operation })
+    }
+
+    fn samples() -> Vec<Command<'static>> {
+        let user = Cow::Borrowed("Ann");
+        vec![
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Post { room: RoomId(1), text: "hi".into(), dedup: Some(IdempotencyKey([9; 16])) },
+            }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Create { room: name("Ops"), or_find: true },
+            }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Join { room: name("Ops") },
+            }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Leave { room: RoomId(1) },
+            }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Topic { room: RoomId(1), text: "t".into() },
+            }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: user.clone(),
+                act: Operation::Rename { name: name("Bob") },
+            }),
+            Command::Server(ServerCommand::Skip { head: head(), code: ErrorCode::EmptyText }),
+            Command::Act(SequencedOperation { head: head(), user: user.clone(), act: Operation::Close }),
+            Command::Open(OpenCommand {
+                name: name("Ann"),
+                key: KeyId([1; 16]),
+                secret: SecretHash([2; 16]),
+                lamport: Lamport(3),
+                ..OpenCommand::default()
+            }),
+            Command::Server(ServerCommand::Touch {
+                server: ServerId::new("server1").unwrap(),
+                sessions: vec![SessionId(300)],
+            }),
+            Command::Leader(LeaderCommand::Release { session: SessionId(300), user }),
+            Command::Leader(LeaderCommand::Expire { session: SessionId(300) }),
+            Command::Leader(LeaderCommand::ForgetKeys),
+            Command::Leader(LeaderCommand::Settings(Settings {
+                session_expiry_ms: 86_400_000,
+                name_release_ms: 60_000,
+            })),
+            Command::Leader(LeaderCommand::Trim { index: LogIndex(300) }),
+            Command::Leader(LeaderCommand::Raise { level: FeatureLevel(4) }),
+            Command::Act(SequencedOperation {
+                head: head(),
+                user: "Ann".into(),
+                act: Operation::Notify {
+                    room: RoomId(1),
+                    notice: Notice {
+                        title: "T".into(),
+                        text: "t".into(),
+                        link: "l".into(),
+                        tags: "a,b".into(),
+                        key: "k".into(),
+                        priority: 5,
+                    }
+                    .into(),
+                    dedup: None,
+                },
+            }),
+            Command::Open(OpenCommand {
+                name: name("Ann"),
+                key: KeyId([1; 16]),
+                secret: SecretHash([2; 16]),
+                lamport: Lamport(3),
+                is_guess: true,
+                origin: Origin(5),
+            }),
+            Command::Leader(LeaderCommand::Admit { auth: AuthMode::Closed }),
+            account_command(Change::Register {
+                name: name("Ann"),
+                password: Some(PasswordHash("h".into())),
+                rank: AccountRole::Administrator,
+                key: Some(NewKey {
+                    id: KeyId([1; 16]),
+                    label: "l".into(),
+                    reach: TokenScope { scope: Scope::Write, rooms: vec!["ops".into()] },
+                    expires_ms: 9,
+                }),
+                invitation: Some(KeyId([2; 16])),
+            }),
+            account_command(Change::RemoveKeys { account: AccountId(300), keys: vec![KeyId([1; 16])] }),
+            account_command(Change::Password { account: AccountId(300), generation: 2, hash: None }),
+            account_command(Change::Rank { account: AccountId(300), rank: AccountRole::Member }),
+            account_command(Change::Suspend { account: AccountId(300), is_suspended: true }),
+            account_command(Change::Delete { account: AccountId(300) }),
+            account_command(Change::Invite { code: KeyId([2; 16]), uses: 3, expires_ms: 9 }),
+            account_command(Change::Uninvite { code: KeyId([2; 16]) }),
+            account_command(Change::Ban { network: "192.0.2.0/24".parse().unwrap(), expires_ms: 9 }),
+            account_command(Change::Unban { network: "2001:db8::/48".parse().unwrap() }),
+            operation_command(Operation::Gather { name: Some(name("Ops")), people: vec![name("Bob")] }),
+            operation_command(Operation::Place {
+                room: RoomId(300),
+                person: name("Bob"),
+                standing: Some(RoomRole::Moderator),
+            }),
+            operation_command(Operation::Change { room: RoomId(300), change: RoomChange::Archived(true) }),
+            operation_command(Operation::Amend {
+                room: RoomId(300),
+                seq: Seq(7),
+                amendment: Amendment::Text("t".into()),
+            }),
+            operation_command(Operation::Amend {
+                room: RoomId(300),
+                seq: Seq(7),
+                amendment: Amendment::Reaction("+".into(), true),
+            }),
+            Command::Server(ServerCommand::Seen { marks: vec![(AccountId(5), RoomId(300), Seq(7))] }),
+            Command::Leader(LeaderCommand::Remind {
+                room: RoomId(300),
+                seq: Seq(7),
+                user: "Ann".into(),
+                text: "t".into(),
+            }),
+        ]
+    }
+
+    #[test]
+    fn every_command_round_trips() {
+        for command in samples() {
+            assert_eq!(decode(&encode(&command)), Ok(command));
+        }
+    }
+
+    #[test]
+    fn golden_bytes() {
+        // Changing these bytes breaks all existing logs.
+        let golden = [
+            "0100010023000000fb2c010705fc701101000103416e6e0268690109090909090909090909090909090909",
+            "0200010017000000fb2c010705fc7011010003416e6e034f7073036f707301",
+            "0300010016000000fb2c010705fc7011010003416e6e034f7073036f7073",
+            "040001000f000000fb2c010705fc7011010003416e6e01",
+            "0500010011000000fb2c010705fc7011010003416e6e010174",
+            "0600010016000000fb2c010705fc7011010003416e6e03426f6203626f62",
+            "070001000b000000fb2c010705fc7011010005",
+            "080001000e000000fb2c010705fc7011010003416e6e",
+            "100001002900000003416e6e03616e6e010101010101010101010101010101010202020202020202020202020202020203",
+            "200001000c000000077365727665723101fb2c01",
+            "2100010007000000fb2c0103416e6e",
+            "2200010003000000fb2c01",
+            "2300010000000000",
+            "2400010008000000fc005c2605fb60ea",
+            "2800010003000000fb2c01",
+            "290001000100000004",
+            "090001001d000000fb2c010705fc701101000103416e6e0174000154016c03612c62016b05",
+            "110001002b00000003416e6e03616e6e0101010101010101010101010101010102020202020202020202020202020202030105",
+            "2a0001000100000002",
+            "400001005300000007010303030303030303030303030303030304726f6f7403416e6e0003416e6e03616e6e010168010101010101010101010101010101010101016c0101036f7073090102020202020202020202020202020202",
+            "400001003000000007010303030303030303030303030303030304726f6f7403416e6e02fb2c010101010101010101010101010101010101",
+            "400001002100000007010303030303030303030303030303030304726f6f7403416e6e03fb2c010200",
+            "400001002000000007010303030303030303030303030303030304726f6f7403416e6e04fb2c0100",
+            "400001002000000007010303030303030303030303030303030304726f6f7403416e6e05fb2c0101",
+            "400001001f00000007010303030303030303030303030303030304726f6f7403416e6e06fb2c01",
+            "400001002e00000007010303030303030303030303030303030304726f6f7403416e6e07020202020202020202020202020202020309",
+            "400001002c00000007010303030303030303030303030303030304726f6f7403416e6e0802020202020202020202020202020202",
+            "400001002700000007010303030303030303030303030303030304726f6f7403416e6e09fc000200c0fcff0200c009",
+            "400001002e00000007010303030303030303030303030303030304726f6f7403416e6e0afd00000000b80d0120fdffff0000b80d0120",
+            "0a00010020000000fb2c010705fc7011010003416e6e01034f7073036f70730103426f6203626f62",
+            "0b0001001b000000fb2c010705fc7011010003416e6efb2c0103426f6203626f620103",
+            "0c00010013000000fb2c010705fc7011010003416e6efb2c010101",
+            "0d00010015000000fb2c010705fc7011010003416e6efb2c0107000174",
+            "0d00010016000000fb2c010705fc7011010003416e6efb2c010702012b01",
+            "2b000100060000000105fb2c0107",
+            "2c0001000a000000fb2c010703416e6e0174",
+        ];
+        assert_eq!(golden.len(), samples().len());
+        for (command, golden) in samples().iter().zip(golden) {
+            assert_eq!(hex::encode(&*encode(command)), golden, "{command:?}");
+        }
+    }
+
+    #[test]
+    fn post_fast_path_matches_bincode() {
+        const LIMIT: usize = 2 * limits::PAYLOAD_BYTES_MAX;
+        let decode_with_bincode = |body: &[u8]| {
+            let decoded =
+                decode_body::<(OperationHeader, RoomId, &str, &str, Option<IdempotencyKey>), LIMIT>(body, "post");
+            decoded.map(|(head, room, user, text, dedup)| (head, room, user.to_owned(), text.to_owned(), dedup))
+        };
+        let mut rng = crate::util::rng::Rng::new(3);
+        let (mut accepted, mut rejected) = (0, 0);
+        for round in 0..30_000 {
+            let mut number = || rng.draw() >> rng.below(64);
+            let head = OperationHeader {
+                session: SessionId(number()),
+                seq: ClientSeq(number()),
+                unacknowledged: ClientSeq(number()),
+                lamport: Lamport(number()),
+            };
+            let room = RoomId(number());
+            let post = Command::Act(SequencedOperation {
+                head,
+                user: "Zoë".into(),
+                act: Operation::Post {
+                    room,
+                    text: "é".repeat(rng.below(200) as usize).into(),
+                    dedup: rng.chance(30).then_some(IdempotencyKey([round as u8; 16])),
+                },
+            });
+            let mut bytes = encode(&post)[ENVELOPE_BYTES..].to_vec();
+            // Leave a third intact, change one byte in a third, and truncate a third.
+            match rng.below(3) {
+                0 => {}
+                1 => {
+                    let at = rng.below(bytes.len() as u64) as usize;
+                    bytes[at] = if rng.chance(50) { 248 + rng.below(8) as u8 } else { rng.draw() as u8 };
+                }
+                _ => bytes.truncate(rng.below(bytes.len() as u64) as usize),
+            }
+            match (decode_post_fast(&bytes), decode_with_bincode(&bytes)) {
+                (Some(SequencedOperation { head, user, act: Operation::Post { room, text, dedup } }), decoded) => {
+                    accepted += 1;
+                    assert_eq!(Ok((head, room, user.into_owned(), text.into_owned(), dedup)), decoded, "{bytes:?}");
+                }
+                (Some(other), _) => panic!("not a post: {other:?}"),
+                (None, decoded) => {
+                    rejected += 1;
+                    assert!(decoded.is_err(), "{bytes:?}");
+                }
+            }
+        }
+        assert!(accepted > 10_000 && rejected > 5_000, "{accepted} {rejected}");
+    }
+
+    #[test]
+    fn rejects_truncated_or_trailing_bytes() {
+        for command in samples() {
+            let bytes = encode(&command);
+            for end in 0..bytes.len() {
+                assert!(decode(&bytes[..end]).is_err(), "{command:?} truncated to {end} bytes");
+            }
+            let mut longer = bytes.to_vec();
+            longer.push(0);
+            assert!(decode(&longer).is_err());
+        }
+    }
+}

@@ -1,0 +1,268 @@
+//! The peer protocol, which servers use over TCP. A frame is a 4-byte little-endian length (at most
+//! `limits::PEER_FRAME_BYTES_MAX`) followed by the bincode encoding of a [`Handshake`] (the first two frames in each
+//! direction) or a [`PeerMessage`].
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::{Error, append, decode, encode, frame};
+use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
+use crate::limits;
+use crate::model::AuthMode;
+use crate::types::{Blob, BlobBuilder, GroupId, Term};
+
+/// The lowest and highest supported peer protocol version. The lowest is that of the first release. The highest is also
+/// the supported feature level, so adding a command kind raises it.
+pub const VERSIONS: (u16, u16) = (3, 6);
+/// The first version in which links between servers with a secret are encrypted.
+pub const ENCRYPTED_SINCE: u16 = 5;
+/// The first version in which servers send [`PeerMessage::ConfiguredAuth`].
+pub(crate) const ANNOUNCES_AUTH: u16 = 6;
+/// The magic number that starts a handshake.
+pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
+
+/// The frames that open a link. Both sides send `Hello`. For an encrypted link, the initiator then sends `Noise` and
+/// the responder replies with `Noise`. Otherwise each side sends `Proof` after receiving the other's hello. The proof
+/// is empty if there is no secret.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Handshake {
+    /// Identifies the sender.
+    Hello {
+        /// Always [`MAGIC`].
+        magic: u32,
+        /// The lowest and highest version that the sender supports.
+        versions: (u16, u16),
+        /// The cluster name in the sender's configuration.
+        cluster_name: String,
+        /// The sender's identity.
+        sender: SenderIdentity,
+        /// The server that the initiator expects to reach. `None` when sent by the responder.
+        to: Option<crate::types::ServerId>,
+        /// A random value that prevents a proof from being replayed.
+        nonce: [u8; 16],
+    },
+    /// An HMAC-SHA-256, keyed with the cluster secret, over the side's label and both hello bodies, the initiator's
+    /// first. See `protocol::wire::auth::link_proof`.
+    Proof {
+        /// 32 bytes, or empty if there is no secret.
+        mac: Vec<u8>,
+    },
+    /// Rejects the link. The connection is then closed.
+    Refused {
+        /// A human-readable reason.
+        text: String,
+    },
+    /// Messages of the Noise handshake `NNpsk0_25519_ChaChaPoly_BLAKE2s`. Its prologue consists of both hello bodies,
+    /// the initiator's first.
+    Noise {
+        /// The initiator sends one first message per secret. The responder sends the reply to one of them.
+        messages: Vec<Vec<u8>>,
+    },
+}
+
+/// A frame on an established link.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum PeerMessage {
+    /// A consensus message.
+    Cluster(ClusterMessage),
+    /// Client commands that a follower forwards to its leader, in order.
+    Forward {
+        /// The replication group.
+        group: GroupId,
+        /// The term in which the sender believes the receiver to be leader.
+        term: Term,
+        /// The commands, encoded by `protocol::wire::command`.
+        #[serde(deserialize_with = "deserialize_shared_blobs")]
+        commands: Vec<Blob>,
+    },
+    /// Rejects a `Forward` because the receiver is not the leader or has no capacity. The follower then asks its
+    /// clients to resend.
+    ForwardRefused {
+        /// The replication group.
+        group: GroupId,
+        /// The current term of the rejecting server.
+        term: Term,
+    },
+    /// A copy of each multicast heartbeat, for networks that drop datagrams.
+    Heartbeat(Heartbeat),
+    /// The names of users who have connected to or disconnected from the sender. Requires version 5.
+    Presence {
+        /// Whether this is the complete list of connected users. Set in the first such message on every link.
+        is_all: bool,
+        here: Vec<Arc<str>>,
+        gone: Vec<Arc<str>>,
+    },
+    /// The `auth` setting of the sender. Sent once on every link of version 6 or later.
+    ConfiguredAuth(AuthMode),
+}
+
+/// Deserializes blobs into a single shared allocation.
+fn deserialize_shared_blobs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
+    let mut pieces = BlobBuilder::default();
+    for piece in Vec::<&'de [u8]>::deserialize(deserializer)? {
+        pieces.push(piece);
+    }
+    Ok(pieces.take().collect())
+}
+
+/// Appends a handshake frame to `out`.
+pub fn encode_handshake(handshake: &Handshake, out: &mut Vec<u8>) {
+    frame::frame(out, |out| encode(handshake, out));
+}
+
+/// Decodes a handshake from a frame body.
+///
+/// # Errors
+/// Returns [`Error::Malformed`] if the body is invalid.
+pub fn decode_handshake(body: &[u8]) -> Result<Handshake, Error> {
+    decode::<_, 4096>(body, "handshake")
+}
+
+/// Appends a message frame to `out`.
+pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
+    frame::frame(out, |out| {
+        let used_fast_path = match message {
+            PeerMessage::Cluster(message) => append::encode(message, out),
+            PeerMessage::Forward { .. }
+            | PeerMessage::ForwardRefused { .. }
+            | PeerMessage::Heartbeat(_)
+            | PeerMessage::ConfiguredAuth(_)
+            | PeerMessage::Presence { .. } => false,
+        };
+        if !used_fast_path {
+            encode(message, out);
+        }
+    });
+}
+
+/// Decodes a message from a frame body.
+///
+/// # Errors
+/// Returns [`Error::Malformed`] if the body is invalid.
+pub fn decode_message(body: &[u8]) -> Result<PeerMessage, Error> {
+    match append::decode(body) {
+        Some(append) => Ok(PeerMessage::Cluster(append)),
+        None => decode::<_, { 8 * limits::PEER_FRAME_BYTES_MAX }>(body, "peer message"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::consensus::message::{
+        AppendResult, CheckpointId, Entry, EntryKind, GroupHeartbeat, HeartbeatFlags, LogPosition,
+    };
+    use crate::types::{ClusterId, LogIndex, ServerId};
+
+    #[test]
+    fn golden_bytes() {
+        let append = PeerMessage::Cluster(ClusterMessage::Append {
+            group: GroupId::ROOT,
+            term: Term(2),
+            prev: LogPosition { term: Term(1), index: LogIndex(1) },
+            prev_chain: 0x0102_0304,
+            commit: LogIndex(1),
+            round: 300,
+            entries: vec![Entry {
+                index: LogIndex(2),
+                term: Term(2),
+                kind: EntryKind::Command,
+                payload: Blob::new(b"abc"),
+            }],
+        });
+        let mut out = Vec::new();
+        encode_message(&append, &mut out);
+        let hex = hex::encode(&out);
+        assert_eq!(hex, "1700000000050002010 1fc0403020101fb2c01010202020361 6263".replace(' ', ""));
+        assert_eq!(decode_message(&out[frame::LENGTH_BYTES..]), Ok(append));
+    }
+
+    #[test]
+    fn golden_bytes_of_repair_and_checkpoints() {
+        let (group, term) = (GroupId::ROOT, Term(2));
+        let at = LogPosition { term, index: LogIndex(9) };
+        let entry = Entry { index: LogIndex(9), term, kind: EntryKind::Noop, payload: Blob::empty() };
+        let id = CheckpointId { at, chain: 1, digest: 3, bytes: 4, check: 5 };
+        let result = AppendResult::Damaged { from: LogIndex(9) };
+        let hello = ClusterMessage::Hello { cluster: ClusterId(6), members: 7, replaced: true };
+        let (from, to) = (LogIndex(9), LogIndex(10));
+        let messages = [
+            (hello, "000b060701"),
+            (ClusterMessage::AppendAnswer { group, term, round: 8, result }, "00060002080209"),
+            (ClusterMessage::Fetch { group, from, to }, "000c00090a"),
+            (ClusterMessage::Fetched { group, from, entries: vec![entry] }, "000d00090109020000"),
+            (
+                ClusterMessage::Checkpoint { group, term, id, offset: 1, bytes: Blob::new(b"ab") },
+                "000e000202090103040501026162",
+            ),
+            (ClusterMessage::CheckpointAnswer { group, term, id, next: 3 }, "000f000202090103040503"),
+            (ClusterMessage::Committed { group, at }, "0010000209"),
+            (ClusterMessage::LogLost { group, term, acknowledged: LogIndex(9) }, "0011000209"),
+            (ClusterMessage::TransferChosen { group, term }, "00120002"),
+        ];
+        for (message, golden) in messages {
+            let mut out = Vec::new();
+            let message = PeerMessage::Cluster(message);
+            encode_message(&message, &mut out);
+            let body = &out[frame::LENGTH_BYTES..];
+            let hex = hex::encode(body);
+            assert_eq!(hex, golden, "{message:?}");
+            assert_eq!(decode_message(body), Ok(message));
+        }
+    }
+
+    #[test]
+    fn golden_bytes_of_presence() {
+        let presence = PeerMessage::Presence { is_all: true, here: vec!["ann".into()], gone: vec!["bob".into()] };
+        let mut out = Vec::new();
+        encode_message(&presence, &mut out);
+        let body = &out[frame::LENGTH_BYTES..];
+        assert_eq!(body, b"\x04\x01\x01\x03ann\x01\x03bob");
+        assert_eq!(decode_message(body), Ok(presence));
+    }
+
+    #[test]
+    fn golden_bytes_of_the_configured_auth() {
+        let (message, mut out) = (PeerMessage::ConfiguredAuth(AuthMode::Closed), Vec::new());
+        encode_message(&message, &mut out);
+        assert_eq!(out[frame::LENGTH_BYTES..], [5, 2]);
+        assert_eq!(decode_message(&[5, 2]), Ok(message));
+    }
+
+    #[test]
+    fn golden_bytes_of_a_heartbeat() {
+        let server3 = ServerId::new("server3").unwrap();
+        let heartbeat = PeerMessage::Heartbeat(Heartbeat {
+            flags: HeartbeatFlags { formed: true, fit: true, stopping: false },
+            links: vec![server3],
+            groups: vec![GroupHeartbeat {
+                group: GroupId::ROOT,
+                term: Term(2),
+                leader: Some(server3),
+                last: LogPosition { term: Term(2), index: LogIndex(9) },
+                commit: LogIndex(8),
+                digest: (LogIndex(7), 6),
+            }],
+        });
+        let mut out = Vec::new();
+        encode_message(&heartbeat, &mut out);
+        let body = &out[frame::LENGTH_BYTES..];
+        let hex = hex::encode(body);
+        assert_eq!(hex, "030101000107736572766572330100020107736572766572330209080706");
+        assert_eq!(decode_message(body), Ok(heartbeat));
+    }
+
+    #[test]
+    fn rejects_truncated_messages() {
+        let forward =
+            PeerMessage::Forward { group: GroupId::ROOT, term: Term(2), commands: vec![Blob::new(b"abc"); 3] };
+        let mut out = Vec::new();
+        encode_message(&forward, &mut out);
+        let body = &out[frame::LENGTH_BYTES..];
+        for end in 0..body.len() {
+            assert!(decode_message(&body[..end]).is_err());
+        }
+        assert_eq!(decode_message(body), Ok(forward));
+    }
+}

@@ -1,0 +1,290 @@
+//! Extracts search terms (words, authors and rooms) from log entries and matches entries against queries. This lets the
+//! log search messages without understanding their format.
+//!
+//! Text is lowercased and Unicode-normalized before comparison. A word is a run of letters and digits. In scripts that
+//! do not separate words with spaces, or that attach suffixes to them, each character counts as a word, but the
+//! characters of a query must still be adjacent.
+
+use std::borrow::Cow;
+
+use unicode_normalization::UnicodeNormalization;
+
+use super::entry::{parse_commands, timestamps};
+use crate::chat::command::Command;
+use crate::model::{Amendment, Operation, Search, SequencedOperation};
+use crate::types::{Lamport, Part, RoomId};
+
+/// The hash of a word, author or room. Collisions are possible but rare.
+pub type SearchTerm = u32;
+
+/// A search query, normalized for matching.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct PreparedQuery {
+    words: Vec<String>,
+    user: Option<String>,
+    /// The rooms to search, in ascending order. `None` means all rooms.
+    rooms: Option<Vec<RoomId>>,
+    since_ms: u64,
+    /// The exclusive upper bounds for a message's Lamport time and Unix time.
+    before: (Lamport, u64),
+    terms: Vec<SearchTerm>,
+}
+
+impl PreparedQuery {
+    /// Prepares a query. `room` is the room that the query names, and `before` is where the previous page of results
+    /// ended.
+    #[must_use]
+    pub fn new(search: &Search, room: Option<RoomId>, before: Option<Lamport>) -> PreparedQuery {
+        let words = search.words.iter().map(|word| fold(word).into_owned());
+        let words: Vec<String> = words.filter(|word| !word.is_empty()).collect();
+        let user = search.user.as_ref().map(|user| fold(user).into_owned());
+        let mut terms: Vec<SearchTerm> = user.iter().map(|user| term(TermKind::User, user.as_bytes())).collect();
+        terms.extend(room.map(|room| term(TermKind::Room, &room.0.to_le_bytes())));
+        words.iter().for_each(|word| each_word(word, |word| terms.push(term(TermKind::Word, word.as_bytes()))));
+        let before = (before.unwrap_or(Lamport(u64::MAX)), search.until_ms.unwrap_or(u64::MAX));
+        PreparedQuery { words, user, rooms: room.map(|room| vec![room]), since_ms: search.since_ms, before, terms }
+    }
+
+    /// Limits the search to these rooms, which must be in ascending order. Messages in other rooms are then not
+    /// compared, so their contents do not affect how long the search takes.
+    pub(crate) fn restrict_to(&mut self, rooms: Vec<RoomId>) {
+        self.rooms = Some(rooms);
+    }
+
+    pub(crate) fn covers(&self, room: RoomId) -> bool {
+        self.rooms.as_ref().is_none_or(|rooms| rooms.binary_search(&room).is_ok())
+    }
+
+    /// Returns the terms that an entry must all have in order to contain a match.
+    #[must_use]
+    pub fn terms(&self) -> &[SearchTerm] {
+        &self.terms
+    }
+
+    /// Returns whether an entry, and therefore every later one, is too new.
+    #[must_use]
+    pub fn is_too_new(&self, payload: &[u8]) -> bool {
+        timestamps(payload, Part(0))
+            .is_some_and(|(lamport, time_ms)| lamport >= self.before.0 || time_ms >= self.before.1)
+    }
+
+    /// Returns whether an entry, and therefore every earlier one, is too old.
+    #[must_use]
+    pub fn is_too_old(&self, payload: &[u8]) -> bool {
+        timestamps(payload, Part(0)).is_some_and(|(_, time_ms)| time_ms < self.since_ms)
+    }
+
+    /// Returns the position and room of each matching command in an entry.
+    #[must_use]
+    pub fn find(&self, payload: &[u8]) -> Vec<(Part, RoomId)> {
+        let mut found = Vec::new();
+        let Ok(commands) = parse_commands(payload) else { return found };
+        for (part, (stamp, command)) in (0..).map(Part).zip(commands.map_while(Result::ok)) {
+            let Some(content) = searchable(&command) else { continue };
+            let is_match = stamp.lamport < self.before.0
+                && (self.since_ms..self.before.1).contains(&stamp.time_ms)
+                && self.covers(content.room)
+                && self.user.as_ref().is_none_or(|user| *user == fold(content.user))
+                && {
+                    let texts = content.texts.map(fold);
+                    self.words.iter().all(|word| texts.iter().any(|text| contains_word(text, word)))
+                };
+            if is_match {
+                found.push((part, content.room));
+            }
+        }
+        found
+    }
+}
+
+/// Calls `add` for each search term in an entry. Terms may repeat.
+pub fn terms(payload: &[u8], mut add: impl FnMut(SearchTerm)) {
+    terms_by_room(payload, |_, term| add(term));
+}
+
+/// Like [`terms`], but also passes the room of each term's message.
+pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTerm)) {
+    let Ok(commands) = parse_commands(payload) else { return };
+    for (_, command) in commands.map_while(Result::ok) {
+        let Some(content) = searchable(&command) else { continue };
+        let mut add = |term| add(content.room, term);
+        add(term(TermKind::User, fold(content.user).as_bytes()));
+        add(term(TermKind::Room, &content.room.0.to_le_bytes()));
+        for text in content.texts {
+            each_word(&fold(text), |word| add(term(TermKind::Word, word.as_bytes())));
+        }
+    }
+}
+
+struct Searchable<'a> {
+    room: RoomId,
+    user: &'a str,
+    texts: [&'a str; 3],
+}
+
+/// Returns the searchable content of a command, if it has any.
+fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
+    let Command::Act(SequencedOperation { user, act: operation, .. }) = command else { return None };
+    let (room, texts) = match operation {
+        Operation::Post { room, text, .. } => (*room, [&**text, "", ""]),
+        Operation::Notify { room, notice, .. } => (*room, [&*notice.title, &*notice.text, &*notice.tags]),
+        Operation::Amend { room, amendment: Amendment::Text(text), .. } => (*room, [&**text, "", ""]),
+        _ => return None,
+    };
+    Some(Searchable { room, user, texts })
+}
+
+#[derive(Clone, Copy)]
+enum TermKind {
+    Word,
+    User,
+    Room,
+}
+
+fn term(kind: TermKind, bytes: &[u8]) -> SearchTerm {
+    crc32c::crc32c_append(kind as u32, bytes)
+}
+
+/// Case-folds and normalizes text for comparison.
+fn fold(text: &str) -> Cow<'_, str> {
+    match text.is_ascii() {
+        true if text.bytes().any(|byte| byte.is_ascii_uppercase()) => text.to_ascii_lowercase().into(),
+        true => text.into(),
+        false => text.nfkc().flat_map(char::to_lowercase).nfc().collect::<String>().into(),
+    }
+}
+
+/// Returns whether the character counts as a word by itself (Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean).
+fn is_standalone_word(c: char) -> bool {
+    matches!(c, '\u{E00}'..='\u{EFF}' | '\u{1000}'..='\u{109F}' | '\u{1780}'..='\u{17FF}' | '\u{3040}'..='\u{30FF}'
+        | '\u{3400}'..='\u{9FFF}' | '\u{AC00}'..='\u{D7AF}' | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}')
+}
+
+/// Returns whether the character can be part of a multi-character word.
+fn is_word_char(c: char) -> bool {
+    c.is_alphanumeric() && !is_standalone_word(c)
+}
+
+fn each_word(folded: &str, mut add: impl FnMut(&str)) {
+    for run in folded.split(|c| !is_word_char(c)).filter(|run| !run.is_empty()) {
+        add(run);
+    }
+    if !folded.is_ascii() {
+        folded.chars().filter(|&c| is_standalone_word(c)).for_each(|c| add(c.encode_utf8(&mut [0; 4])));
+    }
+}
+
+/// Returns whether `text` contains `word` at word boundaries. Most texts are so short that setting up a substring
+/// searcher would be slower than this scan.
+fn contains_word(text: &str, word: &str) -> bool {
+    let is_within = |left: Option<char>, right: Option<char>| {
+        left.zip(right).is_some_and(|(l, r)| is_word_char(l) && is_word_char(r))
+    };
+    let (first, last) = (word.chars().next(), word.chars().next_back());
+    let begins = |&at: &usize| text.as_bytes().get(at) == word.as_bytes().first();
+    (0..(text.len() + 1).saturating_sub(word.len())).filter(begins).any(|at| {
+        let (before, rest) = text.split_at(at);
+        !is_within(before.chars().next_back(), first)
+            && rest.strip_prefix(word).is_some_and(|rest| !is_within(last, rest.chars().next()))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::chat::command::Stamp;
+    use crate::model::OperationHeader;
+    use crate::protocol::wire::command::encode_into;
+    use crate::protocol::wire::entry::payload;
+    use crate::util::rng::Rng;
+
+    fn entry(texts: &[&str]) -> Vec<u8> {
+        let stamp = Stamp { lamport: Lamport(70), time_ms: 5000, age_ms: 3 };
+        let mut bytes = payload(&stamp, &[]).to_vec();
+        for text in texts {
+            let operation = Operation::Post { room: RoomId(7), text: (*text).into(), dedup: None };
+            encode_into(
+                &Command::Act(SequencedOperation {
+                    head: OperationHeader::default(),
+                    user: "Ann".into(),
+                    act: operation,
+                }),
+                &mut bytes,
+            );
+        }
+        bytes
+    }
+
+    fn search(words: &[&str]) -> Search {
+        Search { words: words.iter().map(|word| (*word).to_string()).collect(), ..Search::default() }
+    }
+
+    #[test]
+    fn matches_whole_words_ignoring_case_and_normalization() {
+        for (text, word, is_found) in [
+            ("The disk of DB1 is full", "Disk", true),
+            ("The disk of DB1 is full", "db1 is", true),
+            ("disks", "disk", false),
+            ("fulldisk", "disk", false),
+            ("(disk)", "disk", true),
+            ("disks disk", "disk", true),
+            ("Zoe\u{308} ist da", "ZOË", true),
+            ("GRÖSSE", "größe", false),
+            ("サーバーが落ちた", "サーバー", true),
+            ("数据库满了", "据库", true),
+            ("数据库满了", "库据", false),
+            ("서버가 죽었다", "서버", true),
+            ("db1:/var is full", "db1:/var", true),
+            ("what?!", "?!", true),
+            ("ab ab ab", "b ab", false),
+            ("xab ab ab", "ab ab", true),
+            ("", "x", false),
+            ("x", "", true),
+        ] {
+            let query = PreparedQuery::new(&search(&[word]), None, None);
+            let entry = entry(&[text]);
+            assert_eq!(!query.find(&entry).is_empty(), is_found, "{word} in {text}");
+            let mut indexed = Vec::new();
+            terms(&entry, |term| indexed.push(term));
+            assert!(!is_found || query.terms().iter().all(|term| indexed.contains(term)), "{word} in {text}");
+        }
+    }
+
+    #[test]
+    fn every_match_contains_all_query_terms() {
+        let parts = ["disk", "Ä", "a\u{308}", " ", "-", "库", "ที่", "İ", "ß", "ﬁ", "1", "\n", "’", "が"];
+        let mut rng = Rng::new(7);
+        let mut hits = 0;
+        for _ in 0..20_000 {
+            let mut text = |max| (0..rng.between(1, max)).filter_map(|_| rng.pick(&parts).copied()).collect::<String>();
+            let (content, word) = (text(8), text(2));
+            let query = PreparedQuery::new(&search(&[&word]), None, None);
+            let entry = entry(&[&content]);
+            let mut indexed = Vec::new();
+            terms(&entry, |term| indexed.push(term));
+            let is_found = !query.find(&entry).is_empty();
+            hits += usize::from(is_found);
+            assert!(!is_found || query.terms().iter().all(|term| indexed.contains(term)), "{word:?} in {content:?}");
+        }
+        assert!(hits > 1000, "{hits}");
+    }
+
+    #[test]
+    fn all_query_conditions_must_match() {
+        let entry = entry(&["disk full", "disk empty", "full"]);
+        let find = |search: Search, room, before: Option<u64>| {
+            let found = PreparedQuery::new(&search, room, before.map(Lamport)).find(&entry);
+            found.iter().map(|(part, _)| part.0).collect::<Vec<_>>()
+        };
+        let disk = || search(&["disk"]);
+        assert_eq!(find(disk(), None, None), [0, 1]);
+        assert_eq!(find(search(&["full", "disk"]), None, None), [0]);
+        assert_eq!(find(disk(), None, Some(71)), [0], "the second message has Lamport time 71");
+        assert_eq!(find(disk(), Some(RoomId(8)), None), [0; 0]);
+        assert_eq!(find(Search { user: Some("ANN".into()), ..Search::default() }, Some(RoomId(7)), None), [0, 1, 2]);
+        assert_eq!(find(Search { user: Some("an".into()), ..disk() }, None, None), [0; 0]);
+        assert_eq!(find(Search { since_ms: 5000, until_ms: Some(5001), ..disk() }, None, None), [0, 1]);
+        assert_eq!(find(Search { since_ms: 5001, ..disk() }, None, None), [0; 0]);
+        assert_eq!(find(Search { until_ms: Some(5000), ..disk() }, None, None), [0; 0]);
+    }
+}

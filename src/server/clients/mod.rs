@@ -1,0 +1,547 @@
+//! Client connections: admission up to a limit, round-robin reads with a budget per connection, and sending. The server
+//! stops reading from a client that does not consume its responses or whose commands the node cannot accept yet, so the
+//! kernel's socket buffers apply backpressure.
+
+mod budget;
+pub mod connection;
+mod dispatch;
+mod proxied;
+mod rate_limit;
+pub mod stream;
+
+use std::net::{IpAddr, Shutdown, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use mio::net::TcpStream;
+use mio::{Interest, Token};
+use socket2::{SockRef, TcpKeepalive};
+
+use super::clients::connection::{Connection, ConnectionState, EventSource, ReadStatus, SendStatus, TlsRequired};
+use super::clients::stream::DetectingStream;
+use super::listener::ConnectionCounter;
+use super::ready_list::ReadyList;
+use super::warnings::WarningLimiter;
+use super::workers::certificates::Certificates;
+use super::{LoopContext, TimerKey};
+use crate::client::core::proxy_session::ProxyMessage;
+use crate::limits;
+use crate::model::{AuthMode, Response};
+use crate::node::{BANNED_MESSAGE, Input, Node};
+use crate::protocol::{self, ClientProtocol, TimeoutAction, http};
+use crate::types::{ConnId, Now, Origin, Tick};
+use crate::util::ordered_table::OrderedTable;
+pub use budget::SendBudget;
+use budget::{ClientQuota, ReadBudget};
+use dispatch::{Dispatch, dispatch_next};
+use proxied::{ProxiedClients, RequestGate};
+use rate_limit::ClientRateLimiter;
+
+/// TCP keepalive: probes an idle client after one minute and drops it two minutes later.
+const KEEPALIVE: TcpKeepalive =
+    TcpKeepalive::new().with_time(Duration::from_secs(60)).with_interval(Duration::from_secs(20)).with_retries(6);
+
+/// `TCP_USER_TIMEOUT` for native clients. Without it, a client that vanished from a busy room would hold its name for
+/// about 15 minutes. A client that was merely suspended reconnects and resumes where it left off.
+const UNACKED_DATA_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Sets the options of a client socket. Failures are ignored, since the client can be served without them.
+fn set_options(socket: &SockRef, is_native: bool) {
+    let _ = socket.set_tcp_user_timeout(is_native.then_some(UNACKED_DATA_TIMEOUT));
+    // Frames are written whole, so Nagle's algorithm would only delay them.
+    let _ = socket.set_tcp_nodelay(true);
+    // Frees the slot of a client whose machine is gone. A slow reader still acknowledges the probes.
+    let _ = socket.set_tcp_keepalive(&KEEPALIVE);
+    let _ = socket.set_send_buffer_size(limits::CLIENT_SOCKET_BYTES);
+    let _ = socket.set_recv_buffer_size(limits::CLIENT_SOCKET_BYTES);
+}
+
+/// The table of client connections.
+#[derive(Debug)]
+pub struct Clients {
+    table: OrderedTable<ConnId, Connection<TcpStream>>,
+    counter: ConnectionCounter,
+    /// TLS settings for new connections.
+    pub certificates: Certificates,
+    unread: ReadyList,
+    /// Connections skipped because the iteration's budget ran out. They go first in the next iteration.
+    deferred: ReadyList,
+    unsent: ReadyList,
+    /// Connections whose commands the node cannot accept yet. They are retried in the next iteration.
+    held: ReadyList,
+    rate_limiter: ClientRateLimiter,
+    proxied: ProxiedClients,
+    /// Total bytes of responses queued for all clients.
+    output: usize,
+    /// Total bytes received from all clients and not yet consumed.
+    input: usize,
+    /// `input` must exceed this before the next scan for stalled connections.
+    next_scan_at: usize,
+    warnings: WarningLimiter,
+    /// Pending requests that the server handles itself instead of passing them to the node.
+    pub errands: Vec<(ConnId, LocalRequest)>,
+}
+
+/// A client request that the server handles itself.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LocalRequest {
+    /// Post a message through a proxy session.
+    Post(Box<ProxyMessage>),
+    /// Render the Prometheus metrics.
+    Metrics,
+}
+
+impl EventSource for Node {
+    fn pump(&mut self, conn: ConnId) -> Option<&[u8]> {
+        Node::next_delivery(self, conn)
+    }
+
+    fn taken(&mut self, conn: ConnId, n: usize) -> &[u8] {
+        Node::consume_delivery(self, conn, n)
+    }
+}
+
+impl Clients {
+    /// Creates an empty table for at most `max` connections, with a write rate limit per network.
+    #[must_use]
+    pub fn new(max: usize, messages_per_second: u32, certificates: Certificates) -> Clients {
+        Clients {
+            table: OrderedTable::default(),
+            counter: ConnectionCounter::new(max),
+            certificates,
+            unread: ReadyList::default(),
+            deferred: ReadyList::default(),
+            unsent: ReadyList::default(),
+            held: ReadyList::default(),
+            rate_limiter: ClientRateLimiter::new(messages_per_second),
+            proxied: ProxiedClients::default(),
+            output: 0,
+            input: 0,
+            next_scan_at: 0,
+            warnings: WarningLimiter::default(),
+            errands: Vec::new(),
+        }
+    }
+
+    /// Returns whether input is pending, in which case the next poll must not block.
+    #[must_use]
+    pub fn has_unread(&self, node: &Node) -> bool {
+        // Readiness is edge-triggered: there is no new event for commands that arrived before the node had room.
+        let max = ClientQuota::for_backlog(self.output).commands;
+        let has_room = |id| node.accepts_commands(id, max);
+        !self.unread.is_empty() || !self.deferred.is_empty() || self.held.iter().any(has_room)
+    }
+
+    /// Returns whether output is pending, in which case the next poll must not block.
+    #[must_use]
+    pub fn has_unsent(&self) -> bool {
+        !self.unsent.is_empty()
+    }
+
+    /// Returns whether all responses have been written to their sockets. If `wait_for_blocked` is false, connections with a full
+    /// socket buffer are ignored.
+    #[must_use]
+    pub fn is_flushed(&self, wait_for_blocked: bool) -> bool {
+        let is_flushed = |conn: &Connection<_>| conn.is_flushed() || !(wait_for_blocked || conn.can_send());
+        self.table.values().all(is_flushed)
+    }
+
+    /// Registers a newly accepted connection, or rejects it.
+    pub fn accept(
+        &mut self,
+        mut stream: TcpStream,
+        (address, origin): (SocketAddr, Origin),
+        mut conversation: ClientProtocol,
+        node: &Node,
+        context: &mut LoopContext<'_>,
+    ) {
+        if let Err(text) = self.admit((address.ip(), origin), node, context.now.tick) {
+            log::debug!("rejected client {address}: {text}");
+            let mut frame = Vec::new();
+            conversation.write_response(&Response::Fatal { text }, &mut frame);
+            // One attempt is enough: a new socket has buffer space for a short message.
+            let _ = std::io::Write::write(&mut stream, &frame);
+            return;
+        }
+        let id = context.ids.allocate();
+        let token = Token(usize::try_from(id.0).unwrap_or(usize::MAX));
+        if let Err(error) = context.registry.register(&mut stream, token, Interest::READABLE | Interest::WRITABLE) {
+            log::error!("cannot register the socket of client {address}: {error}");
+            self.counter.release(address.ip());
+            return;
+        }
+        set_options(&SockRef::from(&stream), matches!(conversation, ClientProtocol::Native(_)));
+        let stream = DetectingStream::new(stream, address.ip(), self.certificates.encryption());
+        let mut conn = Connection::new((address.ip(), origin), stream, conversation);
+        reset_timeout(id, &mut conn, context);
+        self.table.insert(id, conn);
+    }
+
+    /// Applies bans and connection limits to a new connection. The error is sent to the client.
+    fn admit(&mut self, (address, origin): (IpAddr, Origin), node: &Node, now: Tick) -> Result<(), String> {
+        if node.is_banned(origin) {
+            return Err(BANNED_MESSAGE.to_owned());
+        }
+        self.rate_limiter.charge_connect(now, origin)?;
+        self.counter.acquire(address)
+    }
+
+    /// Records a readiness event. Returns false if `id` is not a client connection.
+    pub fn ready(&mut self, id: ConnId, readable: bool, writable: bool) -> bool {
+        let Some(conn) = self.table.get_mut(&id) else {
+            return false;
+        };
+        if readable {
+            conn.readable = true;
+            self.unread.push(id);
+        }
+        if writable {
+            conn.set_writable();
+            if conn.can_send() {
+                self.unsent.push(id);
+            }
+        }
+        true
+    }
+
+    /// Reads requests and passes them to the node, within a budget per connection and an overall budget.
+    pub fn read(&mut self, node: &mut Node, scratch: &mut [u8], context: &mut LoopContext<'_>) {
+        while let Some(id) = self.held.pop() {
+            self.unread.push(id);
+        }
+        let mut budget = ReadBudget::default();
+        // Connections skipped in the last iteration go first. Those requeued during this one wait for the next.
+        let (waiting, unread) = (self.deferred.len(), self.unread.len());
+        for n in 0..waiting + unread {
+            let list = if n < waiting { &mut self.deferred } else { &mut self.unread };
+            let Some(id) = list.pop() else { break };
+            if budget.frames == 0 {
+                self.deferred.push(id);
+            } else {
+                self.read_one(id, &mut budget, node, scratch, context);
+            }
+        }
+    }
+
+    fn read_one(
+        &mut self,
+        id: ConnId,
+        budget: &mut ReadBudget,
+        node: &mut Node,
+        scratch: &mut [u8],
+        context: &mut LoopContext<'_>,
+    ) {
+        let quota = ClientQuota::for_backlog(self.output);
+        let (mut frames, mut queries) = (quota.frames, quota.queries);
+        let mut bytes = limits::READ_BYTES_PER_ITERATION;
+        let Some(conn) = self.table.get_mut(&id) else { return };
+        loop {
+            let serving = matches!(conn.state, ConnectionState::New | ConnectionState::Open);
+            let has_query_budget = budget.queries > 0;
+            let (input_before, output_before) = (conn.input.len(), conn.queued_bytes());
+            let next = if serving {
+                let gate = RequestGate { conn: id, node, proxied: &mut self.proxied };
+                dispatch_next(conn, gate, context.now, has_query_budget, &quota, &mut self.rate_limiter)
+            } else {
+                Dispatch::Incomplete
+            };
+            self.input -= input_before - conn.input.len();
+            if conn.queued_bytes() > output_before {
+                self.output += conn.queued_bytes() - output_before;
+                self.unsent.push(id);
+            }
+            match next {
+                Dispatch::Consumed { cost } => {
+                    conn.state = ConnectionState::Open;
+                    reset_timeout(id, conn, context);
+                    (frames, queries) = (frames - 1, queries.saturating_sub(cost));
+                    (budget.frames, budget.queries) = (budget.frames - 1, budget.queries.saturating_sub(cost));
+                    if frames == 0 || queries == 0 || budget.frames == 0 {
+                        return self.unread.push(id);
+                    }
+                    continue;
+                }
+                Dispatch::Local(local_request) => {
+                    budget.queries -= 1;
+                    self.unread.push(id);
+                    return self.errands.push((id, local_request));
+                }
+                Dispatch::Held => return self.held.push(id),
+                Dispatch::RateLimited(at) => {
+                    let text = format!("throttling {}: messages_per_second exceeded", conn.address);
+                    self.warnings.warn(context.now.tick, &text);
+                    if !context.timers.is_set(TimerKey::RateLimit) {
+                        context.timers.set(TimerKey::RateLimit, at);
+                    }
+                    return self.rate_limiter.throttled.push(id);
+                }
+                Dispatch::OverBudget => return self.deferred.push(id),
+                Dispatch::Backpressure => {
+                    conn.choked = true;
+                    return;
+                }
+                Dispatch::Invalid(text) => return self.close_with_error(id, text, context),
+                Dispatch::Incomplete => {}
+            }
+            if conn.ended {
+                return self.remove(id, node, context);
+            }
+            if !conn.readable {
+                return;
+            }
+            if bytes == 0 {
+                return self.unread.push(id);
+            }
+            if conn.stream.is_handshaking() {
+                if budget.handshake_reads == 0 {
+                    return self.deferred.push(id);
+                }
+                budget.handshake_reads -= 1;
+            }
+            let is_over_limit = self.input > limits::CLIENTS_INPUT_BYTES_MAX;
+            if is_over_limit && self.input > self.next_scan_at {
+                self.unread.push(id);
+                return self.evict_stalled(context);
+            }
+            if !is_over_limit {
+                self.next_scan_at = 0;
+            }
+            let max = if is_over_limit { limits::INPUT_BYTES_GUARANTEED } else { limits::READ_BYTES_PER_ITERATION };
+            let (capacity, before) = (scratch.len().min(max), conn.input.len());
+            match conn.read(scratch.get_mut(..capacity).unwrap_or_default()) {
+                Ok(ReadStatus::Bytes(n)) => bytes = bytes.saturating_sub(n.max(limits::READ_BYTES_CHARGED_MIN)),
+                Ok(ReadStatus::Drained | ReadStatus::Closed) => {}
+                Err(TlsRequired) => {
+                    self.with_output(id, Connection::queue_tls_required);
+                    return self.close_after_flush(id, context);
+                }
+            }
+            self.input += conn.input.len() - before;
+        }
+    }
+
+    /// Requeues the rate-limited connections so that their limits are checked again.
+    pub fn resume_throttled(&mut self) {
+        while let Some(id) = self.rate_limiter.throttled.pop() {
+            self.unread.push(id);
+        }
+    }
+
+    /// Frees input buffers by disconnecting the older half (by bytes) of the stalled clients: those that have sent a
+    /// large partial message or do not read their responses. A legitimate sender finishes quickly or reconnects. Does
+    /// nothing if stalled clients hold only a small share, as when most input is waiting for room in the log.
+    fn evict_stalled(&mut self, context: &mut LoopContext<'_>) {
+        // Require more input before the next scan, to amortize the cost of visiting every connection.
+        self.next_scan_at = self.input + limits::CLIENTS_INPUT_BYTES_MAX / 16;
+        let is_stalled = |conn: &Connection<_>| {
+            let pending = conn.input.pending();
+            pending.len() > limits::INPUT_BYTES_GUARANTEED
+                && (conn.choked
+                    || conn.conversation.clone().next(pending, 0, &mut Vec::new())
+                        == protocol::DecodeResult::Incomplete)
+        };
+        let stalled = self.table.iter().filter(|(_, conn)| is_stalled(conn));
+        let stalled: Vec<(ConnId, usize)> = stalled.map(|(id, conn)| (*id, conn.input.len())).collect();
+        let bytes: usize = stalled.iter().map(|(_, bytes)| bytes).sum();
+        if bytes < limits::CLIENTS_INPUT_BYTES_MAX / 4 {
+            return;
+        }
+        let mut freed = 0;
+        for (id, conn_bytes) in stalled {
+            if freed >= bytes / 2 {
+                break;
+            }
+            freed += conn_bytes;
+            let text = "too many clients have incomplete messages pending; reconnect and resend the message".to_owned();
+            self.close_with_error(id, text, context);
+        }
+        let text = "input buffers are full of incomplete messages; disconnected the oldest stalled clients";
+        self.warnings.warn(context.now.tick, text);
+    }
+
+    /// Sends a fatal error to a client and closes its connection.
+    fn close_with_error(&mut self, id: ConnId, text: String, context: &mut LoopContext<'_>) {
+        if let Some(conn) = self.table.get_mut(&id) {
+            log::debug!("closing connection from {}: {text}", conn.address);
+            conn.last_words = Some(Box::new(Response::Fatal { text }));
+            self.close_after_flush(id, context);
+        }
+    }
+
+    /// Queues a response for a client.
+    pub fn reply(&mut self, id: ConnId, response: &Response) {
+        self.with_output(id, |conn| conn.queue_response(response));
+    }
+
+    /// Queues the rendered metrics for the client that requested them.
+    pub fn send_metrics(&mut self, id: ConnId, metrics: &str) {
+        self.with_output(id, |conn| conn.queue_metrics(metrics));
+    }
+
+    fn with_output(&mut self, id: ConnId, write: impl FnOnce(&mut Connection<TcpStream>)) {
+        if let Some(conn) = self.table.get_mut(&id) {
+            self.output -= conn.queued_bytes();
+            write(conn);
+            self.output += conn.queued_bytes();
+            self.unsent.push(id);
+            if conn.conversation.has_pending() {
+                self.unread.push(id);
+            }
+        }
+    }
+
+    /// Returns the number of connections per protocol.
+    pub fn count_by_protocol(&self) -> [(&'static str, usize); 2] {
+        let over_http = |conn: &&Connection<_>| matches!(conn.conversation, ClientProtocol::Web(_));
+        let http = self.table.values().filter(over_http).count();
+        [("native", self.table.len() - http), ("http", http)]
+    }
+
+    /// Returns the utilization of each bounded resource, from 0 to 1.
+    pub fn utilization(&self) -> [(&'static str, f64); 3] {
+        [
+            ("connections", self.counter.utilization()),
+            ("client_input_bytes", self.input as f64 / limits::CLIENTS_INPUT_BYTES_MAX as f64),
+            ("client_output_bytes", self.output as f64 / limits::CLIENTS_OUTPUT_BYTES_MAX as f64),
+        ]
+    }
+
+    /// Runs the periodic keepalive of every HTTP connection.
+    pub fn keepalive(&mut self, now: Now) {
+        let http_connections =
+            self.table.iter().filter(|(_, conn)| matches!(conn.conversation, ClientProtocol::Web(_)));
+        for id in http_connections.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.with_output(id, |conn| conn.keepalive(now));
+        }
+    }
+
+    /// Closes proxied connections that are covered by a new ban.
+    pub(super) fn close_banned(&mut self, node: &Node, context: &mut LoopContext<'_>) {
+        for id in self.proxied.banned(node) {
+            self.close_with_error(id, BANNED_MESSAGE.to_string(), context);
+        }
+    }
+
+    /// Applies new settings to all HTTP connections, and closes the streams that lose their access.
+    pub(super) fn reconfigure_http(
+        &mut self,
+        access: &Arc<http::HttpAccess>,
+        auth: AuthMode,
+        context: &mut LoopContext<'_>,
+    ) {
+        for id in self.table.keys().copied().collect::<Vec<_>>() {
+            if let Some(ClientProtocol::Web(http)) = self.table.get_mut(&id).map(|conn| &mut conn.conversation)
+                && let Err(reason) = http.reconfigure(Arc::clone(access), auth)
+            {
+                self.close_with_error(id, reason.to_string(), context);
+            }
+        }
+    }
+
+    /// Notes that a client's subscriptions may have new events.
+    pub fn deliver(&mut self, id: ConnId) {
+        if let Some(conn) = self.table.get_mut(&id) {
+            conn.delivering = true;
+            if conn.can_send() {
+                self.unsent.push(id);
+            }
+        }
+    }
+
+    /// Closes a connection once its pending responses are sent.
+    pub fn close_after_flush(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
+        if let Some(conn) = self.table.get_mut(&id)
+            && matches!(conn.state, ConnectionState::New | ConnectionState::Open)
+        {
+            conn.state = ConnectionState::Closing;
+            self.input -= conn.input.len();
+            conn.input = super::buffer::Buffer::default();
+            context.timers.cancel(TimerKey::Hello(id));
+            context.timers.set(TimerKey::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
+            self.unsent.push(id);
+            self.unread.push(id);
+        }
+    }
+
+    /// Handles a client that has not completed its hello or request in time.
+    pub fn hello_timeout(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
+        let Some(conn) = self.table.get_mut(&id) else { return };
+        conn.is_timed = false;
+        match conn.conversation.on_timeout() {
+            TimeoutAction::Busy => {}
+            TimeoutAction::Wait => reset_timeout(id, conn, context),
+            TimeoutAction::End(Some(text)) => self.close_with_error(id, text, context),
+            TimeoutAction::End(None) => self.close_after_flush(id, context),
+        }
+    }
+
+    /// Sends each client its responses, followed by events from its subscribed rooms. `budget` is what remains for this
+    /// iteration. Clients that it does not cover go first in the next one.
+    pub fn flush(&mut self, node: &mut Node, budget: &mut SendBudget, context: &mut LoopContext<'_>) {
+        for _ in 0..self.unsent.len() {
+            if budget.bytes == 0 || budget.connections == 0 {
+                break;
+            }
+            budget.connections -= 1;
+            let Some(id) = self.unsent.pop() else { break };
+            let Some(conn) = self.table.get_mut(&id) else { continue };
+            self.output -= conn.queued_bytes();
+            if let Some(response) = conn.last_words.take() {
+                conn.queue_response(&response);
+            }
+            let sent = conn.send(id, node, &mut budget.bytes);
+            self.output += conn.queued_bytes();
+            match sent {
+                SendStatus::Broken => {
+                    self.remove(id, node, context);
+                    continue;
+                }
+                SendStatus::More => self.unsent.push(id),
+                SendStatus::All if conn.state == ConnectionState::Closing || conn.conversation.is_finished() => {
+                    // Shut down the write side and linger: closing a socket with unread input makes the kernel discard
+                    // the data sent last.
+                    conn.state = ConnectionState::Lingering;
+                    conn.stream.finish();
+                    let _ = conn.stream.socket().shutdown(Shutdown::Write);
+                    context.timers.set(TimerKey::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
+                }
+                // Start the timeout for the next request.
+                SendStatus::All if !conn.is_timed => reset_timeout(id, conn, context),
+                SendStatus::All | SendStatus::Blocked => {}
+            }
+            if conn.choked && !conn.is_full(ClientQuota::for_backlog(self.output).output) {
+                conn.choked = false;
+                self.unread.push(id);
+            }
+        }
+    }
+
+    /// Removes a connection and notifies the node.
+    pub fn remove(&mut self, id: ConnId, node: &mut Node, context: &mut LoopContext<'_>) {
+        let Some(mut conn) = self.table.remove(&id) else { return };
+        self.output -= conn.queued_bytes();
+        self.input -= conn.input.len();
+        let _ = context.registry.deregister(conn.stream.socket());
+        context.timers.cancel(TimerKey::Hello(id));
+        context.timers.cancel(TimerKey::Linger(id));
+        self.counter.release(conn.address);
+        self.proxied.leave(id);
+        if conn.state != ConnectionState::New {
+            node.step(context.now, Input::ClientGone(id));
+        }
+    }
+}
+
+/// Sets or cancels the timeout for the client's hello or next request.
+fn reset_timeout(id: ConnId, conn: &mut Connection<TcpStream>, context: &mut LoopContext<'_>) {
+    let timeout = conn.conversation.request_timeout();
+    if let Some(timeout) = timeout {
+        context.timers.set(TimerKey::Hello(id), context.now.tick.after(timeout));
+    } else if conn.is_timed {
+        context.timers.cancel(TimerKey::Hello(id));
+    }
+    conn.is_timed = timeout.is_some();
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,569 @@
+//! Links to the other servers. Each pair shares one TCP connection, dialed by the server with the lower ring position.
+//! An unreachable server is redialed with exponential backoff, starting at one heartbeat interval, and immediately when
+//! a datagram from it arrives. A broken link is reported in the same iteration, so a killed process is detected by its
+//! connection reset rather than by a timeout.
+
+pub mod datagrams;
+pub mod encryption;
+pub mod handshake;
+pub mod link;
+#[cfg(test)]
+mod link_tests;
+pub mod replay;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::net::SocketAddr;
+
+use mio::net::TcpStream;
+use mio::{Interest, Token};
+use socket2::SockRef;
+
+use super::clients::connection::{ReadStatus, SendStatus};
+use super::peers::handshake::{EstablishedLink, HandshakeParams, PeerHandshake};
+use super::peers::link::{LinkState, PeerLink};
+use super::ready_list::ReadyList;
+use super::warnings::WarningLimiter;
+use super::{LoopContext, TimerKey};
+use crate::config::{Secret, Timing};
+use crate::consensus::message::SenderIdentity;
+use crate::limits;
+use crate::node::Input;
+use crate::protocol::wire::frame::{Split, split};
+use crate::protocol::wire::peer::{Handshake, PeerMessage, VERSIONS, decode_message, encode_handshake, encode_message};
+use crate::types::{ConnId, ServerId, Span, Tick};
+
+/// Maximum number of distinct dial errors remembered per server, so that each is logged only once.
+const LOGGED_ERRORS_MAX: usize = 16;
+
+/// The connection state for another server.
+#[derive(Debug)]
+struct Peer {
+    addresses: Vec<SocketAddr>,
+    /// Index of the address to dial next.
+    next: usize,
+    /// Whether this server initiates the link.
+    dials: bool,
+    /// The established link.
+    up: Option<ConnId>,
+    /// The outgoing link that is being established.
+    pending: Option<ConnId>,
+    /// The delay before redialing after the next failure.
+    backoff: Span,
+    /// When the server was last dialed.
+    last_dial: Tick,
+    /// Dial errors that have already been logged. Different addresses may fail for different reasons.
+    logged_errors: BTreeSet<String>,
+}
+
+/// How to reach another server.
+#[derive(Clone, Debug)]
+pub struct PeerAddress {
+    /// The server's id.
+    pub id: ServerId,
+    /// The socket addresses of its peer port.
+    pub addresses: Vec<SocketAddr>,
+    /// Whether this server initiates the link.
+    pub dials: bool,
+}
+
+/// The links to all other servers.
+#[derive(Debug)]
+pub struct Peers {
+    cluster_name: String,
+    secrets: Vec<Secret>,
+    timing: Timing,
+    ids: Vec<ServerId>,
+    peers: BTreeMap<ServerId, Peer>,
+    links: HashMap<ConnId, PeerLink>,
+    unread: ReadyList,
+    unsent: ReadyList,
+    inputs: VecDeque<Input>,
+    warnings: WarningLimiter,
+}
+
+impl Peers {
+    /// Creates the link table for `others`, with no link established yet.
+    #[must_use]
+    pub fn new(cluster_name: &str, secrets: Vec<Secret>, timing: Timing, others: Vec<PeerAddress>) -> Peers {
+        let ids = others.iter().map(|other| other.id).collect();
+        let peer = |other: PeerAddress| Peer {
+            addresses: other.addresses,
+            next: 0,
+            dials: other.dials,
+            up: None,
+            pending: None,
+            backoff: timing.heartbeat_interval,
+            last_dial: Tick(0),
+            logged_errors: BTreeSet::new(),
+        };
+        Peers {
+            cluster_name: cluster_name.to_owned(),
+            secrets,
+            timing,
+            ids,
+            peers: others.into_iter().map(|other| (other.id, peer(other))).collect(),
+            links: HashMap::new(),
+            unread: ReadyList::default(),
+            unsent: ReadyList::default(),
+            inputs: VecDeque::new(),
+            warnings: WarningLimiter::default(),
+        }
+    }
+
+    /// Replaces the cluster secrets. Established links are unaffected.
+    pub fn set_secrets(&mut self, secrets: Vec<Secret>) {
+        self.secrets = secrets;
+    }
+
+    /// Returns the next input for the node.
+    pub fn take_input(&mut self) -> Option<Input> {
+        self.inputs.pop_front()
+    }
+
+    /// Returns whether work is pending, in which case the next poll must not block.
+    #[must_use]
+    pub fn is_busy(&self) -> bool {
+        !self.unread.is_empty() || !self.inputs.is_empty()
+    }
+
+    /// Returns whether all output has been written to the sockets.
+    #[must_use]
+    pub fn is_flushed(&self) -> bool {
+        self.links.values().all(PeerLink::is_flushed)
+    }
+
+    /// Dials every server for which this one is the initiator.
+    pub fn dial_all(&mut self, context: &mut LoopContext<'_>) {
+        for id in self.ids.clone() {
+            self.dial(id, context);
+        }
+    }
+
+    /// Dials a server unless a link already exists or is being established.
+    pub fn dial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
+        let Some(peer) = self.peers.get_mut(&server) else {
+            return;
+        };
+        if !peer.dials || peer.up.is_some() || peer.pending.is_some() || peer.addresses.is_empty() {
+            return;
+        }
+        let Some(&address) = peer.addresses.get(peer.next % peer.addresses.len()) else {
+            return;
+        };
+        peer.next = peer.next.wrapping_add(1);
+        peer.last_dial = context.now.tick;
+        context.timers.cancel(TimerKey::Dial(server));
+        match TcpStream::connect(address) {
+            Ok(stream) => {
+                let id = self.add(stream, address, LinkState::Connecting(server), context);
+                if let (Some(peer), Some(id)) = (self.peers.get_mut(&server), id) {
+                    peer.pending = Some(id);
+                }
+            }
+            Err(error) => self.dial_failed(server, &format!("{address}: {error}"), context),
+        }
+    }
+
+    /// Updates a server's addresses after its host was resolved or has changed.
+    pub fn set_addresses(&mut self, server: ServerId, addresses: Vec<SocketAddr>) {
+        if let Some(peer) = self.peers.get_mut(&server) {
+            peer.addresses = addresses;
+        }
+    }
+
+    /// Dials a server that a datagram has shown to be alive, at most twice per heartbeat interval.
+    pub fn on_datagram(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
+        let Some(peer) = self.peers.get(&server) else { return };
+        if context.now.tick.since(peer.last_dial).times(2) >= self.timing.heartbeat_interval {
+            self.dial(server, context);
+        }
+    }
+
+    fn dial_failed(&mut self, server: ServerId, reason: &str, context: &mut LoopContext<'_>) {
+        let Some(peer) = self.peers.get_mut(&server) else {
+            return;
+        };
+        context.timers.set(TimerKey::Dial(server), context.now.tick.after(peer.backoff));
+        peer.backoff = peer.backoff.times(2).min(limits::DIAL_BACKOFF_MAX.max(self.timing.heartbeat_interval));
+        if !peer.logged_errors.contains(reason) {
+            log::info!("cannot connect to {server}: {reason}");
+            if peer.logged_errors.len() >= LOGGED_ERRORS_MAX {
+                peer.logged_errors.clear();
+            }
+            peer.logged_errors.insert(reason.to_owned());
+        }
+    }
+
+    /// Registers an incoming connection on the peer port.
+    pub fn accept(&mut self, stream: TcpStream, address: SocketAddr, context: &mut LoopContext<'_>) {
+        self.evict_handshake(context);
+        let Some(nonce) = nonce() else { return };
+        self.add(stream, address, LinkState::Shaking(None, PeerHandshake::respond(nonce)), context);
+    }
+
+    /// Evicts an unfinished incoming handshake if the limit is reached. Rejecting the new connection instead would let
+    /// idle, unauthenticated connections lock out real servers. Evicts the oldest connection without a valid hello, or
+    /// the oldest overall if all have sent one.
+    fn evict_handshake(&mut self, context: &mut LoopContext<'_>) {
+        let unfinished = |link: &&PeerLink| link.server().is_none() && link.dialed().is_none();
+        if self.links.values().filter(unfinished).count() < limits::HANDSHAKES_MAX {
+            return;
+        }
+        let has_hello =
+            |link: &PeerLink| matches!(&link.phase, LinkState::Shaking(_, handshake) if handshake.theirs().is_some());
+        let victim = self.links.values().filter(unfinished).map(|link| (has_hello(link), link.id)).min();
+        if let Some((_, id)) = victim {
+            self.warnings.warn(context.now.tick, "too many unfinished handshakes on the peer port");
+            self.drop_link(id, "evicted to make room for a new connection", context);
+        }
+    }
+
+    fn add(
+        &mut self,
+        mut stream: TcpStream,
+        address: SocketAddr,
+        phase: LinkState,
+        context: &mut LoopContext<'_>,
+    ) -> Option<ConnId> {
+        let id = context.ids.allocate();
+        if let Err(error) = context.registry.register(&mut stream, token(id), Interest::READABLE | Interest::WRITABLE) {
+            log::error!("cannot register the socket of the link to {address}: {error}");
+            return None;
+        }
+        // If the network silently drops packets, fail the link after this timeout. A new dial then succeeds as soon as
+        // the network recovers, whereas TCP retransmission could back off for minutes.
+        let timeout = std::time::Duration::from_micros(self.idle_timeout().0);
+        let _ = SockRef::from(&stream).set_tcp_user_timeout(Some(timeout));
+        let _ = stream.set_nodelay(true);
+        context.timers.set(TimerKey::Shake(id), context.now.tick.after(self.timing.connect_timeout));
+        self.links.insert(id, PeerLink::new(id, stream, address, phase, context.now.tick));
+        Some(id)
+    }
+
+    /// Returns how long a link may be idle. A healthy link carries a frame in every heartbeat interval.
+    fn idle_timeout(&self) -> Span {
+        self.timing.connect_timeout.max(self.timing.failure_timeout.times(2))
+    }
+
+    /// Records a readiness event. Returns false if `id` is not a peer link.
+    pub fn ready(&mut self, id: ConnId, readable: bool, writable: bool) -> bool {
+        let Some(link) = self.links.get_mut(&id) else {
+            return false;
+        };
+        link.readable |= readable;
+        link.writable |= writable;
+        self.unread.push(id);
+        if writable {
+            self.unsent.push(id);
+        }
+        true
+    }
+
+    /// Reads a bounded amount from each ready link and queues the resulting inputs for the node.
+    pub fn read(&mut self, scratch: &mut [u8], context: &mut LoopContext<'_>) {
+        for _ in 0..self.unread.len() {
+            let Some(id) = self.unread.pop() else { break };
+            let before = self.inputs.len();
+            match self.read_link(id, scratch, context) {
+                Ok(received) => {
+                    let server = self.links.get(&id).and_then(PeerLink::server);
+                    if let Some(server) = server.filter(|_| received && self.inputs.len() == before) {
+                        self.inputs.push_back(Input::Heard(server));
+                    }
+                }
+                Err(reason) => self.drop_link(id, &reason, context),
+            }
+        }
+    }
+
+    /// Returns whether any bytes were received.
+    fn read_link(&mut self, id: ConnId, scratch: &mut [u8], context: &mut LoopContext<'_>) -> Result<bool, String> {
+        self.connected(id, context)?;
+        let mut budget = limits::PEER_READ_BYTES_PER_ITERATION;
+        let mut received = false;
+        loop {
+            let Some(link) = self.links.get_mut(&id) else {
+                return Ok(received);
+            };
+            if !link.readable || matches!(link.phase, LinkState::Connecting(_)) {
+                return Ok(received);
+            }
+            if budget == 0 {
+                self.unread.push(id);
+                return Ok(received);
+            }
+            match link.read(scratch, context.now.tick) {
+                ReadStatus::Drained => return Ok(received),
+                ReadStatus::Closed => return Err("connection closed by peer".to_owned()),
+                ReadStatus::Bytes(n) => {
+                    budget = budget.saturating_sub(n);
+                    link.receive(scratch.get(..n).unwrap_or_default())?;
+                }
+            }
+            received = true;
+            self.process_frames(id, context)?;
+        }
+    }
+
+    /// Starts the handshake if a pending connect has completed.
+    fn connected(&mut self, id: ConnId, context: &mut LoopContext<'_>) -> Result<(), String> {
+        let Some(link) = self.links.get_mut(&id) else {
+            return Ok(());
+        };
+        let LinkState::Connecting(server) = link.phase else {
+            return Ok(());
+        };
+        if !link.connected().map_err(|error| format!("{}: {error}", link.address))? {
+            return Ok(());
+        }
+        link.writable = true;
+        let nonce = nonce().ok_or("cannot generate random bytes")?;
+        let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
+        let handshake = PeerHandshake::initiate(&identity, server, nonce, link.output.append_target());
+        link.phase = LinkState::Shaking(Some(server), handshake);
+        self.unsent.push(id);
+        Ok(())
+    }
+
+    fn process_frames(&mut self, id: ConnId, context: &mut LoopContext<'_>) -> Result<(), String> {
+        loop {
+            let Some(link) = self.links.get_mut(&id) else {
+                return Ok(());
+            };
+            let max = if link.server().is_some() { limits::PEER_FRAME_BYTES_MAX } else { limits::HANDSHAKE_BYTES_MAX };
+            let (body, consumed) = match split(link.input.pending(), max) {
+                Split::Complete { body, consumed } => (body, consumed),
+                Split::Incomplete => return Ok(()),
+                Split::TooLong(n) => {
+                    return Err(format!("frame too large ({n} bytes); this port is for SyncNet servers only"));
+                }
+            };
+            match &mut link.phase {
+                LinkState::Up { server, .. } => {
+                    let message = decode_message(body).map_err(|error| error.to_string())?;
+                    self.inputs.push_back(Input::Peer(*server, message));
+                    link.input.consume(consumed);
+                }
+                LinkState::Shaking(_, handshake) => {
+                    let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
+                    let mut response = Vec::new();
+                    let mut result = handshake.receive(&identity, body, &mut response).map_err(|r| (r.text, r.tell));
+                    let theirs = handshake.theirs();
+                    link.input.consume(consumed);
+                    // Check before replying, so that the peer never considers a link established that this side
+                    // rejects.
+                    if let (Ok(_), Some(theirs)) = (&result, theirs)
+                        && let Err(text) = self.may_replace(&theirs, context.now.tick)
+                    {
+                        result = Err((text, true));
+                    }
+                    match result {
+                        Ok(up) => {
+                            if let Some(link) = self.links.get_mut(&id) {
+                                link.output.extend(&response);
+                                self.unsent.push(id);
+                            }
+                            if let Some(established) = up {
+                                self.establish(id, established, context)?;
+                            }
+                        }
+                        Err((text, notify_peer)) => self.reject(id, text, notify_peer, context)?,
+                    }
+                }
+                LinkState::Connecting(_) | LinkState::Closing => return Ok(()),
+            }
+        }
+    }
+
+    /// Checks whether a new link may replace the existing link to the same server. It may not if it comes from an
+    /// earlier boot, or if two processes appear to use the same id.
+    fn may_replace(&self, theirs: &SenderIdentity, now: Tick) -> Result<(), String> {
+        let old = self.peers.get(&theirs.server).and_then(|peer| peer.up).and_then(|up| self.links.get(&up));
+        let Some(PeerLink { phase: LinkState::Up { directory, boot, .. }, heard, .. }) = old else {
+            return Ok(());
+        };
+        if *directory == theirs.directory {
+            return if theirs.boot < *boot {
+                Err(format!("{} has restarted since this connection was opened", theirs.server))
+            } else {
+                Ok(())
+            };
+        }
+        if now.since(*heard) < self.timing.failure_timeout {
+            return Err(format!(
+                "another process with id {} and a different data directory is already connected",
+                theirs.server
+            ));
+        }
+        Ok(())
+    }
+
+    fn establish(
+        &mut self,
+        id: ConnId,
+        established: EstablishedLink,
+        context: &mut LoopContext<'_>,
+    ) -> Result<(), String> {
+        let EstablishedLink { sender: SenderIdentity { server, directory, boot, .. }, version, seal: cipher } =
+            established;
+        let Some(peer) = self.peers.get_mut(&server) else {
+            return Ok(());
+        };
+        let old = peer.up.replace(id);
+        if peer.pending == Some(id) {
+            peer.pending = None;
+        }
+        peer.backoff = self.timing.heartbeat_interval;
+        peer.logged_errors.clear();
+        context.timers.cancel(TimerKey::Dial(server));
+        if let Some(old) = old
+            && let Some(mut old) = self.links.remove(&old)
+        {
+            let _ = context.registry.deregister(&mut old.stream);
+            context.timers.cancel(TimerKey::Silence(old.id));
+            log::info!("replacing the link to {server} with a newer one");
+            self.inputs.push_back(Input::LinkDown { server });
+        }
+        if let Some(link) = self.links.get_mut(&id) {
+            link.phase = LinkState::Up { server, directory, boot };
+            link.heard = context.now.tick;
+            log::info!("link to {server} established at {}", link.address);
+            // If the link breaks, try the address that worked first.
+            if let Some(at) = peer.addresses.iter().position(|address| *address == link.address) {
+                peer.next = at;
+            }
+        }
+        context.timers.cancel(TimerKey::Shake(id));
+        context.timers.set(TimerKey::Silence(id), context.now.tick.after(self.idle_timeout()));
+        self.inputs.push_back(Input::LinkUp { server, directory, boot, version });
+        match (cipher, self.links.get_mut(&id)) {
+            (Some(cipher), Some(link)) => link.enable_encryption(cipher),
+            _ => Ok(()),
+        }
+    }
+
+    /// Aborts a handshake and, if `notify_peer` is set, sends the reason to the peer.
+    fn reject(
+        &mut self,
+        id: ConnId,
+        text: String,
+        notify_peer: bool,
+        context: &mut LoopContext<'_>,
+    ) -> Result<(), String> {
+        let Some(link) = self.links.get_mut(&id) else {
+            return Ok(());
+        };
+        if link.dialed().is_none() {
+            self.warnings.warn(context.now.tick, &format!("rejected link from {}: {text}", link.address.ip()));
+        }
+        if !notify_peer {
+            return Err(format!("rejected by peer: {text}"));
+        }
+        encode_handshake(&Handshake::Refused { text: text.clone() }, link.output.append_target());
+        let dialed = link.dialed();
+        link.phase = LinkState::Closing;
+        self.unsent.push(id);
+        context.timers.set(TimerKey::Shake(id), context.now.tick.after(limits::LINGER_TIMEOUT));
+        if let Some(server) = dialed {
+            if let Some(peer) = self.peers.get_mut(&server) {
+                peer.pending = None;
+            }
+            self.dial_failed(server, &text, context);
+        }
+        Ok(())
+    }
+
+    /// Queues a message for a server. The message is dropped if there is no established link.
+    pub fn send(&mut self, server: ServerId, message: &PeerMessage, context: &mut LoopContext<'_>) {
+        let Some(id) = self.peers.get(&server).and_then(|peer| peer.up) else {
+            return;
+        };
+        let Some(link) = self.links.get_mut(&id) else { return };
+        encode_message(message, link.output.append_target());
+        if link.output.len() > limits::PEER_OUTPUT_BYTES_MAX {
+            self.drop_link(id, "send buffer limit exceeded", context);
+        } else {
+            self.unsent.push(id);
+        }
+    }
+
+    /// Sends pending output, with one write per link unless the socket accepts only part of it.
+    pub fn flush(&mut self, context: &mut LoopContext<'_>) {
+        while let Some(id) = self.unsent.pop() {
+            let Some(link) = self.links.get_mut(&id) else { continue };
+            match link.send() {
+                SendStatus::Broken => self.drop_link(id, "write failed", context),
+                SendStatus::All if matches!(link.phase, LinkState::Closing) => {
+                    // Shut down the write side and wait for the peer or the timer to close the socket. Closing it now
+                    // could make the kernel discard the rejection.
+                    let _ = link.stream.shutdown(std::net::Shutdown::Write);
+                }
+                SendStatus::All | SendStatus::Blocked | SendStatus::More => {}
+            }
+        }
+    }
+
+    /// Closes a link whose handshake or linger period has timed out.
+    pub fn handshake_timeout(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
+        self.drop_link(id, "connection or handshake timed out", context);
+    }
+
+    /// Closes a link if it has been idle for too long.
+    pub fn check_idle(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
+        let Some(link) = self.links.get(&id) else { return };
+        let deadline = link.heard.after(self.idle_timeout());
+        if deadline <= context.now.tick {
+            self.drop_link(id, "idle timeout", context);
+        } else {
+            context.timers.set(TimerKey::Silence(id), deadline);
+        }
+    }
+
+    fn drop_link(&mut self, id: ConnId, reason: &str, context: &mut LoopContext<'_>) {
+        let Some(mut link) = self.links.remove(&id) else { return };
+        let _ = context.registry.deregister(&mut link.stream);
+        context.timers.cancel(TimerKey::Shake(id));
+        context.timers.cancel(TimerKey::Silence(id));
+        if let Some(server) = link.dialed() {
+            if let Some(peer) = self.peers.get_mut(&server) {
+                peer.pending = None;
+            }
+            self.dial_failed(server, reason, context);
+        } else if let Some(server) = link.server() {
+            log::info!("link to {server} lost: {reason}");
+            if let Some(peer) = self.peers.get_mut(&server) {
+                peer.up = None;
+                if peer.dials {
+                    context.timers.set(TimerKey::Dial(server), context.now.tick.after(peer.backoff));
+                }
+            }
+            self.inputs.push_back(Input::LinkDown { server });
+        } else if !matches!(link.phase, LinkState::Closing) {
+            log::debug!("closed connection from {} on the peer port: {reason}", link.address);
+        }
+    }
+}
+
+fn identity<'a>(
+    name: &'a str,
+    secrets: &'a [Secret],
+    servers: &'a [ServerId],
+    sender: SenderIdentity,
+) -> HandshakeParams<'a> {
+    HandshakeParams { versions: VERSIONS, cluster_name: name, secrets, sender, servers }
+}
+
+fn token(id: ConnId) -> Token {
+    Token(usize::try_from(id.0).unwrap_or(usize::MAX))
+}
+
+fn nonce() -> Option<[u8; 16]> {
+    let mut nonce = [0; 16];
+    match getrandom::fill(&mut nonce) {
+        Ok(()) => Some(nonce),
+        Err(error) => {
+            log::error!("cannot generate random bytes: {error}");
+            None
+        }
+    }
+}

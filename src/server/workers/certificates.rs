@@ -1,0 +1,194 @@
+//! Loads and reloads the server's TLS certificate. It is loaded before the server starts listening. A background thread
+//! reloads it on request or when its files change, and the new certificate applies to new connections. An invalid or
+//! expired replacement is rejected and the current certificate stays in use.
+
+use std::fs;
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::thread;
+use std::time::Duration;
+
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
+use jiff::{Timestamp, ToSpan};
+
+use crate::config::{TlsConfig, TlsFiles};
+use crate::server::ServerError;
+use crate::server::clients::stream::TlsSettings;
+use crate::tls::identity::TlsIdentity;
+
+/// Interval between checks for changed files.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The TLS settings for client connections, kept up to date by a background thread.
+#[derive(Debug)]
+pub struct Certificates {
+    encryption: TlsSettings,
+    /// Channels for reload requests and reloaded certificates. `None` without TLS.
+    watch: Option<(Sender<()>, Receiver<TlsIdentity>)>,
+}
+
+impl Certificates {
+    /// Loads the certificate, if one is configured, and starts watching its files.
+    ///
+    /// # Errors
+    /// Returns [`ServerError::Misconfigured`] if the certificate is unusable.
+    pub fn load(config: &TlsConfig) -> Result<Certificates, ServerError> {
+        let Some(files) = config.files.clone() else {
+            return Ok(Certificates { encryption: TlsSettings { identity: None, plain: config.plain }, watch: None });
+        };
+        let before = stamps(&files);
+        let identity = TlsIdentity::load(&files).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
+        let encryption = TlsSettings { identity: Some(identity.config.clone()), plain: config.plain };
+        let (reload_sender, reload_requests) = bounded(1);
+        let (identity_sender, reloaded) = bounded(1);
+        log::info!("TLS enabled; certificate key fingerprint {}", identity.pin);
+        let mut watcher = CertificateWatcher { files, identity, last_attempt: before, last: before, warned_at: None };
+        thread::Builder::new()
+            .name("certificates".to_owned())
+            .spawn(move || {
+                loop {
+                    let is_requested = match reload_requests.recv_timeout(CHECK_INTERVAL) {
+                        Ok(()) => true,
+                        Err(RecvTimeoutError::Timeout) => false,
+                        // The server has shut down.
+                        Err(RecvTimeoutError::Disconnected) => return,
+                    };
+                    if let Some(identity) = watcher.check_files(is_requested, Timestamp::now())
+                        && identity_sender.send(identity).is_err()
+                    {
+                        return;
+                    }
+                }
+            })
+            .map_err(|error| ServerError::Failed(format!("cannot spawn certificate reload thread: {error}")))?;
+        Ok(Certificates { encryption, watch: Some((reload_sender, reloaded)) })
+    }
+
+    /// Returns the TLS settings for the next client connection.
+    pub fn encryption(&mut self) -> &TlsSettings {
+        while let Some(identity) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
+            self.encryption.identity = Some(identity.config);
+        }
+        &self.encryption
+    }
+
+    /// Requests an immediate reload.
+    pub fn request_reload(&self) {
+        if let Some((reload_sender, _)) = &self.watch {
+            // A full channel means that a reload is already pending.
+            let _ = reload_sender.try_send(());
+        }
+    }
+}
+
+/// Validates the certificate without starting a server. Returns a warning about its validity period, if any.
+///
+/// # Errors
+/// Returns [`ServerError::Misconfigured`] if the certificate is unusable.
+pub fn check(config: &TlsConfig) -> Result<Option<String>, ServerError> {
+    let Some(files) = &config.files else { return Ok(None) };
+    let identity = TlsIdentity::load(files).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
+    let problem = identity.validity_problem(Timestamp::now());
+    Ok(problem.map(|problem| format!("{}: {problem}", files.certificate.display())))
+}
+
+/// Inode, size and modification time of a file, used to detect that it was written or replaced.
+type FileStamp = Option<(u64, u64, i64, i64)>;
+
+fn stamps(files: &TlsFiles) -> [FileStamp; 2] {
+    let stamp = |path: &Path| -> io::Result<_> {
+        let data = fs::metadata(path)?;
+        Ok((data.ino(), data.size(), data.mtime(), data.mtime_nsec()))
+    };
+    [&files.certificate, &files.key].map(|path| stamp(path).ok())
+}
+
+/// State of the reload thread.
+struct CertificateWatcher {
+    files: TlsFiles,
+    /// The certificate in use.
+    identity: TlsIdentity,
+    /// File stamps at the last load attempt, successful or not.
+    last_attempt: [FileStamp; 2],
+    /// File stamps at the last check.
+    last: [FileStamp; 2],
+    /// When the last expiry warning was logged.
+    warned_at: Option<Timestamp>,
+}
+
+impl CertificateWatcher {
+    /// Checks the files once and returns the new identity, if any. Changed files are loaded only when they are the same
+    /// in two consecutive checks, because the certificate and key are replaced one after the other.
+    fn check_files(&mut self, is_requested: bool, now: Timestamp) -> Option<TlsIdentity> {
+        let stamps = stamps(&self.files);
+        let is_settled = std::mem::replace(&mut self.last, stamps) == stamps;
+        let reloaded = if is_requested || (stamps != self.last_attempt && is_settled) {
+            self.last_attempt = stamps;
+            self.read(now)
+        } else {
+            None
+        };
+        let warned_recently = self.warned_at.is_some_and(|at| now < at.saturating_add(24.hours()).unwrap_or(at));
+        if let Some(problem) = self.identity.validity_problem(now).filter(|_| !warned_recently) {
+            log::warn!("{}: {problem}", self.files.certificate.display());
+            self.warned_at = Some(now);
+        }
+        reloaded
+    }
+
+    fn read(&mut self, now: Timestamp) -> Option<TlsIdentity> {
+        let file = self.files.certificate.display();
+        let identity = match TlsIdentity::load(&self.files) {
+            Ok(identity) => identity,
+            Err(error) => {
+                log::error!("{error}; keeping the current certificate");
+                return None;
+            }
+        };
+        if let Some(problem) = identity.validity_problem(now).filter(|problem| problem.is_invalid()) {
+            log::error!("{file}: {problem}; keeping the current certificate");
+            return None;
+        }
+        log::info!("reloaded {file} for new connections; key fingerprint {}", identity.pin);
+        self.warned_at = None;
+        self.identity = identity.clone();
+        Some(identity)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tls::tests::issued;
+
+    #[test]
+    fn loads_renewed_certificate_and_rejects_invalid_one() {
+        let (_dir, files) = issued();
+        let (_other, others) = issued();
+        let now = Timestamp::now();
+        let identity = TlsIdentity::load(&files).unwrap();
+        let first = identity.pin;
+        let at_start = stamps(&files);
+        let mut watcher =
+            CertificateWatcher { files, identity, last_attempt: at_start, last: at_start, warned_at: None };
+        let pins = |watcher: &mut CertificateWatcher| {
+            let mut check_once = |is_requested| watcher.check_files(is_requested, now).map(|identity| identity.pin);
+            [check_once(false), check_once(false), check_once(false)]
+        };
+        assert_eq!(pins(&mut watcher), [None; 3]);
+
+        // Between the two copies, the certificate does not match the key.
+        fs::copy(&others.certificate, &watcher.files.certificate).unwrap();
+        assert!(watcher.check_files(false, now).is_none());
+        fs::copy(&others.key, &watcher.files.key).unwrap();
+        let second = TlsIdentity::load(&others).unwrap().pin;
+        assert_eq!(pins(&mut watcher), [None, Some(second), None]);
+
+        fs::write(&watcher.files.certificate, "nonsense").unwrap();
+        assert_eq!(pins(&mut watcher), [None; 3]);
+        assert!(watcher.check_files(true, now).is_none() && watcher.identity.pin == second && second != first);
+        fs::copy(&others.certificate, &watcher.files.certificate).unwrap();
+        assert!(watcher.check_files(true, now).is_some(), "a requested reload is immediate");
+    }
+}

@@ -1,0 +1,8 @@
+//! Worker threads for everything that may block, and the event loop's handles to them.
+
+pub mod certificates;
+pub mod hashing;
+pub mod logging;
+pub mod resolve;
+pub mod secrets;
+pub mod storage;

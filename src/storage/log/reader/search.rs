@@ -1,0 +1,160 @@
+//! Searches for messages by their words, newest first. Uses a segment's search index if it has one, and otherwise scans
+//! the entries.
+
+use super::room_history::VisibleHistory;
+use super::{LogReader, ReadError};
+use crate::consensus::message::{Entry, EntryKind};
+use crate::limits::{
+    ENTRY_COMMANDS_MAX, READ_BYTES_MAX, SEARCH_BYTES, SEARCH_ENTRIES, SEARCH_HITS, SEARCH_SEGMENT_BYTES,
+};
+use crate::protocol::wire::search::PreparedQuery;
+use crate::storage::log::FoundEvent;
+use crate::storage::log::disk::Disk;
+use crate::storage::log::index::entries::IndexedSegment;
+use crate::storage::log::index::search::{SearchIndexFile, file_name};
+use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
+
+/// The matches, newest first, and the index before which to continue if the search is incomplete.
+type SearchResults = (Vec<(RoomId, FoundEvent)>, Option<LogIndex>);
+
+const GROUP: GroupId = GroupId::ROOT;
+
+impl<D: Disk> LogReader<D> {
+    /// Searches the entries before `end` until about `SEARCH_BYTES` are read or `SEARCH_HITS` messages are found.
+    pub(super) fn search(&mut self, query: &PreparedQuery, end: LogIndex) -> Result<SearchResults, ReadError> {
+        let first = self.entries.read().first(GROUP).max(self.trimmed.next());
+        let (mut end, mut found, mut left) = (self.narrow(query, first, end)?, Vec::new(), SEARCH_BYTES);
+        while end > first && left > 0 {
+            let (segment, floor) = self.segment_before(end);
+            let floor = floor.max(first);
+            left = left.saturating_sub(SEARCH_SEGMENT_BYTES);
+            let buckets = segment.and_then(|segment| self.buckets(segment, query));
+            let buckets = buckets.unwrap_or_else(|| {
+                let starts = (floor.0..end.0).step_by(SEARCH_ENTRIES);
+                starts.map(|from| (LogIndex(from), LogIndex(from + SEARCH_ENTRIES as u64 - 1))).collect()
+            });
+            for (from, to) in buckets.into_iter().rev() {
+                let (from, to) = (from.max(floor), to.min(end.previous()));
+                if from > to {
+                    continue;
+                }
+                if left == 0 {
+                    return Ok((found, Some(end)));
+                }
+                let entries = self.read_range(from, to)?;
+                for entry in entries.iter().rev().filter(|entry| entry.kind == EntryKind::Command) {
+                    if query.is_too_old(&entry.payload) {
+                        return Ok((found, None));
+                    }
+                    left = left.saturating_sub(entry.payload.len());
+                    for (part, room) in query.find(&entry.payload).into_iter().rev() {
+                        // A command that produced no event was rejected.
+                        found.extend(self.event_of(segment, room, entry, part)?.map(|event| (room, event)));
+                    }
+                    if found.len() >= SEARCH_HITS {
+                        return Ok((found, (entry.index > first).then_some(entry.index)));
+                    }
+                }
+                end = from;
+            }
+            end = floor;
+        }
+        Ok((found, (end > first).then_some(end)))
+    }
+
+    /// Returns the indexed segment, if any, that holds the entry before `end`, and the first entry of that segment or
+    /// unindexed range.
+    fn segment_before(&self, end: LogIndex) -> (Option<IndexedSegment>, LogIndex) {
+        let all = self.indexed.get(&GROUP).map_or(&[][..], Vec::as_slice);
+        let last = all.partition_point(|indexed| indexed.first < end).checked_sub(1).and_then(|at| all.get(at));
+        match last {
+            Some(indexed) if end <= indexed.last.next() => (Some(*indexed), indexed.first),
+            Some(indexed) => (None, indexed.last.next()),
+            None => (None, LogIndex(0)),
+        }
+    }
+
+    /// Returns the buckets of a segment that may contain matches, or `None` without a usable search index. A corrupt
+    /// search index is removed so that it gets rebuilt.
+    fn buckets(&self, indexed: IndexedSegment, query: &PreparedQuery) -> Option<Vec<(LogIndex, LogIndex)>> {
+        let file = SearchIndexFile::open(&self.disk, self.directory, indexed.segment);
+        let buckets = file.and_then(|mut file| file.buckets_in(query.terms(), |room| query.covers(room)));
+        if buckets.as_ref().is_err_and(|error| !error.is_missing()) {
+            // If removal fails, every search scans the whole segment.
+            let _ = self.disk.remove(&file_name(indexed.segment.base));
+        }
+        buckets.ok()
+    }
+
+    /// Reads the entries `from..=to`, skipping unreadable ones. Those are fetched from other servers when needed.
+    fn read_range(&mut self, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, ReadError> {
+        let (mut next, mut all) = (from, Vec::new());
+        while next <= to {
+            match self.read_entries(GROUP, next, to, READ_BYTES_MAX) {
+                Ok(batch) => {
+                    all.extend(batch.entries());
+                    match all.last() {
+                        Some(last) if last.index >= next => next = last.index.next(),
+                        // The rest is not written locally yet.
+                        _ => break,
+                    }
+                }
+                Err(ReadError::Corrupt { holes, .. }) if !holes.is_empty() => next = next.next(),
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(all)
+    }
+
+    /// Returns the index from which all entries are too new for the query. Time is monotonic, which allows binary
+    /// search.
+    fn narrow(&mut self, query: &PreparedQuery, first: LogIndex, end: LogIndex) -> Result<LogIndex, ReadError> {
+        let is_later = |reader: &mut Self, index: LogIndex| -> Result<bool, ReadError> {
+            // Eight consecutive entries are enough to include a command.
+            let near = reader.read_range(index, LogIndex(index.0 + 7).min(end.previous()))?;
+            let command = near.iter().find(|entry| entry.kind == EntryKind::Command);
+            Ok(command.is_some_and(|entry| query.is_too_new(&entry.payload)))
+        };
+        if end <= first || !is_later(self, end.previous())? {
+            return Ok(end);
+        }
+        let (mut low, mut high) = (first, end);
+        while low < high {
+            let middle = LogIndex(low.0.midpoint(high.0));
+            if is_later(self, middle)? {
+                high = middle;
+            } else {
+                low = middle.next();
+            }
+        }
+        Ok(low)
+    }
+
+    /// Returns the event that a command produced, if any.
+    fn event_of(
+        &mut self,
+        segment: Option<IndexedSegment>,
+        room: RoomId,
+        entry: &Entry,
+        part: Part,
+    ) -> Result<Option<FoundEvent>, ReadError> {
+        let before = entry.index.previous();
+        let from = match segment {
+            Some(indexed) => {
+                let Some(row) = self.row(indexed, room)? else { return Ok(None) };
+                let events = self.index_file(indexed.segment, |file| file.events_up_to(&row, before))?;
+                Position(row.position.0 + u64::from(events) + 1)
+            }
+            None => self.rooms.first_after(room, before),
+        };
+        let visible = VisibleHistory { first: (Position(0), Seq(0)), indexed: segment.into_iter().collect() };
+        let (_, _, locations) = self.event_locations(&visible, GROUP, room, from, ENTRY_COMMANDS_MAX)?;
+        let location = locations.iter().find(|location| (location.index, location.part) == (entry.index, part));
+        Ok(location.map(|location| FoundEvent {
+            position: location.position,
+            seq: location.seq,
+            entry: entry.clone(),
+            part,
+        }))
+    }
+}

@@ -1,0 +1,266 @@
+//! Builds checkpoints and index files by replaying the log. A checkpoint starts from an older one, applies the entries
+//! read back from disk, and is kept only if its digest matches the live state. This detects disk faults and
+//! nondeterministic state long before they matter. The replay sees every room event, so it also writes the index files
+//! of full segments.
+
+use std::io;
+
+use super::MaintenanceReport;
+use super::progress::{Build, BuildGoal};
+use super::replay::{Replay, load};
+use super::segment_rescan::entry_positions;
+use super::worker::MaintenanceWorker;
+use crate::consensus::message::Entry;
+use crate::limits;
+use crate::protocol::wire::checkpoint::{self, TransferHeader};
+use crate::storage::log::checkpoint::{CheckpointInfo, CheckpointSummary};
+use crate::storage::log::disk::{Disk, is_full};
+use crate::storage::log::index::entries::Lookup;
+use crate::storage::log::index::file::IndexFileWriter;
+use crate::storage::log::segment::Segment;
+use crate::storage::log::{ReadRequest, ReadResponse};
+use crate::types::{GroupId, LogIndex, LogLevel, Lsn, Span};
+
+impl Build {
+    /// Runs one step: loads a checkpoint, replays some entries, or writes the result. Returns whether the build has
+    /// ended.
+    ///
+    /// # Errors
+    /// Returns any disk error.
+    pub fn step<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> io::Result<bool> {
+        let advanced = match self.advance(worker) {
+            // Abandon the build and its file.
+            Err(error) if is_full(&error) => Err(error.to_string()),
+            other => other?,
+        };
+        match advanced {
+            Ok(finished) => Ok(finished),
+            Err(reason) => {
+                let report = match self.goal {
+                    BuildGoal::Checkpoint(index, _) => MaintenanceReport::Unmade { index, why: reason },
+                    BuildGoal::Index(target) => MaintenanceReport::Said {
+                        level: LogLevel::Warn,
+                        text: format!("{}: cannot rebuild the index file: {reason}", target.segment.file()),
+                    },
+                };
+                if let BuildGoal::Index(target) = self.goal {
+                    let changes = worker.shared.read().changes();
+                    worker.failed_rebuilds.retain(|&(segment, _)| segment != target.segment);
+                    worker.failed_rebuilds.push((target.segment, changes));
+                    worker.slept = Span(0);
+                }
+                worker.report(report);
+                Ok(true)
+            }
+        }
+    }
+
+    fn advance<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> io::Result<Result<bool, String>> {
+        let end = self.end();
+        let Some(replay) = &mut self.replay else {
+            let begin = match self.goal {
+                BuildGoal::Checkpoint(index, _) => worker.replay_before(index.previous(), None)?,
+                BuildGoal::Index(target) => worker.replay_before(target.last, Some(target.first.previous()))?,
+            };
+            let replay = match begin {
+                Ok(replay) => replay,
+                Err(reason) => return Ok(Err(reason)),
+            };
+            if let BuildGoal::Index(target) = self.goal {
+                self.as_of = worker.shared.read().changes();
+                match worker.rescan(target, worker.unneeded())? {
+                    Ok(live_entries) => self.live_entries = live_entries,
+                    Err(reason) => return Ok(Err(reason)),
+                }
+            }
+            self.replay = Some(replay);
+            return Ok(Ok(false));
+        };
+        if replay.at.index < end {
+            // Stop just before the segment, because events from earlier entries do not belong in its index file.
+            let stop = match self.goal {
+                BuildGoal::Index(target) if replay.at.index < target.first.previous() => target.first.previous(),
+                _ => end,
+            };
+            let next = replay.at.index.next();
+            let live_entries = self.live_entries.range(next..=stop.max(next)).take(limits::READ_ENTRIES_MAX);
+            let live_entries: Vec<Entry> = live_entries.map(|(_, (_, entry))| entry.clone()).collect();
+            let entries = if live_entries.first().is_some_and(|entry| entry.index == next) {
+                Ok(live_entries)
+            } else {
+                worker.entries(next, stop)?
+            };
+            match entries {
+                Ok(entries) => {
+                    if let Some(reason) = entries.iter().find_map(|entry| replay.apply(entry).err()) {
+                        return Ok(Err(reason));
+                    }
+                }
+                Err(reason) => return Ok(Err(reason)),
+            }
+        }
+        match self.goal {
+            BuildGoal::Index(target) => {
+                if replay.at.index >= target.first.previous() {
+                    replay.indexed_to(target.first.previous());
+                }
+                if replay.at.index < end {
+                    return Ok(Ok(false));
+                }
+                let positions = entry_positions(&self.live_entries, target);
+                let range = (target.first, target.last);
+                worker.write_index(replay, target.segment, range, (positions, self.as_of))
+            }
+            BuildGoal::Checkpoint(index, live) => {
+                // Index after every step, so that `pending` holds less than one segment's events.
+                if worker.index_segment(replay)? || replay.at.index < end {
+                    return Ok(Ok(false));
+                }
+                let replayed = replay.state.digest();
+                if live != replayed {
+                    worker.report(MaintenanceReport::Differs { index, live, made: replayed });
+                    return Ok(Ok(true));
+                }
+                worker.write_checkpoint(replay)
+            }
+        }
+    }
+}
+
+impl<D: Disk> MaintenanceWorker<D> {
+    /// Reads a batch of the entries `from..=to` from disk. The inner error says why they are unavailable.
+    fn entries(&mut self, from: LogIndex, to: LogIndex) -> io::Result<Result<Vec<Entry>, String>> {
+        let request =
+            ReadRequest::Entries { token: 0, group: GroupId::ROOT, from, to, bytes_max: limits::READ_BYTES_MAX };
+        Ok(match self.reader.read(&request)? {
+            ReadResponse::Entries { entries, .. } if !entries.is_empty() => Ok(entries),
+            ReadResponse::Damaged { group, holes, what, .. } => {
+                let reason = what.clone();
+                self.report(MaintenanceReport::Damaged { group, holes, what });
+                Err(reason)
+            }
+            _ => Err(format!("entry {from} is not in the log")),
+        })
+    }
+
+    /// Returns the last entry that is no longer needed. Holes up to it are not filled, since other servers may have
+    /// removed those entries.
+    fn unneeded(&self) -> LogIndex {
+        let oldest = self.checkpoints.list().first().map(|info| info.id.at.index);
+        oldest.filter(|&oldest| oldest <= self.trimmed).unwrap_or(LogIndex(0))
+    }
+
+    /// Loads the newest checkpoint at or before `end` whose pending events start at or before `indexed` (by default,
+    /// the end of the index files). The inner error says why there is none.
+    fn replay_before(&mut self, end: LogIndex, indexed: Option<LogIndex>) -> io::Result<Result<Replay, String>> {
+        let (first, target) = {
+            let index = self.shared.read();
+            let target = index.last_indexed(GroupId::ROOT).unwrap_or(LogIndex(0));
+            (index.first(GroupId::ROOT), target)
+        };
+        let indexed = indexed.unwrap_or(target.max(first.previous()));
+        let fits = |info: &&CheckpointInfo| info.id.at.index <= end && info.indexed <= indexed;
+        while let Some(info) = self.checkpoints.list().iter().rev().find(fits).copied() {
+            match load(&self.checkpoints, &info) {
+                Ok(replay) => return Ok(Ok(replay)),
+                Err(error) => self.quarantine_checkpoint(&info, error)?,
+            }
+        }
+        if first > LogIndex(1) {
+            return Ok(Err(format!("no checkpoint exists before entry {end}")));
+        }
+        Ok(Ok(Replay::new()))
+    }
+
+    /// Writes the index file of the oldest unindexed full segment, if all its entries are replayed. Returns whether it
+    /// did.
+    fn index_segment(&mut self, replay: &mut Replay) -> io::Result<bool> {
+        let next = {
+            let index = self.shared.read();
+            // Startup looks for fills only in unindexed segments, so stale index files must be rewritten first.
+            if index.stale().is_empty() { index.next_unindexed(GroupId::ROOT) } else { None }
+        };
+        // Wait until a later entry is durable. The next segment's head record is then durable too, so a power cut
+        // cannot make this segment active again.
+        let Some((segment, first, last)) = next.filter(|&(_, _, last)| last < replay.at.index) else {
+            return Ok(false);
+        };
+        if replay.indexed >= first || replay.at.index < first.previous() {
+            return Ok(false);
+        }
+        replay.indexed_to(first.previous());
+        // Read the change counter first, so that concurrent fills mark the file as stale. Look up in small batches,
+        // because the lock blocks the writer.
+        let (as_of, unneeded) = (self.shared.read().changes(), self.unneeded());
+        let mut positions = Vec::new();
+        loop {
+            let from = LogIndex(first.0 + positions.len() as u64);
+            let lookup = self.shared.read().lookup(GroupId::ROOT, from, last, limits::READ_ENTRIES_MAX);
+            match lookup {
+                Lookup::Places(batch) if !batch.is_empty() => positions.extend(batch),
+                // These holes are no longer needed, so give them a placeholder position.
+                Lookup::Holes(holes, near) if from <= unneeded => {
+                    positions.extend(holes.iter().filter(|&&hole| hole <= unneeded).map(|_| near));
+                }
+                _ => break,
+            }
+        }
+        if first.0 + positions.len() as u64 != last.0 + 1 {
+            return Ok(false); // some entries are unreadable
+        }
+        Ok(self.write_index(replay, segment, (first, last), (positions, as_of))?.is_ok())
+    }
+
+    /// Writes the index file for the entries `first..=last` and their pending events.
+    fn write_index(
+        &mut self,
+        replay: &mut Replay,
+        segment: Segment,
+        (first, last): (LogIndex, LogIndex),
+        (positions, as_of): (Vec<Lsn>, u64),
+    ) -> io::Result<Result<bool, String>> {
+        let ends = replay.ends.iter().map(|(&room, &(position, seq))| (room, position, seq));
+        let mut writer = IndexFileWriter::new(segment, GroupId::ROOT, first, ends);
+        for (index, lsn) in (first.0..).map(LogIndex).zip(positions) {
+            writer.entry(index, lsn);
+        }
+        let events = replay.pending.iter().take_while(|event| event.index <= last);
+        events.for_each(|event| writer.event(event));
+        let is_at_last = replay.at.index == last;
+        let (digest, age) = if is_at_last { (replay.state.digest(), replay.state.clock().age_ms) } else { (0, 0) };
+        let ends = writer.ends();
+        let target = writer.finish(&self.disk, self.directory, digest, age)?;
+        self.shared.write().put_indexed(target, as_of);
+        let covered = replay.pending.partition_point(|event| event.index <= last);
+        replay.pending.drain(..covered);
+        (replay.ends, replay.indexed) = (ends, replay.indexed.max(last));
+        Ok(Ok(true))
+    }
+
+    fn write_checkpoint(&mut self, replay: &Replay) -> io::Result<Result<bool, String>> {
+        let Some(members) = replay.members.clone() else {
+            return Ok(Err("no membership entry found".to_owned()));
+        };
+        let head = TransferHeader {
+            group: GroupId::ROOT,
+            at: replay.at,
+            chain: replay.chain,
+            digest: replay.state.digest(),
+            members,
+        };
+        let mut writer = self.checkpoints.create(replay.at.index)?;
+        checkpoint::write(&head, &replay.state, |bytes| writer.write(bytes))?;
+        let summary = CheckpointSummary {
+            at: head.at,
+            chain: head.chain,
+            digest: head.digest,
+            age_ms: replay.state.clock().age_ms,
+            indexed: replay.indexed,
+            begins: false,
+        };
+        let id = self.checkpoints.finish(writer, &summary, &replay.pending)?;
+        self.thin_checkpoints()?;
+        self.report(MaintenanceReport::Made { id });
+        Ok(Ok(true))
+    }
+}

@@ -1,0 +1,129 @@
+//! Background maintenance of the log, on its own thread. The worker:
+//!
+//! - builds each checkpoint from the previous one and the entries on disk, indexing full segments along the way;
+//! - removes data that is past retention;
+//! - exchanges checkpoints with other servers;
+//! - scrubs old files to find corruption while other servers can still repair it.
+//!
+//! Suggested reading order: `keeper` (scheduling), `progress` (state kept between steps), `replay` (the state after a
+//! checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
+//! `retention`, `scrub`, `transfer`, `words` (search indexes) and [`thread`]. [`open`] opens a data directory, and
+//! [`offline`] supports the offline tools.
+//!
+//! Depends on `log`, `wire`, `chat`, the utility modules, and on `cluster` only for messages, membership and the
+//! running checksum.
+
+mod build;
+pub mod offline;
+pub mod open;
+mod progress;
+mod replay;
+mod retention;
+mod scrub;
+mod search_index;
+mod segment_rescan;
+#[cfg(test)]
+mod tests;
+pub mod thread;
+mod transfer;
+pub mod worker;
+
+use crate::chat::State;
+use crate::consensus::message::{CheckpointId, Entry, Hole};
+use crate::storage::log::disk::Space;
+use crate::types::{Blob, GroupId, LogIndex};
+
+/// A job for the maintenance worker.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum MaintenanceJob {
+    /// Creates a checkpoint at a durable, applied entry.
+    Make {
+        index: LogIndex,
+        /// The digest of the live state at that entry.
+        digest: u64,
+    },
+    /// Entries up to `index` may be removed.
+    Trim {
+        /// The last trimmed entry at which the digests of a majority agree.
+        index: LogIndex,
+    },
+    /// Stores a chunk of another server's checkpoint. An empty chunk queries the next missing offset.
+    Store { id: CheckpointId, offset: u64, bytes: Blob },
+    /// The log restarted after an installed checkpoint (`taken`), or continues without it.
+    Begun { index: LogIndex, taken: bool },
+    /// Reads a chunk of a local checkpoint for another server.
+    Read {
+        /// Echoed in the response.
+        token: u64,
+        /// `None` selects the oldest checkpoint from which the log continues.
+        id: Option<CheckpointId>,
+        offset: u64,
+    },
+}
+
+/// A report from the maintenance worker.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum MaintenanceReport {
+    /// A checkpoint was created.
+    Made { id: CheckpointId },
+    /// A checkpoint could not be created, for the reason in `why`.
+    Unmade { index: LogIndex, why: String },
+    /// The state replayed from disk and the live state have different digests, so one of them is wrong.
+    Differs {
+        index: LogIndex,
+        /// Digest of the live state.
+        live: u64,
+        /// Digest of the replayed state.
+        made: u64,
+    },
+    /// A chunk of another server's checkpoint was stored.
+    Stored {
+        id: CheckpointId,
+        /// The next missing offset.
+        next: u64,
+    },
+    /// Another server's checkpoint was fully received and stored.
+    Installed {
+        id: CheckpointId,
+        /// The membership entry in effect.
+        members: Entry,
+        state: Box<State>,
+    },
+    /// The response to [`MaintenanceJob::Read`].
+    Piece {
+        token: u64,
+        /// Checkpoint, offset and bytes; `None` if there is no such checkpoint.
+        piece: Option<(CheckpointId, u64, Blob)>,
+    },
+    /// The retained checkpoints and entries, reported at startup and on every change.
+    Holdings(RetentionStatus),
+    /// Unreadable entries were found.
+    Damaged {
+        group: GroupId,
+        holes: Vec<Hole>,
+        /// The file, the offset and a description of the problem.
+        what: String,
+    },
+    /// The disk space, reported at startup and on every change.
+    Space(Space),
+    /// A log message for the operator.
+    Said { level: crate::types::LogLevel, text: String },
+}
+
+/// The retained checkpoints and entries.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct RetentionStatus {
+    /// The first entry in the log.
+    pub first: LogIndex,
+    /// The checkpoints, in ascending order.
+    pub marks: Vec<RetainedCheckpoint>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct RetainedCheckpoint {
+    pub index: LogIndex,
+    /// The log age at the checkpoint's last entry, in milliseconds.
+    pub age_ms: u64,
+    /// The size of the log after the checkpoint, in bytes.
+    pub bytes_after: u64,
+}

@@ -1,0 +1,106 @@
+//! The state that the maintenance worker keeps between steps: an unfinished build, the scrub, and search indexing.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::replay::Replay;
+use crate::consensus::message::Entry;
+use crate::limits;
+use crate::storage::log::checkpoint::CheckpointInfo;
+use crate::storage::log::disk::Disk;
+use crate::storage::log::index::entries::IndexedSegment;
+use crate::storage::log::index::search::SearchIndexWriter;
+use crate::storage::log::scrubber::Scrubber;
+use crate::storage::log::segment::Segment;
+use crate::types::{LogIndex, Lsn, RoomId, Span};
+
+/// The entries of a segment with their positions.
+pub(super) type SegmentEntries = BTreeMap<LogIndex, (Lsn, Entry)>;
+
+/// What a build produces.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum BuildGoal {
+    /// A checkpoint at this entry, with the digest of the live state there.
+    Checkpoint(LogIndex, u64),
+    /// A replacement for a segment's unreadable index file.
+    Index(IndexedSegment),
+}
+
+/// An unfinished checkpoint or index file.
+#[derive(Debug)]
+pub(super) struct Build {
+    pub goal: BuildGoal,
+    /// The replay so far, or `None` until an older checkpoint is loaded.
+    pub replay: Option<Replay>,
+    /// For an index file: the entries of its segment.
+    pub live_entries: SegmentEntries,
+    /// For an index file: the index change counter when `live_entries` was read.
+    pub as_of: u64,
+}
+
+impl Build {
+    pub fn checkpoint(index: LogIndex, digest: u64) -> Build {
+        Build {
+            goal: BuildGoal::Checkpoint(index, digest),
+            replay: None,
+            live_entries: SegmentEntries::new(),
+            as_of: 0,
+        }
+    }
+
+    pub fn index(target: IndexedSegment) -> Build {
+        Build { goal: BuildGoal::Index(target), replay: None, live_entries: SegmentEntries::new(), as_of: 0 }
+    }
+
+    /// Returns the checkpoint's index, if this builds a checkpoint.
+    pub fn checkpoint_at(&self) -> Option<LogIndex> {
+        match self.goal {
+            BuildGoal::Checkpoint(index, _) => Some(index),
+            BuildGoal::Index(_) => None,
+        }
+    }
+
+    /// Returns the last entry to replay.
+    pub fn end(&self) -> LogIndex {
+        match self.goal {
+            BuildGoal::Checkpoint(index, _) => index,
+            BuildGoal::Index(target) => target.last,
+        }
+    }
+}
+
+/// The progress of a scrub.
+#[derive(Debug)]
+pub(super) struct ScrubProgress<D: Disk> {
+    /// The target duration of a full scrub.
+    pub period: Span,
+    /// The files left in this scrub, or `None` between scrubs.
+    pub remaining: Option<ScrubQueue<D>>,
+    /// The pause between steps.
+    pub pause: Span,
+}
+
+#[derive(Debug)]
+pub(super) struct ScrubQueue<D: Disk> {
+    pub scrubber: Scrubber<D>,
+    pub indexes: VecDeque<Segment>,
+    pub checkpoints: VecDeque<CheckpointInfo>,
+}
+
+impl<D: Disk> ScrubProgress<D> {
+    pub fn new() -> ScrubProgress<D> {
+        ScrubProgress { period: limits::SCRUB_PERIOD, remaining: None, pause: limits::SCRUB_DELAY_MAX }
+    }
+}
+
+/// The progress of search indexing.
+#[derive(Debug, Default)]
+pub(super) struct SearchIndexProgress {
+    /// The index [generation](crate::storage::log::index::entries::EntryIndex::generation) at which `remaining` was computed.
+    pub generation: Option<u64>,
+    /// Segments without a search index, in ascending order.
+    pub remaining: Vec<IndexedSegment>,
+    /// Rooms known to be public, in ascending order. A room's privacy never changes.
+    pub public: Vec<RoomId>,
+    /// The segment being indexed, its next entry, and the writer.
+    pub current: Option<(IndexedSegment, LogIndex, SearchIndexWriter)>,
+}

@@ -1,0 +1,73 @@
+//! Incrementally builds the search indexes of full segments, newest first.
+
+use std::io;
+
+use super::replay::decode_snapshot;
+use super::worker::MaintenanceWorker;
+use crate::consensus::message::EntryKind;
+use crate::limits;
+use crate::model::Privacy;
+use crate::storage::log::disk::{Disk, is_full};
+use crate::storage::log::index::entries::IndexedSegment;
+use crate::storage::log::index::search::{SearchIndexFile, SearchIndexWriter, file_name};
+use crate::storage::log::segment::DIR_NAME;
+use crate::storage::log::{ReadRequest, ReadResponse};
+use crate::types::{GroupId, LogIndex, RoomId};
+
+impl<D: Disk> MaintenanceWorker<D> {
+    /// Runs one indexing step and returns whether there was any work. A segment that fails is skipped until the set of
+    /// segments changes, since search returns the same results without an index.
+    pub(super) fn build_search_index(&mut self) -> io::Result<bool> {
+        let generation = self.shared.read().generation();
+        if self.search_indexing.generation != Some(generation) {
+            let indexed = self.shared.read().indexed_after(GroupId::ROOT, LogIndex(0));
+            let names = self.disk.list(DIR_NAME)?;
+            let has_search_index = |indexed: &IndexedSegment| {
+                let name = file_name(indexed.segment.base);
+                // After startup, a file may have an older format version.
+                let is_current = || SearchIndexFile::open(&self.disk, self.directory, indexed.segment).is_ok();
+                let is_checked =
+                    self.search_indexing.generation.is_some() && !self.search_indexing.remaining.contains(indexed);
+                names.iter().any(|other| name.ends_with(other.as_str())) && (is_checked || is_current())
+            };
+            let current = self.search_indexing.current.as_ref().map(|(indexed, ..)| *indexed);
+            self.search_indexing.remaining =
+                indexed.into_iter().filter(|it| Some(*it) != current && !has_search_index(it)).collect();
+            self.search_indexing.generation = Some(generation);
+            if !self.search_indexing.remaining.is_empty() {
+                self.search_indexing.public = self.public_rooms().unwrap_or_default();
+            }
+        }
+        let work = self.search_indexing.current.take();
+        let work =
+            work.or_else(|| self.search_indexing.remaining.pop().map(|it| (it, it.first, SearchIndexWriter::new(it))));
+        let Some((indexed, mut next, mut writer)) = work else { return Ok(false) };
+        let (token, group, bytes_max) = (0, GroupId::ROOT, limits::READ_BYTES_MAX);
+        let request = ReadRequest::Entries { token, group, from: next, to: indexed.last, bytes_max };
+        let ReadResponse::Entries { entries, .. } = self.reader.read(&request)? else { return Ok(true) };
+        for entry in &entries {
+            next = entry.index.next();
+            if entry.kind == EntryKind::Command {
+                writer
+                    .add(entry.index, &entry.payload, |room| self.search_indexing.public.binary_search(&room).is_ok());
+            }
+        }
+        if next > indexed.last {
+            match writer.finish(&self.disk, self.directory) {
+                Err(error) if !is_full(&error) => return Err(error),
+                _ => {}
+            }
+        } else if !entries.is_empty() {
+            self.search_indexing.current = Some((indexed, next, writer));
+        }
+        Ok(true)
+    }
+
+    /// Returns the public rooms in the newest checkpoint. Omitting some makes search indexes larger, but not incorrect.
+    fn public_rooms(&self) -> Option<Vec<RoomId>> {
+        let id = self.checkpoints.list().last()?.id;
+        let (_, state) = decode_snapshot(self.checkpoints.open_stream(&id).ok()?, id.at.index).ok()?;
+        let public = state.rooms().after(RoomId(0)).filter(|room| room.privacy() == Privacy::Everybody);
+        Some(public.map(|room| room.id).collect())
+    }
+}

@@ -1,0 +1,78 @@
+//! Tests that search finds messages with and without search indexes.
+
+use std::sync::Arc;
+
+use super::*;
+use crate::model::Search;
+use crate::protocol::wire::search::PreparedQuery;
+use crate::storage::log::disk::DiskFile;
+use crate::storage::log::index::search::file_name as words_of;
+
+impl Fixture {
+    /// Runs the worker long enough to build the search indexes, since it pauses between steps.
+    fn build_search_indexes(&mut self) {
+        (0..100).for_each(|_| drop(self.work()));
+    }
+
+    /// Returns the indexes of the entries whose messages contain these words.
+    fn search(&mut self, words: &[&str], before: Option<Lamport>) -> Vec<u64> {
+        let words = words.iter().map(|word| (*word).to_string()).collect();
+        let query = Arc::new(PreparedQuery::new(&Search { words, ..Search::default() }, None, before));
+        let (mut all, mut next) = (Vec::new(), Some(self.live.applied().next()));
+        while let Some(end) = next {
+            let request = ReadRequest::Search { token: 0, sought: Arc::clone(&query), end };
+            let ReadResponse::Found { found, next: more, .. } = self.reader.read(&request).unwrap() else {
+                panic!("expected search results")
+            };
+            assert!(more.is_none_or(|more| more < end), "the search made no progress");
+            all.extend(found.iter().map(|(_, event)| (event.entry.index.0, event.seq)));
+            next = more;
+        }
+        assert!(all.is_sorted_by(|one, next| one > next), "{all:?}");
+        let seqs: Vec<_> = self.history().iter().map(|event| (event.entry.index.0, event.seq)).collect();
+        assert!(all.iter().all(|found| seqs.contains(found)), "{all:?}");
+        all.into_iter().map(|(index, _)| index).collect()
+    }
+}
+
+#[test]
+fn finds_every_message_with_and_without_search_indexes() {
+    let mut fixture = Fixture::new(LOCAL);
+    fixture.post("the Disk is full");
+    fixture.fill_segments(3);
+    fixture.checkpoint();
+    fixture.build_search_indexes();
+    fixture.fill_segments(1);
+    fixture.post("a disk was full");
+    let full = fixture.log_files(".idx");
+    assert_eq!((full.len(), fixture.log_files(".wrd")), (3, full.clone()));
+    let last = fixture.live.applied().0;
+    let numbered: Vec<u64> =
+        fixture.history().iter().filter(|event| event.seq.0 > 1).map(|event| event.entry.index.0).collect();
+    let check = |fixture: &mut Fixture| {
+        assert_eq!(fixture.search(&["disk"], None), [last, 3]);
+        assert_eq!(fixture.search(&["IS FULL", "disk"], None), [3]);
+        assert_eq!(fixture.search(&["disk"], Some(Lamport((last - 1) * 10))), [3]);
+        assert_eq!(fixture.search(&["nothing"], None), [0; 0]);
+        assert_eq!(fixture.search(&["one more"], None).len(), 2);
+        for index in &numbered {
+            let found = fixture.search(&[&(index - 1).to_string()], None);
+            assert!(found == [*index] || found.is_empty(), "{index}: {found:?}");
+        }
+        let all = fixture.search(&[&"x".repeat(700)], None);
+        assert_eq!(all.len() + 4, fixture.history().len(), "{all:?}");
+    };
+    check(&mut fixture);
+    // A corrupt search index is ignored and removed, and another one is missing.
+    let file = fixture.disk.open(&words_of(full[0])).unwrap();
+    file.write_at(&[1; 9], 4096 + 200).unwrap();
+    fixture.disk.remove(&words_of(full[1])).unwrap();
+    check(&mut fixture);
+    assert_eq!(fixture.log_files(".wrd"), full[2..]);
+    // After a restart, all are rebuilt, including one with an older format version.
+    fixture.disk.open(&words_of(full[2])).unwrap().write_at(&[1], 8).unwrap();
+    let mut fixture = fixture.reopen();
+    fixture.build_search_indexes();
+    check(&mut fixture);
+    assert_eq!(fixture.log_files(".wrd"), full);
+}

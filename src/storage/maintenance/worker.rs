@@ -1,0 +1,251 @@
+//! The maintenance worker. It works in small steps, so that a request for a checkpoint chunk does not wait for a
+//! checkpoint build, and so that the simulator can interleave other events.
+
+use std::collections::VecDeque;
+use std::io;
+
+use super::progress::{Build, ScrubProgress, SearchIndexProgress};
+use super::{MaintenanceJob, MaintenanceReport, RetentionStatus};
+use crate::limits;
+use crate::storage::log::CORRUPTION_PREFIX;
+use crate::storage::log::checked_file::FileError;
+use crate::storage::log::checkpoint::{CheckpointInfo, Checkpoints, file_name};
+use crate::storage::log::disk::{Disk, Space, is_full};
+use crate::storage::log::index::entries::{IndexedSegment, SharedIndex};
+use crate::storage::log::index::file::rewrite_index_file;
+use crate::storage::log::reader::LogReader;
+use crate::storage::log::segment::Segment;
+use crate::types::{DirectoryId, LogIndex, LogLevel, Span};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum MaintenanceStep {
+    /// There is more work to do.
+    More,
+    /// Sleep for this long, or until a job arrives.
+    Rest(Span),
+}
+
+/// The maintenance worker for one log.
+#[derive(Debug)]
+pub struct MaintenanceWorker<D: Disk> {
+    pub(super) disk: D,
+    pub(super) directory: DirectoryId,
+    pub(super) shared: SharedIndex,
+    pub(super) reader: LogReader<D>,
+    pub(super) checkpoints: Checkpoints<D>,
+    jobs: VecDeque<MaintenanceJob>,
+    pub(super) build: Option<Build>,
+    pub(super) scrub_progress: ScrubProgress<D>,
+    pub(super) search_indexing: SearchIndexProgress,
+    /// Whether rewriting an index file hit a full disk, so the worker should sleep before retrying.
+    is_full: bool,
+    /// Whether the current sleep is such a backoff.
+    backing_off: bool,
+    /// Entries up to this one may be removed.
+    pub(super) trimmed: LogIndex,
+    /// Segments whose index file could not be rebuilt, with the index change counter at that time. They are retried
+    /// after a fill or a delay.
+    pub(super) failed_rebuilds: Vec<(Segment, u64)>,
+    /// The time slept since the last such failure.
+    pub(super) slept: Span,
+    reports: VecDeque<MaintenanceReport>,
+    /// The last reported retention status.
+    reported_status: Option<RetentionStatus>,
+    /// The last reported disk space.
+    space: Option<Space>,
+}
+
+impl<D: Disk> MaintenanceWorker<D> {
+    /// Creates a worker. `reader` must be a dedicated reader from [`LogReader::fork`].
+    pub fn new(
+        disk: D,
+        directory: DirectoryId,
+        shared: SharedIndex,
+        reader: LogReader<D>,
+        checkpoints: Checkpoints<D>,
+    ) -> MaintenanceWorker<D> {
+        MaintenanceWorker {
+            scrub_progress: ScrubProgress::new(),
+            disk,
+            directory,
+            shared,
+            reader,
+            checkpoints,
+            jobs: VecDeque::new(),
+            build: None,
+            search_indexing: SearchIndexProgress::default(),
+            is_full: false,
+            backing_off: false,
+            trimmed: LogIndex(0),
+            failed_rebuilds: Vec::new(),
+            slept: Span(0),
+            reports: VecDeque::new(),
+            reported_status: None,
+            space: None,
+        }
+    }
+
+    pub fn submit(&mut self, job: MaintenanceJob) {
+        self.jobs.push_back(job);
+    }
+
+    /// Returns the next pending report.
+    pub fn next_report(&mut self) -> Option<MaintenanceReport> {
+        self.reports.pop_front()
+    }
+
+    /// Reports the free space if it has changed.
+    ///
+    /// # Errors
+    /// Returns any disk error.
+    pub fn check_space(&mut self) -> io::Result<()> {
+        let space = self.disk.space()?;
+        if self.space != Some(space) {
+            self.space = Some(space);
+            self.report(MaintenanceReport::Space(space));
+        }
+        Ok(())
+    }
+
+    /// Runs one step: a queued job if there is one, otherwise part of a build, otherwise part of a search index and of
+    /// the scrub.
+    ///
+    /// # Errors
+    /// Returns any disk error, after which the worker must not be stepped again.
+    pub fn step(&mut self) -> io::Result<MaintenanceStep> {
+        self.backing_off = false;
+        if self.reported_status.is_none() {
+            self.report_retention_status();
+        }
+        if let Some(job) = self.jobs.pop_front() {
+            match self.run_job(job) {
+                // Drop the job. The node retries if it gets no response.
+                Err(error) if is_full(&error) => self.report_disk_full(&error),
+                other => other?,
+            }
+            return Ok(MaintenanceStep::More);
+        }
+        if self.remove_obsolete()? {
+            return Ok(MaintenanceStep::More);
+        }
+        if let Some(mut build) = self.build.take() {
+            if build.step(self)? {
+                self.report_retention_status();
+            } else {
+                self.build = Some(build);
+            }
+            return Ok(MaintenanceStep::More);
+        }
+        if std::mem::take(&mut self.is_full) {
+            self.backing_off = true;
+            return Ok(MaintenanceStep::Rest(limits::SCRUB_DELAY_MAX));
+        }
+        if self.rewrite_stale_index()? {
+            return Ok(MaintenanceStep::More);
+        }
+        if self.slept >= limits::SCRUB_DELAY_MAX {
+            self.failed_rebuilds.clear();
+        }
+        if let Some(indexed) = self.next_lost_index() {
+            self.build = Some(Build::index(indexed));
+            return Ok(MaintenanceStep::More);
+        }
+        let is_indexing = self.build_search_index()?;
+        let pause = match self.scrub() {
+            // The next scrub will find the same problem again.
+            Err(error) if is_full(&error) => {
+                self.report_disk_full(&error);
+                limits::SCRUB_DELAY_MAX
+            }
+            other => other?,
+        };
+        let pause = if is_indexing { pause.min(limits::SEARCH_INDEX_STEP_DELAY) } else { pause };
+        self.slept = Span(self.slept.0.saturating_add(pause.0));
+        Ok(MaintenanceStep::Rest(pause))
+    }
+
+    /// Returns whether a sleep should end early, because a reader is waiting for a corrupt index file to be rebuilt or
+    /// old segments became obsolete.
+    #[must_use]
+    pub fn has_urgent_work(&self) -> bool {
+        !self.backing_off && (self.shared.read().obsolete_before().is_some() || self.next_lost_index().is_some())
+    }
+
+    fn run_job(&mut self, job: MaintenanceJob) -> io::Result<()> {
+        match job {
+            MaintenanceJob::Make { index, digest } => self.build = Some(Build::checkpoint(index, digest)),
+            MaintenanceJob::Trim { index } => {
+                self.trimmed = self.trimmed.max(index);
+                self.trim(index)?;
+            }
+            MaintenanceJob::Store { id, offset, bytes } => self.store(id, offset, &bytes)?,
+            MaintenanceJob::Begun { index, taken } => self.finish_install(index, taken)?,
+            MaintenanceJob::Read { token, id, offset } => self.read_chunk(token, id, offset)?,
+        }
+        Ok(())
+    }
+
+    /// Rewrites one index file that lacks fills. Returns whether there was one.
+    fn rewrite_stale_index(&mut self) -> io::Result<bool> {
+        let Some(indexed) = self.shared.read().stale().first().copied() else {
+            return Ok(false);
+        };
+        match rewrite_index_file(&self.disk, self.directory, &self.shared, indexed) {
+            Ok(()) => Ok(true),
+            // The old file is unchanged. Retry after sleeping.
+            Err(FileError::Io { error, .. }) if is_full(&error) => {
+                self.is_full = true;
+                Ok(true)
+            }
+            Err(FileError::Io { file, error }) if error.kind() != io::ErrorKind::NotFound => {
+                Err(io::Error::new(error.kind(), format!("{file}: {error}")))
+            }
+            // The old file is corrupt, so rebuild it from the log.
+            Err(_) => {
+                self.shared.mark_index_lost(indexed.segment);
+                Ok(false)
+            }
+        }
+    }
+
+    /// Returns a segment whose index file must be rebuilt, skipping failed ones that have not changed since.
+    fn next_lost_index(&self) -> Option<IndexedSegment> {
+        let (lost, changes) = (self.shared.lost_indexes(), self.shared.read().changes());
+        let mut known = lost
+            .into_iter()
+            .filter(|&segment| !self.failed_rebuilds.contains(&(segment, changes)))
+            .filter_map(|segment| self.shared.read().indexed_segment(segment));
+        known.find(IndexedSegment::has_entries)
+    }
+
+    /// Quarantines an unreadable checkpoint and reports it.
+    pub(super) fn quarantine_checkpoint(&mut self, info: &CheckpointInfo, error: FileError) -> io::Result<()> {
+        if let FileError::Io { file, error } = error {
+            return Err(io::Error::new(error.kind(), format!("{file}: {error}")));
+        }
+        let path = self.checkpoints.quarantine(&file_name(info.id.at.index))?;
+        self.report(MaintenanceReport::Said {
+            level: LogLevel::Error,
+            text: format!("{CORRUPTION_PREFIX} {error}; moved the file to {path}"),
+        });
+        self.report_retention_status();
+        Ok(())
+    }
+
+    fn report_disk_full(&mut self, error: &io::Error) {
+        self.report(MaintenanceReport::Said { level: LogLevel::Warn, text: error.to_string() });
+    }
+
+    pub(super) fn report(&mut self, report: MaintenanceReport) {
+        self.reports.push_back(report);
+    }
+
+    /// Reports the retention status if it has changed.
+    pub(super) fn report_retention_status(&mut self) {
+        let status = self.retention_status();
+        if self.reported_status.as_ref() != Some(&status) {
+            self.report(MaintenanceReport::Holdings(status.clone()));
+            self.reported_status = Some(status);
+        }
+    }
+}

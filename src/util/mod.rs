@@ -1,0 +1,8 @@
+//! Small utilities that know nothing about chat or consensus.
+
+pub mod machine;
+pub mod mailbox;
+pub mod ordered_table;
+pub mod plain_text;
+pub mod rng;
+pub mod small_list;
