@@ -2,8 +2,8 @@
 //! frame deliveries, syncs, timeouts, link failures and crashes up to a given depth, for both election modes. These
 //! invariants are checked after every step:
 //!
-//! - figure 3 of the Raft paper (Ongaro and Ousterhout, 2014): election safety, leader append-only, log matching, leader
-//!   completeness, state machine safety;
+//! - figure 3 of the Raft paper (Ongaro and Ousterhout, 2014): election safety, leader append-only, log matching,
+//!   leader completeness, state machine safety;
 //! - a vote is durable before it is granted, a leader's own vote before it leads, and both survive a crash;
 //! - a follower's received and durable indexes are true, and durable entries survive a crash;
 //! - committed entries are durable on a majority, and no server logs an error or panics.
@@ -25,7 +25,8 @@
 //!
 //! # Mutation testing
 //!
-//! Bugs introduced into `src/cluster`, and the number of states after which a search detected them (`highest`, `lcr`):
+//! Bugs introduced into `src/consensus`, and the number of states after which a search detected them (`highest`,
+//! `lcr`):
 //!
 //! | violated rule | mutation | detected as | root | states | depth |
 //! |---|---|---|---|---|---|

@@ -76,7 +76,8 @@ pub fn fold_user(text: &str) -> Result<Name, ErrorCode> {
 /// Validates a message text of at most `bytes_max` bytes.
 ///
 /// # Errors
-/// [`ErrorCode::EmptyText`], [`ErrorCode::TextTooLong`], or [`ErrorCode::BadText`] for control characters other than tab and newline.
+/// [`ErrorCode::EmptyText`], [`ErrorCode::TextTooLong`], or [`ErrorCode::BadText`] for control characters other than
+/// tab and newline.
 pub fn check_text(text: &str, bytes_max: usize) -> Result<(), ErrorCode> {
     if text.len() > bytes_max {
         return Err(ErrorCode::TextTooLong);

@@ -108,8 +108,8 @@ pub enum Actor {
     Key(KeyId),
     /// A client that has the cluster secret.
     Operator,
-    /// Like `Anonymous`, for a registration that counts against this network's share of accounts. Requires feature level
-    /// 6.
+    /// Like `Anonymous`, for a registration that counts against this network's share of accounts. Requires feature
+    /// level 6.
     Network(Origin),
 }
 

@@ -1,11 +1,11 @@
 //! The replicated state machine, without I/O: rooms, members, names, accounts, client sessions and their outcomes.
 //!
 //! Log commands are applied by [`State::command`], which is deterministic and cannot fail. Validation that must happen
-//! before a command enters the log is in [`admission`]. This module depends on `talk` and the utility modules, and
+//! before a command enters the log is in [`admission`]. This module depends on `model` and the utility modules, and
 //! knows nothing about consensus.
 //!
-//! Start with [`command`] (the inputs), then read [`state`] (the dispatch), [`rights`] (authorization), and finally the
-//! tables that they operate on.
+//! Start with [`command`] (the inputs), then read [`state`] (the dispatch), [`authorization`] (authorization), and
+//! finally the tables that they operate on.
 
 pub mod accounts;
 pub mod admission;

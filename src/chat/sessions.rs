@@ -127,7 +127,8 @@ impl Sessions {
         self.sessions.get(&id)
     }
 
-    /// Looks up a session by id, for modification. Only [`Sessions::set_activity`] may change its last activity and `named`.
+    /// Looks up a session by id, for modification. Only [`Sessions::set_activity`] may change its last activity and
+    /// `named`.
     pub fn get_mut(&mut self, id: SessionId) -> Option<&mut Session> {
         self.sessions.get_mut(&id)
     }

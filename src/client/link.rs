@@ -43,8 +43,8 @@ impl std::fmt::Display for ClientStopped {
 impl std::error::Error for ClientStopped {}
 
 impl Client {
-    /// Starts the client thread, which connects using `connector`. The application must consume the events: while it does
-    /// not, the connection is not read.
+    /// Starts the client thread, which connects using `connector`. The application must consume the events: while it
+    /// does not, the connection is not read.
     ///
     /// # Errors
     /// Returns the OS error if file descriptors or threads run out.

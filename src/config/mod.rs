@@ -1,4 +1,4 @@
-//! The cluster configuration, one TOML file shared by all servers. `written` defines its syntax and validation. The
+//! The cluster configuration, one TOML file shared by all servers. `schema` defines its syntax and validation. The
 //! rest of the program sees only the validated [`Config`]. [`parse`] is pure, and [`load`] reads the files.
 
 mod http;
@@ -123,7 +123,8 @@ pub struct LogConfig {
     pub segment_size: u64,
     /// The number of commands between checkpoints.
     pub checkpoint_every: u64,
-    /// Replicas compare digests of their state at every multiple of this log index. Always `limits::DIGEST_INTERVAL`, except in tests.
+    /// Replicas compare digests of their state at every multiple of this log index. Always `limits::DIGEST_INTERVAL`,
+    /// except in tests.
     pub digest_every: u64,
     pub retention: Retention,
 }
@@ -152,7 +153,8 @@ pub struct ChatConfig {
     pub session_expiry: Span,
     /// How long an inactive session keeps its name, in log age. Always `limits::NAME_RELEASE`, except in tests.
     pub name_release: Span,
-    /// How often a server reports its live sessions: `limits::TOUCH_INTERVAL`, or less than half of a shorter `name_release`.
+    /// How often a server reports its live sessions: `limits::TOUCH_INTERVAL`, or less than half of a shorter
+    /// `name_release`.
     pub touch_interval: Span,
 }
 

@@ -226,8 +226,8 @@ impl Cluster {
         }
     }
 
-    /// Becomes a leaderless follower, from any role, after losing the leader or seeing a higher term. If `may_campaign_now` is
-    /// set, the nominee may campaign without waiting.
+    /// Becomes a leaderless follower, from any role, after losing the leader or seeing a higher term. If
+    /// `may_campaign_now` is set, the nominee may campaign without waiting.
     pub(super) fn become_leaderless(&mut self, may_campaign_now: bool) {
         let fresh = RoleState::Leaderless(Leaderless::at_start(self.now.tick, Span(0)));
         let (lost, failed_attempts, ring) = match std::mem::replace(&mut self.role, fresh) {

@@ -391,17 +391,17 @@ pub const PEER_ACCEPTS_PER_ITERATION: usize = 12;
 /// Maximum datagrams read per iteration.
 pub const DATAGRAMS_PER_ITERATION: usize = 256;
 /// Maximum buffered input across all clients, in bytes: incomplete frames, and commands blocked by backpressure. Above
-/// this, reads are limited to `INPUT_BYTES_GUARANTEED`, and connections that buffer more than that are closed if they hold a
-/// large share.
+/// this, reads are limited to `INPUT_BYTES_GUARANTEED`, and connections that buffer more than that are closed if they
+/// hold a large share.
 pub const CLIENTS_INPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Bytes of an incomplete frame that every client may always have buffered. Costs 80 MiB at the connection limit.
 pub const INPUT_BYTES_GUARANTEED: usize = 4 * 1024;
 /// Maximum bytes of responses queued for one client. Above this, the server stops reading from the client until it
 /// catches up.
 pub const OUTPUT_BYTES_MAX: usize = 512 * 1024;
-/// Maximum bytes of responses queued across all clients. Above this, each client is limited to `OUTPUT_BYTES_GUARANTEED` of
-/// output, one query per iteration and `COMMANDS_GUARANTEED` commands in flight. If the maximum number of clients all stop
-/// reading, they then cost about 320 MiB plus one response each, instead of 10 GiB.
+/// Maximum bytes of responses queued across all clients. Above this, each client is limited to
+/// `OUTPUT_BYTES_GUARANTEED` of output, one query per iteration and `COMMANDS_GUARANTEED` commands in flight. If the
+/// maximum number of clients all stop reading, they then cost about 320 MiB plus one response each, instead of 10 GiB.
 pub const CLIENTS_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Bytes of responses that every client may always have queued.
 pub const OUTPUT_BYTES_GUARANTEED: usize = 16 * 1024;

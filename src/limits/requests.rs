@@ -13,8 +13,8 @@ pub(crate) const WEBSOCKET_VALUES_MAX: usize = 1024;
 /// Maximum frames per WebSocket message. All are parsed again whenever more bytes arrive, and empty frames would never
 /// hit a size limit.
 pub(crate) const WEBSOCKET_FRAGMENTS_MAX: usize = 4096;
-/// Bytes of an HTTP or WebSocket request that count as one query in the budget of a loop iteration, so that an iteration
-/// parses at most one large body.
+/// Bytes of an HTTP or WebSocket request that count as one query in the budget of a loop iteration, so that an
+/// iteration parses at most one large body.
 pub(crate) const BYTES_PER_QUERY: usize = 8 * 1024;
 /// A room listing counts as one extra query per this many rooms in the cluster, so an iteration scans a full table at
 /// most twice.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// The reason why a request or operation was rejected.
 ///
 /// The numbers are part of the log, checkpoint and client protocol formats, so new codes go at the end of
-/// [`ErrorCode::ALL`].
+/// `ErrorCode::ALL`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(from = "u32", into = "u32")]
 pub enum ErrorCode {

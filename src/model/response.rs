@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{AccountResponse, AuthMode, ClusterHistory, ErrorCode, Hits, Privacy, RoomEvent, RoomRole};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
-/// The response to an [`Request`](super::Request), with the same `id`, or an unsolicited notification.
+/// The response to a [`Request`](super::Request), with the same `id`, or an unsolicited notification.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Response {
     /// The response to `Hello` and `Identify`. `servers` lists all servers, including this one. `quorum` is whether
@@ -18,8 +18,8 @@ pub enum Response {
         quorum: bool,
         /// The maximum size of a message text in bytes.
         message_bytes_max: u32,
-        /// The authentication mode, or `None` if the server's release has no accounts. Unless it is `AuthMode::Open`, the
-        /// other fields reveal nothing until the client authenticates with `Identify`.
+        /// The authentication mode, or `None` if the server's release has no accounts. Unless it is `AuthMode::Open`,
+        /// the other fields reveal nothing until the client authenticates with `Identify`.
         auth: Option<AuthMode>,
     },
     /// The session is open on this connection. `last` is the sequence number of its last operation that this server has

@@ -1,5 +1,5 @@
 //! Account requests. A worker thread hashes passwords, and the change is then proposed to the log. It is retried until
-//! it is applied or the client stops waiting, which is safe because changes are idempotent. [`reads`] has the handler
+//! it is applied or the client stops waiting, which is safe because changes are idempotent. `handlers` has the handler
 //! for each request.
 
 mod handlers;

@@ -14,8 +14,8 @@ pub(super) enum User {
     Network(Origin),
 }
 
-/// Checks that a user holds fewer slots than are free. One user can thus take half of all slots, the next a quarter, and
-/// the last slot is for a user who has none.
+/// Checks that a user holds fewer slots than are free. One user can thus take half of all slots, the next a quarter,
+/// and the last slot is for a user who has none.
 pub(super) fn has_share(own: usize, used: usize, capacity: usize) -> bool {
     own + used < capacity
 }

@@ -43,7 +43,8 @@ impl Node {
         self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, None | Some(Codec::Web(_))))
     }
 
-    /// Returns the mode for a connection. An invalid token grants nothing in any mode, and over HTTP every key is a token.
+    /// Returns the mode for a connection. An invalid token grants nothing in any mode, and over HTTP every key is a
+    /// token.
     fn auth_on(&self, conn: ConnId, principal: Principal<'_>) -> AuthMode {
         let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
         if principal == Principal::Guest && (self.is_http(conn) || self.key_of(conn).is_some_and(is_invalid_token)) {

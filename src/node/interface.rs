@@ -110,8 +110,8 @@ pub enum Effect {
     Reply(ConnId, Response),
     /// Respond to the query with this id with the resource usage of the process, which only the operating system knows.
     Usage(ConnId, u64),
-    /// These connections may have events to send: call [`Node::next_delivery`](crate::node). There is one such effect per
-    /// iteration, because a message in a large room concerns thousands of connections.
+    /// These connections may have events to send: call [`Node::next_delivery`](crate::node). There is one such effect
+    /// per iteration, because a message in a large room concerns thousands of connections.
     Deliver(Vec<ConnId>),
     /// Close the connection after its responses are sent.
     Close(ConnId),

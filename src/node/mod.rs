@@ -3,20 +3,20 @@
 //!
 //! After feeding inputs, drain all effects before feeding more. Effects are gathered when draining begins, which
 //! batches the entries of an iteration and the acknowledgements of a connection. The node opens no sockets or files,
-//! reads no clock, and derives all randomness from its seed. It may use `cluster`, `chat`, `wire` and the data types of
-//! `log`.
+//! reads no clock, and derives all randomness from its seed. It may use `consensus`, `chat`, `protocol::wire` and the
+//! data types of `storage::log`.
 //!
 //! Suggested reading order:
 //!
-//! - `seam`: inputs and effects.
+//! - `interface`: inputs and effects.
 //! - This file: one iteration.
 //! - `connections`: per-client state.
 //! - `requests`, `commands`: client requests.
 //! - `identity`: authentication and authorization.
 //! - `accounts`, `rooms`, `search`: requests on these topics.
-//! - `apply_progress`: from a committed entry to acknowledgements and room events.
+//! - `apply`: from a committed entry to acknowledgements and room events.
 //! - `maintenance`: checkpoints and corruption.
-//! - `past`: cluster history.
+//! - `history`: cluster history.
 //! - `presence`: who is connected.
 //! - `proposer`: what the leader adds.
 //! - [`fanout`]: delivery to subscribers.
@@ -303,8 +303,8 @@ impl Node {
         self.fanout.offered()
     }
 
-    /// Records that the connection consumed `n` bytes of what [`Node::next_delivery`] returned. Returns the remainder of a
-    /// partly consumed event, which the connection must send before anything else.
+    /// Records that the connection consumed `n` bytes of what [`Node::next_delivery`] returned. Returns the remainder
+    /// of a partly consumed event, which the connection must send before anything else.
     pub fn consume_delivery(&mut self, conn: ConnId, n: usize) -> &[u8] {
         self.partial_event.clear();
         self.fanout.consume(conn, n, &mut self.partial_event);

@@ -87,15 +87,15 @@ impl Proposer {
         self.queued_bytes + bytes <= limits::HELD_BYTES_MAX
     }
 
-    /// Queues a command until [`propose_pending`](Proposer::propose_pending). `metadata` comes from decoding it, which ensures that only
-    /// commands that every replica can decode enter the log.
+    /// Queues a command until [`propose_pending`](Proposer::propose_pending). `metadata` comes from decoding it, which
+    /// ensures that only commands that every replica can decode enter the log.
     pub fn enqueue(&mut self, command: Blob, metadata: CommandMetadata) {
         self.queued_bytes += command.len();
         self.queue.push_back((command, metadata));
     }
 
-    /// Like [`enqueue`](Proposer::enqueue), for a command from another server. It is dropped if it is malformed, leader-only,
-    /// or not yet supported by all servers. Its client will be asked to resend.
+    /// Like [`enqueue`](Proposer::enqueue), for a command from another server. It is dropped if it is malformed,
+    /// leader-only, or not yet supported by all servers. Its client will be asked to resend.
     pub fn enqueue_forwarded(&mut self, command: Blob, level: FeatureLevel) {
         let metadata = match command::decode(&command) {
             Ok(Command::Act(operation)) if operation.act.level() > level => return,

@@ -1,6 +1,6 @@
-//! Client-facing protocols, without I/O. A protocol decodes bytes into [`Request`]s and operations, and encodes [`Response`]s
-//! and room events. It contains no chat logic. To add one, add a directory here, a variant of [`Conversation`] and, if
-//! its clients read rooms, a variant of [`Codec`].
+//! Client-facing protocols, without I/O. A protocol decodes bytes into [`Request`]s and operations, and encodes
+//! [`Response`]s and room events. It contains no chat logic. To add one, add a directory here, a variant of
+//! [`ClientProtocol`] and, if its clients read rooms, a variant of [`Codec`].
 
 pub mod http;
 pub(crate) mod json;
@@ -82,7 +82,7 @@ pub enum ClientMessage<'a> {
     Ask(Request),
     /// A message from a client without an outbox, to be posted through a proxy session.
     Post(Box<ProxyMessage>),
-    /// A request for the server's metrics, to be answered through [`Conversation::write_metrics`].
+    /// A request for the server's metrics, to be answered through [`ClientProtocol::write_metrics`].
     Metrics,
 }
 
@@ -143,7 +143,7 @@ impl ClientProtocol {
         }
     }
 
-    /// Returns true if [`Conversation::next`] will yield a message without further input.
+    /// Returns true if [`ClientProtocol::next`] will yield a message without further input.
     #[must_use]
     pub fn has_pending(&self) -> bool {
         match self {

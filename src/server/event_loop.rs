@@ -127,7 +127,7 @@ impl std::fmt::Debug for Server {
     }
 }
 
-/// The components of a [`Server`], created by [`start`](super::startup).
+/// The components of a [`Server`], created by [`startup`](super::startup).
 pub(super) struct ServerParts {
     pub(super) poll: Poll,
     pub(super) clock: Clock,

@@ -1,15 +1,14 @@
 //! The server's event loop: a single thread that owns every socket and never blocks. All decisions are made by
 //! [`node`](crate::node). This module feeds it bytes and time, and carries out its effects. It may depend on `node`,
-//! `log`, `wire` and the modules below them.
+//! `storage`, `protocol` and the modules below them.
 //!
 //! One iteration: wait → read a bounded amount from each ready socket → pass the inputs to the node → drain its effects
 //! → submit one batch to the log writer, and write once to each peer and each ready client. Datagrams and peer links
 //! are handled before clients, so that client load never looks like a server failure.
 //!
-//! Start reading at [`poll`]. Client connections are in [`clients`], [`connection`], [`stream`] and [`certificates`].
-//! Peer links are in [`peers`], [`link`], [`handshake`] and [`sealing`], and heartbeats in [`datagrams`] and
-//! [`replay`]. The supporting modules are [`listener`], [`timers`], [`ready`], [`buffer`], [`disk`], [`signals`],
-//! [`secrets`], [`logging`], [`resolve`], [`hashing`] and [`clock`].
+//! Start reading at [`event_loop`]. Client connections are in [`clients`], peer links and heartbeats in [`peers`], and
+//! the work done outside the loop in [`workers`]. The supporting modules are [`listener`], [`timers`], [`ready_list`],
+//! [`buffer`], [`signals`] and [`clock`].
 
 pub mod buffer;
 pub mod clients;

@@ -42,8 +42,8 @@ use crate::types::{GroupId, ServerId};
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. If
-    /// `quarantine_reason` is set, the data directory is first quarantined for that reason. Returns `None` if a stop signal
-    /// arrived while waiting for disk space.
+    /// `quarantine_reason` is set, the data directory is first quarantined for that reason. Returns `None` if a stop
+    /// signal arrived while waiting for disk space.
     ///
     /// # Errors
     /// Returns the reason why the server cannot start.

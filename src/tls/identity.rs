@@ -32,7 +32,8 @@ impl TlsIdentity {
     /// Loads the certificate and key files.
     ///
     /// # Errors
-    /// Returns an error that names the faulty file. An expired certificate is not an error: see [`TlsIdentity::validity_problem`].
+    /// Returns an error that names the faulty file. An expired certificate is not an error: see
+    /// [`TlsIdentity::validity_problem`].
     pub fn load(files: &TlsFiles) -> Result<TlsIdentity, ConfigError> {
         let error = |text: String| ConfigError { file: files.certificate.clone(), line: None, text };
         let chain = read(&files.certificate).and_then(|text| pem::certificates(&text)).map_err(error)?;

@@ -1,7 +1,7 @@
 //! TLS 1.3 between clients and servers, based on `rustls`. No other module uses `rustls` connections directly. Depends
 //! only on the configuration and basic utilities.
 //!
-//! [`stream`] wraps a socket on either side. [`identity`] loads the server's certificate, parsed by [`pem`]. [`trust`]
+//! [`stream`] wraps a socket on either side. [`identity`] loads the server's certificate, parsed by `pem`. [`trust`]
 //! verifies it on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates certificates.
 
 mod error;

@@ -35,7 +35,7 @@ pub enum TlsMode {
 }
 
 impl TlsMode {
-    /// Parses `off`, `system_roots` or `sha256:HEX`. Anything else is a file path.
+    /// Parses `off`, `system` or `sha256:HEX`. Anything else is a file path.
     ///
     /// # Errors
     /// Fails if the text is empty or the fingerprint is malformed.

@@ -1,7 +1,7 @@
 //! An ordered map that uses less memory than `BTreeMap`, for tables with many thousands of rows (sessions, names,
 //! connections). B-tree nodes stay half empty when keys are inserted in ascending order, as ids are. This map stores
-//! entries in sorted chunks of up to `CHUNK_CAPACITY` entries, which ascending keys fill completely. A lookup uses binary search
-//! to find the chunk and then the entry.
+//! entries in sorted chunks of up to `CHUNK_CAPACITY` entries, which ascending keys fill completely. A lookup uses
+//! binary search to find the chunk and then the entry.
 //!
 //! An insertion or removal shifts the entries of one chunk, so chunks are small. Box large values.
 

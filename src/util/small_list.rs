@@ -71,8 +71,8 @@ impl<T> DerefMut for SmallList<T> {
     }
 }
 
-/// A queue. Once it has held two elements, it keeps its allocation until [`shrink_to_fit`](SmallQueue::shrink_to_fit) is called, because
-/// a busy client refills it immediately.
+/// A queue. Once it has held two elements, it keeps its allocation until [`shrink_to_fit`](SmallQueue::shrink_to_fit)
+/// is called, because a busy client refills it immediately.
 #[derive(Clone, Debug)]
 pub enum SmallQueue<T> {
     Inline(Option<T>),

@@ -206,8 +206,8 @@ impl Server {
         Now { tick: self.clock, wall_ms: 0 }
     }
 
-    /// Returns the server after an input, or `None` if the input has no effect. With `loses_last_sync`, a crash loses the last
-    /// sync.
+    /// Returns the server after an input, or `None` if the input has no effect. With `loses_last_sync`, a crash loses
+    /// the last sync.
     pub fn step(
         &self,
         config: &Arc<Config>,

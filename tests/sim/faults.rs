@@ -382,7 +382,8 @@ impl World {
         None
     }
 
-    /// Runs until the system converges, for at most `timeout`. Returns the time taken, or the reason it did not converge.
+    /// Runs until the system converges, for at most `timeout`. Returns the time taken, or the reason it did not
+    /// converge.
     pub fn await_convergence(&mut self, timeout: Span) -> Result<Span, String> {
         let started = self.now;
         let step = Span::from_ms(20);

@@ -5,12 +5,12 @@
 //!
 //! - Configuration: `mixes`, `plan`.
 //! - Event loop: `world`; `run` executes one seed.
-//! - Servers: `server`, `threads` (storage workers), `clock`.
+//! - Servers: `server`, `storage_workers`, `clock`.
 //! - Network: `net` (peer links and datagrams), `streams` (client connections).
-//! - Workload: `people`, `acts`, `absences`, `callers` (clients without an outbox), `members` (accounts).
-//! - Fault injection: `faults`, `more_faults`, `recipes` (fixed sequences), `ambushes` (faults at critical moments).
-//! - Invariants: `oracle`, `ages`, `numbers`, `quorums`, `held`.
-//! - Coverage: `counts`, `minimums`.
+//! - Workload: `clients`, `workload`, `client_hangs`, `http_clients` (clients without an outbox), `accounts`.
+//! - Fault injection: `faults`, `more_faults`, `fault_sequences`, `triggers` (faults at critical moments).
+//! - Invariants: `oracle`, `expiry`, `sequences`, `quorums`, `durability`.
+//! - Coverage: `coverage`, `coverage_minimums`.
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
 //! - `authorization` is a mix with its own clients and reference model.
 //!
@@ -30,11 +30,12 @@
 //! # Mutation testing
 //!
 //! Each bug below was introduced on its own, and seeds 1 to 80 of the standard mix were run (all pass on correct code).
-//! The table gives the lowest of the first failing seeds reported. `held` detects the storage bugs directly on the
-//! disk, before they have any effect; the first of them also needs `ambushes`.
+//! The table gives the lowest of the first failing seeds reported. `durability` detects the storage bugs directly on
+//! the disk, before they have any effect; the first of them also needs `triggers`.
 //!
-//! Bugs in membership, holes, commit counting, sequence numbers and reads are detected by `quorums` and `numbers`,
-//! which check every step, in situations that `recipes` creates. For these, the table gives the lowest failing seed.
+//! Bugs in membership, holes, commit counting, sequence numbers and reads are detected by `quorums` and `sequences`,
+//! which check every step, in situations that `fault_sequences` creates. For these, the table gives the lowest failing
+//! seed.
 //!
 //! | bug | location | detected by |
 //! |---|---|---|
@@ -42,16 +43,16 @@
 //! | the previous entry's term is not compared | `consensus::replication::follower`, `accept_entries` | seed 35: the chain checksum differs |
 //! | neither that term nor the chain checksum is compared | same | seed 35: an entry is committed with two terms |
 //! | received entries are reported as durable | `consensus::replication::follower`, `flush_response` | seed 1: an entry that was durable is lost |
-//! | corruption in synced data is treated as a torn write | `log::walk`, `was_synced` | seed 20: a server lacks an entry |
-//! | one segment too many is removed | `log::remove` | seed 3: a reported gap includes retained events |
+//! | corruption in synced data is treated as a torn write | `storage::log::recovery::walk`, `was_synced` | seed 20: a server lacks an entry |
+//! | one segment too many is removed | `storage::log::segment_removal` | seed 3: a reported gap includes retained events |
 //! | a session forgets outcomes that aren't acknowledged | `chat::sessions` | seed 5: a client waits forever |
 //! | pending events of a checkpoint are dropped | `storage::maintenance::open` | seed 1: a panic, events out of order |
 //! | an entry of an older term is committed by counting | `consensus::replication::leader`, `advance_commit` | seed 1: a leader counts an entry of an earlier term |
-//! | recovery does not truncate the log at an overwriting entry | `log::tail`, `place` | seed 17: the recovered log is inconsistent |
+//! | recovery does not truncate the log at an overwriting entry | `storage::log::writer::group_tail`, `push_position` | seed 17: the recovered log is inconsistent |
 //! | data after the last seal is not rewritten | `storage::log::recovery`, `make_durable` | seed 23: recovered data is not synced |
 //! | the truncated tail is not zeroed | same | seed 4: a segment has data after its end |
 //! | the error of a sync is ignored | `storage::log::writer`, `sync_file` | seed 1: the server keeps running after a failed sync |
-//! | a checkpoint's digest isn't compared | `keep::making` | the `OtherStates` sabotage: no server reports the mismatch |
+//! | a checkpoint's digest isn't compared | `storage::maintenance::build` | the `OtherStates` sabotage: no server reports the mismatch |
 //! | a trim doesn't wait until a majority agrees | `storage::maintenance::worker` | seed 9: entries are removed before a majority announces their digest |
 //! | a hole counts as durable | `consensus::replication::repair`, `durable` | seed 4: a server acknowledges an unreadable entry |
 //! | a server with holes becomes a candidate | `consensus::election::nomination`, `may_campaign` | seed 4: a candidate has an unreadable entry |

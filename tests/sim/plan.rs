@@ -69,7 +69,7 @@ pub enum Fault {
     OldDiskVotes,
     BrokenBurst,
     StaleLeader,
-    /// This and the following faults are injected only by `ambushes`, never by a plan.
+    /// This and the following faults are injected only by `triggers`, never by a plan.
     KillAfterOverwrite,
     IsolateNewLeader,
     TornBatch,

@@ -231,8 +231,8 @@ fn check_checkpoints_succeed(world: &mut World) -> Result<(), String> {
     Ok(())
 }
 
-/// Checks that a server's disk holds the whole committed log. If `is_corrupt` is set, entries that a restart would fetch
-/// may be missing.
+/// Checks that a server's disk holds the whole committed log. If `is_corrupt` is set, entries that a restart would
+/// fetch may be missing.
 pub fn compare_logs(world: &mut World, at: usize, is_corrupt: bool) -> Result<(), String> {
     let disk = super::disk::ServerDisk { disk: world.servers[at].disk.disk.copy(), ..Default::default() };
     let opened = match open_log(world, at, disk) {

@@ -1,4 +1,4 @@
-//! Secures a three-machine cluster as `conf/README.md` describes, and tests what unauthenticated clients learn, rate
+//! Secures a three-machine cluster as `docs/security.md` describes, and tests what unauthenticated clients learn, rate
 //! limits and bans.
 
 use std::process::Command;

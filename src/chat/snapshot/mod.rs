@@ -3,8 +3,8 @@
 //! Rows hold only what cannot be derived from other rows. Each fact appears once and in a fixed order, so equal states
 //! produce equal rows. Indexes are rebuilt when the rows are loaded.
 //!
-//! Rows come from disk or from another server, so [`SnapshotBuilder`] does not trust them. It rejects rows that no log could
-//! have produced, and a state that it builds satisfies the same invariants as one built by [`State::apply`].
+//! Rows come from disk or from another server, so [`SnapshotBuilder`] does not trust them. It rejects rows that no log
+//! could have produced, and a state that it builds satisfies the same invariants as one built by [`State::apply`].
 
 mod builder;
 mod records;
@@ -129,8 +129,8 @@ pub enum SnapshotRow {
     Numbered(RoomId, Vec<AccountId>),
     /// The latest messages posted by the reminder in the preceding row.
     Repeats(Vec<Seq>),
-    /// The position of each edited message's latest edit, ordered by room and number. At most `limits::SNAPSHOT_MESSAGES_MAX`
-    /// per row.
+    /// The position of each edited message's latest edit, ordered by room and number. At most
+    /// `limits::SNAPSHOT_MESSAGES_MAX` per row.
     Edited(Vec<((RoomId, Seq), Position)>),
     /// The tables of feature level 6. They replace `Recent`, `Deleted` and `Edited`.
     Records(Records),

@@ -33,8 +33,8 @@ impl State {
         Reply::Act { session: head.session, seq: head.seq, fate: status }
     }
 
-    /// Applies an operation if it is next in its session's sequence. `operation` holds the sender's name and the operation,
-    /// or the error from admission.
+    /// Applies an operation if it is next in its session's sequence. `operation` holds the sender's name and the
+    /// operation, or the error from admission.
     fn apply_in_sequence(
         &mut self,
         index: LogIndex,

@@ -89,8 +89,8 @@ impl State {
         self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, events).map(drop)
     }
 
-    /// Records tokens as revoked and login keys as `login_kind`, and closes any sessions that they still have under names
-    /// other than the account's.
+    /// Records tokens as revoked and login keys as `login_kind`, and closes any sessions that they still have under
+    /// names other than the account's.
     pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId], login_kind: FormerKey) {
         if !self.is_hardened() {
             return;

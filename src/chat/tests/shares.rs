@@ -15,7 +15,7 @@ fn unique(n: u64) -> [u8; 16] {
 }
 
 impl TestLog {
-    /// Applies an operation without the checkpoint round trip of `does`, which is too slow for a full table.
+    /// Applies an operation without the checkpoint round trip of `perform`, which is too slow for a full table.
     fn attempt(&mut self, session: SessionId, operation: Operation<'static>) -> Result<(), ErrorCode> {
         match self.next(session, |head, user| Command::Act(SequencedOperation { head, user, act: operation })).0 {
             Outcome::Refused(code) => Err(code),

@@ -152,7 +152,7 @@ pub enum Command {
     },
 }
 
-/// Where `parse_tail` starts reading.
+/// Where `tail` starts reading.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TailStart {
     /// After the message with this sequence number.

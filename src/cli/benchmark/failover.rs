@@ -25,8 +25,8 @@ use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
 const ROOM: &str = "bench-failover";
-/// Recovery is complete once an acknowledgment arrives at least `RECOVERY_TIME` after the failure and the latest one is at most
-/// `MAX_ACK_AGE` old.
+/// Recovery is complete once an acknowledgment arrives at least `RECOVERY_TIME` after the failure and the latest one is
+/// at most `MAX_ACK_AGE` old.
 const RECOVERY_TIME: u64 = SECOND;
 const MAX_ACK_AGE: u64 = SECOND / 5;
 /// The interval for polling the writer's statistics.

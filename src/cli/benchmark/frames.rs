@@ -1,7 +1,7 @@
 //! Fast encoding of posts and decoding of acknowledgments and room events. A load generator must spend less time per
 //! message than the server, so posts are written without building a request value, and only the fields needed to check
-//! ordering are read from responses. The formats are those of [`native`](crate::protocol::native) and are the same in all
-//! protocol versions. The tests verify that they match.
+//! ordering are read from responses. The formats are those of [`native`](crate::protocol::native) and are the same in
+//! all protocol versions. The tests verify that they match.
 
 use crate::protocol::wire::{frame, varint};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};

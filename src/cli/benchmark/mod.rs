@@ -1,15 +1,15 @@
 //! `syncnetctl bench` puts load on a cluster and reports throughput, latency and the servers' self-reported resource
 //! usage. One thread with its own poll loop drives all connections and implements the protocol directly, because the
-//! client library ([`link`](crate::link)) uses a thread per connection and would become the bottleneck. The failover
-//! benchmark does use that client, because its reconnect time is part of the measurement.
+//! client library ([`link`](crate::client::link)) uses a thread per connection and would become the bottleneck. The
+//! failover benchmark does use that client, because its reconnect time is part of the measurement.
 //!
 //! Results are verified even at full speed: acknowledgments and deliveries must arrive in order without gaps, and a
 //! sample is fully decoded and compared with what was sent. Any lost, duplicated or rejected message ends the run with
 //! exit code 1.
 //!
-//! Reading order: `net` (the poll loop), `crew` (connection setup), `writers` (posts and acknowledgments); the
-//! benchmarks `publish`, `fanout`, `idle` and `failover` with `own` (its local cluster); the I/O-free helpers `pace`,
-//! `window` and `gaps`; and `meter` and `report` for the output.
+//! Reading order: `net` (the poll loop), `connections` (connection setup), `writers` (posts and acknowledgments); the
+//! benchmarks `publish`, `fanout`, `idle` and `failover` with `local_cluster` (its local cluster); the I/O-free helpers
+//! `schedule`, `window` and `gaps`; and `meter` and `report` for the output.
 
 mod connections;
 mod failover;

@@ -154,7 +154,8 @@ impl Style {
         line
     }
 
-    /// Like [`Style::event_line_with_target`], for the chat and for `tail` on a terminal, where the wording is free to change.
+    /// Like [`Style::event_line_with_target`], for the chat and for `tail` on a terminal, where the wording is free to
+    /// change.
     pub(crate) fn interactive_line(self, time: String, event: &RoomEvent, target: &str) -> String {
         let action = match &event.what {
             EventKind::Created => "created the room".to_string(),

@@ -75,7 +75,8 @@ impl Client {
     /// Subscribes to an existing room. The subscription has its own connection, so the client stays usable.
     ///
     /// # Errors
-    /// [`Error::Rejected`] with the code `no_such_room` if the room does not exist or is private, or a connection error.
+    /// [`Error::Rejected`] with the code `no_such_room` if the room does not exist or is private, or a connection
+    /// error.
     pub fn subscribe(&self, room: &str, start: Start) -> Result<Subscription, Error> {
         check_room_name(room)?;
         Subscription::open(&self.connector, room, start)

@@ -212,7 +212,8 @@ impl ProxySession {
         self.step(now, Input::Connected);
     }
 
-    /// Returns whether a connection belongs to this session, so that the node's responses go to [`ProxySession::on_response`].
+    /// Returns whether a connection belongs to this session, so that the node's responses go to
+    /// [`ProxySession::on_response`].
     #[must_use]
     pub fn is_own(&self, conn: ConnId) -> bool {
         self.conn == Some(conn)

@@ -15,8 +15,8 @@ enum SessionStage {
     Requested,
     /// Open: commands may be sent.
     Open,
-    /// Rejected. Nothing happens until the application chooses another name or, if `is_temporary` is set, submits another
-    /// operation.
+    /// Rejected. Nothing happens until the application chooses another name or, if `is_temporary` is set, submits
+    /// another operation.
     Rejected { is_temporary: bool },
 }
 

@@ -266,7 +266,8 @@ impl Cluster {
         }
     }
 
-    /// Records the digest of our state at a multiple of `limits::DIGEST_INTERVAL`, for comparison with the other servers.
+    /// Records the digest of our state at a multiple of `limits::DIGEST_INTERVAL`, for comparison with the other
+    /// servers.
     pub fn digest(&mut self, index: LogIndex, value: u64) {
         if self.digests.back().is_some_and(|&(last, _)| last >= index) {
             return;

@@ -1,4 +1,8 @@
 //! The embedded files of the web UI. Every server serves them, and they load nothing from other hosts.
+//!
+//! The sources are in `src/web`, and the entry point is `main.js`. `talk/` holds the client state and networking;
+//! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `base/` has DOM, time and storage
+//! utilities.
 
 use std::sync::LazyLock;
 

@@ -1,6 +1,6 @@
-//! Sequential encoding of the fields of frames and records. Extensible data goes into records. From version [`RECORDS_VERSION`]
-//! on, each record has a length prefix so that readers can skip unknown fields. Fields that an older writer omits
-//! decode as zero, empty or `None`.
+//! Sequential encoding of the fields of frames and records. Extensible data goes into records. From version
+//! [`RECORDS_VERSION`] on, each record has a length prefix so that readers can skip unknown fields. Fields that an
+//! older writer omits decode as zero, empty or `None`.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,5 @@
 //! The native protocol. A frame consists of a 4-byte little-endian length (at most `limits::CLIENT_FRAME_BYTES_MAX`), a
-//! type tag, and bincode-encoded fields. The tags are assigned in `asks` and `answers` and must never change.
+//! type tag, and bincode-encoded fields. The tags are assigned in `requests` and `responses` and must never change.
 //!
 //! Version 1 is the protocol of the first release, where an unknown type or field closes the connection. Version 1
 //! peers are therefore never sent either: an event that they cannot decode becomes a gap without messages, which keeps

@@ -1,8 +1,8 @@
 //! Converts webhooks from monitoring and code hosting services into notices. This module does no I/O and knows nothing
 //! about rooms or connections.
 //!
-//! Each sender has a file that selects what is worth posting. They share [`payload`], which reads untrusted JSON, and
-//! [`text`], which sanitizes and truncates text. GitHub and GitLab also share [`code_host`].
+//! Each sender has a file that selects what is worth posting. They share `payload`, which reads untrusted JSON, and
+//! `text`, which sanitizes and truncates text. GitHub and GitLab also share `code_host`.
 
 mod alertmanager;
 mod code_host;

@@ -1,9 +1,5 @@
 //! The WebSocket protocol used by the web UI and by bots: JSON objects with the same sessions, sequence numbers,
-//! positions and permissions as the native protocol. [`asked`] decodes requests and [`told`] encodes responses.
-//!
-//! [`files`] embeds the web UI. Its entry point is `main.js`. `talk/` holds the client state and networking;
-//! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `base/` has DOM, time and storage
-//! utilities.
+//! positions and permissions as the native protocol. [`requests`] decodes requests and [`responses`] encodes responses.
 
 pub(crate) mod frame;
 pub mod requests;

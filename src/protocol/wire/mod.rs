@@ -1,6 +1,6 @@
 //! Encoding and decoding of frames, protocol messages, datagrams, commands and checkpoints. Apart from the log's own
 //! small payloads, this is the only module that uses bincode, so the encoding can be replaced in one place. It performs
-//! no I/O and depends only on the utility modules and on the message types in `cluster` and `chat`.
+//! no I/O and depends only on the utility modules and on the message types in `consensus` and `chat`.
 //!
 //! Integers are little-endian or bincode varints. A sequence is prefixed with its length, an `Option` with one byte,
 //! and an enum with its variant number. Every decoder treats its input as untrusted: it returns an [`Error`], never

@@ -138,8 +138,8 @@ impl Clients {
         !self.unsent.is_empty()
     }
 
-    /// Returns whether all responses have been written to their sockets. If `wait_for_blocked` is false, connections with a full
-    /// socket buffer are ignored.
+    /// Returns whether all responses have been written to their sockets. If `wait_for_blocked` is false, connections
+    /// with a full socket buffer are ignored.
     #[must_use]
     pub fn is_flushed(&self, wait_for_blocked: bool) -> bool {
         let is_flushed = |conn: &Connection<_>| conn.is_flushed() || !(wait_for_blocked || conn.can_send());

@@ -15,7 +15,8 @@ const RESUME_DELAY: Span = Span::from_ms(50);
 const MESSAGE_BYTES: usize = 4096;
 /// Weight, in messages, of a change to a room or a name, which every client must be notified of and process.
 const CHANGE_WEIGHT: u64 = 10;
-/// One connection gets 1/`CONNECTION_DIVISOR` of its network's rate, so that it cannot starve the others on that network.
+/// One connection gets 1/`CONNECTION_DIVISOR` of its network's rate, so that it cannot starve the others on that
+/// network.
 const CONNECTION_DIVISOR: u64 = 2;
 
 /// A key with its own rate limit.

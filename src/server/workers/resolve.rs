@@ -40,7 +40,8 @@ fn sort_by_preference(mut addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
     addresses
 }
 
-/// Resolves the other servers' hosts in parallel. Lookups that time out yield errors and are retried by [`HostWatcher`].
+/// Resolves the other servers' hosts in parallel. Lookups that time out yield errors and are retried by
+/// [`HostWatcher`].
 pub fn resolve_all<R>(
     hosts: impl Iterator<Item = (ServerId, String)>,
     resolve: R,

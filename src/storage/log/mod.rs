@@ -1,5 +1,5 @@
-//! A server's append-only log. Entry payloads are opaque to it. It depends on `wire` (to encode its own records), on
-//! the utility modules, and on `cluster` only for entries and their running checksum.
+//! A server's append-only log. Entry payloads are opaque to it. It depends on `protocol::wire` (to encode its own
+//! records), on the utility modules, and on `consensus` only for entries and their running checksum.
 //!
 //! All file operations go through [`disk::Disk`], so the simulator can run this code on simulated disks. The
 //! [`threads`] are thin wrappers around [`Log`](writer::Log) and [`LogReader`](reader::LogReader).

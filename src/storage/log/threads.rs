@@ -213,8 +213,8 @@ impl<D: Disk> WriterThread<D> {
         }
     }
 
-    /// Retries `operation` until there is space for it. To the poll loop this looks like a stalled disk, but earlier appends
-    /// are still acknowledged.
+    /// Retries `operation` until there is space for it. To the poll loop this looks like a stalled disk, but earlier
+    /// appends are still acknowledged.
     fn retry_while_full(
         &mut self,
         mut operation: impl FnMut(&mut Log<D>) -> io::Result<()>,

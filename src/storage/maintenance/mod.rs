@@ -5,13 +5,13 @@
 //! - exchanges checkpoints with other servers;
 //! - scrubs old files to find corruption while other servers can still repair it.
 //!
-//! Suggested reading order: `keeper` (scheduling), `progress` (state kept between steps), `replay` (the state after a
+//! Suggested reading order: `worker` (scheduling), `progress` (state kept between steps), `replay` (the state after a
 //! checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
-//! `retention`, `scrub`, `transfer`, `words` (search indexes) and [`thread`]. [`open`] opens a data directory, and
-//! [`offline`] supports the offline tools.
+//! `retention`, `scrub`, `transfer`, `search_index` (search indexes) and [`thread`]. [`open`] opens a data directory,
+//! and [`offline`] supports the offline tools.
 //!
-//! Depends on `log`, `wire`, `chat`, the utility modules, and on `cluster` only for messages, membership and the
-//! running checksum.
+//! Depends on `log`, `protocol::wire`, `chat`, the utility modules, and on `consensus` only for messages, membership
+//! and the running checksum.
 
 mod build;
 pub mod offline;

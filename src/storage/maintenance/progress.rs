@@ -95,7 +95,8 @@ impl<D: Disk> ScrubProgress<D> {
 /// The progress of search indexing.
 #[derive(Debug, Default)]
 pub(super) struct SearchIndexProgress {
-    /// The index [generation](crate::storage::log::index::entries::EntryIndex::generation) at which `remaining` was computed.
+    /// The index [generation](crate::storage::log::index::entries::EntryIndex::generation) at which `remaining` was
+    /// computed.
     pub generation: Option<u64>,
     /// Segments without a search index, in ascending order.
     pub remaining: Vec<IndexedSegment>,

@@ -1,6 +1,6 @@
-//! The maintenance thread: a thin wrapper around [`MaintenanceWorker`]. Jobs arrive on a bounded channel, and reports return on
-//! another and wake the poll loop. Dropping the sender stops the thread, and an unfinished job is repeated after the
-//! next startup.
+//! The maintenance thread: a thin wrapper around [`MaintenanceWorker`]. Jobs arrive on a bounded channel, and reports
+//! return on another and wake the poll loop. Dropping the sender stops the thread, and an unfinished job is repeated
+//! after the next startup.
 
 use std::io;
 use std::thread::{Builder, JoinHandle};

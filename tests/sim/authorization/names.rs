@@ -47,7 +47,8 @@ pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, co
     }) || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
 }
 
-/// Returns whether the credential is a former login key that knew the name as a private room, as its account still does.
+/// Returns whether the credential is a former login key that knew the name as a private room, as its account still
+/// does.
 pub fn meant_private_room(model: &Model, credential: Credential, name: &str) -> bool {
     let Credential::Key(number) = credential else { return false };
     let (Some((account, known)), name) = (model.former_logins.get(&number), name.to_lowercase()) else { return false };

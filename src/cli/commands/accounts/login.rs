@@ -1,4 +1,5 @@
-//! Logging in with a key file. The key is replaced only if it was revoked, because it may be logged in at other clusters.
+//! Logging in with a key file. The key is replaced only if it was revoked, because it may be logged in at other
+//! clusters.
 
 use std::path::Path;
 use std::time::Duration;

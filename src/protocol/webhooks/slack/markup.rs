@@ -4,8 +4,8 @@ use crate::protocol::json::Json;
 use crate::protocol::webhooks::payload::{first, list, text};
 use crate::protocol::webhooks::text::link;
 
-/// Strips the markup from a text. If `main_link` is empty, the first named link is stored there and only its name is kept in
-/// the text.
+/// Strips the markup from a text. If `main_link` is empty, the first named link is stored there and only its name is
+/// kept in the text.
 pub fn plain(markup: &str, main_link: &mut String) -> String {
     let mut plain = String::with_capacity(markup.len());
     let mut rest = markup;

@@ -18,7 +18,7 @@
 //! - `starting_point` decides which segments still matter.
 //! - `skipped_segments` handles full segments whose index files make a walk unnecessary.
 //! - `walk` applies each record and checks it against the earlier ones.
-//! - `damage` tracks what an invalid record may hide.
+//! - `corruption` tracks what an invalid record may hide.
 //! - `leftover` examines the data after the end of the log.
 //! - `scan` combines these steps, and [`dry_run`] exposes the scan to offline tools.
 //!
@@ -83,8 +83,8 @@ pub struct OpenedLog<D: Disk> {
     /// What recovery did.
     pub report: RecoveryReport,
     /// Whether the log ends before the checkpoint, because the process died between installing the checkpoint and
-    /// restarting the log. If so, call [`restart_after_checkpoint`](OpenedLog::restart_after_checkpoint) first; until then, `groups` describes the
-    /// old log.
+    /// restarting the log. If so, call [`restart_after_checkpoint`](OpenedLog::restart_after_checkpoint) first; until
+    /// then, `groups` describes the old log.
     pub behind: bool,
 }
 

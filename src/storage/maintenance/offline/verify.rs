@@ -1,8 +1,8 @@
 //! Verifies a data directory: every record, index file and checkpoint, and their consistency with each other.
 //!
 //! Invalid ranges are classified as in recovery: as corruption if they were once synced, and as a torn write if they
-//! are past the end of the log. A [dry run](crate::storage::log::recovery::dry_run) of recovery shows how startup would treat
-//! the log as a whole.
+//! are past the end of the log. A [dry run](crate::storage::log::recovery::dry_run) of recovery shows how startup would
+//! treat the log as a whole.
 //!
 //! The text of each finding is part of the JSON output, including texts that come from recovery and from file errors.
 
