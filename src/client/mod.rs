@@ -1,5 +1,5 @@
-//! A cluster client with failover and an outbox. It runs the client core ([`core`]) over a real socket
-//! and resolves the client's settings and key. It may depend on `protocol` and the modules below it.
+//! A cluster client with failover and an outbox. It runs the client core ([`core`]) over a real socket and resolves the
+//! client's settings and key. It may depend on `protocol` and the modules below it.
 
 pub(crate) mod api;
 pub mod core;

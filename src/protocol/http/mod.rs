@@ -1,6 +1,5 @@
-//! The HTTP/1.1 API for scripts, alerts and monitoring. Messages arrive in ntfy's formats or as
-//! [webhooks] and are posted through a proxy session. Subscribers read the same room tails as all
-//! other clients.
+//! The HTTP/1.1 API for scripts, alerts and monitoring. Messages arrive in ntfy's formats or as [webhooks] and are
+//! posted through a proxy session. Subscribers read the same room tails as all other clients.
 //!
 //! `request` parses requests and `routes` routes them. `publish` and `subscribe` interpret them, and `reply` and
 //! `stream` write the responses.

@@ -8,7 +8,8 @@
 //! | `workload`, `requests` | generate and record requests |
 //! | `client`, `codecs`, `connections` | carry them through the server's real codecs |
 //!
-//! The checks cover safety: whatever succeeded must have been permitted. `minimums` requires that enough succeeded.
+//! The checks cover safety: whatever succeeded must have been permitted. `coverage_minimums` requires that enough
+//! succeeded.
 
 /// Returns the formatted error unless the condition holds.
 macro_rules! ensure {
