@@ -12,6 +12,8 @@ use crate::limits;
 use crate::model::{AccountRole, ErrorCode, Name, TokenScope};
 use crate::types::{AccountId, Origin, RoomId};
 
+released_paths!(chat::accounts);
+
 /// A registered user. An account exists whether or not the user is connected.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Account {

@@ -11,11 +11,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits;
 use crate::model::{
-    AccountRole, AuthMode, ErrorCode, EventKind, Name, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
+    AccountRole, AuthMode, ErrorCode, EventKind, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
 };
 use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
 };
+
+// Public because this is a released path.
+#[doc(hidden)]
+pub use crate::model::Name;
+released_paths!(chat::command);
 
 /// The timestamps that the leader adds to a command when appending it. The leader contributes nothing else to an entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

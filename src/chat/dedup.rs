@@ -12,6 +12,8 @@ use crate::limits;
 use crate::model::{IdempotencyKey, Outcome};
 use crate::types::{Lamport, Position, RoomId, Seq};
 
+released_paths!(chat::dedup);
+
 /// An idempotency key, qualified by the client key that sent it.
 pub type ScopedKey = (KeyId, IdempotencyKey);
 

@@ -32,6 +32,8 @@ pub(crate) mod shares;
 pub mod snapshot;
 pub mod state;
 
+released_paths!(chat);
+
 #[cfg(test)]
 mod tests;
 mod versions;

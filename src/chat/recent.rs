@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
 
+released_paths!(chat::recent);
+
 /// A message that its author may still change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RecentMessage {

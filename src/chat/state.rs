@@ -21,7 +21,7 @@ mod upgrade;
 use std::sync::Arc;
 
 use super::accounts::Accounts;
-use super::applied::{Applied, OperationStatus, Reply};
+use super::applied::{OperationStatus, Reply};
 use super::bans::Bans;
 use super::command::{Command, LeaderCommand, SecretHash, Settings, Stamp};
 use super::dedup::IdempotencyKeys;
@@ -40,6 +40,11 @@ use super::versions::Versions;
 use crate::limits;
 use crate::model::{AuthMode, Name, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
+
+// Public because this is a released path.
+#[doc(hidden)]
+pub use super::applied::Applied;
+released_paths!(chat::state);
 
 /// The replicated state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

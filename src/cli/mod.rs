@@ -4,3 +4,5 @@ pub mod args;
 pub mod benchmark;
 pub mod commands;
 pub mod status;
+
+released_paths!(cli);

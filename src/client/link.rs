@@ -17,6 +17,8 @@ use crate::model::{Operation, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Tick};
 
+released_paths!(client::link);
+
 const WAKE: Token = Token(0);
 /// How long the thread blocks at a time when the application is not consuming events.
 const EVENTS_WAIT: Duration = Duration::from_millis(100);

@@ -6,4 +6,6 @@ pub mod core;
 pub mod key;
 pub mod link;
 pub mod settings;
-mod socket;
+pub mod socket;
+
+released_paths!(client);

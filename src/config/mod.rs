@@ -7,6 +7,8 @@ mod schema;
 mod secret;
 mod tls;
 
+released_paths!(config);
+
 #[cfg(test)]
 mod tests;
 

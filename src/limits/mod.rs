@@ -12,6 +12,8 @@ pub use client::*;
 pub(crate) use requests::*;
 pub use users::*;
 
+released_paths!(limits);
+
 /// Maximum servers per cluster. More voters make every commit wait for more disks, and five already tolerate two
 /// failures.
 pub const SERVERS_MAX: usize = 9;

@@ -30,6 +30,8 @@ use crate::types::{ConnId, Lamport, Position, RoomId, Seq};
 use crate::util::ordered_table::OrderedTable;
 use crate::util::small_list::SmallList;
 
+released_paths!(node::fanout);
+
 /// A room in one encoding. Subscribers with the same codec share its encoded events.
 pub type Channel = (RoomId, Codec);
 

@@ -67,6 +67,8 @@ use crate::types::{
     AccountId, AppendId, BlobBuilder, ConnId, FeatureLevel, GroupId, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick,
 };
 
+released_paths!(node);
+
 /// How long a new commit index waits for records to be written with, before it is written alone.
 const COMMIT_WRITE_DELAY: Span = Span::from_ms(30);
 /// A server that has committed entries but applies none for this long, for example because its disk hangs, stops

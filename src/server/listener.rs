@@ -15,6 +15,8 @@ use super::ListenerKind;
 use crate::limits;
 use crate::util::machine;
 
+released_paths!(server::listener);
+
 /// A listening socket.
 #[derive(Debug)]
 pub struct Listener {

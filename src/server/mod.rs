@@ -33,6 +33,8 @@ use crate::storage::log::CORRUPTION_PREFIX;
 use crate::types::{ConnId, Now, ServerId};
 use timers::Timers;
 
+released_paths!(server);
+
 /// A fatal server error. [`ServerError::code`] maps it to the exit code of `syncnetd`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ServerError {

@@ -15,6 +15,8 @@ use super::{pem, provider};
 use crate::config::{ConfigError, TlsFiles, load_secret};
 use crate::limits;
 
+released_paths!(tls::identity);
+
 const KEY_FILE_HINT: &str =
     "it must contain the PEM private key of the server certificate; `syncnetctl cert` creates both";
 const DAY: i64 = 24 * 3600;

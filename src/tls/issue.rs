@@ -18,6 +18,8 @@ use super::identity::{format_date, validity};
 use super::pin::Pin;
 use crate::config::Config;
 
+released_paths!(tls::issue);
+
 /// Certificates are backdated by this much to tolerate clock skew.
 const BACKDATE: Duration = Duration::hours(24);
 /// The longest validity that browsers accept for a server certificate, regardless of the issuer.

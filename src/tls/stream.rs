@@ -12,6 +12,8 @@ use rustls::{ClientConfig, ClientConnection, Connection, ServerConfig, ServerCon
 use super::error::describe;
 use crate::limits;
 
+released_paths!(tls::stream);
+
 /// A socket with an optional TLS session.
 #[derive(Debug)]
 pub struct MaybeTlsStream<S> {

@@ -20,6 +20,8 @@ use super::pin::Pin;
 use super::stream::MaybeTlsStream;
 use super::{pem, provider};
 
+released_paths!(tls::trust);
+
 /// The user's setting for how to verify servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum TlsMode {

@@ -13,6 +13,8 @@ use crate::limits;
 pub use network::Network;
 pub use tick::{Now, Span, Tick};
 
+released_paths!(types);
+
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
         $(#[$doc])*

@@ -14,7 +14,7 @@
 mod connections;
 mod failover;
 mod fanout;
-mod frames;
+pub(crate) mod frames;
 mod gaps;
 mod idle;
 mod local_cluster;

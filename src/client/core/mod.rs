@@ -3,14 +3,14 @@
 //! input. After feeding inputs, drain all outputs before feeding more.
 
 pub mod calls;
-mod keepalive;
+pub(crate) mod keepalive;
 pub mod outbox;
 pub mod proxy_pool;
 pub mod proxy_session;
-mod queries;
+pub(crate) mod queries;
 mod quorum;
-mod servers;
-mod session;
+pub(crate) mod servers;
+pub(crate) mod session;
 pub mod subscriptions;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -27,6 +27,8 @@ use quorum::QuorumSearch;
 use servers::ServerList;
 use session::ClientSession;
 use subscriptions::{SubscribeResult, Subscriptions};
+
+released_paths!(client::core);
 
 /// Query ids start above this, so that the rejection of a command's sequence number is not mistaken for a query
 /// response.

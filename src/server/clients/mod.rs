@@ -37,6 +37,8 @@ use dispatch::{Dispatch, dispatch_next};
 use proxied::{ProxiedClients, RequestGate};
 use rate_limit::ClientRateLimiter;
 
+released_paths!(server::clients);
+
 /// TCP keepalive: probes an idle client after one minute and drops it two minutes later.
 const KEEPALIVE: TcpKeepalive =
     TcpKeepalive::new().with_time(Duration::from_secs(60)).with_interval(Duration::from_secs(20)).with_retries(6);

@@ -3,7 +3,7 @@
 //! `quarantine` module moves the contents of an untrusted directory aside.
 
 mod identity;
-mod quarantine;
+pub(crate) mod quarantine;
 
 pub use identity::DirectoryIdentity;
 

@@ -1,0 +1,17 @@
+//! Forwards the released names of associated items to their current names.
+
+#![allow(non_upper_case_globals, clippy::wrong_self_convention)]
+
+mod chat;
+mod cli;
+mod client;
+mod consensus;
+mod metrics;
+mod model;
+mod node;
+mod protocol;
+mod server;
+mod storage;
+mod tls;
+mod types;
+mod util;

@@ -1,0 +1,7 @@
+//! Released paths under `syncnet::config`.
+
+pub use crate::config::ParsedConfig as Parsed;
+
+pub fn hex(digits: &[u8]) -> Option<Vec<u8>> {
+    hex::decode(digits).ok()
+}

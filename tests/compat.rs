@@ -1,0 +1,65 @@
+//! Checks that the library's released paths and signatures still compile.
+//!
+//! The `.txt` files in `compat/` list the public paths of each release, and the `.rs` files use them. `examples.rs` runs
+//! a whole program that was written against a release.
+
+#![cfg(not(no_compat))]
+
+#[allow(unused_imports)]
+#[rustfmt::skip]
+#[path = "compat/paths_30973f4.rs"]
+mod paths_30973f4;
+#[allow(unused_imports)]
+#[rustfmt::skip]
+#[path = "compat/paths_655b252.rs"]
+mod paths_655b252;
+// It repeats the released signatures, whatever Clippy thinks of them, and is never called.
+#[allow(dead_code, irrefutable_let_patterns, unused_must_use, clippy::all)]
+#[rustfmt::skip]
+#[path = "compat/signatures_30973f4.rs"]
+mod signatures_30973f4;
+
+use std::collections::BTreeSet;
+
+/// Returns the listed paths that the source does not import.
+fn not_imported<'a>(list: &'a str, source: &str) -> Vec<&'a str> {
+    let imports = source.lines().filter_map(|line| line.strip_prefix("use ")?.strip_suffix(" as _;"));
+    let imports: BTreeSet<&str> = imports.collect();
+    list.lines().filter(|path| !imports.contains(path)).collect()
+}
+
+#[test]
+fn every_path_of_release_30973f4_resolves() {
+    let list = include_str!("compat/paths-30973f4.txt");
+    assert_eq!(list.lines().count(), 1099);
+    assert_eq!(not_imported(list, include_str!("compat/paths_30973f4.rs")), Vec::<&str>::new());
+}
+
+#[test]
+fn every_path_of_release_655b252_resolves_or_has_a_documented_replacement() {
+    let list = include_str!("compat/paths-655b252.txt");
+    assert_eq!(list.lines().count(), 823);
+    for path in not_imported(list, include_str!("compat/paths_655b252.rs")) {
+        let quoted = format!("`{}`", path.trim_start_matches("syncnet::"));
+        assert!(include_str!("../docs/upgrading.md").contains(&quoted), "docs/upgrading.md does not mention {quoted}");
+    }
+}
+
+#[test]
+fn renamed_unit_variants_work_as_values_and_patterns() {
+    use syncnet::chat::authorization::Permission;
+    use syncnet::chat::rights::{Person, Wish, may};
+    use syncnet::talk::{Auth, Code};
+
+    assert!(matches!(Permission::TransferLeadership, Wish::Steer));
+    assert!(!matches!(Permission::ViewCluster, Wish::Steer));
+    assert_eq!(may(Auth::Open, Person::Operator, Wish::Steer), Ok(()));
+    assert_eq!(may(Auth::Open, Person::Agent, Wish::Steer), Err(Code::NotPermitted));
+}
+
+#[test]
+fn the_hex_decoder_keeps_its_results() {
+    assert_eq!(syncnet::config::hex(b"00fF"), Some(vec![0, 255]));
+    assert_eq!(syncnet::config::hex(b""), Some(Vec::new()));
+    assert_eq!((syncnet::config::hex(b"0"), syncnet::config::hex(b"+1")), (None, None));
+}
