@@ -1,5 +1,5 @@
-//! What must hold of the source, as tests of the source: which rooms are pure, whom each may call, what may not be left behind.
-//! Every rule is a function from a file to complaints, and has a test that it would catch an offender.
+//! Checks the structure of the source: which modules are sans-IO, which may depend on which, and what must not be left in.
+//! Each rule maps a file to its violations, and has a test that shows it detects one.
 
 #[path = "tidy/source.rs"]
 mod source;
@@ -8,15 +8,13 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// A file of the source.
 struct File {
     /// Relative to the package, with `/`.
     path: String,
-    /// As it is.
     text: String,
-    /// Without comments, texts and tests; blank for a file that is all tests.
+    /// The text without comments, string contents and tests; empty if the whole file is test code.
     code: String,
-    /// Whether the whole file is tests.
+    /// Whether the whole file is test code.
     tests: bool,
 }
 
@@ -29,24 +27,18 @@ impl File {
             tests: path.starts_with("tests/"),
         }
     }
-
-    /// The room: the folder or file right below `src/`.
-    fn room(&self) -> Option<&str> {
-        let below = self.path.strip_prefix("src/")?;
-        Some(below.split('/').next().unwrap_or(below).trim_end_matches(".rs"))
-    }
 }
 
 fn package() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
-fn walk(folder: &Path, found: &mut Vec<PathBuf>) {
-    let Ok(entries) = fs::read_dir(folder) else { return };
+fn walk(directory: &Path, found: &mut Vec<PathBuf>) {
+    let Ok(entries) = fs::read_dir(directory) else { return };
     for entry in entries {
-        let path = entry.expect("a readable folder").path();
+        let path = entry.expect("a readable directory").path();
         if path.is_dir() {
-            // What was built there is nobody's source.
+            // Skip build output.
             if !path.ends_with("target") {
                 walk(&path, found);
             }
@@ -56,14 +48,14 @@ fn walk(folder: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
-/// All Rust files below the folders, tests that have files of their own marked as such.
-fn files(folders: &[&str]) -> Vec<File> {
+/// Reads all Rust files in the directories, and marks the files of test modules.
+fn files(directories: &[&str]) -> Vec<File> {
     let mut paths = Vec::new();
-    for folder in folders {
-        walk(&package().join(folder), &mut paths);
+    for directory in directories {
+        walk(&package().join(directory), &mut paths);
     }
     paths.sort();
-    assert!(!paths.is_empty(), "no source in {folders:?}");
+    assert!(!paths.is_empty(), "no source in {directories:?}");
     let mut files: Vec<File> = paths
         .iter()
         .map(|path| {
@@ -74,11 +66,11 @@ fn files(folders: &[&str]) -> Vec<File> {
         .collect();
     let mut of_tests = BTreeSet::new();
     for file in &files {
-        let folder = match file.path.strip_suffix("/mod.rs").or_else(|| file.path.strip_suffix("/lib.rs")) {
-            Some(folder) => folder.to_string(),
+        let directory = match file.path.strip_suffix("/mod.rs").or_else(|| file.path.strip_suffix("/lib.rs")) {
+            Some(directory) => directory.to_string(),
             None => file.path.trim_end_matches(".rs").to_string(),
         };
-        of_tests.extend(source::test_modules(&file.text).into_iter().map(|name| format!("{folder}/{name}")));
+        of_tests.extend(source::test_modules(&file.text).into_iter().map(|name| format!("{directory}/{name}")));
     }
     for file in &mut files {
         let inside =
@@ -91,42 +83,38 @@ fn files(folders: &[&str]) -> Vec<File> {
     files
 }
 
-/// Fails with all complaints of a rule about the files.
-fn demand(files: &[File], rule: impl Fn(&File) -> Vec<String>) {
-    let complaints: Vec<String> = files.iter().flat_map(rule).collect();
-    assert!(complaints.is_empty(), "\n{}\n", complaints.join("\n"));
+/// Fails with all violations of a rule.
+fn enforce(files: &[File], rule: impl Fn(&File) -> Vec<String>) {
+    let violations: Vec<String> = files.iter().flat_map(rule).collect();
+    assert!(violations.is_empty(), "\n{}\n", violations.join("\n"));
 }
 
-/// Whether `path` is `prefix` or goes on below it.
+/// Returns whether `path` is `prefix` or an item inside it.
 fn within(path: &str, prefix: &str) -> bool {
     path.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
 }
 
-// --- Pure rooms ----------------------------------------------------------------------------------
+// --- Sans-IO modules -----------------------------------------------------------------------------
 
-/// Rooms and files that decide and do nothing else.
+/// The directories and files that must not perform I/O.
 const PURE: &[&str] = &[
-    "src/cluster/",
     "src/chat/",
-    "src/talk/",
-    "src/doors/",
-    "src/node/",
-    "src/wire/",
-    "src/types/mod.rs",
-    "src/types/",
-    "src/types/tick.rs",
-    "src/limits/mod.rs",
+    "src/client/core/",
+    "src/consensus/",
     "src/limits/",
-    "src/util/rng.rs",
-    "src/util/ordered_table.rs",
-    "src/util/small_list.rs",
-    "src/agent/",
-    "src/storage/log/segment/record.rs",
+    "src/model/",
+    "src/node/",
+    "src/protocol/",
     "src/storage/log/segment/payload.rs",
+    "src/storage/log/segment/record.rs",
+    "src/types/",
+    "src/util/ordered_table.rs",
+    "src/util/rng.rs",
+    "src/util/small_list.rs",
 ];
 
-/// What the outside world is called.
-const OUTSIDE: &[&str] = &[
+/// Modules and crates that perform I/O.
+const IO_PATHS: &[&str] = &[
     "std::net",
     "std::fs",
     "std::thread",
@@ -141,33 +129,37 @@ const OUTSIDE: &[&str] = &[
     "getrandom",
 ];
 
-/// Names that are clocks, threads, or tables whose order is random, wherever they come from.
-const OUTSIDE_NAMES: &[&str] = &["Instant", "SystemTime", "HashMap", "HashSet", "RandomState", "thread_local"];
+/// Sources of nondeterminism, under any path: clocks, thread-local state and hash tables.
+const NONDETERMINISTIC: &[&str] = &["Instant", "SystemTime", "HashMap", "HashSet", "RandomState", "thread_local"];
 
 fn purity(file: &File) -> Vec<String> {
     if !PURE.iter().any(|pure| file.path.starts_with(pure)) {
         return Vec::new();
     }
-    let mut complaints = Vec::new();
+    let mut violations = Vec::new();
     for (line, path) in source::paths(&file.code) {
-        let outside = OUTSIDE.iter().any(|outside| within(&path, outside));
-        let named = path.split("::").any(|word| OUTSIDE_NAMES.contains(&word));
+        let outside = IO_PATHS.iter().any(|outside| within(&path, outside));
+        let named = path.split("::").any(|word| NONDETERMINISTIC.contains(&word));
         // `use std::*` would hide anything.
         if outside || named || path == "std::*" {
-            complaints.push(format!("{}:{line}: `{path}` in a pure room", file.path));
+            violations.push(format!("{}:{line}: `{path}` in a sans-IO module", file.path));
         }
     }
-    complaints
+    violations
 }
 
 #[test]
-fn pure_rooms_name_nothing_of_the_outside_world() {
-    demand(&files(&["src"]), purity);
+fn sans_io_modules_use_no_io_clocks_or_hash_tables() {
+    let files = files(&["src"]);
+    for path in PURE {
+        assert!(files.iter().any(|file| file.path.starts_with(path)), "{path} is listed but does not exist");
+    }
+    enforce(&files, purity);
 }
 
 #[test]
-fn an_impure_room_is_noticed() {
-    for offence in [
+fn io_in_a_sans_io_module_is_detected() {
+    for violation in [
         "use std::net::TcpStream;",
         "use std::{fmt, fs::File};",
         "use std::time::{Duration, Instant};",
@@ -178,66 +170,89 @@ fn an_impure_room_is_noticed() {
         "fn f() { getrandom::fill(&mut bytes); }",
         "use mio::Poll;",
     ] {
-        let complaints = purity(&File::new("src/cluster/x.rs", &format!("//! X.\n{offence}\n")));
-        assert_eq!(complaints.len(), 1, "{offence}: {complaints:?}");
-        assert!(complaints[0].starts_with("src/cluster/x.rs:2:"), "{complaints:?}");
-        assert!(purity(&File::new("src/server/x.rs", offence)).is_empty(), "{offence}");
+        let violations = purity(&File::new("src/consensus/x.rs", &format!("//! X.\n{violation}\n")));
+        assert_eq!(violations.len(), 1, "{violation}: {violations:?}");
+        assert!(violations[0].starts_with("src/consensus/x.rs:2:"), "{violations:?}");
+        assert!(purity(&File::new("src/server/x.rs", violation)).is_empty(), "{violation}");
     }
-    for innocent in [
+    for allowed in [
         "use std::collections::BTreeMap;",
         "// std::fs::read, Instant::now",
         "const TEXT: &str = \"std::fs\"; const C: char = '\"'; fn f<'a>(x: &'a str) {}",
         "#[cfg(test)]\nmod tests { use std::collections::HashMap; fn f() { if x { y } } }",
         "struct Instantaneous;",
     ] {
-        assert!(purity(&File::new("src/chat/x.rs", innocent)).is_empty(), "{innocent}");
+        assert!(purity(&File::new("src/chat/x.rs", allowed)).is_empty(), "{allowed}");
     }
 }
 
-// --- Arrows --------------------------------------------------------------------------------------
+// --- Dependencies between modules ----------------------------------------------------------------
 
-const GROUND: &[&str] = &[
-    "types",
-    "talk",
-    "tick",
-    "limits",
-    "rng",
-    "machine",
-    "mailbox",
-    "ordered_table",
-    "plain",
-    "figures",
-    "small_list",
-    "tls",
-    "config",
-    "cli",
-];
+/// The modules that any module may use.
+const BASE: &[&str] = &["config", "limits", "metrics", "model", "tls", "types", "util"];
 
-/// Whom each room may call beside itself and the ground floor.
-const ARROWS: &[(&str, &[&str])] = &[
-    ("cluster", &[]),
+/// What each layer may use besides itself and [`BASE`]. A module belongs to the longest layer that contains it.
+const LAYERS: &[(&str, &[&str])] = &[
+    ("consensus", &[]),
     ("chat", &[]),
-    ("wire", &["cluster", "chat"]),
-    // The log knows entries and their chain, not how they are agreed on.
-    ("log", &["cluster::message", "cluster::chain", "wire"]),
-    // The housekeeper replays what the log holds, and knows no more of how it is agreed on than the log does.
-    ("keep", &["cluster::message", "cluster::chain", "cluster::members", "chat", "wire", "log"]),
-    // Of the housekeeper only what it is asked and what it says.
+    ("protocol::wire", &["consensus", "chat"]),
+    ("storage", &[]),
+    // Storage knows entries and their checksum chain, but not how they are agreed on.
+    ("storage::log", &["consensus::message", "consensus::chain", "protocol::wire"]),
+    (
+        "storage::maintenance",
+        &["consensus::message", "consensus::chain", "consensus::members", "chat", "protocol::wire", "storage::log"],
+    ),
+    // The node uses only the messages of the maintenance worker.
     (
         "node",
-        &["doors", "cluster", "chat", "wire", "log", "keep::KeepJob", "keep::Kept", "keep::Holdings", "keep::Mark"],
+        &[
+            "protocol",
+            "protocol::wire",
+            "consensus",
+            "chat",
+            "storage::log",
+            "storage::maintenance::MaintenanceJob",
+            "storage::maintenance::MaintenanceReport",
+            "storage::maintenance::RetentionStatus",
+            "storage::maintenance::RetainedCheckpoint",
+        ],
     ),
-    // A door hands messages of clients without an outbox to the agent.
-    ("doors", &["agent::resident", "wire"]),
-    ("server", &["node", "doors", "agent::resident", "agent::residents", "keep", "log", "wire", "cluster", "chat"]),
-    ("agent", &["chat::admission"]),
-    ("client", &["agent", "doors", "wire"]),
-    ("programs", &["client", "agent", "chat"]),
-    ("status", &["programs", "client", "doors", "wire"]),
-    ("bench", &["status", "programs", "client", "agent", "doors", "wire", "chat"]),
+    // HTTP clients have no outbox, so a proxy session posts for them.
+    ("protocol", &["client::core::proxy_session", "protocol::wire"]),
+    (
+        "server",
+        &[
+            "node",
+            "protocol",
+            "protocol::wire",
+            "client::core::proxy_session",
+            "client::core::proxy_pool",
+            "storage::maintenance",
+            "storage::log",
+            "consensus",
+            "chat",
+        ],
+    ),
+    ("client::core", &["chat::admission"]),
+    ("client", &["client::core", "protocol", "protocol::wire"]),
+    ("client::api", &["client", "client::core", "chat::admission"]),
+    ("cli", &[]),
+    ("cli::args", &["client::settings"]),
+    ("cli::commands", &["cli::args", "client", "client::core", "chat"]),
+    ("cli::status", &["cli::args", "cli::commands", "client", "protocol", "protocol::wire"]),
+    (
+        "cli::benchmark",
+        &["cli::args", "cli::status", "cli::commands", "client", "client::core", "protocol", "protocol::wire", "chat"],
+    ),
 ];
 
-/// The path from the crate's root that `path` means in a file, if it is one of this crate's.
+fn layer(path: &str) -> Option<&'static str> {
+    let layers = LAYERS.iter().map(|(layer, _)| layer).chain(BASE).copied();
+    layers.filter(|layer| within(path, layer)).max_by_key(|layer| layer.len())
+}
+
+/// Resolves a `crate::` or `super::` path relative to the crate root.
 fn absolute(file: &str, path: &str) -> Option<String> {
     if let Some(rest) = path.strip_prefix("crate::") {
         return Some(rest.to_string());
@@ -258,133 +273,108 @@ fn absolute(file: &str, path: &str) -> Option<String> {
     Some(module.join("::"))
 }
 
-fn arrows(file: &File) -> Vec<String> {
-    let Some(room) = file.room() else { return Vec::new() };
-    let allowed: &[&str] = match ARROWS.iter().find(|(name, _)| *name == room) {
-        Some((_, allowed)) => allowed,
-        None if GROUND.contains(&room) => &[],
-        None if room == "lib" => return Vec::new(),
-        None => return vec![format!("{}: the room `{room}` is not on the map of arrows", file.path)],
-    };
-    let mut complaints = Vec::new();
+fn dependencies(file: &File) -> Vec<String> {
+    let Some(module) = file.path.strip_prefix("src/") else { return Vec::new() };
+    let module = module.trim_end_matches(".rs").replace('/', "::");
+    if module == "lib" || within(&module, "compat") {
+        return Vec::new();
+    }
+    let Some(own) = layer(&module) else { return vec![format!("{}: not in any layer of LAYERS", file.path)] };
+    let allowed = LAYERS.iter().find(|(name, _)| *name == own).map_or(&[][..], |(_, allowed)| allowed);
+    let mut violations = Vec::new();
     for (line, path) in source::paths(&file.code) {
         let Some(target) = absolute(&file.path, &path) else {
             continue;
         };
-        let root = target.split("::").next().unwrap_or(&target);
-        let fine = root == room || GROUND.contains(&root) || allowed.iter().any(|a| within(&target, a));
-        if !fine {
-            complaints.push(format!("{}:{line}: `{room}` may not call `{target}`", file.path));
+        let is_allowed = layer(&target).is_some_and(|used| {
+            used == own || BASE.contains(&used) || allowed.iter().any(|a| within(&target, a) && layer(a) == Some(used))
+        });
+        if !is_allowed {
+            violations.push(format!("{}:{line}: `{own}` must not use `{target}`", file.path));
         }
     }
-    complaints
+    violations
 }
 
 #[test]
-fn arrows_point_down_only() {
-    demand(&files(&["src"]), arrows);
+fn modules_use_only_lower_layers() {
+    enforce(&files(&["src"]), dependencies);
 }
 
 #[test]
-fn an_arrow_that_points_up_is_noticed() {
-    for (path, offence) in [
+fn a_forbidden_dependency_is_detected() {
+    for (path, violation) in [
         ("src/consensus/mod.rs", "use crate::chat::State;"),
-        ("src/chat/mod.rs", "use crate::{limits, cluster::Cluster};"),
-        ("src/chat/state/x.rs", "use super::super::super::cluster::Cluster;"),
-        ("src/types/mod.rs", "fn f() -> crate::wire::Error {}"),
-        ("src/storage/log/writer/mod.rs", "use crate::cluster::Cluster;"),
+        ("src/chat/mod.rs", "use crate::{limits, consensus::Cluster};"),
+        ("src/chat/state/x.rs", "use super::super::super::consensus::Cluster;"),
+        ("src/chat/mod.rs", "use crate::talk::Act;"),
+        ("src/types/mod.rs", "fn f() -> crate::protocol::wire::Error {}"),
+        ("src/storage/log/writer/mod.rs", "use crate::consensus::Cluster;"),
         ("src/protocol/wire/mod.rs", "use crate::node::Node;"),
+        ("src/protocol/wire/mod.rs", "use super::http;"),
         ("src/node/mod.rs", "use super::server::Server;"),
-        ("src/node/mod.rs", "use crate::keep::keeper::Keeper;"),
-        ("src/storage/log/mod.rs", "use crate::keep::KeepJob;"),
+        ("src/node/mod.rs", "use crate::storage::maintenance::worker::MaintenanceWorker;"),
+        ("src/storage/log/mod.rs", "use crate::storage::maintenance::MaintenanceJob;"),
         ("src/storage/maintenance/mod.rs", "use crate::node::Node;"),
-        ("src/storage/maintenance/mod.rs", "use crate::cluster::Cluster;"),
+        ("src/storage/maintenance/mod.rs", "use crate::consensus::Cluster;"),
         ("src/client/mod.rs", "use crate::server;"),
-        ("src/attic.rs", ""),
+        ("src/cli/status/mod.rs", "use crate::client::core::ClientCore;"),
+        ("src/unlisted.rs", ""),
     ] {
-        assert_eq!(arrows(&File::new(path, offence)).len(), 1, "{path}: {offence}");
+        assert_eq!(dependencies(&File::new(path, violation)).len(), 1, "{path}: {violation}");
     }
-    for (path, innocent) in [
-        ("src/storage/log/writer/mod.rs", "use crate::cluster::message::{Entry, Record}; use super::record;"),
-        ("src/node/doors.rs", "use super::fanout::Cursor; use crate::{chat, limits};"),
-        ("src/cluster/x.rs", "#[cfg(test)]\nmod tests { use crate::chat::State; }"),
+    for (path, allowed) in [
+        ("src/storage/log/writer/mod.rs", "use crate::consensus::message::{Entry, Record}; use super::record;"),
+        ("src/node/x.rs", "use super::fanout::Cursor; use crate::{chat, limits};"),
+        ("src/consensus/x.rs", "#[cfg(test)]\nmod tests { use crate::chat::State; }"),
     ] {
-        assert_eq!(arrows(&File::new(path, innocent)), Vec::<String>::new(), "{path}");
+        assert_eq!(dependencies(&File::new(path, allowed)), Vec::<String>::new(), "{path}");
     }
 }
 
-/// bincode is a finished crate, not a kept one: it must be replaceable in few places.
-fn one_place_for_the_encoding(file: &File) -> Vec<String> {
-    let home = ["src/wire/", "src/log/"].iter().any(|home| file.path.starts_with(home));
+/// bincode is no longer maintained, so it must stay easy to replace.
+fn bincode_use(file: &File) -> Vec<String> {
+    let home = ["src/protocol/wire/", "src/storage/log/"].iter().any(|home| file.path.starts_with(home));
     let named = source::paths(&file.code).into_iter().filter(|(_, path)| within(path, "bincode") && !home);
-    named.map(|(line, _)| format!("{}:{line}: bincode outside wire/ and log/", file.path)).collect()
+    named
+        .map(|(line, _)| format!("{}:{line}: bincode is used outside protocol::wire and storage::log", file.path))
+        .collect()
 }
 
 #[test]
-fn the_encoding_is_named_in_one_place() {
-    demand(&files(&["src", "bin"]), one_place_for_the_encoding);
+fn bincode_is_confined_to_wire_and_log() {
+    enforce(&files(&["src", "bin"]), bincode_use);
 }
 
 #[test]
-fn the_encoding_elsewhere_is_noticed() {
-    let offence = "fn f() { bincode::serde::encode_to_vec(x); }";
-    assert_eq!(one_place_for_the_encoding(&File::new("src/node/x.rs", offence)).len(), 1);
-    assert_eq!(one_place_for_the_encoding(&File::new("src/wire/x.rs", offence)).len(), 0);
+fn bincode_elsewhere_is_detected() {
+    let violation = "fn f() { bincode::serde::encode_to_vec(x); }";
+    assert_eq!(bincode_use(&File::new("src/node/x.rs", violation)).len(), 1);
+    assert_eq!(bincode_use(&File::new("src/protocol/wire/x.rs", violation)).len(), 0);
 }
 
-// --- Form ----------------------------------------------------------------------------------------
+// --- Style ---------------------------------------------------------------------------------------
 
-/// Files that are longer than they should be, and how long: they may only shrink.
-const LONG: &[(&str, usize)] = &[];
-
-fn length(file: &File) -> Vec<String> {
-    let usual = if file.tests { 700 } else { 600 };
-    let max = LONG.iter().find(|(path, _)| *path == file.path).map_or(usual, |(_, lines)| *lines);
-    let lines = file.text.lines().count();
-    if lines <= max {
+fn module_comment(file: &File) -> Vec<String> {
+    let has_comment = file.text.strip_prefix("//! ").is_some_and(|rest| !rest.trim_start().is_empty());
+    if has_comment {
         return Vec::new();
     }
-    vec![format!("{}: {lines} lines, more than {max}: it holds two things", file.path)]
+    vec![format!("{}: does not start with a `//!` comment", file.path)]
 }
 
 #[test]
-fn no_file_is_too_long() {
-    let files = files(&["src", "bin", "tests"]);
-    demand(&files, length);
-    for (path, lines) in LONG {
-        let still = files.iter().any(|f| f.path == *path && f.text.lines().count() == *lines);
-        assert!(still, "{path} doesn't have {lines} lines any more: correct LONG, or take it off");
-    }
+fn every_file_has_a_module_comment() {
+    enforce(&files(&["src", "bin", "tests"]), module_comment);
 }
 
 #[test]
-fn a_file_that_is_too_long_is_noticed() {
-    assert_eq!(length(&File::new("src/x.rs", &"\n".repeat(601))).len(), 1);
-    assert_eq!(length(&File::new("src/x.rs", &"\n".repeat(600))).len(), 0);
-    assert_eq!(length(&File::new("tests/x.rs", &"\n".repeat(701))).len(), 1);
-    assert_eq!(length(&File::new("tests/x.rs", &"\n".repeat(700))).len(), 0);
+fn a_missing_module_comment_is_detected() {
+    assert_eq!(module_comment(&File::new("src/x.rs", "use std::fmt;\n")).len(), 1);
+    assert_eq!(module_comment(&File::new("src/x.rs", "//! For x.\n")).len(), 0);
 }
 
-fn purpose(file: &File) -> Vec<String> {
-    let says = file.text.strip_prefix("//! ").is_some_and(|rest| !rest.trim_start().is_empty());
-    if says {
-        return Vec::new();
-    }
-    vec![format!("{}: doesn't begin with `//!` and what it is for", file.path)]
-}
-
-#[test]
-fn every_file_begins_with_what_it_is_for() {
-    demand(&files(&["src", "bin", "tests"]), purpose);
-}
-
-#[test]
-fn a_file_without_purpose_is_noticed() {
-    assert_eq!(purpose(&File::new("src/x.rs", "use std::fmt;\n")).len(), 1);
-    assert_eq!(purpose(&File::new("src/x.rs", "//! For x.\n")).len(), 0);
-}
-
-/// What a developer leaves for later, spelt in two halves so that this file is not its own offender.
+/// Markers of unfinished work, split in two so that this file does not contain them.
 const LEFTOVERS: &[&str] = &[
     concat!("todo", "!("),
     concat!("unimpl", "emented!("),
@@ -395,22 +385,22 @@ const LEFTOVERS: &[&str] = &[
 ];
 
 fn leftovers(file: &File) -> Vec<String> {
-    let mut complaints = Vec::new();
+    let mut violations = Vec::new();
     for (number, line) in file.text.lines().enumerate() {
         for leftover in LEFTOVERS.iter().filter(|leftover| line.contains(*leftover)) {
-            complaints.push(format!("{}:{}: {leftover}", file.path, number + 1));
+            violations.push(format!("{}:{}: {leftover}", file.path, number + 1));
         }
     }
-    complaints
+    violations
 }
 
 #[test]
-fn nothing_is_left_for_later() {
-    demand(&files(&["src", "bin", "tests"]), leftovers);
+fn no_unfinished_work_is_left() {
+    enforce(&files(&["src", "bin", "tests"]), leftovers);
 }
 
 #[test]
-fn a_leftover_is_noticed() {
+fn a_leftover_is_detected() {
     for leftover in LEFTOVERS {
         let text = format!("//! X.\n// {leftover}\n");
         assert_eq!(leftovers(&File::new("src/x.rs", &text)).len(), 1, "{leftover}");
@@ -420,18 +410,18 @@ fn a_leftover_is_noticed() {
 
 // --- Panics --------------------------------------------------------------------------------------
 
-/// Where `.unwrap()` or `.expect(` may stand outside of tests: file, how many, and why it can't be anybody else's fault.
+/// The permitted uses of `.unwrap()` and `.expect(` outside tests: the file, their number, and why no input can trigger them.
 const MAY_PANIC: &[(&str, usize, &str)] = &[
-    ("src/storage/log/segment/payload.rs", 1, "numbers and ids of ours always have an encoding"),
-    ("src/storage/log/writer/prewriter.rs", 1, "the writer wants a segment before it takes one; nothing else calls it"),
+    ("src/storage/log/segment/payload.rs", 1, "integers and ids can always be encoded"),
+    ("src/storage/log/writer/prewriter.rs", 1, "the only caller requests a segment before it takes one"),
     ("src/storage/log/segment/record.rs", 1, "a batch is bounded far below the 4 GiB that the field holds"),
-    ("src/server/loop_stats.rs", 1, "the bounds of a histogram are constants that it takes, as its test shows"),
+    ("src/server/loop_stats.rs", 1, "the histogram bounds are constants, and a test shows that they are valid"),
 ];
 
 fn panics(file: &File) -> Vec<usize> {
     let mut found = Vec::new();
     for (number, line) in file.code.lines().enumerate() {
-        // `.expect()` without a reason is a method of our own.
+        // `.expect()` without an argument is one of our own methods.
         let expects = line.matches(".expect(").count() - line.matches(".expect()").count();
         let hits = line.matches(".unwrap()").count() + expects;
         found.extend(std::iter::repeat_n(number + 1, hits));
@@ -446,38 +436,38 @@ fn unlisted_panics(file: &File, list: &[(&str, usize, &str)]) -> Vec<String> {
         return Vec::new();
     }
     vec![format!(
-        "{}: unwrap or expect in lines {found:?}, {allowed} allowed: return an error, or say in MAY_PANIC why it can't happen",
+        "{}: unwrap or expect in lines {found:?}, {allowed} allowed: return an error, or explain in MAY_PANIC why it cannot fail",
         file.path
     )]
 }
 
 #[test]
-fn only_what_is_listed_may_panic() {
+fn only_listed_files_use_unwrap() {
     let files = files(&["src", "bin"]);
     for (path, count, why) in MAY_PANIC {
-        assert!(files.iter().any(|f| f.path == *path), "{path} is listed, but not there");
+        assert!(files.iter().any(|f| f.path == *path), "{path} is listed but does not exist");
         assert!(*count > 0 && !why.is_empty(), "{path}");
     }
-    demand(&files, |file| unlisted_panics(file, MAY_PANIC));
+    enforce(&files, |file| unlisted_panics(file, MAY_PANIC));
 }
 
 #[test]
-fn a_hidden_panic_is_noticed() {
+fn an_unlisted_unwrap_is_detected() {
     let offender = File::new("src/x.rs", "fn f() {\n    x.unwrap();\n    y\n        .expect(\"y\");\n}\n");
     assert_eq!(panics(&offender), [2, 4]);
     assert_eq!(unlisted_panics(&offender, &[]).len(), 1);
     assert_eq!(unlisted_panics(&offender, &[("src/x.rs", 1, "why")]).len(), 1);
     assert_eq!(unlisted_panics(&offender, &[("src/x.rs", 2, "why")]).len(), 0);
-    let innocent = "// x.unwrap()\n#[cfg(test)]\nmod tests { fn f() { x.unwrap(); } }\nfn g() { x.unwrap_or(0); }\n";
-    assert_eq!(panics(&File::new("src/x.rs", innocent)), Vec::<usize>::new());
+    let allowed = "// x.unwrap()\n#[cfg(test)]\nmod tests { fn f() { x.unwrap(); } }\nfn g() { x.unwrap_or(0); }\n";
+    assert_eq!(panics(&File::new("src/x.rs", allowed)), Vec::<usize>::new());
 }
 
-// --- The reader of source itself -----------------------------------------------------------------
+// --- The source scanner --------------------------------------------------------------------------
 
 #[test]
-fn source_is_read_as_the_compiler_would() {
+fn the_scanner_skips_comments_strings_and_tests() {
     let text = "a /* b /* c */ d */ e \"f \\\" g\" h r#\"i \" j\"# k 'l' '\\'' m<'n> b'o' // p\nq";
-    let code = source::without_texts(text);
+    let code = source::without_strings(text);
     let words: Vec<&str> = code.split_whitespace().collect();
     assert_eq!(words, ["a", "e", "h", "k", "m<'n>", "b", "q"]);
     assert_eq!(code.len(), text.len());

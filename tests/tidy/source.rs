@@ -1,17 +1,17 @@
-//! Reads Rust source as far as the rules of `tidy` need it: code without comments, texts and tests, and the paths that it names.
+//! A minimal Rust scanner for the `tidy` rules: it strips comments, strings and tests, and lists the paths that the
+//! code uses.
 
-/// The code of a file with the same line breaks: comments, the inside of texts and characters, and everything under
-/// `#[cfg(test)]` are blank.
+/// Blanks comments, the contents of literals, and everything under `#[cfg(test)]`. Line numbers are preserved.
 pub fn code(source: &str) -> String {
-    without_tests(&without_texts(source))
+    without_tests(&without_strings(source))
 }
 
-/// Blanks comments and the inside of texts and characters.
-pub fn without_texts(source: &str) -> String {
+/// Blanks comments and the contents of string and character literals.
+pub fn without_strings(source: &str) -> String {
     let bytes = source.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());
     let mut at = 0;
-    // Copies what is code, blanks the rest but for line breaks.
+    // Copy code, and blank everything else except line breaks.
     let blank = |out: &mut Vec<u8>, from: usize, to: usize| {
         out.extend(bytes[from..to].iter().map(|&b| if b == b'\n' { b'\n' } else { b' ' }));
     };
@@ -62,7 +62,7 @@ fn block_comment(bytes: &[u8]) -> usize {
     bytes.len()
 }
 
-/// Bytes of the raw text (`r"…"`, `r#"…"#`, `br"…"`) with which the bytes begin.
+/// Returns the length of the raw string (`r"…"`, `r#"…"#`, `br"…"`) at the start of `bytes`.
 fn raw_text(bytes: &[u8]) -> Option<usize> {
     let prefix = usize::from(bytes.first() == Some(&b'b'));
     if bytes.get(prefix) != Some(&b'r') {
@@ -79,7 +79,7 @@ fn raw_text(bytes: &[u8]) -> Option<usize> {
     Some(length.map_or(bytes.len(), |n| open + 1 + n + close.len()))
 }
 
-/// Whether a `'` begins a character and not a lifetime.
+/// Returns whether a `'` starts a character literal rather than a lifetime.
 fn is_character(bytes: &[u8]) -> bool {
     match bytes.get(1) {
         Some(b'\\') => true,
@@ -103,7 +103,7 @@ fn quoted(bytes: &[u8], quote: u8) -> usize {
     bytes.len()
 }
 
-/// Blanks what is under `#[cfg(test)]`: up to the end of the item's block, or to its `;`.
+/// Blanks each item under `#[cfg(test)]`, up to the end of its block or its `;`.
 fn without_tests(code: &str) -> String {
     const MARK: &str = "#[cfg(test)]";
     let mut out = code.to_string();
@@ -115,7 +115,7 @@ fn without_tests(code: &str) -> String {
     out
 }
 
-/// Bytes of the item with which the code begins.
+/// Returns the length of the item at the start of `code`.
 fn item(code: &str) -> usize {
     let mut depth = 0i32;
     for (at, c) in code.char_indices() {
@@ -134,9 +134,9 @@ fn item(code: &str) -> usize {
     code.len()
 }
 
-/// The modules that a file declares under `#[cfg(test)]` and keeps in files of their own.
+/// Returns the out-of-line modules that a file declares under `#[cfg(test)]`.
 pub fn test_modules(source: &str) -> Vec<String> {
-    let code = without_texts(source);
+    let code = without_strings(source);
     let mut found = Vec::new();
     for part in code.split("#[cfg(test)]").skip(1) {
         let words: Vec<&str> = part.split_whitespace().take(3).collect();
@@ -151,14 +151,14 @@ pub fn test_modules(source: &str) -> Vec<String> {
     found
 }
 
-/// The paths that code names, with the number of their line: `use` trees are spelt out, `a::b::{c, d}` gives `a::b::c` and
-/// `a::b::d`. A single word is a path of one.
+/// Returns the paths in `code` with their line numbers. `use` trees are expanded, so `a::b::{c, d}` yields `a::b::c`
+/// and `a::b::d`. A single identifier counts as a path.
 pub fn paths(code: &str) -> Vec<(usize, String)> {
     let tokens = tokens(code);
     let mut found = Vec::new();
     let mut at = 0;
     while at < tokens.len() {
-        // `use<…>` behind an `impl Trait` says what it captures.
+        // `use<…>` after `impl Trait` lists captures; it is not an import.
         if tokens[at].1 == "use" && tokens.get(at + 1).is_some_and(|t| t.1 != "<") {
             at = tree(&tokens, at + 1, "", &mut found);
         } else if is_word(tokens[at].1.as_bytes()[0]) {
@@ -178,7 +178,7 @@ pub fn paths(code: &str) -> Vec<(usize, String)> {
     found
 }
 
-/// Spells out one `use` tree that begins at a token; gives back the token after it.
+/// Expands the `use` tree that starts at token `at`. Returns the index of the token after it.
 fn tree(tokens: &[(usize, String)], mut at: usize, prefix: &str, found: &mut Vec<(usize, String)>) -> usize {
     let mut path = prefix.to_string();
     let line = tokens.get(at).map_or(0, |t| t.0);
@@ -188,7 +188,7 @@ fn tree(tokens: &[(usize, String)], mut at: usize, prefix: &str, found: &mut Vec
                 at += 1;
                 while tokens.get(at).is_some_and(|t| t.1 != "}") {
                     let end = tree(tokens, at, &path, found);
-                    // What isn't a tree at all still ends.
+                    // Make progress even on malformed input.
                     let comma = tokens.get(end).is_some_and(|t| t.1 == ",");
                     at = if comma || end == at { end + 1 } else { end };
                 }
