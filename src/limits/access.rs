@@ -1,7 +1,7 @@
 //! Limits for the access control that each server enforces locally.
 
 use super::{KEYS_PER_ACCOUNT_MAX, PROXY_SESSIONS_MAX, SESSION_RESULTS_MAX};
-use crate::types::Span;
+use crate::types::tick::Span;
 
 /// Default for `read_without_quorum`. Outlasts most outages, and bounds how long a revocation can go unnoticed.
 pub(crate) const READ_WITHOUT_QUORUM_DEFAULT: Span = Span::from_ms(24 * 3_600_000);

@@ -1,6 +1,6 @@
 //! Limits and timeouts of the client library and the command-line client.
 
-use crate::types::Span;
+use crate::types::tick::Span;
 
 /// Maximum servers that a client tracks, both configured and discovered.
 pub const CLIENT_SERVERS_MAX: usize = 32;

@@ -6,7 +6,7 @@ mod client;
 mod requests;
 mod users;
 
-use crate::types::Span;
+use crate::types::tick::Span;
 pub(crate) use access::*;
 pub use client::*;
 pub(crate) use requests::*;

@@ -1,7 +1,7 @@
 //! Limits for accounts, room membership and per-user state.
 
 use super::{NAME_BYTES_MAX, PROXY_TIMEOUT, ROOMS_MAX, SESSIONS_MAX};
-use crate::types::Span;
+use crate::types::tick::Span;
 
 /// Maximum accounts per cluster, at about 300 bytes each.
 pub const ACCOUNTS_MAX: usize = 50_000;

@@ -11,8 +11,7 @@ use std::collections::BTreeMap;
 
 use super::Node;
 use super::connections::Caller;
-use super::identity::ACCOUNTS_LEVEL;
-use super::requests::FreshQuery;
+use super::feature_levels::ACCOUNTS_LEVEL;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, KeyId, PasswordHash};
@@ -158,9 +157,7 @@ impl Node {
             _ => return self.handle_account_request(requester, request),
         };
         match checked {
-            Ok(()) => {
-                self.start_fresh_query(conn, FreshQuery::Account(DeferredRequest { requester, request, sender }.into()))
-            }
+            Ok(()) => self.start_account_query(conn, DeferredRequest { requester, request, sender }),
             Err(code) => self.reject(conn, id, code),
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::identity::ACCOUNTS_LEVEL;
+use super::feature_levels::ACCOUNTS_LEVEL;
 use super::{Effect, LogLevel, Node};
 use crate::model::AuthMode;
 use crate::protocol::wire::peer::{ANNOUNCES_AUTH, PeerMessage};

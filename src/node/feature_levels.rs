@@ -8,6 +8,8 @@ use crate::types::{FeatureLevel, ServerId};
 
 /// The highest level that this binary supports.
 pub(super) const SUPPORTED_LEVEL: FeatureLevel = FeatureLevel(VERSIONS.1);
+/// The level that introduced accounts.
+pub(super) const ACCOUNTS_LEVEL: FeatureLevel = FeatureLevel(5);
 
 impl Node {
     /// Returns the level that each server supports, or `None` if it has not been seen since this server started.

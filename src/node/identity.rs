@@ -12,11 +12,8 @@ use crate::chat::authorization::{Permission, RoomRef, authorize};
 use crate::chat::command::KeyId;
 use crate::model::{AuthMode, ErrorCode, Operation};
 use crate::protocol::Codec;
-use crate::types::{AccountId, ConnId, FeatureLevel, Origin, RoomId, SessionId};
+use crate::types::{AccountId, ConnId, Origin, RoomId, SessionId};
 
-/// The feature level that introduced accounts.
-pub(super) const ACCOUNTS_LEVEL: FeatureLevel = FeatureLevel(5);
-/// The error message for a client from a banned network.
 pub const BANNED_MESSAGE: &str = "connections from your network are banned; contact a cluster administrator";
 
 /// The part of access control that is local to this server.

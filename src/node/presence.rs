@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::identity::ACCOUNTS_LEVEL;
+use super::feature_levels::ACCOUNTS_LEVEL;
 use super::{Effect, Node};
 use crate::chat::Room;
 use crate::limits;

@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::identity::ACCOUNTS_LEVEL;
+use super::feature_levels::ACCOUNTS_LEVEL;
 use crate::chat::State;
 use crate::chat::command::{Command, LeaderCommand, Settings, Stamp};
 use crate::config::{Config, Retention};

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::accounts::DeferredRequest;
 use super::connections::Caller;
 use super::fairness::ReadSlots;
-use super::identity::ACCOUNTS_LEVEL;
+use super::feature_levels::ACCOUNTS_LEVEL;
 use super::{CredentialKind, Effect, Node, feature_levels};
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::{AUDIT_ROOM, Permission, authorize};
@@ -536,7 +536,12 @@ impl Node {
 
     // --- Queries --------------------------------------------------------------------------------
 
-    pub(super) fn start_fresh_query(&mut self, conn: ConnId, query: FreshQuery) {
+    /// Resumes an account request once this server has applied everything that is committed.
+    pub(super) fn start_account_query(&mut self, conn: ConnId, request: DeferredRequest) {
+        self.start_fresh_query(conn, FreshQuery::Account(Box::new(request)));
+    }
+
+    fn start_fresh_query(&mut self, conn: ConnId, query: FreshQuery) {
         let user = self.user_of(conn);
         // If the quorum has been missing for a long time, waiting would only delay the response.
         if self.is_quorum_lost() || !self.queries.slots.admits(user) {

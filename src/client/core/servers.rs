@@ -47,11 +47,6 @@ impl ServerList {
         self.known.len()
     }
 
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.known.is_empty()
-    }
-
     /// Returns the address of the current attempt or connection.
     #[must_use]
     pub fn address(&self) -> &str {

@@ -5,6 +5,7 @@ use crate::client::core::calls::{Event, Query, Ticket};
 use crate::client::core::outbox::Outbox;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::client::core::proxy_session::ProxySession;
+use crate::client::core::servers::ServerList;
 use crate::client::core::subscriptions::Subscriptions;
 use crate::client::link::{Client, ClientStopped};
 use crate::client::settings::{Environment, ExplicitSettings, Settings, SettingsError};
@@ -76,5 +77,12 @@ impl Environment {
 impl Settings {
     pub fn gather(given: &ExplicitSettings, environment: &Environment) -> Result<Settings, SettingsError> {
         Self::resolve(given, environment)
+    }
+}
+
+#[doc(hidden)]
+impl ServerList {
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
     }
 }

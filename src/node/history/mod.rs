@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::Node;
-use super::identity::ACCOUNTS_LEVEL;
+use super::feature_levels::ACCOUNTS_LEVEL;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::config::LeaderMode;
