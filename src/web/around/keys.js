@@ -4,7 +4,7 @@ import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 
 const KEYS = /** @type {[string, [string, string][]][]} */ ([
-  ["Navigation", [["Jump to a room or person", "Ctrl K"], ["Next unread room", "Alt ↓"], ["Previous room", "Alt ↑"], ["Switch between sidebar, messages and input", "F6"]]],
+  ["Navigation", [["Jump to a room or person", "Ctrl K"], ["Next unread room", "Alt ↓"], ["Previous room", "Alt ↑"], ["Move to the next pane", "F6"]]],
   ["Composing", [["Send", "Enter"], ["New line", "Shift Enter"], ["Edit your last message", "↑"], ["Autocomplete a username", "Tab after @"], ["Focus the message input", "Esc"]]],
   ["Search", [["Search this room", "/"], ["Search all rooms", "Ctrl Shift F"], ["Show keyboard shortcuts", "?"]]],
   ["Messages", [["Previous or next message", "↑ ↓"], ["First unread message", "N"], ["Next firing alert", "F"], ["Take an alert", "A"], ["Expand an alert", "Enter"], ["Copy", "C"], ["Retry sending", "R"]]],

@@ -37,7 +37,7 @@ export function tracks(past, servers, own) {
     const now = all.findLast((one) => one.server === server);
     const does = !now ? "" : now.does === "silent" ? `offline for ${span(past.now_ms - now.from)}` : WORDS[now.does];
     const is_own = server === own && now?.does !== "silent";
-    return make("li", {}, make("b", {}, server), make("span", { class: "small" }, is_own ? `${does}, connected` : does), is_own && make("span", { class: "dot yours", "aria-hidden": "true" }));
+    return make("li", {}, make("b", {}, server), make("span", { class: "small" }, is_own ? `${does} (you)` : does), is_own && make("span", { class: "dot yours", "aria-hidden": "true" }));
   };
   const times = [0, 1 / 3, 2 / 3].map((part) => make("span", {}, clock(begin + part * TIME)));
   return make("div", { class: "tracks" }, make("ul", {}, ...servers.map(label)), make("div", {}, picture, make("p", { class: "small", "aria-hidden": "true" }, ...times, make("span", {}, "now"))));
