@@ -448,12 +448,12 @@ impl Validator<'_> {
         let all = tcp.clone().chain([("heartbeat_port", server.heartbeat_port)]);
         if let Some((name, _)) = all.into_iter().find(|(_, port)| *port == 0) {
             let text =
-                format!("{name} = 0 of {id} must be between 1 and 65535: others need a fixed port to connect to");
+                format!("{id}: {name} = 0 must be between 1 and 65535, because others need a fixed port to connect to");
             return self.error(Some(at.clone()), text);
         }
         while let Some((name, port)) = tcp.next() {
             if let Some((other, _)) = tcp.clone().find(|(_, other)| *other == port) {
-                let text = format!("{name} and {other} of {id} are both {port}; they must differ");
+                let text = format!("{id}: {name} and {other} are both {port}; they must differ");
                 return self.error(Some(at.clone()), text);
             }
         }
@@ -468,7 +468,7 @@ impl Validator<'_> {
                     return self.error(
                         at.clone(),
                         format!(
-                            "{name} = {address:?} of {} is reachable from other machines, but the cluster \
+                            "{}: {name} = {address:?} is reachable from other machines, but the cluster \
                                  has no secret, so anyone could join it. Set secret_file = \"cluster.secret\" \
                                  in [cluster]; {SECRET_HINT}",
                             server.id

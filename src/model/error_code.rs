@@ -358,7 +358,7 @@ impl ErrorCode {
                      members; list fewer users or remove some"
             }
             ErrorCode::RemindersFull => {
-                "your quota of the cluster's 1024 reminders is used up; take or settle a message that has one"
+                "your quota of the cluster's 1024 reminders is used up; take or resolve a message that has one"
             }
             ErrorCode::DeletionsFull => {
                 "your quota of the cluster's 262144 deleted messages is used up; wait until retention \

@@ -230,8 +230,8 @@ impl Stamper {
     }
 }
 
-/// Returns the size limit for commands that share an entry. The segment size lowers it only in tests with tiny
-/// segments.
+/// Returns the maximum total size of the commands in one entry. It is capped at an eighth of a segment, which matters
+/// only in tests with tiny segments.
 fn entry_bytes_max(config: &Config) -> usize {
     let part = usize::try_from(config.log.segment_size / 8).unwrap_or(usize::MAX);
     part.min(limits::ENTRY_COMMANDS_BYTES_MAX)

@@ -229,10 +229,10 @@ impl SnapshotBuilder {
     }
 
     fn restore_session_origins(&mut self, origins: Vec<(SessionId, Origin)>) -> Result<(), SnapshotError> {
-        check_chunk_len(origins.len(), limits::SNAPSHOT_ORIGINS_MAX, "session origins per row")?;
+        check_chunk_len(origins.len(), limits::SNAPSHOT_ORIGINS_MAX, "session source addresses per row")?;
         let sessions = &mut self.state.sessions;
         let is_new = |(id, origin): (SessionId, Origin)| origin != Origin(0) && sessions.set_origin(id, origin);
-        origins.into_iter().all(is_new).then_some(()).ok_or(SnapshotError::Order("session origin"))
+        origins.into_iter().all(is_new).then_some(()).ok_or(SnapshotError::Order("source address of a session"))
     }
 
     fn restore_change_results(&mut self, changes: Vec<(u64, u64, Option<ErrorCode>)>) -> Result<(), SnapshotError> {
@@ -248,10 +248,10 @@ impl SnapshotBuilder {
     }
 
     fn restore_room_origins(&mut self, room_origins: Vec<(RoomId, Origin)>) -> Result<(), SnapshotError> {
-        check_chunk_len(room_origins.len(), limits::SNAPSHOT_ORIGINS_MAX, "room origins per row")?;
+        check_chunk_len(room_origins.len(), limits::SNAPSHOT_ORIGINS_MAX, "room creator addresses per row")?;
         let rooms = &mut self.state.rooms;
         let is_new = |(room, origin)| origin != Origin(0) && rooms.set_origin(room, origin);
-        room_origins.into_iter().all(is_new).then_some(()).ok_or(SnapshotError::Order("room origin"))
+        room_origins.into_iter().all(is_new).then_some(()).ok_or(SnapshotError::Order("address of a room's creator"))
     }
 
     fn restore_group(
@@ -359,9 +359,9 @@ impl SnapshotBuilder {
     }
 
     fn restore_numbered_names(&mut self, id: RoomId, members: Vec<AccountId>) -> Result<(), SnapshotError> {
-        check_chunk_len(members.len(), limits::MEMBERS_PER_ROOM_MAX, "members with a numbered room name")?;
+        check_chunk_len(members.len(), limits::MEMBERS_PER_ROOM_MAX, "members who see the room as NAME~ID")?;
         let are_members = members.into_iter().all(|account_id| self.state.rooms.set_numbered(account_id, id, true));
-        are_members.then_some(()).ok_or(SnapshotError::Contradiction("a numbered name for a non-member"))
+        are_members.then_some(()).ok_or(SnapshotError::Contradiction("a NAME~ID entry refers to a non-member"))
     }
 
     fn restore_key(&mut self, id: KeyId, key: AccountKey) -> Result<(), SnapshotError> {

@@ -56,7 +56,7 @@ impl fmt::Display for Error {
             Error::Unreachable(cause) => write!(f, "cannot reach any server: {cause}"),
             Error::NoQuorum => f.write_str("the reachable servers have no quorum"),
             Error::Unacknowledged => f.write_str("the message was not acknowledged in time; it may have been stored"),
-            Error::Io(cause) => write!(f, "cannot run the connection: {cause}"),
+            Error::Io(cause) => write!(f, "connection thread failed: {cause}"),
         }
     }
 }

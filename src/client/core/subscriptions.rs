@@ -386,7 +386,7 @@ mod tests {
             "{request:?}"
         );
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);
-        // If fewer have arrived, the last messages start with one that was already seen.
+        // With fewer than two new messages, `Last(2)` starts at a message that the client has already received.
         subscriptions.add(Tick(0), ROOM, StartAt::Last(2), StopAt::Forever, false);
         confirm(&mut subscriptions, 4);
         assert_eq!(positions(&subscriptions.item(Tick(0), item(8))), [8]);

@@ -206,7 +206,7 @@ fn missing_segment_is_corruption() {
         fixture.disk.remove(&file_name(Lsn(base))).unwrap();
         match try_open(&fixture.disk) {
             Err(OpenError::Untrusted { file, .. }) => {
-                // A missing first segment can only be reported through the one that is now first.
+                // If the first segment is missing, the error names the first remaining segment instead.
                 let named = if missing == 0 { SEGMENT } else { base };
                 assert_eq!(file, file_name(Lsn(named)), "segment {missing}");
             }

@@ -204,7 +204,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
             None => Err(untrusted(segment, offset, text)),
             Some(next) if next.base != segment.end() => Err(missing(segment.end())),
             Some(_) if self.records_end(at).is_some_and(|end| end.0 < segment.base.0 + offset) => {
-                let text = "data found past the end given by the next segment's head record";
+                let text = "the segment has data after its recorded end";
                 Err(untrusted(segment, offset, text))
             }
             Some(_) => {
