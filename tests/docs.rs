@@ -1,4 +1,4 @@
-//! What is written for people agrees with the programs: options, exit codes, configuration keys, limits.
+//! Checks that the documentation matches the programs: options, exit codes, configuration keys, limits and wire formats.
 
 mod support;
 
@@ -18,23 +18,23 @@ fn read(path: &str) -> String {
     fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Each manual page, and the tables of the program that it describes.
-fn pages() -> [(&'static str, &'static [&'static Table]); 3] {
+/// Returns each program's man page with its option tables.
+fn man_pages() -> [(&'static str, &'static [&'static Table]); 3] {
     let [daemon, client, control] = PROGRAMS;
     [("man/syncnetd.8", daemon), ("man/syncnet.1", client), ("man/syncnetctl.8", control)]
 }
 
-/// The words that come right after `before` in a text.
-fn words_after<'t>(text: &'t str, before: &str) -> BTreeSet<&'t str> {
+/// Returns the words that directly follow an occurrence of `prefix`.
+fn words_after<'t>(text: &'t str, prefix: &str) -> BTreeSet<&'t str> {
     let end = |c: char| !(c.is_ascii_alphanumeric() || c == '-' || c == '_');
-    text.split(before)
+    text.split(prefix)
         .skip(1)
         .map(|rest| rest.split(end).next().unwrap_or(rest))
         .filter(|word| !word.is_empty())
         .collect()
 }
 
-/// The section of a manual page, without its heading.
+/// Returns a section of a man page, without its heading.
 fn section<'t>(page: &'t str, heading: &str) -> &'t str {
     let start = page.find(&format!("\n.Sh {heading}\n")).unwrap_or_else(|| panic!("no section {heading}"));
     let rest = &page[start + heading.len() + 6..];
@@ -42,12 +42,12 @@ fn section<'t>(page: &'t str, heading: &str) -> &'t str {
 }
 
 #[test]
-fn every_option_has_its_manual_and_nothing_else_has() {
-    for (path, tables) in pages() {
+fn man_pages_describe_exactly_the_options_that_exist() {
+    for (path, tables) in man_pages() {
         let page = read(path);
         let options: Vec<_> = tables.iter().flat_map(|table| table.all_options()).collect();
         let known: BTreeSet<&str> = options.iter().map(|option| option.long).collect();
-        // Those of other programs are named in their pages.
+        // Other sections may mention the options of other programs.
         let described = section(&page, "DESCRIPTION");
         assert_eq!(words_after(described, "Fl Fl "), known, "{path}");
         for option in options {
@@ -62,12 +62,12 @@ fn every_option_has_its_manual_and_nothing_else_has() {
 }
 
 #[test]
-fn every_command_of_the_chat_has_its_manual() {
+fn the_man_page_describes_every_chat_command() {
     let page = read("man/syncnet.1");
     let described: BTreeSet<String> =
         page.lines().filter_map(|line| line.strip_prefix(".It Ic ")).map(|item| item.replace(" Ns Ar ", "")).collect();
     let help = syncnet::cli::commands::chat::input::HELP.lines().map(|line| {
-        let (usage, _) = line.split_once("  ").expect("a column of explanations");
+        let (usage, _) = line.split_once("  ").expect("a description after two spaces");
         let (needed, optional) = usage.split_once(" [").map_or((usage, String::new()), |(needed, optional)| {
             (needed, format!(" Op Ar {}", optional.trim_end_matches(']')))
         });
@@ -76,8 +76,8 @@ fn every_command_of_the_chat_has_its_manual() {
     assert_eq!(described, help.collect());
 }
 
-/// The exit codes that a text of the form `Exit codes: 0 all went well, 1 a server …` names.
-fn codes_of_help(notes: &str) -> BTreeSet<u8> {
+/// Parses the exit codes from a help text of the form `Exit codes: 0 success, 1 …`.
+fn exit_codes_in_help(notes: &str) -> BTreeSet<u8> {
     let Some((_, list)) = notes.split_once("Exit codes:") else {
         return BTreeSet::new();
     };
@@ -85,20 +85,20 @@ fn codes_of_help(notes: &str) -> BTreeSet<u8> {
 }
 
 #[test]
-fn help_and_manual_name_the_same_exit_codes() {
-    for (path, tables) in pages() {
+fn help_and_man_pages_list_the_same_exit_codes() {
+    for (path, tables) in man_pages() {
         let page = read(path);
         let manual: BTreeSet<u8> =
             section(&page, "EXIT STATUS").lines().filter_map(|line| line.strip_prefix(".It ")?.parse().ok()).collect();
-        let help: BTreeSet<u8> = tables.iter().flat_map(|table| codes_of_help(table.notes)).collect();
+        let help: BTreeSet<u8> = tables.iter().flat_map(|table| exit_codes_in_help(table.notes)).collect();
         assert!(!help.is_empty(), "{path}");
         assert_eq!(manual, help, "{path}");
     }
 }
 
 #[test]
-fn help_and_manual_name_the_same_environment() {
-    for (path, tables) in pages() {
+fn help_and_man_pages_list_the_same_environment_variables() {
+    for (path, tables) in man_pages() {
         let page = read(path);
         let variables = |text: &str| -> BTreeSet<String> {
             let words = text.split(|c: char| !(c.is_ascii_uppercase() || c == '_'));
@@ -110,14 +110,14 @@ fn help_and_manual_name_the_same_environment() {
 }
 
 #[test]
-fn the_programs_print_the_help_of_their_tables() {
+fn programs_print_the_help_from_their_option_tables() {
     for table in PROGRAMS.into_iter().flatten() {
         let mut words = table.name.split(' ');
         let program = match words.next() {
             Some("syncnetd") => env!("CARGO_BIN_EXE_syncnetd"),
             Some("syncnet") => env!("CARGO_BIN_EXE_syncnet"),
             Some("syncnetctl") => env!("CARGO_BIN_EXE_syncnetctl"),
-            other => panic!("{other:?} is no program"),
+            other => panic!("unknown program {other:?}"),
         };
         let subcommand: Vec<&str> = words.collect();
         let run = |option: &str| {
@@ -131,35 +131,32 @@ fn the_programs_print_the_help_of_their_tables() {
     }
 }
 
-/// The keys of a configuration, also those that are commented out.
+/// Returns the keys in a configuration file, including those that are commented out.
 fn keys(text: &str) -> BTreeSet<&str> {
     text.lines()
         .filter_map(|line| {
             let (key, _) = line.trim_start_matches("# ").split_once(" = ")?;
-            let clean = !key.is_empty() && key.bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
-            clean.then_some(key)
+            let is_key = !key.is_empty() && key.bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
+            is_key.then_some(key)
         })
         .collect()
 }
 
 #[test]
-fn every_key_of_the_configuration_has_its_manual() {
+fn man_pages_describe_every_configuration_key() {
     let page = read("man/syncnet.toml.5");
     let described: BTreeSet<&str> = page.lines().filter_map(|line| line.strip_prefix(".It Va ")).collect();
     assert_eq!(described, keys(&read("conf/cluster.toml")));
     let client = read("conf/client.toml");
-    let files = section_of_client_file();
+    let client_page = read("man/syncnet.1");
+    let files = section(&client_page, "FILES");
     for key in keys(&client) {
         assert!(files.contains(&format!("{key} = ")), "{key}");
     }
 }
 
-fn section_of_client_file() -> String {
-    section(&read("man/syncnet.1"), "FILES").to_string()
-}
-
 #[test]
-fn documented_limits_are_the_limits() {
+fn limits_in_man_pages_match_the_code() {
     let size = |bytes: usize| match bytes {
         b if b % (1 << 30) == 0 => format!("{}GiB", b >> 30),
         b if b % (1 << 20) == 0 => format!("{}MiB", b >> 20),
@@ -190,30 +187,30 @@ fn documented_limits_are_the_limits() {
         format!("names of rooms up to {}", limits::ROOM_NAME_BYTES_MAX),
         format!("up to {} KiB unless", limits::MESSAGE_BYTES_DEFAULT >> 10),
     ];
-    for (path, said) in
+    for (path, phrases) in
         [("man/syncnet.toml.5", toml.as_slice()), ("man/syncnet-protocol.7", &protocol), ("man/syncnet.1", &chat)]
     {
         let page = read(path);
-        for said in said {
-            assert!(page.contains(said.as_str()), "{path} doesn't say \"{said}\"");
+        for phrase in phrases {
+            assert!(page.contains(phrase.as_str()), "{path} does not contain \"{phrase}\"");
         }
     }
 }
 
 #[test]
-fn the_codes_stand_in_the_manual_in_their_order() {
+fn the_man_page_lists_the_error_codes_in_order() {
     let codes = (0..).map(ErrorCode::from).take_while(|code| !matches!(code, ErrorCode::Other(_)));
     let names: Vec<&str> = codes.map(ErrorCode::name).collect();
     let page = read("man/syncnet-protocol.7").replace('\n', " ");
     assert!(page.contains(&names.join(", ")), "{}", names.join(", "));
 }
 
-/// The variants of an enum with their numbers, as its source says them.
+/// Parses the variants of an enum, with their discriminants, from its source file.
 fn variants(path: &str, name: &str) -> Vec<(usize, String)> {
     let source = read(path);
     let (_, rest) =
-        source.split_once(&format!("\npub enum {name} {{\n")).unwrap_or_else(|| panic!("{path}: no {name}"));
-    let body = &rest[..rest.find("\n}\n").expect("an end")];
+        source.split_once(&format!("\npub enum {name} {{\n")).unwrap_or_else(|| panic!("{path} has no enum {name}"));
+    let body = &rest[..rest.find("\n}\n").expect("a closing brace")];
     let variants = body
         .lines()
         .filter_map(|line| line.strip_prefix("    "))
@@ -232,10 +229,26 @@ fn variants(path: &str, name: &str) -> Vec<(usize, String)> {
     numbered
 }
 
+/// Returns the name that the protocol's man page uses for a tag constant of the native protocol.
+fn protocol_name(constant: &str) -> String {
+    let capitalize = |word: &str| word[..1].to_string() + &word[1..].to_lowercase();
+    match constant {
+        "OPERATION" => "Act",
+        "MARK_READ" => "Seen",
+        "CLUSTER_HISTORY" => "Past",
+        "TRANSFER_LEADERSHIP" => "HandOver",
+        "OPEN_REJECTED" => "OpenRefused",
+        "EVENT" => "Item",
+        "REJECTED" => "Refused",
+        _ => return constant.split('_').map(capitalize).collect(),
+    }
+    .to_string()
+}
+
 #[test]
-fn every_kind_of_message_and_record_stands_in_the_manual() {
+fn the_man_page_lists_every_kind_of_message_and_record() {
     let page = read("man/syncnet-protocol.7");
-    // Where each has a paragraph of its own.
+    // Kinds that each have a list item.
     let listed = [
         ("src/protocol/wire/peer.rs", "Handshake", "SERVERS"),
         ("src/consensus/message.rs", "ClusterMessage", "SERVERS"),
@@ -243,30 +256,29 @@ fn every_kind_of_message_and_record_stands_in_the_manual() {
     for (path, name, heading) in listed {
         for (number, variant) in variants(path, name) {
             let item = format!("\n.It {number} {variant}\n");
-            assert!(section(&page, heading).contains(&item), "{heading}, of {name}: {item:?}");
+            assert!(section(&page, heading).contains(&item), "{heading} lacks a variant of {name}: {item:?}");
         }
     }
     for path in ["src/protocol/native/requests.rs", "src/protocol/native/responses.rs"] {
         let source = read(path);
         let kinds =
             source.lines().filter_map(|line| line.strip_prefix("const ")?.strip_suffix(';')?.split_once(": u8 = "));
-        let capital = |word: &str| word[..1].to_string() + &word[1..].to_lowercase();
         let mut count = 0;
         for (name, number) in kinds {
-            let item = format!("\n.It {number} {}\n", name.split('_').map(capital).collect::<String>());
+            let item = format!("\n.It {number} {}\n", protocol_name(name));
             assert!(section(&page, "CLIENTS").contains(&item), "{path}: {item:?}");
             count += 1;
         }
-        assert!(count > 10, "{path}: no kinds");
+        assert!(count > 10, "{path}: found only {count} tags");
     }
-    // Where they stand in a sentence, or in words of their own.
+    // Kinds that are listed within a sentence, in lowercase, or in other words.
     let named = [
         ("src/protocol/wire/peer.rs", "PeerMessage", "SERVERS"),
         ("src/consensus/message.rs", "AppendResult", "SERVERS"),
-        ("src/consensus/message.rs", "PreVoteRefusal", "SERVERS"),
+        ("src/consensus/message.rs", "PreVoteRejection", "SERVERS"),
         ("src/consensus/message.rs", "Datagram", "DATAGRAMS"),
         ("src/storage/log/segment/record.rs", "RecordKind", "LOG"),
-        ("src/chat/snapshot/mod.rs", "Row", "CHECKPOINTS"),
+        ("src/chat/snapshot/mod.rs", "SnapshotRow", "CHECKPOINTS"),
     ];
     let other_words = [("HasLeader", "has a leader"), ("LogBehind", "log behind"), ("TermBehind", "term behind")];
     for (path, name, heading) in named {
@@ -274,18 +286,22 @@ fn every_kind_of_message_and_record_stands_in_the_manual() {
         for (number, variant) in variants(path, name) {
             let other = other_words.iter().find(|(of, _)| *of == variant);
             let words = other.map_or(variant.to_lowercase(), |(_, words)| (*words).to_string());
-            let said = [format!(" {number} {variant} "), format!(" {number} {words}")];
-            assert!(said.iter().any(|said| text.contains(said)), "{heading}, of {name}: {said:?}");
+            let phrases = [format!(" {number} {variant} "), format!(" {number} {words}")];
+            assert!(
+                phrases.iter().any(|phrase| text.contains(phrase)),
+                "{heading} lacks a variant of {name}: {phrases:?}"
+            );
         }
     }
 }
 
-/// A call of a program of ours, in words: it must have the options.
+/// Asserts that a command line of a SyncNet program uses only options that exist.
 fn check_call(place: &str, call: &[&str]) {
-    // The longest name that the words begin with: a subcommand rather than its program.
-    let names = |table: &&&Table| table.name.split(' ').eq(call.iter().copied().take(table.name.split(' ').count()));
-    let pages = pages();
-    let table = pages.iter().flat_map(|(_, tables)| tables.iter()).filter(names).max_by_key(|table| table.name.len());
+    // Use the longest matching name, so that a subcommand wins over its program.
+    let is_match = |table: &&&Table| table.name.split(' ').eq(call.iter().copied().take(table.name.split(' ').count()));
+    let man_pages = man_pages();
+    let table =
+        man_pages.iter().flat_map(|(_, tables)| tables.iter()).filter(is_match).max_by_key(|table| table.name.len());
     let table = table.unwrap_or_else(|| panic!("{place}: {call:?}"));
     for word in call.iter().filter(|word| word.starts_with('-') && !["-", "--"].contains(word)) {
         let known = table.all_options().any(|option| match word.strip_prefix("--") {
@@ -297,10 +313,13 @@ fn check_call(place: &str, call: &[&str]) {
 }
 
 #[test]
-fn the_scripts_type_options_that_exist() {
+fn scripts_use_only_options_that_exist() {
     let mut calls = 0;
     for script in fs::read_dir(package_dir().join("scripts")).unwrap() {
         let path = script.unwrap().path();
+        if path.is_dir() {
+            continue;
+        }
         let text = fs::read_to_string(&path).unwrap().replace("\\\n", " ");
         for call in text.lines().flat_map(|line| line.split("\"$bin/").skip(1)) {
             let call = call.replace('"', "");

@@ -1,51 +1,56 @@
-//! The pages in Markdown: their links, paths, commands and examples are good, and figures and limits are those of the program.
+//! Checks the README and the manual in `docs/`: links, paths, commands, examples, benchmark results and limits.
 
+use std::fs;
 use std::path::Path;
 
 use syncnet::limits;
+use syncnet::protocol::websocket::{self, WebSocketState};
 
-use super::{check_call, package_dir, pages, read};
+use super::{check_call, man_pages, package_dir, read};
 
 const README: &str = "README.md";
-const PAGES: &[&str] = &[
-    README,
-    "conf/README.md",
-    "benches/README.md",
-    "tests/README.md",
-    "src/README.md",
-    "docs/security.md",
-    "docs/upgrading.md",
-];
-/// More doesn't help somebody who wants to begin.
+const LIMITS: &str = "docs/limits.md";
+/// The README is only an introduction. Details belong in the manual.
 const README_LINES_MAX: usize = 120;
-/// Folders whose paths must exist where a page names them; others are made by the programs.
-const FOLDERS: &[&str] = &["benches", "bin", "conf", "docs", "man", "scripts", "src", "tests"];
+/// Paths in these directories must exist if a page names them. Other directories are created at run time.
+const SOURCE_DIRECTORIES: &[&str] = &["benches", "bin", "conf", "docs", "examples", "man", "scripts", "src", "tests"];
 
-/// The blocks of code of a page in this language.
-fn blocks(text: &str, language: &str) -> Vec<String> {
+/// Returns the README, followed by every page in `docs/`.
+fn pages() -> Vec<String> {
+    let entries = fs::read_dir(package_dir().join("docs")).expect("a readable directory");
+    let paths = entries.map(|entry| format!("docs/{}", entry.expect("a directory entry").file_name().display()));
+    let mut pages: Vec<String> = paths.filter(|path| path.ends_with(".md")).collect();
+    assert!(pages.len() > 10, "only {} pages were found", pages.len());
+    pages.sort();
+    pages.insert(0, README.to_string());
+    pages
+}
+
+/// Returns the fenced code blocks in the given language, without indentation.
+fn code_blocks(text: &str, language: &str) -> Vec<String> {
     let fences = text.split("```").skip(1).step_by(2).filter_map(|fence| fence.strip_prefix(language));
     fences.map(|body| body.lines().map(str::trim_start).collect::<Vec<_>>().join("\n")).collect()
 }
 
-/// What stands between back-quotes in the text and its tables.
+/// Returns the inline code spans.
 fn spans(text: &str) -> Vec<&str> {
     text.split("```").step_by(2).flat_map(|prose| prose.split('`').skip(1).step_by(2)).collect()
 }
 
-/// The commands of a page: those that are typed at a prompt, and those between back-quotes.
+/// Returns everything that may be a command: lines after a shell prompt, and inline code spans.
 fn commands(text: &str) -> Vec<String> {
-    let typed = blocks(text, "console");
+    let typed = code_blocks(&text.replace("\\\n", " "), "console");
     let typed = typed.iter().flat_map(|block| block.lines()).filter_map(|line| line.strip_prefix("$ "));
     let typed = typed.map(|line| line.split("  # ").next().unwrap_or(line));
     typed.chain(spans(text)).map(str::to_string).collect()
 }
 
-/// What a page links to.
+/// Returns the targets of all links.
 fn links(text: &str) -> Vec<&str> {
     text.split("](").skip(1).filter_map(|rest| rest.split(')').next()).collect()
 }
 
-/// The anchor that a heading gets.
+/// Returns the anchor that GitHub generates for a heading.
 fn anchor(heading: &str) -> String {
     let kept = heading.chars().filter(|c| c.is_alphanumeric() || " -_".contains(*c));
     kept.collect::<String>().to_lowercase().replace(' ', "-")
@@ -60,7 +65,7 @@ fn anchors(text: &str) -> Vec<String> {
         .collect()
 }
 
-/// The path from the package's folder of something that a page names from its own folder.
+/// Converts a path that is relative to a page into one that is relative to the package.
 fn resolve(page: &str, target: &str) -> String {
     let mut parts: Vec<&str> = page.split('/').collect();
     parts.pop();
@@ -76,60 +81,64 @@ fn resolve(page: &str, target: &str) -> String {
 #[test]
 fn the_readme_is_short() {
     let lines = read(README).lines().count();
-    assert!(lines <= README_LINES_MAX, "{lines} lines: move what isn't needed to begin to another page");
+    assert!(lines <= README_LINES_MAX, "{lines} lines: move the details to a page in docs/");
 }
 
 #[test]
-fn every_link_leads_somewhere_and_every_page_is_reached_from_the_readme() {
-    for page in PAGES {
+fn every_link_and_anchor_resolves() {
+    for page in &pages() {
         for link in links(&read(page)) {
             if link.starts_with("https://") {
                 continue;
             }
             let (target, heading) = link.split_once('#').unwrap_or((link, ""));
-            let path = if target.is_empty() { (*page).to_string() } else { resolve(page, target) };
-            assert!(package_dir().join(&path).exists(), "{page}: {link} leads nowhere");
+            let path = if target.is_empty() { page.clone() } else { resolve(page, target) };
+            assert!(package_dir().join(&path).exists(), "{page}: broken link {link}");
             assert!(
                 heading.is_empty() || anchors(&read(&path)).contains(&heading.to_string()),
-                "{page}: no heading {link}"
+                "{page}: no heading for the link {link}"
             );
         }
     }
+}
+
+#[test]
+fn the_readme_links_to_every_page() {
     let readme = read(README);
     let linked = links(&readme);
-    for page in &PAGES[1..] {
-        assert!(linked.contains(page), "README.md has no link to {page}");
+    for page in &pages()[1..] {
+        assert!(linked.contains(&page.as_str()), "README.md has no link to {page}");
     }
-    for folder in FOLDERS {
-        let page = format!("{folder}/README.md");
-        assert_eq!(package_dir().join(&page).exists(), PAGES.contains(&page.as_str()), "{page} isn't among PAGES");
+    for directory in SOURCE_DIRECTORIES.iter().filter(|directory| **directory != "docs") {
+        let page = format!("{directory}/README.md");
+        assert!(!package_dir().join(&page).exists(), "move {page} to docs/, where it is checked");
     }
-    for (manual, _) in pages() {
-        assert!(readme.contains(manual), "README.md doesn't name {manual}");
+    for (manual, _) in man_pages() {
+        assert!(readme.contains(manual), "README.md does not mention {manual}");
     }
 }
 
 #[test]
 fn every_path_exists() {
-    for page in PAGES {
+    for page in &pages() {
         let text = read(page);
         let commands = commands(&text);
-        for word in commands.iter().flat_map(|command| command.split([' ', '"', ';', '='])) {
+        for word in commands.iter().flat_map(|command| command.split([' ', '\n', '"', ';', '='])) {
             let is_path = word.contains('/') && word.chars().all(|c| c.is_ascii_alphanumeric() || "._-/".contains(c));
-            let is_ours = FOLDERS.iter().any(|folder| word.split('/').next() == Some(folder));
-            if is_path && (is_ours || word.ends_with(".rs")) {
-                let there =
+            let is_source = SOURCE_DIRECTORIES.iter().any(|directory| word.split('/').next() == Some(directory));
+            if is_path && (is_source || word.ends_with(".rs")) {
+                let exists =
                     [word.to_string(), resolve(page, word)].iter().any(|path| package_dir().join(path).exists());
-                assert!(there, "{page}: {word} doesn't exist");
+                assert!(exists, "{page}: {word} does not exist");
             }
         }
     }
 }
 
 #[test]
-fn every_command_has_the_options_that_are_typed() {
+fn commands_use_only_options_that_exist() {
     let mut calls = 0;
-    for page in PAGES {
+    for page in &pages() {
         let text = read(page);
         for command in commands(&text) {
             for call in command.split(['|', ';', '&']) {
@@ -141,10 +150,13 @@ fn every_command_has_the_options_that_are_typed() {
     assert!(calls > 60, "only {calls} calls were found");
 }
 
-/// Whether the words call a program or script of ours; if so, its options must exist.
+/// Returns whether the words run a SyncNet program or script, and if so asserts that the options exist.
 fn check_words(page: &str, words: &[&str]) -> bool {
-    let begins = words.iter().position(|word| !["sudo", "until"].contains(word));
-    let Some((first, options)) = begins.and_then(|at| words[at..].split_first()) else { return false };
+    let is_assignment = |word: &str| {
+        word.split_once('=').is_some_and(|(name, _)| name.chars().all(|c| c.is_ascii_uppercase() || c == '_'))
+    };
+    let start = words.iter().position(|word| !["sudo", "until"].contains(word) && !is_assignment(word));
+    let Some((first, options)) = start.and_then(|at| words[at..].split_first()) else { return false };
     match *first {
         "syncnet" | "syncnetctl" | "syncnetd" => check_call(page, &[&[*first], options].concat()),
         "publish" | "fanout" | "failover" | "idle" => {
@@ -157,7 +169,7 @@ fn check_words(page: &str, words: &[&str]) -> bool {
             }
         }
         option if option.starts_with("--") => {
-            let known = super::pages().iter().flat_map(|(_, tables)| tables.iter()).any(|table| {
+            let known = man_pages().iter().flat_map(|(_, tables)| tables.iter()).any(|table| {
                 let mut options = table.all_options();
                 options.any(|known| option.strip_prefix("--") == Some(known.long))
             });
@@ -169,10 +181,10 @@ fn check_words(page: &str, words: &[&str]) -> bool {
 }
 
 #[test]
-fn every_example_of_a_configuration_is_accepted() {
+fn every_configuration_example_is_valid() {
     let server = "[cluster]\nname = \"x\"\n[[server]]\nid = \"a\"\nring_position = 0\nhost = \"127.0.0.1\"\n\
                   client_port = 1\nhttp_port = 2\nheartbeat_port = 3\npeer_port = 4\n";
-    let examples: Vec<String> = PAGES.iter().flat_map(|page| blocks(&read(page), "toml")).collect();
+    let examples: Vec<String> = pages().iter().flat_map(|page| code_blocks(&read(page), "toml")).collect();
     assert!(!examples.is_empty());
     for example in examples {
         let parsed = syncnet::config::parse(&format!("{server}{example}"), Path::new("example"));
@@ -180,22 +192,28 @@ fn every_example_of_a_configuration_is_accepted() {
     }
 }
 
-/// The rows of the tables of a page, as cells.
+/// Returns the rows of all tables, split into cells.
 fn rows(text: &str) -> Vec<Vec<&str>> {
     let rows = text.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix(" |"));
     rows.map(|row| row.split(" | ").collect()).collect()
 }
 
+/// Returns the text under a second-level heading.
+fn section<'t>(text: &'t str, heading: &str) -> &'t str {
+    let (_, rest) = text.split_once(&format!("\n## {heading}\n")).unwrap_or_else(|| panic!("no section {heading}"));
+    &rest[..rest.find("\n## ").unwrap_or(rest.len())]
+}
+
 #[test]
-fn the_way_of_a_message_names_functions_that_exist() {
-    let page = read("src/README.md");
+fn the_path_of_a_message_names_functions_that_exist() {
+    let page = read("docs/architecture.md");
     let mut steps = 0;
-    for row in rows(&page) {
+    for row in rows(section(&page, "The path of a message")) {
         let [_, file, functions] = row[..] else { continue };
         let [file] = spans(file)[..] else { continue };
-        let source = read(&format!("src/{file}"));
+        let source = read(file);
         for function in spans(functions) {
-            assert!(source.contains(&format!("fn {function}(")), "src/{file} has no function {function}");
+            assert!(source.contains(&format!("fn {function}(")), "{file} has no function {function}");
             steps += 1;
         }
     }
@@ -203,32 +221,59 @@ fn the_way_of_a_message_names_functions_that_exist() {
 }
 
 #[test]
-fn the_figures_of_the_readme_are_those_that_were_measured() {
-    let (readme, figures) = (read(README), read("benches/README.md"));
-    let (_, speed) = readme.split_once("\n## Speed\n").expect("a section about speed");
-    let speed = &speed[..speed.find("\n## ").unwrap_or(speed.len())];
-    let rows = rows(speed);
+fn the_results_in_the_readme_come_from_the_benchmarks_page() {
+    let (readme, benchmarks) = (read(README), read("docs/benchmarks.md"));
+    let rows = rows(section(&readme, "Performance"));
     assert!(rows.len() > 2);
     for figure in rows[1..].iter().filter_map(|row| row.last()).flat_map(|result| result.split(", ")) {
-        assert!(figures.contains(figure), "benches/README.md doesn't have \"{figure}\"");
+        assert!(benchmarks.contains(figure), "docs/benchmarks.md does not contain \"{figure}\"");
     }
 }
 
 #[test]
-fn the_limits_that_pages_name_are_the_limits() {
-    let thousands = |n: usize| format!("{},{:03}", n / 1000, n % 1000);
-    let said = [
-        (README, "one to nine servers".to_string(), limits::SERVERS_MAX == 9),
-        ("conf/README.md", format!("at most {} rooms", thousands(limits::ROOMS_MAX)), true),
-        ("conf/README.md", format!("at most {} sessions", thousands(limits::SESSIONS_MAX)), true),
-        ("conf/README.md", format!("{} are kept for servers and log", limits::DESCRIPTORS_RESERVED), true),
-        (
-            "conf/README.md",
-            format!("four segments ({} MiB)", (limits::RETENTION_SEGMENTS_MIN * limits::SEGMENT_BYTES_DEFAULT) >> 20),
-            limits::RETENTION_SEGMENTS_MIN == 4,
-        ),
+fn limits_in_the_manual_match_the_code() {
+    assert_eq!((limits::SERVERS_MAX, limits::RETENTION_SEGMENTS_MIN), (9, 4), "the manual spells out these numbers");
+    let retention_min = (limits::RETENTION_SEGMENTS_MIN * limits::SEGMENT_BYTES_DEFAULT) >> 20;
+    let phrases = [
+        (README, "one to nine servers".to_string()),
+        (LIMITS, "one to nine servers".to_string()),
+        ("docs/operations.md", format!("four segments ({retention_min} MiB)")),
     ];
-    for (page, said, is_so) in said {
-        assert!(is_so && read(page).contains(&said), "{page}: \"{said}\"");
+    for (page, phrase) in phrases {
+        assert!(read(page).contains(&phrase), "{page} does not contain \"{phrase}\"");
+    }
+
+    // Each row of a table, with the numbers in its second cell.
+    let expected: &[(&str, &[usize])] = &[
+        ("Message", &[limits::MESSAGE_BYTES_DEFAULT >> 10, limits::MESSAGE_BYTES_CEILING >> 10]),
+        ("User name", &[limits::NAME_BYTES_MAX]),
+        ("Room name", &[limits::ROOM_NAME_BYTES_MAX]),
+        ("Rooms", &[limits::ROOMS_MAX, limits::ROOMS_PER_ORIGIN_MAX as usize]),
+        ("Sessions", &[limits::SESSIONS_MAX, limits::SESSIONS_PER_ORIGIN_MAX as usize]),
+        ("Accounts", &[limits::ACCOUNTS_MAX, limits::KEYS_PER_ACCOUNT_MAX]),
+        ("Rooms that a session can join", &[limits::ROOMS_PER_SESSION_MAX]),
+        ("Idempotency keys", &[limits::IDEMPOTENCY_KEYS_MAX]),
+        ("File descriptors", &[limits::DESCRIPTORS_RESERVED]),
+        ("HTTP headers", &[limits::HTTP_HEAD_BYTES_MAX >> 10, limits::HTTP_HEADERS_MAX]),
+        ("HTTP body", &[limits::HTTP_BODY_BYTES_MAX >> 20]),
+    ];
+    let page = read(LIMITS);
+    let rows = rows(&page);
+    for (item, values) in expected {
+        let row = rows.iter().find(|row| row[0] == *item).unwrap_or_else(|| panic!("{LIMITS} has no row \"{item}\""));
+        let numbers: Vec<usize> =
+            row[1].replace(',', "").split([' ', ';']).filter_map(|word| word.parse().ok()).collect();
+        assert_eq!(numbers, *values, "{LIMITS}: {item}");
+    }
+}
+
+#[test]
+fn the_server_accepts_every_example_of_a_websocket_request() {
+    let examples = code_blocks(&read("docs/websocket-api.md"), "json request");
+    let lines: Vec<&str> = examples.iter().flat_map(|block| block.lines()).filter(|line| !line.is_empty()).collect();
+    assert!(lines.len() > 30, "only {} requests were found", lines.len());
+    for line in lines {
+        let parsed = websocket::requests::read(line.as_bytes(), &WebSocketState::default());
+        assert!(parsed.is_ok(), "{line}\n{parsed:?}");
     }
 }
