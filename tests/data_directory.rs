@@ -107,7 +107,7 @@ fn verify_reports_the_location_of_corruption() {
     let copy = DirectoryCopy::of(&directory);
     let place = entry_with(copy.path(), "hello from ann");
     place.flip_payload();
-    let name = format!("damage: log/{}: the payload of entry ", place.name());
+    let name = format!("damage: log/{}: payload checksum mismatch in entry ", place.name());
     copy.verify(1, &name);
     let ran = ctl(&["dump"], copy.path()).code(0);
     let shown = format!("offset={} kind=damaged ", place.offset);
@@ -190,7 +190,7 @@ fn a_path_that_is_not_a_data_directory_is_an_error() {
     for (path, reason) in [
         (dir.path().join("nowhere"), "No such file"),
         (file, "Not a directory"),
-        (dir.path().to_path_buf(), "no data directory"),
+        (dir.path().to_path_buf(), "not a syncnetd data directory"),
     ] {
         for what in ["verify", "dump"] {
             let ran = ctl(&[what], &path).code(3);

@@ -131,7 +131,8 @@ fn assert_loads_without_loss(name: &str, single_server: bool) {
     }
     for id in &ids {
         assert_eq!(cluster.stop(id).0.code(), Some(0), "{id}");
-        assert!(!cluster.log(id).contains("damaged"), "{id}");
+        let log = cluster.log(id);
+        assert!(["damaged", "is corrupt", "corrupt locations"].iter().all(|text| !log.contains(text)), "{id}: {log}");
     }
     verify(&cluster);
 }

@@ -65,7 +65,7 @@ fn starting_and_stopping_are_idempotent() {
     let pids = ["server1", "server2", "server3"].map(|id| tree.pid(id));
 
     let again = tree.run("start_all_servers.sh", &[]).code(0);
-    assert!(again.stdout.contains(&format!("server1 is running already (pid {})", pids[0])), "{again:?}");
+    assert!(again.stdout.contains(&format!("server1 is already running (pid {})", pids[0])), "{again:?}");
     tree.run("start_server1.sh", &[]).code(3);
     assert_eq!(["server1", "server2", "server3"].map(|id| tree.pid(id)), pids);
 
@@ -76,7 +76,7 @@ fn starting_and_stopping_are_idempotent() {
     wait_until("server1 is back", || tree.cluster.status(&[]).status.success());
     tree.run("stop_all_servers.sh", &["server1"]).code(0);
     let ended = foreground.wait().code(0);
-    assert!(ended.stderr.contains("server1 has stopped"), "{ended:?}");
+    assert!(ended.stderr.contains("server1 stopped"), "{ended:?}");
 
     let stopped = tree.run("stop_all_servers.sh", &[]).code(0);
     assert_eq!(stopped.lines(), ["server2 stopped", "server3 stopped"]);
@@ -84,7 +84,7 @@ fn starting_and_stopping_are_idempotent() {
     assert!(nothing.stdout.starts_with("Nothing to stop"), "{nothing:?}");
     for id in ["server1", "server2", "server3"] {
         let log = fs::read_to_string(tree.root.join(format!("logs/{id}.log"))).expect("a log");
-        assert!(log.contains("has stopped"), "{log}");
+        assert!(log.contains(&format!("{id} stopped")), "{log}");
         assert!(tree.root.join(format!("data/{id}/identity")).exists());
     }
 }
@@ -116,8 +116,8 @@ fn a_failed_start_is_rolled_back_and_reported() {
     let tree = Tree::new();
     let _taken = TcpListener::bind(("127.0.0.1", tree.cluster.servers[1].client_port)).expect("a free port");
     let failed = tree.run("start_all_servers.sh", &[]).code(1);
-    assert!(failed.stderr.contains("server2 has ended with exit code 3"), "{failed:?}");
-    assert!(failed.stderr.contains("the end of logs/server2.log"), "{failed:?}");
+    assert!(failed.stderr.contains("server2 exited with code 3"), "{failed:?}");
+    assert!(failed.stderr.contains("last lines of logs/server2.log"), "{failed:?}");
     let nothing = tree.run("stop_all_servers.sh", &[]).code(0);
     assert!(nothing.stdout.starts_with("Nothing to stop"), "{nothing:?}");
 }

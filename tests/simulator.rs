@@ -196,7 +196,7 @@ fn server_reports_live_state_that_diverges_from_the_log() {
     for seed in 1..=10 {
         let case = Case::new(Mix::Standard, seed).sabotaged(Sabotage::OtherStates);
         let Some(failure) = case.run().failure else { continue };
-        assert!(failure.text.contains("is not the one in memory"), "{}", failure.text);
+        assert!(failure.text.contains("differs from the state in memory"), "{}", failure.text);
         return;
     }
     panic!("no server detected that its live state differs from its checkpoint");

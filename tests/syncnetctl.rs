@@ -45,7 +45,7 @@ fn status_is_unknown_when_no_server_responds() {
     // Some monitoring programs merge stdout and stderr.
     assert!(output.stderr.is_empty());
     for bench in ["publish", "fanout", "idle"] {
-        expect(&run(&["bench", bench, "-s", &address]), 3, "", "no server answers");
+        expect(&run(&["bench", bench, "-s", &address]), 3, "", "no server responded");
     }
     let output = run(&["status", "-s", &address]);
     expect(&output, 3, "Summary: 0/1 servers online, 0 leader(s)\n", &address);

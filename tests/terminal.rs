@@ -28,7 +28,7 @@ fn start_chat_with_color(cluster: &Cluster, name: &str, args: &[&str], color: bo
 fn cluster_with_room() -> Cluster {
     let cluster = Cluster::start(Options::default());
     let mut creator = start_chat(&cluster, "maker", &["ops"]);
-    creator.expect_text("there is no room ops; /create ops makes it");
+    creator.expect_text("room ops does not exist; /create ops creates it");
     creator.enter("/create ops");
     creator.expect_text("you are in ops");
     creator.enter_last("/quit");
@@ -89,16 +89,16 @@ fn messages_update_in_place_and_the_timeline_shows_every_step() {
     cluster.syncnet(&["send", "-u", "ci", "ops", "chatter"], "").code(0);
     bob.expect_text("chatter");
     bob.enter("/ack HOSTS");
-    ann.expect_text("ci: 3 of 5 hosts  [bob sees to it]");
+    ann.expect_text("ci: 3 of 5 hosts  [taken by bob]");
     bob.expect_text("* bob sees to \"3 of 5 hosts\"");
     deploy("5 of 5 hosts");
     bob.enter("/edit hello");
     ann.expect_text("bob: hello  [edited]");
-    ann.expect_text("ci: 5 of 5 hosts  [bob sees to it]");
+    ann.expect_text("ci: 5 of 5 hosts  [taken by bob]");
     ann.expect_prompt("half a");
     assert_eq!(["hosts", "hullo", "chatter", "you are in"].map(|text| ann.count(text)), [1, 0, 1, 1], "{ann:?}");
 
-    start_chat(&cluster, "cy", &["ops"]).expect_text("ci: 5 of 5 hosts  [bob sees to it]");
+    start_chat(&cluster, "cy", &["ops"]).expect_text("ci: 5 of 5 hosts  [taken by bob]");
 
     let tail = |form| cluster.syncnet(&["tail", "--no-follow", form, "ops"], "").code(0).stdout;
     let timeline = tail("--markdown");
@@ -110,7 +110,7 @@ fn messages_update_in_place_and_the_timeline_shows_every_step() {
     assert!(tail("--events").contains("bob: hullo"), "the event log must keep the original text");
 
     bob.enter("/undo h");
-    bob.expect_text("3 messages have these words");
+    bob.expect_text("3 messages match");
     bob.enter("/undo hello");
     ann.expect_text("bob: (deleted)");
 }
@@ -140,7 +140,7 @@ fn a_direct_message_reaches_a_user_who_connects_later() {
     ann.enter("/rename schemes");
     bob.expect_text("named the room schemes");
     ann.enter("/remove bob");
-    bob.expect_text("schemes is gone");
+    bob.expect_text("schemes was deleted or you no longer have access");
     assert_eq!(cluster.messages("server1", "ops").stdout, "");
 }
 
@@ -174,11 +174,11 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     bob.expect_text("ann: typo");
     ann.wait_until("she is back", |ann| ann.count("you are in ops") == 2);
     ann.enter("/edit secret");
-    ann.wait_until("it is rejected", |ann| ann.count("is in ann & bob") + ann.count("isn't stored yet") == 1);
+    ann.wait_until("it is rejected", |ann| ann.count("is in ann & bob") + ann.count("is still pending") == 1);
     ann.enter("/private ops");
     ann.expect_text("already");
     ann.enter("secret");
-    ann.expect_text("in no room");
+    ann.expect_text("not in a room");
 
     for line in ["/private plans", "/invite bob"] {
         ann.enter(line);
@@ -190,7 +190,7 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     ann.enter("price?");
     bob.expect_text("ann: price?");
     ann.enter("/delete plans");
-    bob.expect_text("plans is gone");
+    bob.expect_text("plans was deleted or you no longer have access");
     bob.enter("/reply secret");
     bob.expect_text("the last message is in another room");
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["lunch?", "@ann \"lunch?\": yes"]);
@@ -211,7 +211,7 @@ fn assert_survives_crash_of(server: &str) {
     ann.send_keys("\r");
     ann.enter("once more");
     ann.expect_text(&format!("connection to {server} lost"));
-    let back = ann.expect_text("back, on ");
+    let back = ann.expect_text("reconnected to ");
     assert!(!back.contains(server), "{back}");
     ann.enter("after");
     ann.enter("/ping");
@@ -260,7 +260,7 @@ fn slash_commands_work() {
     let mut ann = start_chat(&cluster, "ann", &["ops"]);
     ann.expect_text("you are in ops");
     ann.enter("/join nowhere");
-    ann.expect_text("there is no room nowhere; /create nowhere makes it");
+    ann.expect_text("room nowhere does not exist; /create nowhere creates it");
     ann.enter("/create Nowhere");
     ann.expect_text("you are in Nowhere");
     ann.enter("/create nowhere");
@@ -280,22 +280,22 @@ fn slash_commands_work() {
     assert!(who.contains("ann") && who.contains("bob"), "{who}");
     ann.enter("/whereami");
     let here = ann.expect_text("you are ann in ops, on server");
-    assert!(here.ends_with("server3 leads"), "{here}");
+    assert!(here.ends_with("leader is server3"), "{here}");
     ann.expect_text("your rooms: ");
     ann.enter("/name anna");
-    ann.expect_text("you are anna now");
+    ann.expect_text("you are now anna");
     bob.expect_text("ann is now anna");
     ann.enter("/name bob");
-    ann.expect_text("somebody else has that name");
+    ann.expect_text("that name is already in use");
     ann.enter("/ping");
     assert!(ann.expect_text("pong from server").ends_with(" ms"), "{ann:?}");
     ann.enter("/status");
-    ann.expect_text("server3 leads in term");
+    ann.expect_text("leader server3, term");
     ann.enter("/help");
     ann.expect_text("//TEXT ");
     ann.expect_text("/whereami   ");
     ann.enter("/jion ops");
-    ann.expect_text("there is no command /jion; /help lists them");
+    ann.expect_text("unknown command /jion; /help lists the commands");
     ann.enter("//etc is full");
     bob.expect_text("anna: /etc is full");
     ann.enter("/leave nowhere");
@@ -388,7 +388,7 @@ fn suspending_and_resuming_preserves_the_prompt() {
 #[test]
 fn a_dumb_terminal_gets_a_helpful_error() {
     let mut chat = offline_chat("dumb");
-    chat.expect_text("this terminal can't show a prompt");
+    chat.expect_text("cannot show a prompt on this terminal");
     assert_eq!(chat.wait_for_exit(), Some(1), "{chat:?}");
 }
 
@@ -397,10 +397,10 @@ fn invalid_utf_8_does_not_end_the_chat() {
     let mut chat = offline_chat("xterm");
     chat.expect_prompt("");
     chat.send_keys(b"gr\xfce");
-    chat.expect_text("this terminal doesn't send UTF-8");
+    chat.expect_text("input discarded: not valid UTF-8");
     chat.expect_prompt("");
     chat.send_keys("an alle\r");
-    chat.expect_text("nothing was sent: this is what is left of the line");
+    chat.expect_text("not sent: part of the line was lost");
     chat.expect_prompt("an alle");
     assert_eq!(chat.count("pending"), 0, "{chat:?}");
     chat.send_keys("\x15");
@@ -413,7 +413,7 @@ fn a_partial_pasted_color_code_is_not_sent() {
     let mut chat = offline_chat("xterm");
     chat.expect_prompt("");
     chat.send_keys("\x1b[200~\x1b[31mFAILED \x1b[0mdb1\x1b[201~\r");
-    chat.expect_text("nothing was sent: pieces of colour codes may be left");
+    chat.expect_text("not sent: the line may contain fragments of color codes");
     chat.expect_prompt("FAILED mdb1");
     assert_eq!(chat.count("pending"), 0, "{chat:?}");
     chat.send_keys("\x15");
@@ -430,7 +430,7 @@ fn the_second_ctrl_c_ends_the_chat() {
     ann.expect_text("you are in ops");
     ann.type_text("never mind");
     ann.send_keys("\x03");
-    ann.expect_text("Ctrl-C again, Ctrl-D or /quit leaves the chat");
+    ann.expect_text("press Ctrl-C again, Ctrl-D or type /quit to exit");
     ann.expect_prompt("");
     ann.send_keys("\x03");
     assert_eq!(ann.wait_for_exit(), Some(0), "{ann:?}");
@@ -499,7 +499,7 @@ fn watch_redraws_until_ctrl_c() {
         watch.count("DEGRADED") == 1 && watch.count("HEALTHY") == 0
     });
     assert_eq!(watch.count("server2  online"), 1, "{watch:?}");
-    watch.expect_text("server1  Went silent.");
+    watch.expect_text("server1  Became unreachable.");
     watch.send_keys("\x03");
     assert_eq!(watch.wait_for_exit(), Some(0), "{watch:?}");
 }
@@ -524,7 +524,7 @@ fn users_on_different_servers_share_a_private_room() {
     ann.expect_text("you are in plans");
     ann.enter("/invite bob");
     ann.expect_text("ann made bob member");
-    bob.expect_text("you may come into plans");
+    bob.expect_text("you were invited to plans");
     bob.enter("/join plans");
     bob.expect_text("you are in plans");
     ann.enter("the disk of db1 is fullish");
@@ -537,7 +537,7 @@ fn users_on_different_servers_share_a_private_room() {
     ann.expect_text("bob +1 \"the disk of db1");
     // A non-member can neither join nor see the room.
     cy.enter("/join plans");
-    cy.expect_text("there is no room plans");
+    cy.expect_text("room plans does not exist");
     cy.enter("/rooms");
     cy.expect_text("lobby");
     assert_eq!(cy.count("plans  "), 0, "{cy:?}");
@@ -553,7 +553,7 @@ fn users_on_different_servers_share_a_private_room() {
     };
     let tail = ["tail", "--no-follow", "--json", "--after", "0", "plans"];
     assert_eq!(read("bob", &tail).code(0).texts("text"), ["the disk of db1 is full"]);
-    assert!(read("cy", &tail).code(1).stderr.contains("there is no room plans"));
+    assert!(read("cy", &tail).code(1).stderr.contains("room plans does not exist"));
     read("ann", &["send", "--to", "bob", "the", "backup", "is", "done"]).code(0);
     bob.expect_text("[ann & bob] ");
     bob.expect_text("ann: the backup is done");
@@ -566,22 +566,22 @@ fn users_on_different_servers_share_a_private_room() {
     let posted = ["tail", "--json", "--after", "1", "--count", "1", "plans"];
     assert_eq!(read("ann", &posted).code(0).texts("text"), ["@bob the disk is empty again"]);
     let mut bob = start_chat(&cluster, "bob", &["-s", &cluster.address("server3"), "lobby"]);
-    bob.expect_text("unread: plans 1, 1 for you; /since shows it in the room");
+    bob.expect_text("unread: plans 1, 1 for you; use /since in a room to read them");
     bob.enter("/join plans");
     bob.expect_text("ann: @bob the disk is empty again");
     bob.type_text("/sear");
     bob.send_keys("\tdisk db1 from:an\t\r");
     bob.expect_text("[plans] ");
     cy.enter("/search disk");
-    cy.expect_text("nothing is found");
+    cy.expect_text("no messages found");
     let search = |name| read(name, &["search", "--json", "disk", "in:plans"]);
     assert_eq!(search("bob").code(0).texts("text").len(), 2, "an edited message is found once");
-    assert!(search("cy").code(1).stderr.contains("there is no such room"));
+    assert!(search("cy").code(1).stderr.contains("no such room"));
     ann.enter("/undo");
     ann.expect_text("ann deleted a message of ann");
     assert_eq!(read("bob", &tail).code(0).texts("text"), ["the disk of db1 is full"]);
     assert_eq!(search("bob").code(0).texts("text").len(), 1, "a deleted message isn't found");
     ann.enter("/remove bob");
     ann.expect_text("ann took bob out of the room");
-    assert!(read("bob", &tail).code(1).stderr.contains("there is no room plans"));
+    assert!(read("bob", &tail).code(1).stderr.contains("room plans does not exist"));
 }

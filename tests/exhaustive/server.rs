@@ -371,7 +371,7 @@ impl Server {
                         if level == LogLevel::Error {
                             return Err(format!("{} logged an error: {text}", id(self.at)));
                         }
-                        step_output.became_candidate |= text.contains(" stands for term ");
+                        step_output.became_candidate |= text.contains(" is campaigning for term ");
                     }
                     ClusterOutput::Misconfigured(text) => return Err(text),
                 }

@@ -146,7 +146,16 @@ impl Rig {
         for (drive, id) in IDS.into_iter().enumerate() {
             let log = fs::read_to_string(self.cluster.path(&format!("{id}.log"))).unwrap_or_default();
             let new = &log[self.log_offsets[drive]..];
-            let bad = ["damaged", "begins anew", "missing", "has lost"];
+            let bad = [
+                "damaged",
+                "is corrupt",
+                "corrupt locations",
+                "missing",
+                "has lost",
+                "checkpoint installed",
+                "restarts empty",
+                "quarantines the directory",
+            ];
             let found = new.lines().find(|line| bad.iter().any(|word| line.contains(word)));
             assert!(found.is_none(), "{id} logged: {}", found.unwrap_or_default());
             self.log_offsets[drive] = log.len();

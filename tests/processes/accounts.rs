@@ -154,9 +154,9 @@ fn the_secret_can_be_rotated_without_downtime() {
         let ids: Vec<String> = cluster.servers.iter().map(|server| server.id.clone()).collect();
         for id in &ids {
             let is_logged = |log: &str| match what {
-                "both" => log.contains("were read again: 2 and 0"),
-                "none" => log.contains("the secret and the tokens from before stay"),
-                _ => log.contains("were read again: 1 and 0"),
+                "both" => log.contains("reloaded 2 cluster secret(s) and 0 token(s)"),
+                "none" => log.contains("keeping the current secrets and tokens"),
+                _ => log.contains("reloaded 1 cluster secret(s) and 0 token(s)"),
             };
             cluster.signal(id, Signal::HUP);
             wait_until(&format!("{id} has reloaded the secret file ({what})"), || is_logged(&cluster.log(id)));

@@ -64,7 +64,7 @@ fn benchmark_counts_match_the_stored_messages() {
     // Use table output, and run twice to check that the user names were released.
     for _ in 0..2 {
         let idle = bench(&cluster, &["idle", "--connections", "20", "--seconds", "0.1"]).code(0);
-        assert!(idle.stdout.contains("bytes a connection"), "{idle:?}");
+        assert!(idle.stdout.contains("bytes per connection"), "{idle:?}");
     }
     let total = 201 + 50 + posted + 25;
     let status = cluster.status(&["--json"]).code(0).json().remove(0);
@@ -87,7 +87,7 @@ fn a_benchmark_fails_on_messages_that_it_did_not_post() {
     });
     cluster.syncnet(&["send", "bench-fanout", "a foreign word"], "").code(0);
     let ran = fanout.wait().code(1);
-    assert!(ran.stderr.contains("is another bench running?"), "{ran:?}");
+    assert!(ran.stderr.contains("is another benchmark running?"), "{ran:?}");
 }
 
 #[test]

@@ -168,7 +168,7 @@ fn send_fails_early_without_waiting_for_input() {
         text
     };
     let text = expect_exit(cluster.command("syncnet", &["send", "--no-create", "nowhere"]), 1);
-    assert!(text.contains("nowhere: there is no such room"), "{text}");
+    assert!(text.contains("nowhere: no such room"), "{text}");
     expect_exit(cluster.command("syncnet", &["nowhere"]), 1);
 
     let mut holder = cluster.spawn_syncnet(&["send", "--json", "ops"]);
@@ -177,7 +177,7 @@ fn send_fails_early_without_waiting_for_input() {
     let mut other_user = cluster.command("syncnet", &["send", "ops"]);
     other_user.env("SYNCNET_KEY_FILE", cluster.path("other-key"));
     let text = expect_exit(other_user, 5);
-    assert!(text.contains("-u NAME takes another"), "{text}");
+    assert!(text.contains("choose another with -u NAME"), "{text}");
 }
 
 #[test]
@@ -186,7 +186,7 @@ fn send_strips_colors_and_accepts_a_leading_dash() {
     cluster.syncnet(&["send", "ops", "-uplink of site 2 is down"], "").code(0);
     let piped = "\u{FEFF}disk full\r\n    \n\x1b[31mFAILED \x1b[0mdb1\n\x1b[32mOK\x1b[0m db2\n";
     let sent = cluster.syncnet(&["send", "ops"], piped).code(0);
-    assert_eq!(sent.stderr.matches("colours").count(), 1, "{sent:?}");
+    assert_eq!(sent.stderr.matches("colors").count(), 1, "{sent:?}");
     let text = cluster.messages("server1", "ops").texts("text");
     assert_eq!(text, ["-uplink of site 2 is down", "disk full", "FAILED db1", "OK db2"]);
 }
@@ -350,7 +350,7 @@ fn unwritable_output_is_handled() {
     let full = fs::OpenOptions::new().write(true).open("/dev/full").expect("/dev/full");
     let output = syncnetd().arg("--version").stdout(full).output().expect("syncnetd");
     let text = String::from_utf8_lossy(&output.stderr);
-    assert!(text.contains("standard output can't be written"), "{text}");
+    assert!(text.contains("cannot write to standard output"), "{text}");
     assert_eq!(output.status.code(), Some(3));
     let (reader, writer) = std::io::pipe().expect("a pipe");
     drop(reader);
@@ -399,7 +399,7 @@ fn a_name_that_also_resolves_to_loopback_binds_the_external_address() {
     command.current_dir(cluster.path(""));
     let server = spawn(command);
     wait_until("the server listens", || server.output().contains("server1 listens"));
-    assert!(server.output().contains("server1 listens at 10.0.0.1: "), "{}", server.output());
+    assert!(server.output().contains("server1 listening on 10.0.0.1: "), "{}", server.output());
 }
 
 #[test]

@@ -67,7 +67,7 @@ fn fill(cluster: &Cluster) -> (Vec<String>, Running) {
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "--timeout", "0", "ops"]);
     sender.write_stdin(&lines.join("\n"));
     wait_until("the server logs that the disk is full", || {
-        log(cluster).contains("nothing new is acknowledged here until there is space")
+        log(cluster).contains("this server acknowledges no writes until disk space is freed")
     });
     (lines, sender)
 }
@@ -87,7 +87,7 @@ fn a_server_waits_for_disk_space_and_loses_nothing() {
     let sent = sender.wait().code(0);
     assert_eq!(sent.numbers("line").len(), lines.len());
     assert_eq!(cluster.messages("server1", "ops").texts("text"), lines);
-    assert!(log(&cluster).contains("the disk has space again"));
+    assert!(log(&cluster).contains("disk space is available again"));
     let (status, _) = cluster.stop("server1");
     assert_eq!(status.code(), Some(0));
 }

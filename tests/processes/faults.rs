@@ -149,7 +149,8 @@ fn the_secret_can_be_rotated_by_rolling_restart_under_load() {
     assert_all_acknowledged(sender.wait(), sent);
     assert_all_have(&cluster, "ops", &lines(1, sent));
     for id in ["server1", "server2", "server3"] {
-        assert!(!cluster.log(id).contains("refused"), "{}", cluster.log(id));
+        let log = cluster.log(id);
+        assert!(!log.contains("rejected") && !log.contains("refused"), "{log}");
     }
 }
 

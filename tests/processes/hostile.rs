@@ -390,7 +390,7 @@ fn a_server_out_of_descriptors_keeps_serving_clients_and_peers_and_recovers() {
         normal.post("normal");
         std::thread::sleep(Duration::from_millis(50));
     }
-    let warnings = cluster.log("server1").matches("no connection can be accepted").count();
+    let warnings = cluster.log("server1").matches("unable to accept connections").count();
     assert_eq!(warnings, 1, "the warning must be logged only once");
     limit(u64::from(DESCRIPTOR_LIMIT));
     for mut stream in waiting {
@@ -408,7 +408,7 @@ fn acknowledgements_that_cannot_be_written_are_an_error() {
     let output = command.stdin(std::process::Stdio::null()).stdout(full()).output().expect("a runnable program");
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{stderr}");
-    assert!(stderr.contains("standard output can't be written"), "{stderr}");
+    assert!(stderr.contains("cannot write to stdout"), "{stderr}");
     // The message is posted anyway.
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["hello"]);
 }

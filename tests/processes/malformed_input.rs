@@ -118,7 +118,7 @@ fn the_first_frame_is_limited_to_the_size_of_a_hello() {
         let mut stream = connect(cluster.servers[0].client_port);
         let announced = (limits::HELLO_BYTES_MAX as u32 + 1).to_le_bytes();
         stream.write_all(&announced).expect("write to the server");
-        let limit = format!("the limit is {}", limits::HELLO_BYTES_MAX);
+        let limit = format!("exceeds the limit of {}", limits::HELLO_BYTES_MAX);
         let received = decode_responses(&read_until_closed(stream));
         assert!(matches!(&received[..], [Response::Fatal { text }] if text.contains(&limit)), "{received:?}");
     });

@@ -52,7 +52,7 @@ fn clients_send_nothing_to_an_untrusted_server() {
     let other = run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--out", "other"]), "");
     other.code(0);
     let rejected = send("other/ca.crt", "by another authority").code(3);
-    assert!(rejected.stderr.contains("no authority that is trusted here"), "{rejected:?}");
+    assert!(rejected.stderr.contains("not signed by a trusted CA"), "{rejected:?}");
     // The pin that the error suggests must work.
     let pin = rejected
         .stderr
@@ -67,16 +67,16 @@ fn clients_send_nothing_to_an_untrusted_server() {
         run(by_system, "").code(code);
     }
     let wrong = format!("sha256:{}", "0".repeat(64));
-    assert!(send(&wrong, "by another key").code(3).stderr.contains("another key than the pinned one"));
+    assert!(send(&wrong, "by another key").code(3).stderr.contains("does not match the pinned key"));
     assert!(send("nothing.crt", "x").code(2).stderr.contains("nothing.crt"));
     let status = cluster.status(&["--tls", &wrong]).code(3);
-    assert!(status.stderr.contains("another key than the pinned one"), "{status:?}");
+    assert!(status.stderr.contains("does not match the pinned key"), "{status:?}");
     let bench = ["bench", "publish", "--tls", pin, "--count", "100", "--json"];
     run(cluster.command("syncnetctl", &bench), "").code(0);
 
     let plain = Cluster::start(Options { single_server: true, ..Options::default() });
     let ran = plain.syncnet(&["send", "--tls", pin, "--timeout", "1", "ops", "never in plain"], "").code(3);
-    assert!(ran.stderr.contains("the answer is no TLS"), "{ran:?}");
+    assert!(ran.stderr.contains("did not respond with TLS"), "{ran:?}");
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["by its key", "by the system"]);
 }
 
@@ -90,14 +90,14 @@ fn a_renewed_certificate_is_reloaded_and_a_broken_one_is_rejected() {
     send();
     let renewed = generate_certificate(&cluster).code(0).json();
     assert_eq!(renewed[0]["new"], serde_json::json!(["server.crt"]));
-    logged("was read again");
+    logged("server.crt for new connections");
     let good = fs::read(&server).unwrap();
     fs::write(&server, &good[..good.len() / 2]).unwrap();
     cluster.signal("server1", Signal::HUP);
-    logged("the certificate from before stays");
+    logged("keeping the current certificate");
     send();
     reader.finish().code(0);
     let check = cluster.bare_command("syncnetd", &["--config", "cluster.toml", "--check-config"]);
     let ran = run(check, "").code(2);
-    assert!(ran.stderr.contains("server.crt: its end is missing"), "{ran:?}");
+    assert!(ran.stderr.contains("server.crt: the file is truncated"), "{ran:?}");
 }

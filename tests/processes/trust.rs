@@ -280,7 +280,7 @@ fn a_cut_off_server_serves_history_only_within_the_limit() {
     fs::write(&file, fs::read_to_string(&file).unwrap() + "[chat]\nread_without_quorum = \"1s\"\n").unwrap();
     cluster.kill("server1");
     cluster.launch("server1");
-    wait_until("the limit is logged", || cluster.log("server1").contains("reads are refused"));
+    wait_until("the limit is logged", || cluster.log("server1").contains("rejecting reads"));
     let refused = read(&cluster);
     assert!(refused.starts_with("HTTP/1.1 503 ") && refused.contains("read_without_quorum"), "{refused}");
     let tail = cluster.tail("server1", "ops", 0, &["--timeout", "3"]);

@@ -134,11 +134,11 @@ fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effec
     let other_members = SenderIdentity { members: real.members ^ 1, ..real };
     let earlier = SenderIdentity { boot: Boot(real.boot.0 - 1), ..real };
     let warnings = [
-        "the proof of the cluster secret is wrong or missing",
+        "authentication failed: invalid or missing proof of the cluster secret",
         "belongs to cluster",
         "different sets of servers",
         "no common version",
-        "not among the configured servers",
+        "is not a configured server",
     ];
     assert_no_effect(&cluster, &warnings, |round| {
         for bytes in &captured {
@@ -167,7 +167,7 @@ fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effec
         }
     });
     // Real heartbeats must still get through, or this server would suspect the others.
-    assert!(!cluster.log("server2").contains("is suspected"));
+    assert!(!cluster.log("server2").contains("appears to be down"));
 }
 
 #[test]
@@ -292,7 +292,8 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
     let cluster = cluster(true);
     let (port, secret) = (cluster.servers[1].peer_port, secret());
     let real = Eavesdropper::join(&cluster).sender_of(1, Some(&secret));
-    let warnings = ["a link from 127.0.0.1 is refused: the proof of the cluster secret is wrong or missing"];
+    let warnings =
+        ["rejected link from 127.0.0.1: authentication failed: invalid or missing proof of the cluster secret"];
     assert_no_effect(&cluster, &warnings, |_| {
         let greeted = |versions| {
             let mut connection = PeerConnection::connect(port);
@@ -300,7 +301,7 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
             assert!(matches!(response, Some(Handshake::Hello { .. })), "{response:?}");
             connection
         };
-        let wrong = "the proof of the cluster secret is wrong or missing";
+        let wrong = "authentication failed: invalid or missing proof of the cluster secret";
         let another = Secret(vec![9; 32]);
         for (versions, prove) in [
             (OLD_VERSIONS, PeerConnection::proof as fn(&PeerConnection, &Secret) -> Handshake),
@@ -331,7 +332,7 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
         let unknown_server = SenderIdentity { server: id(4), ..real };
         for (hello, reason) in [
             (hello(VERSIONS, other), "another cluster"),
-            (hello(VERSIONS, unknown_server), "not among the servers"),
+            (hello(VERSIONS, unknown_server), "not listed in the configuration"),
             (hello((200, 201), real), "no common version"),
         ] {
             let mut connection = PeerConnection::connect(port);
@@ -341,7 +342,7 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
             }
         }
         let mut early = PeerConnection::connect(port);
-        assert!(early.expect_rejection(&Handshake::Proof { mac: vec![0; 32] }).contains("out of turn"));
+        assert!(early.expect_rejection(&Handshake::Proof { mac: vec![0; 32] }).contains("unexpected handshake frame"));
         let mut flood = PeerConnection::connect(port);
         let _ = flood.stream.write_all(&vec![0xFF; 1 << 20]);
         assert!(flood.read().is_none(), "a 4 GiB frame must close the connection");

@@ -357,19 +357,19 @@ impl World {
                 }
             }
             Event::Unknown { ticket } => {
-                self.coverage.increment("outcomes that nobody knows");
+                self.coverage.increment("unknown outcomes");
                 self.clients[at].pending_requests.remove(&ticket);
                 Ok(())
             }
             Event::Item(item) => self.check_event(at, &item),
             Event::Gap { room, positions, .. } => {
-                self.coverage.increment("gaps told");
+                self.coverage.increment("gaps reported to clients");
                 self.check_gap(at, room, positions)
             }
             Event::End { room, fresh } => self.check_read_end(at, room, fresh),
             Event::SubscribeRefused { room, code, .. } => {
                 self.clients[at].subscriptions.remove(&room);
-                self.coverage.increment("subscriptions refused");
+                self.coverage.increment("subscriptions rejected");
                 let is_locked_out =
                     matches!(code, ErrorCode::LoginNeeded | ErrorCode::Suspended) && self.operator.at.is_some();
                 if room == RoomId::LOBBY && !is_locked_out {
@@ -400,7 +400,7 @@ impl World {
                     self.schedule_login(at);
                 }
                 if matches!(code, ErrorCode::NameTaken | ErrorCode::NameOwned) && !self.clients[at].scripted {
-                    self.coverage.increment("names taken");
+                    self.coverage.increment("name conflicts");
                     let client = &mut self.clients[at];
                     client.names += 1;
                     client.name = format!("guest{}-{}", at, client.names);
@@ -410,12 +410,12 @@ impl World {
                 Ok(())
             }
             Event::Opened { name, new, .. } => {
-                self.coverage.increment(if new { "sessions opened" } else { "sessions gone on with" });
+                self.coverage.increment(if new { "sessions opened" } else { "sessions resumed" });
                 self.clients[at].name = name;
                 Ok(())
             }
             Event::Expired => {
-                self.coverage.increment("sessions gone");
+                self.coverage.increment("session expiries seen by clients");
                 // Unless sessions can expire in this plan, only a client that closed its session may find it gone.
                 let client = &self.clients[at];
                 if client.closing || self.plan.short_expiry || self.operator.at.is_some() {
@@ -430,7 +430,7 @@ impl World {
                 self.oracle.private_access.check(info.room, &self.clients[at].key, self.oracle.model())
             }
             Event::NoQuorum => {
-                self.coverage.increment("clients told of no quorum");
+                self.coverage.increment("no-quorum notifications");
                 Ok(())
             }
             Event::AskRefused { ticket, .. } => {
@@ -466,7 +466,7 @@ impl World {
             }
             // Expected for a notice sent before all servers are known to support notices.
             Event::Remark(text)
-                if text.starts_with("not every server") || text.starts_with("the cluster is being upgraded") =>
+                if text.starts_with("not all servers") || text.starts_with("the cluster is being upgraded") =>
             {
                 Ok(())
             }
@@ -486,7 +486,7 @@ impl World {
     ) -> Result<(), String> {
         match (pending, outcome) {
             (PendingRequest::Post { text, rejection, keyed, is_notice, .. }, Outcome::Refused(code)) => {
-                self.coverage.increment("messages refused");
+                self.coverage.increment("messages rejected");
                 let expected = rejection == Some(*code)
                     || matches!(code, ErrorCode::NameTaken | ErrorCode::NameOwned | ErrorCode::NoSuchSession)
                     || (self.operator.at.is_some() && matches!(code, ErrorCode::LoginNeeded | ErrorCode::Suspended))
@@ -542,7 +542,7 @@ impl World {
     fn check_event(&mut self, at: usize, item: &RoomEvent) -> Result<(), String> {
         self.oracle.check_delivered(item)?;
         self.oracle.private_access.check(item.room, &self.clients[at].key, self.oracle.model())?;
-        self.coverage.increment("items read");
+        self.coverage.increment("events read");
         let name = &self.clients[at].name;
         let after = |seq: Seq| match seq {
             Seq(0) => Some(Position(1)),
@@ -620,7 +620,7 @@ impl World {
         let Some(subscription) = client.subscriptions.remove(&room) else {
             return Err(format!("{} reached the end of room {room} without a subscription", client.name));
         };
-        self.coverage.increment(if fresh { "fresh readings" } else { "stale readings" });
+        self.coverage.increment(if fresh { "fresh reads" } else { "stale reads" });
         let shown = subscription.next.map_or(Position(0), Position::previous);
         let began = match subscription.from {
             StartAt::Position(position) => position,

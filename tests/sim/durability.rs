@@ -336,7 +336,7 @@ impl World {
                 Err(_) if installed => model.reset_to(found, &ExpectedLog::default()),
                 result => result?,
             }
-            self.coverage.increment("logs compared at a start");
+            self.coverage.increment("logs compared at startup");
         }
         let server = &mut self.servers[at];
         let is_corrupt = server.corrupted || !found.holes.is_empty();
@@ -382,7 +382,7 @@ impl World {
         for (room, _, _) in opened.state.room_ends() {
             let request = ReadRequest::Items { token: 0, room, from: ReadFrom::Position(Position(1)), bytes_max: 1 };
             let response = opened.reader.read(&request).map_err(|error| error.to_string())?;
-            self.coverage.increment("rooms looked at behind what was trimmed");
+            self.coverage.increment("rooms read after trimming");
             self.servers[at].durability.check_read(&response)?;
         }
         Ok(())
@@ -455,7 +455,7 @@ impl World {
         // The server may not have announced its own digest yet.
         let agrees = |server: &&Server| server.at == at || server.durability.agreed >= gone;
         let agree = self.servers.iter().filter(agrees).count();
-        self.coverage.increment("times that old segments went");
+        self.coverage.increment("log trims");
         if 2 * agree <= self.servers.len() {
             self.fail(format!(
                 "{} removed entries up to {gone}, but only {agree} servers have announced a digest that far",

@@ -75,8 +75,8 @@ impl ExpiryChecker {
                 counts.increment("reports of live sessions");
                 self.last_active.extend(sessions.iter().map(|&session| (session, age)));
             }
-            Command::Leader(LeaderCommand::ForgetKeys) => counts.increment("times that keys were forgotten"),
-            Command::Leader(LeaderCommand::Settings(_)) => counts.increment("changes of the settings"),
+            Command::Leader(LeaderCommand::ForgetKeys) => counts.increment("idempotency key purges"),
+            Command::Leader(LeaderCommand::Settings(_)) => counts.increment("settings changes"),
             _ => {
                 if let Some(head) = command.head() {
                     self.last_active.insert(head.session, age);
@@ -119,7 +119,7 @@ impl ExpiryChecker {
                 Err(format!("{key:?} first returned {first:?}, but now returns {now:?}"))
             }
             (Some(_), Some(Outcome::Posted { .. })) => {
-                counts.increment("keys recognised");
+                counts.increment("idempotency keys matched");
                 Ok(())
             }
             (_, Some(posted @ Outcome::Posted { .. })) if produced_event => {

@@ -244,7 +244,7 @@ impl World {
                 disk.flip_bit(&name, offset, bit);
             }
         }
-        self.coverage.increment("logs that rotted while their servers were down");
+        self.coverage.increment("logs corrupted while offline");
         self.mark_corrupted(at);
         let span = Span::from_ms(self.fault_sequences.rng.between(500, 3_000));
         self.schedule_step(50, 300, Step::StartCorrupted { at, span });
@@ -327,7 +327,7 @@ impl World {
     }
 
     fn interrupt_admission(&mut self, leader: usize, at: usize, fault: Fault) {
-        self.coverage.increment("admissions cut off");
+        self.coverage.increment("interrupted admissions");
         self.log_trace(|| format!("interrupting the admission of {}", server_id(at)));
         let others = (0..self.servers.len()).filter(|&other| other != leader && other != at);
         let others: Vec<usize> = others.collect();
@@ -369,7 +369,7 @@ impl World {
         }
         self.exchange_drives(at);
         self.fault_sequences.former = Some(self.servers[at].directory);
-        self.coverage.increment("former directories that were back");
+        self.coverage.increment("old disks restored");
         self.log_trace(|| format!("{} switches to its old disk", server_id(at)));
         self.start(at);
     }
@@ -398,7 +398,7 @@ impl World {
             let cuts: Vec<_> = others.map(|other| (from, other)).collect();
             cuts.iter().for_each(|&(from, to)| self.cut(from, to, true, false));
             self.log_trace(|| format!("blocking the vote request from {} to {to}", server_id(from)));
-            self.coverage.increment("votes asked of former directories");
+            self.coverage.increment("votes requested from old disks");
             self.fault_sequences.votes_cut = None;
             // A candidate requests a vote from every peer that connects, so force a reconnect.
             self.reset_link(from, except);
@@ -435,7 +435,7 @@ impl World {
             })
             .collect();
         let &(client, server_index) = self.fault_sequences.rng.pick(&candidates)?;
-        self.coverage.increment("bursts of commands cut in two");
+        self.coverage.increment("command bursts split");
         for _ in 0..self.fault_sequences.rng.between(4, 12) {
             self.burst_post(client);
         }
@@ -488,7 +488,7 @@ impl World {
         if !leaders.contains(&at) || leaders.len() < 2 {
             return;
         }
-        self.coverage.increment("leaders asked as they woke");
+        self.coverage.increment("requests to stale leaders");
         let name = format!("watcher{}", self.clients.len());
         let client = self.add_client_with_random_key(&name, &[at], true);
         let rooms: Vec<RoomId> = self.oracle.known_rooms.values().copied().collect();

@@ -129,7 +129,7 @@ impl World {
                 self.schedule_after(span, SimEvent::Heal(Healing::Start(at)));
             }
             Fault::PowerCutAll | Fault::KillAll => {
-                self.coverage.increment("ends of all servers at once");
+                self.coverage.increment("whole-cluster crashes");
                 for at in 0..self.servers.len() {
                     if fault == Fault::PowerCutAll {
                         self.power_cut(at)

@@ -55,7 +55,7 @@ impl World {
         let wait = if running { RESPONSE_TIMEOUT } else { PAUSE }.draw(&mut client.rng);
         let (next, posting) = (SimEvent::HttpRequest { client: at, generation: client.generation }, client.posting(at));
         self.schedule_after(wait, next);
-        self.coverage.increment("messages of callers");
+        self.coverage.increment("HTTP messages submitted");
         self.log_trace(|| format!("HTTP client {at} sends to {}: {}", server_id(server), posting.notice.text));
         let now = self.servers[server].clock.now(self.now).tick;
         if let Some(process) = &mut self.servers[server].process {
@@ -95,7 +95,7 @@ impl World {
     /// Handles a response to an HTTP client.
     pub fn on_http_response(&mut self, requester: ConnId, response: &Response) {
         let Some(at) = self.http_clients.iter().position(|client| client.pending == Some(requester)) else {
-            return self.coverage.increment("answers that came too late for callers");
+            return self.coverage.increment("late HTTP responses");
         };
         self.log_trace(|| format!("HTTP client {at} receives {response:?}"));
         let outcome = match response {
@@ -109,7 +109,7 @@ impl World {
                 let is_next = client.last.is_none_or(|last| last.0 == room && last.1 < position);
                 (client.pending, client.last) = (None, Some((room, position)));
                 client.number += 1;
-                self.coverage.increment("messages of callers acknowledged");
+                self.coverage.increment("HTTP messages acknowledged");
                 let result = self.oracle.acknowledged_by_key(&text, &outcome);
                 self.check(result);
                 if !is_next {
@@ -117,7 +117,7 @@ impl World {
                 }
             }
             Some(other) => self.fail(format!("HTTP client {at} received unexpected outcome {other:?}")),
-            None => self.coverage.increment("callers that were put off"),
+            None => self.coverage.increment("HTTP requests without an outcome"),
         }
         let client = &mut self.http_clients[at];
         client.generation += 1;

@@ -39,7 +39,7 @@ impl World {
             |at: &usize| self.servers[*at].node().is_some_and(|node| node.cluster().leader() == Some(server_id(*at)));
         let Some(at) = (0..self.servers.len()).find(leads) else { return };
         self.log_trace(|| format!("requesting a leadership transfer from {} to {to}", server_id(at)));
-        self.coverage.increment("hand-overs asked for");
+        self.coverage.increment("leadership transfers requested");
         self.last_transfer_at = Some(self.now);
         self.conn_count += 1;
         let conn = ConnId(self.conn_count);

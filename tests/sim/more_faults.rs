@@ -23,7 +23,7 @@ impl World {
     pub(super) fn inject_more(&mut self, fault: Fault, at: usize, client: usize, span: Span) {
         match fault {
             Fault::SkewedClock => {
-                self.coverage.increment("clocks at another rate");
+                self.coverage.increment("drifting clocks");
                 let rate = self.fault_rng().between(NOMINAL_RATE / 2, NOMINAL_RATE * 2);
                 let now = self.now;
                 self.servers[at].clock.set_rate(rate, now);
@@ -32,7 +32,7 @@ impl World {
             }
             Fault::OldDatagrams => self.replay_old_datagrams(),
             Fault::Jitter => {
-                self.coverage.increment("times of jitter");
+                self.coverage.increment("jitter periods");
                 self.net.jitter = self.fault_rng().between(2, 100);
                 self.schedule_after(span, SimEvent::Heal(Healing::Jitter));
             }
@@ -53,7 +53,7 @@ impl World {
                 self.schedule_after(span, SimEvent::Heal(Healing::Space(at)));
             }
             Fault::PowerAfterKill => {
-                self.coverage.increment("power cuts behind a kill");
+                self.coverage.increment("power cuts after a kill");
                 self.kill(at);
                 self.schedule_after(Span(span.0 / 2), SimEvent::Heal(Healing::Power(at)));
                 self.schedule_after(span, SimEvent::Heal(Healing::Start(at)));
@@ -103,7 +103,7 @@ impl World {
             if let Some((from, bytes)) = self.net.old.get(which).cloned()
                 && from != to
             {
-                self.coverage.increment("old datagrams sent again");
+                self.coverage.increment("old datagrams replayed");
                 self.schedule_after(after, SimEvent::Datagram { from, to, bytes });
             }
         }
@@ -125,7 +125,7 @@ impl World {
         for at in 0..self.servers.len() {
             if self.servers[at].corrupted && self.is_repaired(at) {
                 self.log_trace(|| format!("{} is fully repaired", server_id(at)));
-                self.coverage.increment("servers that were whole again");
+                self.coverage.increment("servers fully repaired");
                 self.servers[at].corrupted = false;
             }
         }

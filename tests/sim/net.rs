@@ -315,7 +315,7 @@ impl World {
                 let end = End { open: Some(epoch), last_received: self.now };
                 self.net.ends[pair] = end;
                 self.net.last_dial[pair].1 = self.plan.config.timing.heartbeat_interval;
-                self.coverage.increment("links made");
+                self.coverage.increment("links established");
                 let silence = self.plan.link_idle_timeout();
                 self.schedule_after(silence, SimEvent::IdleCheck { at, of: from, epoch });
                 // Some seeds simulate one server with an older protocol version.
@@ -397,7 +397,7 @@ impl World {
             self.schedule_at(over, SimEvent::IdleCheck { at, of, epoch });
             return;
         }
-        self.coverage.increment("links given up for their silence");
+        self.coverage.increment("links timed out");
         for input in self.close_end(at, of) {
             self.servers[at].inbox.push_back(Arrival::Input(input));
         }
@@ -450,7 +450,7 @@ impl World {
         let sender = sealed.sender;
         let fresh = self.net.seen.insert((at, sender.directory, sender.boot, sealed.sequence));
         if !fresh {
-            self.coverage.increment("datagrams repeated");
+            self.coverage.increment("datagrams duplicated");
             if !self.plan.replays {
                 return None;
             }

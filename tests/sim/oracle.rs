@@ -218,7 +218,7 @@ impl Oracle {
             }
             if self.in_flight_leader != Some(at) && self.leaders.last_key_value() == Some((&term, &at)) {
                 if self.in_flight_leader.is_some() && in_flight {
-                    coverage.increment("fail-overs with messages in flight");
+                    coverage.increment("failovers with messages in flight");
                 }
                 self.in_flight_leader = Some(at);
             }
@@ -308,7 +308,7 @@ impl Oracle {
             commands += 1;
         }
         if commands > 1 {
-            coverage.increment("entries of several messages");
+            coverage.increment("entries with several messages");
         }
         Ok(())
     }
@@ -369,13 +369,13 @@ impl Oracle {
             && let Some(session) = self.model.session(head.session)
         {
             if head.seq <= session.last {
-                coverage.increment("retries recognised");
+                coverage.increment("retries deduplicated");
             } else if head.seq > session.last.next() {
-                coverage.increment("gaps recognised");
+                coverage.increment("sequence gaps detected");
             }
         }
         if matches!(command, Command::Server(ServerCommand::Skip { .. })) {
-            coverage.increment("refused at admission");
+            coverage.increment("rejected at admission");
         }
     }
 

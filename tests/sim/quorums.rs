@@ -295,7 +295,7 @@ impl QuorumChecker {
             self.check_election(at, cluster)?;
             self.servers[at].led = term;
             if self.servers.iter().any(|view| view.has_holes) {
-                coverage.increment("elections beside a log with holes");
+                coverage.increment("elections while a log has holes");
             }
         }
         if cluster.role() == ReplicaRole::Leader && commit > self.committed {

@@ -158,8 +158,8 @@ fn simulate(world: &mut World) {
     let timeout = Span(CONVERGENCE_TIMEOUT.0 * slower.max(1) + CLIENT_GRACE.0);
     match world.await_convergence(timeout) {
         Ok(took) => {
-            world.coverage.record_max("longest way back in ms", took.as_ms());
-            world.coverage.add("ways back in ms", took.as_ms());
+            world.coverage.record_max("longest recovery in ms", took.as_ms());
+            world.coverage.add("total recovery time in ms", took.as_ms());
         }
         Err(text) => {
             return world.fail(format!("not converged {} ms after the last fault: {text}", timeout.as_ms()));
@@ -221,7 +221,7 @@ fn check_checkpoints_succeed(world: &mut World) -> Result<(), String> {
         let unmade = |at: usize| Some((at, world.servers[at].pending_checkpoint.clone()?.1));
         match (0..world.servers.len()).find_map(unmade) {
             None => return Ok(()),
-            Some((_, Some(_))) if !last => world.coverage.increment("damage found by a last checkpoint"),
+            Some((_, Some(_))) if !last => world.coverage.increment("corruption found by a final checkpoint"),
             Some((at, why)) => {
                 let why = why.unwrap_or_else(|| "timed out".to_owned());
                 return Err(format!("{} can no longer create a checkpoint: {why}", server_id(at)));

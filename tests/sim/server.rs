@@ -218,18 +218,18 @@ impl World {
             Err(error) => return self.fail(format!("{} cannot start: {error}", server_id(at))),
         };
         if opened.report.cut_bytes > 0 {
-            self.coverage.increment("torn ends cut off");
-            self.coverage.add("bytes cut off", opened.report.cut_bytes);
+            self.coverage.increment("torn writes truncated");
+            self.coverage.add("torn bytes truncated", opened.report.cut_bytes);
         }
-        self.coverage.record_max("most segments of a log", opened.report.segments as u64);
+        self.coverage.record_max("most segments in a log", opened.report.segments as u64);
         if opened.report.rewritten_bytes > 0 {
-            self.coverage.increment("ends written anew");
+            self.coverage.increment("log tails rewritten");
         }
         self.check_syncs(at, true, true);
         self.check_opened(at, &mut opened);
         let recovered = opened.recovered;
         if !recovered.holes.is_empty() {
-            self.coverage.add("holes found at a start", recovered.holes.len() as u64);
+            self.coverage.add("holes found at startup", recovered.holes.len() as u64);
         }
         let result = self.oracle.restarted(at, &recovered);
         self.check(result);
@@ -307,7 +307,7 @@ impl World {
 
     /// Quarantines the data directory and gives the server a new, empty one.
     pub fn quarantine(&mut self, at: usize, reason: &str) {
-        self.coverage.increment("directories set aside");
+        self.coverage.increment("directories quarantined");
         self.log_trace(|| format!("{} quarantines its data directory: {reason}", server_id(at)));
         self.oracle.forget_server(at);
         self.reset_durability_model(at);
@@ -321,7 +321,7 @@ impl World {
 
     /// Restarts the server with a new data directory after the node has declared its own untrustworthy.
     fn renounce(&mut self, at: usize, reason: &str) {
-        self.coverage.increment("directories renounced");
+        self.coverage.increment("directories declared untrustworthy");
         self.end_process(at, true);
         self.quarantine(at, reason);
         self.schedule_after(Span::from_ms(200), SimEvent::Start { server: at });
@@ -549,7 +549,7 @@ impl World {
                 self.answer_workload(conn, &response);
                 match &response {
                     Response::Redirect { .. } => self.coverage.increment("redirects"),
-                    Response::Resend { .. } => self.coverage.increment("resends asked for"),
+                    Response::Resend { .. } => self.coverage.increment("resends requested"),
                     _ => {}
                 }
                 if let Some(conn) = self.conns.get_mut(&conn.0) {
@@ -576,7 +576,15 @@ impl World {
                 self.log_trace(|| format!("{} logs ({:?}): {}", server_id(at), event.level, event.text));
                 // Errors are expected while a disk is corrupt, but servers must never disagree.
                 let any_corrupt = self.servers.iter().any(|server| server.corrupted);
-                let is_disagreement = event.text.contains("differ") || event.text.contains("also claims");
+                let is_disagreement = [
+                    "differs from ours",
+                    "our log differs",
+                    "different configuration",
+                    "different sets of servers",
+                    "also claims",
+                ]
+                .iter()
+                .any(|text| event.text.contains(text));
                 if event.level == LogLevel::Error && (is_disagreement || !any_corrupt) {
                     self.fail(format!("{} logged an error: {}", server_id(at), event.text));
                 }
@@ -590,7 +598,7 @@ impl World {
                 if let Some(process) = &mut self.servers[at].process {
                     let _ = process.log.flush();
                     let _ = process.log.close();
-                    self.coverage.increment("orderly stops");
+                    self.coverage.increment("clean shutdowns");
                     self.log_trace(|| format!("{} has stopped", server_id(at)));
                     self.end_process(at, true);
                 }

@@ -160,7 +160,7 @@ impl World {
                 next = Some((rest, DiskStep::Prewrite));
                 // The prewriter retries. If the segment is needed first, the writer waits or fails.
                 if failed {
-                    self.coverage.increment("segments that couldn't be made ahead");
+                    self.coverage.increment("failed segment preallocations");
                 }
                 // The maintenance worker checks free space at the same interval. The node gets the result on its next
                 // wakeup.
@@ -251,7 +251,7 @@ impl World {
         while let Some(kept) = process.maintenance.next_report() {
             match &kept {
                 MaintenanceReport::Made { id } => {
-                    self.coverage.increment("checkpoints made");
+                    self.coverage.increment("checkpoints created");
                     created.push(*id);
                     // A later checkpoint requested by the node also satisfies the request.
                     server.pending_checkpoint.take_if(|(requested, _)| *requested <= id.at.index);
@@ -270,7 +270,7 @@ impl World {
                     firsts.extend(gone.then_some(holdings.first));
                     server.first_kept = holdings.first;
                 }
-                MaintenanceReport::Damaged { .. } => self.coverage.increment("damage found by housekeeping"),
+                MaintenanceReport::Damaged { .. } => self.coverage.increment("corruption found by maintenance"),
                 _ => {}
             }
             reported = true;

@@ -219,7 +219,7 @@ impl World {
                     }
                     DecodeResult::Complete(Some(ClientMessage::Act(..)), _) if !accepts || full => {
                         held_back = true;
-                        self.coverage.increment("commands held back");
+                        self.coverage.increment("commands deferred");
                         break;
                     }
                     DecodeResult::Complete(Some(ClientMessage::Act(_, bytes)), consumed) => {
@@ -286,7 +286,7 @@ impl World {
                 conn.output.extend_from_slice(&slice[..take]);
                 let rest = process.node.consume_delivery(ConnId(id), take);
                 if !rest.is_empty() {
-                    self.coverage.increment("items cut in two");
+                    self.coverage.increment("events split across writes");
                 }
                 conn.output.extend_from_slice(rest);
             }

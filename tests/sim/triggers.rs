@@ -126,7 +126,7 @@ impl World {
             for server in &mut self.servers {
                 server.trigger.take_if(|trigger| matches!(trigger, Trigger::IsolateNewLeader(_)));
             }
-            self.coverage.increment("leaders cut off as they took office");
+            self.coverage.increment("new leaders isolated");
             // Long enough for the others to elect a new leader.
             self.isolate(at, Span(span.0 + 2_500_000));
             self.arm_trigger(at, Trigger::KillAfterOverwrite { synced: true });
@@ -167,7 +167,7 @@ impl World {
         match trigger {
             Trigger::IsolateNewLeader(_) => {}
             Trigger::KillAfterOverwrite { .. } => {
-                self.coverage.increment("leaders killed when they were overruled");
+                self.coverage.increment("leaders killed after a log overwrite");
                 self.kill(at);
                 self.schedule_after(soon, SimEvent::Heal(Healing::Start(at)));
             }
@@ -180,14 +180,14 @@ impl World {
                 self.servers[at].trigger = Some(Trigger::KillBeforeSync);
             }
             Trigger::KillBeforeSync => {
-                self.coverage.increment("power cuts behind a restart");
+                self.coverage.increment("power cuts after a restart");
                 self.kill(at);
                 self.schedule_after(soon, SimEvent::Heal(Healing::Start(at)));
                 self.schedule_after(later, SimEvent::PowerCut { server: at });
                 self.schedule_after(recovery, SimEvent::Heal(Healing::Start(at)));
             }
             Trigger::SyncFails => {
-                self.coverage.increment("power cuts behind a failed sync");
+                self.coverage.increment("power cuts after a failed sync");
                 self.servers[at].disk.disk.fail_syncs(1);
                 self.schedule_after(Span(2_000_000), SimEvent::PowerCut { server: at });
                 self.schedule_after(Span(2_000_000 + recovery.0), SimEvent::Heal(Healing::Start(at)));

@@ -79,7 +79,7 @@ impl World {
         let keyed = client.keyed.make_contiguous();
         let (room, text, key) = match client.rng.pick(keyed).cloned() {
             Some((_, room, text, key)) if client.rng.chance(50) => {
-                self.coverage.increment("messages sent again with their keys");
+                self.coverage.increment("messages resent with their keys");
                 (room, text, key)
             }
             _ => {

@@ -49,7 +49,7 @@ fn a_rate_limited_writer_is_delayed_and_loses_nothing() {
     let lines: Vec<String> = (0..1000).map(|n| n.to_string()).collect();
     cluster.syncnet(&["send", "ops"], &lines.join("\n")).code(0);
     assert_eq!(cluster.messages("server1", "ops").texts("text"), lines);
-    let waits = |log: &str| log.contains("writes more than messages_per_second");
+    let waits = |log: &str| log.contains("messages_per_second exceeded");
     assert!(waits(&cluster.log("server1")));
 }
 
@@ -85,7 +85,7 @@ fn a_banned_network_cannot_connect() {
     wait_until("the reader receives the first message", || reader.output().contains("one"));
     ban(&["add", &format!("{}/24", client_host.address), "--days", "1"]);
     let rejected = send("two").code(3);
-    assert!(rejected.stderr.contains("nobody may connect from your network"), "{rejected:?}");
+    assert!(rejected.stderr.contains("connections from your network are banned"), "{rejected:?}");
     ban(&["add", &client_host.address]);
     assert_eq!(ban(&["list", "--json"]).lines().len(), 2);
     ban(&["remove", &format!("{}/24", client_host.address)]);
@@ -139,7 +139,7 @@ fn a_secured_cluster_reveals_nothing_to_unauthenticated_clients() {
         assert_eq!(rejected.status.code(), Some(5), "{rejected:?}");
         outputs.push(rejected);
     }
-    for (tls, reason) in [("tls/ca.crt", "tells strangers nothing"), ("off", "TLS only")] {
+    for (tls, reason) in [("tls/ca.crt", "authentication required: run `syncnet login`"), ("off", "requires TLS")] {
         let server = cluster.address("server1");
         let args = ["status", "--json", "--tls", tls, "-s", &server];
         let rejected = run(command_on(&cluster, &client_host, "stranger", "syncnetctl", &args), "").code(3);

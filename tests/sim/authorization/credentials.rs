@@ -211,7 +211,7 @@ fn execute(
         }
         (_, Change::Rank { account, rank }) => {
             model.accounts.entry(*account).and_modify(|account| account.rank = *rank);
-            "ranks changed"
+            "account roles changed"
         }
         (_, Change::Suspend { account, is_suspended }) => {
             model.accounts.entry(*account).and_modify(|account| account.is_suspended = *is_suspended);
