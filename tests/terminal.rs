@@ -273,8 +273,8 @@ fn slash_commands_work() {
     ann.expect_text("topic: the pager is quiet");
     ann.enter("/rooms");
     let ops = ann.expect_text("* ops ");
-    assert!(ops.contains("2 here") && ops.ends_with("the pager is quiet"), "{ops}");
-    assert!(ann.expect_text("* Nowhere ").contains("1 here"), "{ann:?}");
+    assert!(ops.contains("2 online") && ops.ends_with("the pager is quiet"), "{ops}");
+    assert!(ann.expect_text("* Nowhere ").contains("1 online"), "{ann:?}");
     ann.enter("/who");
     let who = ann.expect_text("in ops: ");
     assert!(who.contains("ann") && who.contains("bob"), "{who}");
@@ -566,7 +566,7 @@ fn users_on_different_servers_share_a_private_room() {
     let posted = ["tail", "--json", "--after", "1", "--count", "1", "plans"];
     assert_eq!(read("ann", &posted).code(0).texts("text"), ["@bob the disk is empty again"]);
     let mut bob = start_chat(&cluster, "bob", &["-s", &cluster.address("server3"), "lobby"]);
-    bob.expect_text("unread: plans 1, 1 for you; use /since in a room to read them");
+    bob.expect_text("unread: plans 1, 1 mentioning you; use /since in a room to read them");
     bob.enter("/join plans");
     bob.expect_text("ann: @bob the disk is empty again");
     bob.type_text("/sear");

@@ -117,7 +117,7 @@ impl TestLog {
     }
 
     fn touch(&mut self, id: SessionId) {
-        let server = ServerId::new("valid server id").expect("an id");
+        let server = ServerId::new("server1").expect("valid server id");
         self.apply(&Command::Server(ServerCommand::Touch { server, sessions: vec![id] }));
     }
 

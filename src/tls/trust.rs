@@ -163,7 +163,7 @@ impl ServerCertVerifier for Verifier {
             None => "the server's key does not match the pinned key".to_string(),
         };
         let pin = presented_pin
-            .map_or_else(String::new, |pin| format!("; if this is the expected key, trust it with --tls {pin}"));
+            .map_or_else(String::new, |pin| format!("; if this is the expected key, use --tls {pin} to trust it"));
         Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(UntrustedServer(reason + &pin))))))
     }
 

@@ -398,7 +398,7 @@ fn a_name_that_also_resolves_to_loopback_binds_the_external_address() {
     let Some(mut command) = in_namespaces(&hosts, script, env!("CARGO_BIN_EXE_syncnetd")) else { return };
     command.current_dir(cluster.path(""));
     let server = spawn(command);
-    wait_until("the server listens", || server.output().contains("server1 listens"));
+    wait_until("the server listens", || server.output().contains("server1 listening"));
     assert!(server.output().contains("server1 listening on 10.0.0.1: "), "{}", server.output());
 }
 

@@ -367,7 +367,9 @@ fn a_server_out_of_descriptors_keeps_serving_clients_and_peers_and_recovers() {
     cluster.kill("server2");
     normal.post("normal");
     cluster.launch("server2");
-    wait_until("server2 has reconnected", || cluster.log("server1").matches("link to server2 at").count() >= 2);
+    wait_until("server2 has reconnected", || {
+        cluster.log("server1").matches("link to server2 established").count() >= 2
+    });
     normal.post("normal");
     drop(accepted);
     wait_until("new clients are accepted again", || connect_many(port, 1).0.len() == 1);

@@ -27,7 +27,9 @@ fn generate_certificate(cluster: &Cluster) -> RunOutput {
 fn tls_clients_survive_a_failover() {
     let mut cluster = cluster(false);
     let mut writer = cluster.spawn_syncnet(&["send", "--tls", "tls/ca.crt", "--json", "ops"]);
-    let mut reader = cluster.spawn_syncnet(&["tail", "--tls", "tls/ca.crt", "--wait", "--count", "40", "ops"]);
+    // The reader may connect after the first messages have been posted.
+    let mut reader =
+        cluster.spawn_syncnet(&["tail", "--tls", "tls/ca.crt", "--wait", "--after", "0", "--count", "40", "ops"]);
     for n in 0..20 {
         writer.write_stdin(&format!("{n}\n"));
     }

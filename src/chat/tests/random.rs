@@ -53,7 +53,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
         }),
         21 => Command::Server(ServerCommand::Skip { head, code: ErrorCode::BadText }),
         23 => Command::Server(ServerCommand::Touch {
-            server: ServerId::new("valid server id").expect("an id"),
+            server: ServerId::new("server1").expect("valid server id"),
             sessions: sessions.iter().copied().filter(|_| rng.chance(50)).collect(),
         }),
         24 if rng.chance(50) => {

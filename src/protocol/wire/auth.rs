@@ -129,7 +129,9 @@ mod tests {
 
     #[test]
     fn key_id_is_deterministic_and_depends_on_the_key() {
-        assert_eq!(key_id(&[0; 32]).0[..4], key_id(&[0; 32]).0[..4]);
+        // Key ids are stored in the log, so the derivation must never change. The expected value is the first half of
+        // `(printf 'syncnet key'; head -c 32 /dev/zero) | sha256sum`.
+        assert_eq!(hex::encode(key_id(&[0; 32]).0), "f3172174118cb5f814b0c8a26f8c5cff");
         assert_ne!(key_id(&[0; 32]).0, key_id(&[1; 32]).0);
     }
 }

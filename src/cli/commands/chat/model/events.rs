@@ -383,7 +383,7 @@ impl ChatModel {
             let (members, messages) = (info.members, info.seq);
             let unread = if info.unread.0 > 0 { format!("({} unread) ", format_unread(info)) } else { String::new() };
             let line = format!(
-                "{mark} {} {members:>4} users {messages:>7} messages  {unread}{topic}",
+                "{mark} {} {members:>4} online {messages:>7} messages  {unread}{topic}",
                 render::padded(&name, 20)
             );
             self.print(line.trim_end().to_string());
