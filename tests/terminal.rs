@@ -90,7 +90,7 @@ fn messages_update_in_place_and_the_timeline_shows_every_step() {
     bob.expect_text("chatter");
     bob.enter("/ack HOSTS");
     ann.expect_text("ci: 3 of 5 hosts  [taken by bob]");
-    bob.expect_text("* bob sees to \"3 of 5 hosts\"");
+    bob.expect_text("* bob took on \"3 of 5 hosts\"");
     deploy("5 of 5 hosts");
     bob.enter("/edit hello");
     ann.expect_text("bob: hello  [edited]");
@@ -126,7 +126,7 @@ fn a_direct_message_reaches_a_user_who_connects_later() {
     ann.enter("lunch?");
     ann.enter("/private plans");
     ann.enter("/invite bob");
-    ann.expect_text("made bob member");
+    ann.expect_text("set the role of bob to member");
     let mut bob = start_chat(&cluster, "bob", &["plans"]);
     assert!(bob.expect_text("ann: lunch?").starts_with("[ann & bob]"));
     bob.expect_text("you are in plans");
@@ -138,7 +138,7 @@ fn a_direct_message_reaches_a_user_who_connects_later() {
     bob.enter("/reply yes");
     ann.expect_text("bob: @ann \"lunch?\": yes");
     ann.enter("/rename schemes");
-    bob.expect_text("named the room schemes");
+    bob.expect_text("renamed the room to schemes");
     ann.enter("/remove bob");
     bob.expect_text("schemes was deleted or you no longer have access");
     assert_eq!(cluster.messages("server1", "ops").stdout, "");
@@ -183,7 +183,7 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     for line in ["/private plans", "/invite bob"] {
         ann.enter(line);
     }
-    ann.expect_text("made bob member");
+    ann.expect_text("set the role of bob to member");
     bob.enter("/join plans");
     bob.enter("/join ops");
     bob.wait_until("he is back", |bob| bob.count("you are in ops") == 2);
@@ -523,18 +523,18 @@ fn users_on_different_servers_share_a_private_room() {
     ann.enter("/private plans");
     ann.expect_text("you are in plans");
     ann.enter("/invite bob");
-    ann.expect_text("ann made bob member");
+    ann.expect_text("ann set the role of bob to member");
     bob.expect_text("you were invited to plans");
     bob.enter("/join plans");
     bob.expect_text("you are in plans");
     ann.enter("the disk of db1 is fullish");
     bob.expect_text("ann: the disk of db1 is fullish");
     bob.enter("/take");
-    ann.expect_text("bob sees to \"the disk of db1 is fullish\"");
+    ann.expect_text("bob took on \"the disk of db1 is fullish\"");
     ann.enter("/edit the disk of db1 is full");
     bob.expect_text("changed \"the disk of db1 is fullish\" to: the disk of db1 is full");
     bob.enter("/react +1");
-    ann.expect_text("bob +1 \"the disk of db1");
+    ann.expect_text("bob reacted with +1 to \"the disk of db1");
     // A non-member can neither join nor see the room.
     cy.enter("/join plans");
     cy.expect_text("room plans does not exist");
@@ -582,6 +582,6 @@ fn users_on_different_servers_share_a_private_room() {
     assert_eq!(read("bob", &tail).code(0).texts("text"), ["the disk of db1 is full"]);
     assert_eq!(search("bob").code(0).texts("text").len(), 1, "a deleted message isn't found");
     ann.enter("/remove bob");
-    ann.expect_text("ann took bob out of the room");
+    ann.expect_text("ann removed bob from the room");
     assert!(read("bob", &tail).code(1).stderr.contains("room plans does not exist"));
 }
