@@ -26,6 +26,9 @@ impl Tree {
         fs::create_dir_all(root.join("conf")).expect("a writable directory");
         for entry in fs::read_dir(package_dir().join("scripts")).expect("the scripts") {
             let from = entry.expect("a script").path();
+            if from.is_dir() {
+                continue;
+            }
             let name = from.file_name().expect("a file");
             fs::copy(&from, root.join("scripts").join(name)).expect("a writable directory");
         }
