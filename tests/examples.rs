@@ -13,6 +13,12 @@ fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     // Plain `cargo test` has built it already; `cargo test --test examples` has not.
     let mut build = Command::new(env!("CARGO"));
     build.current_dir(package_dir()).args(["build", "--locked", "--profile", "test", "--message-format", "json"]);
+    // Build scripts track the variables that Cargo sets for a test, so inheriting them would rebuild dependencies.
+    for (name, _) in std::env::vars_os() {
+        if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
+            build.env_remove(name);
+        }
+    }
     let built = build.args(["--example", name]).output().expect("cargo runs");
     assert!(built.status.success(), "{}", String::from_utf8_lossy(&built.stderr));
     let artifacts = serde_json::Deserializer::from_slice(&built.stdout).into_iter::<serde_json::Value>();

@@ -96,7 +96,7 @@ fn invalid_input_is_rejected_and_the_client_stays_usable() {
     let huge = "x".repeat(8 << 20);
     for (room, post, code) in [
         ("ops", Post::new(" "), "empty_text"),
-        ("ops", Post::new("bell \u{7}"), "bad_text"),
+        ("ops", Post::new("control \u{1}"), "bad_text"),
         ("ops", Post::new("x").priority(6), "bad_text"),
         ("ops", Post::new(&huge[..100_000]), "text_too_long"),
         ("ops", Post::new(&huge), "text_too_long"),
@@ -119,11 +119,11 @@ fn invalid_input_is_rejected_and_the_client_stays_usable() {
 #[test]
 fn an_outage_is_reported_and_the_client_recovers() {
     let mut cluster = single_server();
-    let nowhere = builder(&cluster, "server1").timeout(Duration::from_secs(2));
-    let mut client = nowhere.clone().connect().unwrap();
+    let impatient = builder(&cluster, "server1").timeout(Duration::from_secs(2));
+    let mut client = impatient.clone().connect().unwrap();
     client.create_room("ops").unwrap();
     cluster.kill("server1");
-    assert!(matches!(nowhere.connect(), Err(Error::Unreachable(_))));
+    assert!(matches!(impatient.connect(), Err(Error::Unreachable(_))));
     assert!(matches!(client.send("ops", "never stored"), Err(Error::Unreachable(_))));
 
     cluster.launch("server1");
@@ -132,6 +132,22 @@ fn an_outage_is_reported_and_the_client_recovers() {
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["stored"]);
     let unused = Client::builder().server(format!("127.0.0.1:{}", tcp_port())).key_file(cluster.path("key"));
     assert!(matches!(unused.timeout(Duration::ZERO).connect(), Err(Error::Unreachable(_))));
+}
+
+#[test]
+fn a_message_sent_without_a_quorum_is_stored_once_after_a_retry() {
+    let mut cluster = Cluster::start(Options::default());
+    let mut client = builder(&cluster, "server3").timeout(Duration::from_secs(3)).connect().unwrap();
+    support::wait_until("the room exists", || client.create_room("ops").is_ok());
+    cluster.kill("server1");
+    cluster.kill("server2");
+    let post = Post::new("disk full").idempotency_key("alert-1");
+    let result = client.send("ops", post.clone());
+    assert!(matches!(result, Err(Error::Unacknowledged | Error::NoQuorum)), "{result:?}");
+
+    cluster.launch("server1");
+    support::wait_until("the retry succeeds", || client.send("ops", post.clone()).is_ok());
+    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["disk full"]);
 }
 
 #[test]
@@ -150,8 +166,8 @@ fn a_closed_tls_cluster_requires_a_valid_token_and_a_trusted_certificate() {
     };
     with_password("syncnetctl", &["user", "add", "bot", "--config", "cluster.toml"]);
     with_password("syncnet", &["login", "bot"]);
-    let created = cluster.syncnet(&["token", "new", "ci", "--json"], "").code(0).json().remove(0);
-    let token = created["token"].as_str().expect("a token");
+    let created = cluster.syncnet(&["token", "new", "ci"], "").code(0);
+    let token = created.stdout.trim();
 
     let secure = builder(&cluster, "server1").name("bot").tls(cluster.path("tls/ca.crt").display().to_string());
     let untrusted = secure.clone().tls(format!("sha256:{}", "0".repeat(64))).timeout(Duration::MAX).connect();
