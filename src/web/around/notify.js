@@ -23,7 +23,7 @@ export function choice() {
     always.set("notifies", box.checked);
   };
   const box = make("input", { type: "checkbox", id: "notifies", checked: is_wanted(), onchange: change });
-  return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me about mentions, direct messages and unassigned alerts")), told];
+  return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me about mentions, direct messages and alerts that no one has taken")), told];
 }
 
 /** Something was said where the user doesn't look. @param {Room} room @param {Item} item @param {string} me @param {boolean} is_mention @param {() => void} open */

@@ -37,7 +37,7 @@ export function greet(chat, address, fault, tracks) {
     wrong.textContent = (await chat.come(wanted, password.value, code.value.trim())) ?? "";
   };
   const [title, why] = invited ? ["You’re invited", "Choose a username. Others will see it and use it to mention you."]
-    : is_open_to_all ? ["Choose a username", "Others will see it and use it to mention you."] : ["Welcome back", "Log in to continue."];
+    : is_open_to_all ? ["Choose a username", "Others will see it and use it to mention you."] : ["Log in", "This cluster requires an account."];
   const field = (/** @type {string} */ label, /** @type {string} */ small, /** @type {HTMLElement} */ of, /** @type {string} */ below) =>
     make("p", { class: "field-of" }, make("label", { for: of.id }, label), make("span", { class: "small" }, small), of, below && make("span", { class: "small" }, below));
   const invitation = field("Invitation code", "", code, "");
