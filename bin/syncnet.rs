@@ -24,7 +24,7 @@ use syncnet::tls::trust::TlsConnector;
 
 /// The room to join if none is given.
 const LOBBY: &str = "lobby";
-/// Default timeout for non-interactive commands, such as the wait for an acknowledgment in `send`.
+/// Default timeout for non-interactive commands. For example, `send` waits this long for an acknowledgment.
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() -> ExitCode {
@@ -105,7 +105,7 @@ fn run(args: Args) -> u8 {
     }
 }
 
-/// What every subcommand needs to connect and to print.
+/// The connection and output settings shared by all subcommands.
 struct Context {
     options: Options,
     trust: TlsConnector,
@@ -160,7 +160,8 @@ fn run_account(context: Context, command: AccountCommand, source: &KeySource) ->
 fn run_chat(context: Context, room: Option<String>, environment: Environment) -> u8 {
     let room = room.unwrap_or_else(|| LOBBY.to_string());
     let (json, timeout) = (context.common.json, context.timeout(None));
-    // With `--json` and redirected output, a program reads the result, even if a user is typing.
+    // `--json` with redirected output means that a program is reading it, so skip the interactive UI even if stdin is a
+    // terminal.
     if terminal::is_interactive() && (context.is_terminal || !json) {
         let history = environment.state_home.map(|home| home.join("syncnet/history"));
         return terminal::run(context.options, context.trust, room, context.style, history);
@@ -220,7 +221,8 @@ fn options(args: &Args, environment: &Environment) -> Result<(Options, TlsConnec
     };
     if let Some(warning) = warning {
         if matches!(args.command, Command::Send { id: Some(_), .. }) {
-            // The next run would use a different key and post everything again.
+            // Without a stored key, the next run would count as a different client and its messages would not be
+            // deduplicated.
             return Err(format!("{warning}; --id requires a persistent key: set SYNCNET_KEY_FILE to a writable path"));
         }
         if matches!(args.command, Command::Own(_)) {

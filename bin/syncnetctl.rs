@@ -92,7 +92,8 @@ fn main() -> ExitCode {
 }
 
 /// Resolves the servers, credentials and TLS trust. Uses the cluster configuration if it and its secret are readable,
-/// otherwise the client settings. The operator key must never be sent to the servers of another cluster.
+/// and falls back to the client settings otherwise. The configuration is ignored if the target servers belong to a
+/// different cluster, because the operator key must never be sent to them.
 fn operator_options(
     settings: &Settings,
     trust: TlsConnector,
@@ -124,7 +125,7 @@ fn operator_options(
             ));
         }
     };
-    // With access to the servers' own certificate, no CA is needed.
+    // If the configuration names the servers' certificate, pin its key so that no CA is needed.
     let certificate =
         config.as_ref().and_then(|config| config.tls.files.as_ref()).filter(|_| settings.tls == TlsMode::Off);
     let trust = match certificate {
@@ -191,7 +192,7 @@ fn open_data_dir(directory: &Path) -> Result<OfflineDirectory<ReadOnlyDisk>, Exi
         Ok((offline, false)) => Ok(offline),
         Ok((offline, true)) => {
             eprintln_quietly(&format!(
-                "syncnetctl: {}: a syncnetd is using this data directory; concurrent writes may appear torn \
+                "syncnetctl: {}: syncnetd is using this data directory; concurrent writes may appear torn \
                      or corrupt",
                 directory.display()
             ));
@@ -282,8 +283,8 @@ fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: Se
     }
 }
 
-/// Prints to stderr the failures that the table cannot show: all of them if no server responded, otherwise those of
-/// addresses outside the cluster.
+/// Prints to stderr the query failures that the status table cannot show. If no server responded, prints all failures.
+/// Otherwise, prints only the failures for addresses that are not cluster members.
 fn report_failures(survey: &Survey) {
     for (address, error) in &survey.failures {
         let has_row = survey.rows.iter().any(|row| row.address == *address);
@@ -297,7 +298,7 @@ fn report_failures(survey: &Survey) {
             "syncnetctl: authentication required: run `syncnet login`, or use sudo to read the cluster \
                  configuration"
         } else {
-            "syncnetctl: no server is reachable; specify others with -s HOST:PORT"
+            "syncnetctl: no server is reachable; specify a different server with -s HOST:PORT"
         });
     }
 }
@@ -334,7 +335,8 @@ fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: 
             // A closed pipe is a normal way to stop.
             return exit_code(Err(code), 0);
         }
-        // If the cluster never changes, nothing is written and the closed pipe would go unnoticed.
+        // Check for a closed pipe explicitly. While the cluster is unchanged, nothing is written, so no write would
+        // fail.
         if stdout_is_closed() {
             return ExitCode::SUCCESS;
         }

@@ -1,4 +1,5 @@
-//! `syncnetd`, a server of a SyncNet cluster. This file handles arguments, wiring and exit codes.
+//! The `syncnetd` binary, which runs one server of a SyncNet cluster. This file handles arguments, startup and exit
+//! codes.
 
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -109,7 +110,7 @@ fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Lo
             ExitReason::Stopped => break,
             ExitReason::Renounced(reason) => quarantine_reason = Some(reason),
         }
-        // Secrets and tokens that were revoked by a reload must not come back with this restart.
+        // Reload secrets and tokens before restarting. The copies in `config` may have been revoked since startup.
         match config::load(path) {
             Ok(current) => (config.secrets, config.http.tokens) = (current.secrets, current.http.tokens),
             Err(error) => {

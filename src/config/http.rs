@@ -15,7 +15,7 @@ use crate::model::AuthMode;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct HttpTrust {
-    /// `None`: any proxy on the server's own machine.
+    /// The address ranges of trusted proxies. `None` trusts any proxy on the server's own machine.
     pub(crate) proxies: Option<Vec<IpNet>>,
     /// Whether a loopback request without forwarding headers comes from a local user.
     pub(crate) loopback: bool,
@@ -74,12 +74,14 @@ fn proxy_range(raw: &Spanned<String>) -> Result<IpNet, Invalid> {
     Err((raw.span(), format!("trusted_proxies: {text:?} {problem}")))
 }
 
-/// Warns if the operator key is public although the configuration restricts access or expects remote clients.
+/// Returns a warning if the cluster has no secret but is configured to restrict access or to serve remote clients.
+/// Without a secret, anyone can derive the operator key.
 pub(super) fn missing_secret_warning(config: &Config) -> Option<String> {
     let is_local_and_open = config.chat.auth == AuthMode::Open && config.http == HttpConfig::default();
     (config.secrets.is_empty() && !is_local_and_open).then(|| {
-        "the cluster has no secret, so any local user can administer it, and so can the clients of a tunnel or of a \
-         proxy that does not set X-Forwarded-For: set secret_file in [cluster]"
+        "the cluster has no secret, so any local user can administer it; this includes remote clients that \
+         connect through a tunnel, or through a proxy that does not set X-Forwarded-For; set secret_file in \
+         [cluster]"
             .to_string()
     })
 }

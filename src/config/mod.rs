@@ -32,8 +32,8 @@ pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     pub name: String,
-    /// Two servers can connect if they share one of these. Empty only if all servers are on one machine. Holds two
-    /// secrets during rotation.
+    /// The cluster secrets: normally one, or two during rotation. Two servers can connect if they have a secret in
+    /// common. May be empty only if all servers are on one machine.
     pub secrets: Vec<Secret>,
     pub election: Election,
     pub leader: LeaderMode,
@@ -61,7 +61,7 @@ impl std::fmt::Debug for Secret {
     }
 }
 
-/// How the server that becomes a candidate first is chosen.
+/// How the cluster chooses which server becomes a candidate first in an election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Election {
     /// The eligible server with the highest ring position.
@@ -70,7 +70,7 @@ pub enum Election {
     Lcr,
 }
 
-/// Whether leadership returns to the highest ring position.
+/// Whether leadership moves back to the server with the highest ring position when that server is available.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum LeaderMode {
     /// The leader transfers leadership to a server with a higher ring position once that server has caught up.
@@ -92,10 +92,10 @@ pub enum Routing {
 pub struct Timing {
     /// The interval between heartbeats.
     pub heartbeat_interval: Span,
-    /// A server is suspected after being silent for this long.
+    /// A server is suspected of having failed if nothing is received from it for this long.
     pub failure_timeout: Span,
-    /// A leader steps down after this long without responses from a majority. A candidate waits one such timeout for
-    /// each higher-priority candidate.
+    /// A leader steps down after this long without responses from a majority. Before becoming a candidate, a server
+    /// waits this long for each server that has a higher priority.
     pub election_timeout: Span,
     /// The timeout for establishing a peer link.
     pub connect_timeout: Span,
@@ -110,7 +110,7 @@ impl Timing {
         let short = timeouts.into_iter().filter(|&(_, span)| span < recommended);
         let warning = |(name, span)| {
             format!(
-                "{name} = \"{}\" is less than three heartbeats, so one lost and one late heartbeat look \
+                "{name} = \"{}\" is less than three heartbeats, so a lost heartbeat plus a late one would look \
                      like a server failure; \"{}\" or more is safer",
                 format_duration(span),
                 format_duration(recommended)
@@ -125,7 +125,7 @@ pub struct LogConfig {
     pub segment_size: u64,
     /// The number of commands between checkpoints.
     pub checkpoint_every: u64,
-    /// Replicas compare digests of their state at every multiple of this log index. Always `limits::DIGEST_INTERVAL`,
+    /// The number of log entries between comparisons of the replicas' state digests. Always `limits::DIGEST_INTERVAL`,
     /// except in tests.
     pub digest_every: u64,
     pub retention: Retention,
@@ -135,9 +135,9 @@ pub struct LogConfig {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Retention {
     Forever,
-    /// Entries younger than this.
+    /// Keep entries that are younger than this.
     Age(Span),
-    /// The newest entries, up to this many bytes.
+    /// Keep the newest entries, up to this many bytes.
     Size(u64),
 }
 
@@ -149,14 +149,15 @@ pub struct ChatConfig {
     pub read_without_quorum: Option<Span>,
     /// The maximum message size in bytes.
     pub message_size_max: usize,
-    /// The average write rate allowed per network. 0 means unlimited.
+    /// The average number of messages per second allowed from each client network. 0 means unlimited.
     pub messages_per_second: u32,
-    /// How long an inactive session is kept, in log age.
+    /// How long an inactive session is kept, measured on the log's monotonic clock.
     pub session_expiry: Span,
-    /// How long an inactive session keeps its name, in log age. Always `limits::NAME_RELEASE`, except in tests.
+    /// How long an inactive session keeps its user name reserved, measured on the log's monotonic clock. Always
+    /// `limits::NAME_RELEASE`, except in tests.
     pub name_release: Span,
-    /// How often a server reports its live sessions: `limits::TOUCH_INTERVAL`, or less than half of a shorter
-    /// `name_release`.
+    /// How often a server reports its active sessions. Always `limits::TOUCH_INTERVAL`, except in tests, where it must
+    /// be less than half of `name_release`.
     pub touch_interval: Span,
 }
 
@@ -175,7 +176,7 @@ pub struct HttpConfig {
 pub struct ServerConfig {
     pub id: ServerId,
     pub ring: RingPosition,
-    /// The address or name that others connect to.
+    /// The IP address or host name that clients and other servers connect to.
     pub host: String,
     /// The address to bind. `None` means the address of `host`.
     pub listen: Option<String>,
@@ -210,8 +211,8 @@ impl Config {
     }
 }
 
-/// Returns a server's priority as leader of a group, where higher is preferred. It takes the group so that groups can
-/// prefer different servers in the future.
+/// Returns a server's priority in leader elections. Higher values are preferred. The group parameter is unused for now;
+/// it exists so that different groups can prefer different servers in the future.
 #[must_use]
 pub fn rank(_group: GroupId, ring: RingPosition) -> u64 {
     u64::from(ring.0)
@@ -282,7 +283,8 @@ pub const LOCAL_CONFIG: &str = "conf/cluster.toml";
 /// The configuration path of an installed server.
 pub const SYSTEM_CONFIG: &str = "/etc/syncnet/cluster.toml";
 
-/// Returns the given path, or else the local configuration if it exists, or else the system configuration.
+/// Returns the configuration path: `given` if set, otherwise [`LOCAL_CONFIG`] if that file exists, otherwise
+/// [`SYSTEM_CONFIG`].
 #[must_use]
 pub fn find_config(given: Option<&Path>) -> PathBuf {
     match given {
@@ -304,7 +306,7 @@ pub fn data_dir(config: &Path, given: Option<&Path>, id: ServerId) -> PathBuf {
     root.join(id.as_str())
 }
 
-/// Returns this server's id: the given one, or else that of the server whose id or host matches this machine's name,
+/// Returns this server's id. If `given` is `None`, looks for a server whose id or host matches the host name `machine`,
 /// with or without its domain.
 ///
 /// # Errors

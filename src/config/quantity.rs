@@ -43,7 +43,7 @@ pub fn size(text: &str) -> Result<u64, String> {
     quantity(text, &SIZE_UNITS).ok_or_else(|| format!("{text:?} is not {SIZE_FORMAT}"))
 }
 
-/// Formats a duration in the largest unit that divides it. The inverse of [`duration`].
+/// Formats a duration in the largest unit that represents it exactly. The inverse of [`duration`].
 pub fn format_duration(span: Span) -> String {
     let ms = span.as_ms();
     let (unit, factor) = DURATION_UNITS
@@ -55,7 +55,7 @@ pub fn format_duration(span: Span) -> String {
     format!("{}{unit}", ms / factor)
 }
 
-/// Formats a size in the largest binary unit that divides it. The inverse of [`size`].
+/// Formats a size in the largest binary unit that represents it exactly. The inverse of [`size`].
 pub fn format_size(bytes: u64) -> String {
     let (unit, factor) = SIZE_UNITS
         .into_iter()

@@ -208,7 +208,7 @@ impl Validator<'_> {
                 at,
                 format!(
                     "heartbeat_interval = \"{}\" must be at least {min}: shorter intervals add load without \
-                         useful gains in failure detection",
+                         noticeably improving failure detection",
                     format_duration(heartbeat_interval)
                 ),
             );
@@ -220,7 +220,7 @@ impl Validator<'_> {
             }
             let (formatted, heartbeat, minimum) =
                 (format_duration(span), format_duration(heartbeat_interval), format_duration(minimum));
-            // If only the heartbeat interval was set, report that line.
+            // If the timeout has its default value, point to the line that sets the heartbeat interval instead.
             let at = at.or_else(|| raw.heartbeat_interval.as_ref().map(Spanned::span));
             self.error(
                 at,
@@ -290,7 +290,7 @@ impl Validator<'_> {
         }
         let (checkpoint_every, at) = or_default(raw.checkpoint_every.as_ref(), |n: &u64| *n, 100_000);
         if checkpoint_every == 0 {
-            return self.error(at, "checkpoint_every = 0 must be at least 1, for example 100000".to_string());
+            return self.error(at, "checkpoint_every must be at least 1 (the default is 100000)".to_string());
         }
         let retention = match &raw.retention {
             None => Retention::Forever,
@@ -306,7 +306,8 @@ impl Validator<'_> {
             return Ok(Retention::Forever);
         }
         if let Ok(size) = quantity::size(text) {
-            // Retention removes whole segments and never the newest, so a smaller limit would retain almost nothing.
+            // Retention deletes whole segments and always keeps the newest one, so a smaller limit could leave almost
+            // nothing.
             let minimum = segment_size.saturating_mul(limits::RETENTION_SEGMENTS_MIN);
             if size < minimum {
                 let minimum = format_size(minimum);
@@ -382,8 +383,8 @@ impl Validator<'_> {
             return self.error(
                 raw.last().map(Spanned::span),
                 format!(
-                    "{n} servers are configured, but the maximum is {max}: more servers make every message wait \
-                     for more disks"
+                    "{n} servers are configured, but the maximum is {max}, because each additional server \
+                     slows down writes"
                 ),
             );
         }
@@ -417,7 +418,7 @@ impl Validator<'_> {
             return self.error(
                 Some(raw.host.span()),
                 format!(
-                    "host = {host:?} must be the address or name that others connect to, such as \
+                    "host = {host:?} must be the address or name used to reach this server, such as \
                          \"10.0.0.5\"; use listen to bind a different address"
                 ),
             );
@@ -448,7 +449,7 @@ impl Validator<'_> {
         let all = tcp.clone().chain([("heartbeat_port", server.heartbeat_port)]);
         if let Some((name, _)) = all.into_iter().find(|(_, port)| *port == 0) {
             let text =
-                format!("{id}: {name} = 0 must be between 1 and 65535, because others need a fixed port to connect to");
+                format!("{id}: {name} must be between 1 and 65535; 0 (automatic port selection) is not supported");
             return self.error(Some(at.clone()), text);
         }
         while let Some((name, port)) = tcp.next() {
@@ -499,7 +500,8 @@ pub(crate) fn decode_utf8(bytes: Vec<u8>, file: &Path) -> Result<String, ConfigE
     })
 }
 
-/// Converts a `toml` error, replacing Rust type names and suggesting the closest match for a misspelled word.
+/// Converts a `toml` error to a [`ConfigError`]. Replaces Rust type names with plain descriptions, and suggests the
+/// closest match for a misspelled key or value.
 pub(crate) fn toml_error(text: &str, file: &Path, error: &toml::de::Error) -> ConfigError {
     let mut message = error.message().trim().replace('\n', " ");
     for (type_name, description) in [
@@ -559,8 +561,8 @@ fn is_host(text: &str) -> bool {
     text.parse::<IpAddr>().is_ok() || is_name(text)
 }
 
-/// Returns the expected word closest to the unknown one in a message such as "unknown field `a`, expected one of `b`,
-/// `c`", if any is close enough.
+/// Suggests a correction for a misspelled key or value. Given a message such as "unknown field `a`, expected one of
+/// `b`, `c`", returns the expected word that is closest to the unknown word, if it is close enough.
 fn closest_match(message: &str) -> Option<&str> {
     if !message.starts_with("unknown ") {
         return None;

@@ -12,11 +12,11 @@ use crate::limits;
 pub const SECRET_HINT: &str =
     "create one with: (umask 077; head -c 32 /dev/urandom | base64 > cluster.secret), and copy it to every server";
 
-/// The corresponding hint for the token file.
+/// The hint appended to errors about a missing or unusable token file.
 pub const TOKEN_HINT: &str = "add one with: (umask 077; head -c 24 /dev/urandom | base64 >> http.tokens), \
      and copy the file to every server";
 
-/// Reads and decodes a secret file. `hint` is the hint shown if the file is missing or unusable.
+/// Reads and decodes a secret file. `hint` is appended to the error if the file is missing or unusable.
 pub fn load<T>(path: &Path, hint: &str, decode: impl Fn(&str) -> Result<T, String>) -> Result<T, ConfigError> {
     let loaded = read(path, hint).and_then(|text| decode(&text));
     loaded.map_err(|text| ConfigError { file: path.to_path_buf(), line: None, text })
@@ -46,7 +46,7 @@ fn read(path: &Path, hint: &str) -> Result<String, String> {
     file.by_ref()
         .take(limits::SECRET_FILE_BYTES_MAX)
         .read_to_string(&mut text)
-        .map_err(|_| format!("the secret file is not valid text; {hint}"))?;
+        .map_err(|_| format!("the secret file is not valid UTF-8; {hint}"))?;
     Ok(text)
 }
 
@@ -59,8 +59,8 @@ fn quoted(path: &Path) -> String {
     format!("'{}'", path.replace('\'', "'\\''"))
 }
 
-/// Precedes the second secret during rotation. A line break cannot be the separator, because `base64` wraps long
-/// secrets. No secret contains a colon.
+/// The marker that precedes the second secret during rotation. A line break cannot be the separator, because `base64`
+/// wraps long secrets. The marker is unambiguous because neither hex nor base64 contains a colon.
 const NEXT_MARKER: &str = "next:";
 
 /// Parses the cluster secret and, during rotation, the next one.

@@ -88,8 +88,8 @@ impl Default for TlsConfig {
 }
 
 impl TlsConfig {
-    /// Returns a warning if a server is reachable from other machines without TLS, so that remote clients are either
-    /// unencrypted or locked out.
+    /// Returns a warning if a server is reachable from other machines but TLS is not configured. In that case, remote
+    /// clients either connect unencrypted or cannot connect at all.
     #[must_use]
     pub fn warning(&self, servers: &[ServerConfig]) -> Option<String> {
         let address = |server: &ServerConfig| server.listen.clone().unwrap_or_else(|| server.host.clone());
@@ -98,7 +98,7 @@ impl TlsConfig {
             return None;
         }
         let text = match self.plain {
-            PlainFrom::Anywhere => "client traffic can be read in transit",
+            PlainFrom::Anywhere => "client traffic is not encrypted",
             PlainFrom::Loopback => "remote clients cannot connect unless plain = \"anywhere\"",
         };
         Some(format!(

@@ -1,6 +1,6 @@
-//! A FIFO byte buffer. It grows only with bytes actually received, never by a length that a peer announced. It frees
-//! its memory when drained, because most connections are idle most of the time. A frequently used buffer retains a
-//! small allocation, since reallocating in every loop iteration would cost more than the I/O itself.
+//! A FIFO byte buffer. It grows only as bytes arrive and never preallocates based on a length that a peer announced. It
+//! frees its memory when drained, because most connections are idle most of the time. A frequently used buffer retains
+//! a small allocation, since reallocating in every loop iteration would cost more than the I/O itself.
 
 /// Default capacity that an empty buffer may retain.
 const RETAINED_BYTES: u32 = 4096;
@@ -67,7 +67,7 @@ impl Buffer {
     /// Returns the underlying vector for appending. The caller must not modify its existing contents.
     pub fn append_target(&mut self) -> &mut Vec<u8> {
         let Memory { bytes, start } = &mut **self.memory.get_or_insert_default();
-        // Compacting is linear in the remaining bytes, so do it only once at least as many have been consumed.
+        // Compacting copies all unconsumed bytes. To amortize that cost, wait until half of the buffer is consumed.
         if *start > 0 && *start >= bytes.len() - *start {
             bytes.drain(..*start);
             *start = 0;

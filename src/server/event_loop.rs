@@ -1,6 +1,8 @@
-//! The event loop. The order within an iteration is part of the server's guarantees: evidence that peers are alive is
-//! read before any is suspected, peers are served before clients, and all of the node's effects are collected before
-//! anything is sent.
+//! The event loop. The server's correctness depends on the order of steps within an iteration:
+//!
+//! - Heartbeats and peer messages are read before the failure detector runs.
+//! - Peers are served before clients.
+//! - All of the node's effects are collected before anything is sent.
 
 use std::io::ErrorKind;
 use std::net::IpAddr;
@@ -38,7 +40,7 @@ use crate::storage::log::data_directory::DataDir;
 use crate::types::{AppendId, ConnId, LogLevel, Now, Origin, ServerId, Tick, Usage};
 use crate::util::machine;
 
-/// The native client listener. Connection tokens start after these fixed ones.
+/// The poll token of the native client listener. Connections get tokens above [`LAST_FIXED_TOKEN`].
 pub const CLIENT_LISTENER: Token = Token(0);
 /// The peer listener.
 pub const PEER_LISTENER: Token = Token(1);
@@ -55,8 +57,8 @@ pub const LAST_FIXED_TOKEN: Token = Token(15);
 
 /// Size of the shared read buffer.
 const SCRATCH_BYTES: usize = 256 * 1024;
-/// Maximum number of drain-and-send rounds per iteration. Sending can produce new effects, such as a log read or a
-/// disconnect. Any that remain are handled in the next iteration, which then does not block.
+/// Maximum number of rounds of applying effects and sending output per iteration. Sending can produce new effects, such
+/// as a log read or a disconnect. Leftover effects are handled in the next iteration, whose poll does not block.
 const SETTLE_ROUNDS: usize = 4;
 /// How long to wait for the worker threads at shutdown.
 const WORKER_STOP_TIMEOUT: Duration = Duration::from_millis(700);
@@ -68,7 +70,7 @@ enum ShutdownStage {
     Running,
     /// The node is transferring leadership.
     TransferringLeadership,
-    /// The node has stopped. Appends up to this one are being persisted and pending output is being sent.
+    /// The node has stopped. The server is persisting appends up to the given id and sending pending output.
     Flushing(AppendId),
     /// Like `Flushing`, but no longer waiting for blocked clients.
     FlushingUnblocked(AppendId),
@@ -112,12 +114,12 @@ pub struct Server {
     pub(super) scratch: Vec<u8>,
     pub(super) loop_stats: LoopStats,
     stage: ShutdownStage,
-    /// The mode that HTTP connections were last given.
+    /// The authentication mode that was last applied to the HTTP connections.
     http_auth: AuthMode,
     warnings: WarningLimiter,
     /// Whether storage results may be left over for the next iteration.
     has_storage_results: bool,
-    /// Why the data directory can no longer be trusted, once that is known.
+    /// The reason why the data directory must be quarantined. `None` unless the node has reported one.
     quarantine_reason: Option<String>,
 }
 
@@ -307,7 +309,8 @@ impl Server {
         wake.is_some_and(|wake| self.now.tick.since(wake) > limits::LATE_WAKE)
     }
 
-    /// Reads what peers sent while this process was stalled, before any of them is suspected.
+    /// Reads the heartbeats and messages that arrived while this process was stalled, so that healthy peers are not
+    /// suspected of having failed.
     fn catch_up(&mut self, events: &mut Events) -> Result<(), ServerError> {
         for _ in 0..limits::CATCH_UP_ROUNDS {
             self.poll_events(events, Some(Duration::ZERO))?;
@@ -389,7 +392,7 @@ impl Server {
         }
     }
 
-    /// Passes a change of the effective `auth` on to the HTTP connections.
+    /// Reconfigures the HTTP connections if the node's effective authentication mode has changed.
     fn sync_http_auth(&mut self) {
         if self.http_auth != self.node.auth() {
             self.reconfigure_http();
@@ -402,7 +405,8 @@ impl Server {
     }
 
     fn collect_worker_results(&mut self) -> Result<(), ServerError> {
-        // Bound the read results: clients that are catching up can produce them endlessly and would starve the others.
+        // Limit the number of read results per iteration. Otherwise, clients that are catching up on history could
+        // produce an endless stream of them and starve all other clients.
         let mut reads = 0;
         while reads < limits::LOG_RESPONSES_MAX
             && let Some(result) = self.disk.next_result(self.now.tick)
@@ -484,7 +488,7 @@ impl Server {
         }
     }
 
-    /// Carries out the node's effects and sends output until both are idle, for at most [`SETTLE_ROUNDS`] rounds.
+    /// Applies the node's effects and sends output until no work is left, for at most [`SETTLE_ROUNDS`] rounds.
     fn settle(&mut self) -> Result<(), ServerError> {
         let mut budget = SendBudget::default();
         for _ in 0..SETTLE_ROUNDS {
@@ -506,7 +510,8 @@ impl Server {
         Ok(())
     }
 
-    /// Handles the clients' local requests and the proxy sessions' output. Returns whether the proxy sessions had any.
+    /// Handles the clients' [`LocalRequest`]s and then runs the proxy sessions. Returns whether any proxy session
+    /// produced output.
     fn run_local_requests(&mut self) -> bool {
         let now = self.now.tick;
         for (requester, local_request) in std::mem::take(&mut self.clients.errands) {
@@ -601,7 +606,8 @@ impl Server {
             }
             Effect::Stopped => {
                 log::debug!("node stopped; flushing pending output");
-                // Wait only for the appends so far: the other servers keep running, so new ones keep arriving.
+                // Wait only for the appends requested so far. The other servers are still running, so new appends keep
+                // arriving.
                 self.stage = ShutdownStage::Flushing(self.disk.last_sync_requested());
                 self.timers.set(TimerKey::AbandonClients, self.now.tick.after(limits::STOP_DRAIN_TIMEOUT));
             }
@@ -664,7 +670,8 @@ impl Server {
     }
 }
 
-/// Returns the origin of a client. A connection from the server's own address is local even if it is not loopback.
+/// Returns the [`Origin`] (the rate-limit key) of a client. A connection from the server's own IP address counts as
+/// local, even if that is not a loopback address.
 fn origin(stream: &TcpStream, from: IpAddr) -> Origin {
     match stream.local_addr() {
         Ok(own) if own.ip().to_canonical() == from.to_canonical() => Origin(0),

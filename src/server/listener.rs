@@ -1,6 +1,6 @@
-//! Listening sockets and connection limits. Accepting has a budget per iteration. When file descriptors run out, a
-//! listener pauses and is resumed by a timer, because edge-triggered polling does not report the pending connection
-//! again.
+//! Listening sockets and connection limits. Only a limited number of connections is accepted per event loop iteration.
+//! When file descriptors run out, the listener pauses. A timer resumes it, because edge-triggered polling does not
+//! report the pending connection again.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
@@ -80,9 +80,10 @@ impl Listener {
                     return Accepted::None;
                 }
                 Err(error) if out_of_descriptors(&error) => return Accepted::Exhausted(error),
-                // A denial by a security module leaves the connection in the backlog and would repeat forever.
+                // Give up eventually. If a security module such as SELinux denies the accept, the connection stays in
+                // the backlog and the same error repeats forever.
                 Err(error) if failures == limits::ACCEPTS_PER_ITERATION => return Accepted::Exhausted(error),
-                // The connection or its network failed before it was accepted. Others may be queued behind it.
+                // This connection failed before it could be accepted. More connections may be queued behind it.
                 Err(_) => failures += 1,
             }
         }
@@ -169,7 +170,7 @@ fn prefixes(address: IpAddr) -> impl Iterator<Item = (IpPrefix, usize)> {
     [(address, limits::CONNECTIONS_PER_ADDRESS_MAX)].into_iter().chain(network)
 }
 
-/// Raises the open file limit as far as needed and permitted, and returns how many clients it allows.
+/// Raises the open file limit as far as is needed and permitted. Returns the resulting maximum number of clients.
 #[must_use]
 pub fn connections_max() -> usize {
     let wanted = (limits::CONNECTIONS_MAX + limits::DESCRIPTORS_RESERVED) as u64;
@@ -221,7 +222,7 @@ mod tests {
         let poll = mio::Poll::new().unwrap();
         let listener = Listener::bind((Ipv4Addr::LOCALHOST, 0).into(), poll.registry(), Token(0)).unwrap();
         let address = listener.address().unwrap();
-        // Nothing is accepted meanwhile. If the backlog were full, the kernel would retry until the timeout.
+        // The test never accepts these connections. If the backlog overflowed, `connect_timeout` would time out.
         let connect = |_| std::net::TcpStream::connect_timeout(&address, std::time::Duration::from_secs(5));
         let connected: Result<Vec<_>, _> = (0..200).map(connect).collect();
         assert!(connected.is_ok(), "{connected:?}");

@@ -1,5 +1,5 @@
-//! Statistics on the duration of event loop iterations. No socket is polled during an iteration, so the longest one
-//! bounds the delay that the loop adds to any request.
+//! Statistics on the duration of event loop iterations. Sockets are not polled during an iteration, so the longest
+//! iteration is an upper bound on the delay that the loop adds to a request.
 
 use hdrhistogram::Histogram;
 
@@ -53,7 +53,8 @@ impl LoopStats {
     pub fn p999_and_max(&self) -> (u64, u64) {
         let mut all = self.current.clone();
         if all.add(&self.previous).is_err() {
-            // Cannot happen, since the bounds are equal. The current window alone would still be valid.
+            // This cannot fail, since both histograms have the same bounds. If it did, the result would cover only the
+            // current window.
         }
         (all.value_at_quantile(0.999), all.max())
     }

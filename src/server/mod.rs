@@ -105,7 +105,7 @@ pub enum TimerKey {
     Hello(ConnId),
     /// Deadline for a closing client connection to drain.
     Linger(ConnId),
-    /// Deadline for a peer to complete its handshake or read its rejection.
+    /// Deadline for a peer to complete the handshake or, if it was rejected, to read the rejection.
     Shake(ConnId),
     /// Check whether a peer link has been idle for too long.
     Silence(ConnId),

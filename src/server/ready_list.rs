@@ -1,5 +1,6 @@
-//! The ready list. Readiness is edge-triggered, so a connection that exhausts its budget before its socket is drained
-//! gets no new event and must be remembered. The next poll does not block while the list is non-empty.
+//! A queue of connections that still have work to do. Readiness is edge-triggered, so if a connection exhausts its
+//! budget before its socket is drained, the poll will not report it again. This list remembers such connections. The
+//! next poll does not block while the list is non-empty.
 
 use std::collections::VecDeque;
 
@@ -33,7 +34,8 @@ impl ReadyList {
         self.queue.iter().copied()
     }
 
-    /// Returns the queue length. An iteration pops only this many, so requeued connections wait for the next one.
+    /// Returns the queue length. Callers pop at most this many connections per event loop iteration, so a requeued
+    /// connection waits until the next iteration.
     #[must_use]
     pub fn len(&self) -> usize {
         self.queue.len()

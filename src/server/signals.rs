@@ -1,6 +1,6 @@
-//! Delivers signals as event loop readiness. SIGTERM and SIGINT request a graceful shutdown, and a second one an
-//! immediate exit. SIGHUP reopens the log file and reloads the certificate and secrets. The Rust runtime already
-//! ignores SIGPIPE.
+//! Delivers signals to the event loop as readiness events. SIGTERM or SIGINT starts a graceful shutdown, and a second
+//! such signal makes the server exit immediately. SIGHUP reopens the log file and reloads the certificate and secrets.
+//! The Rust runtime already ignores SIGPIPE.
 
 use std::io;
 

@@ -61,18 +61,19 @@ impl Server {
         let poll = Poll::new().map_err(system_error("cannot create poll instance"))?;
         let registry = poll.registry();
         let waker = Arc::new(Waker::new(registry, WAKER).map_err(system_error("cannot create event loop waker"))?);
-        // Install the handlers before any slow step, so that no stop signal is missed, and before spawning threads,
-        // so that they inherit no earlier signal settings.
+        // Install the signal handlers first. This must precede any slow step, so that no stop signal is missed. It must
+        // also precede spawning threads, which would otherwise inherit the old signal settings.
         let mut signals =
             Signals::register(registry, SIGNALS).map_err(system_error("cannot install signal handlers"))?;
         let clients_max = connections_max();
 
-        // Do the slow steps before binding, because connections would not be served yet.
+        // Do the slow steps before binding. Otherwise clients could connect and would wait without being served.
         let hosts = ResolvedHosts::lookup(&config, me);
         hosts.check_reachable(own)?;
         let certificates = Certificates::load(&config.tls)?;
 
-        // Bind before opening the data: a second process with the same ports must not touch the directory.
+        // Bind before opening the data directory. If this server is already running, binding fails and the second
+        // process exits without touching the data.
         let listen = listen_address(own)?;
         let listeners = bind_listeners(own, listen, registry)?;
         let datagrams = open_heartbeat_socket(&config, &route(&config, own, listen, &hosts), registry)?;
@@ -127,14 +128,15 @@ impl Server {
 fn notifier(waker: &Arc<Waker>) -> impl Fn() + Send + Sync + use<> {
     let waker = Arc::clone(waker);
     move || {
-        // This fails only if the counter is full, in which case the loop is already awake.
+        // Waking fails only if the waker's event counter is full, in which case the loop is already awake.
         let _ = waker.wake();
     }
 }
 
 fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Registry) -> Result<Listeners, ServerError> {
     let client = bind(listen, own.client_port, "client_port", registry, CLIENT_LISTENER)?;
-    // The first release ignored this port, so a configuration in which it is unavailable must keep working.
+    // Failing to bind the HTTP port is not fatal. The first release ignored `http_port`, so existing configurations may
+    // name a port that is unavailable.
     let http = own.http_port.and_then(|port| {
         let door = bind(listen, port, "http_port", registry, HTTP_LISTENER);
         door.map_err(|error| log::warn!("HTTP is disabled: {error}")).ok()
@@ -200,7 +202,7 @@ fn open_data_when_space_allows(
             Err(ServerError::Full(what)) => {
                 // Wait instead of exiting, since a restart would fail in the same way.
                 if !std::mem::replace(&mut is_told, true) {
-                    log::error!("{what}: startup is waiting for free disk space");
+                    log::error!("{what}: waiting for free disk space before starting");
                 }
             }
             opened => return opened.map(Some),
@@ -219,7 +221,8 @@ fn proxy_sessions(seed: u64) -> Result<ProxyPool, ServerError> {
     Ok(ProxyPool::new(secret, seed))
 }
 
-/// Opens the data directory and its contents. Untrustworthy data is quarantined if other servers can replace it.
+/// Opens the data directory and its contents. If the data cannot be trusted and the cluster has other servers to
+/// recover from, the data is quarantined and the server starts with an empty directory.
 fn open_data(
     config: &Config,
     me: ServerId,
@@ -276,8 +279,8 @@ fn open_data(
     }
 }
 
-/// Opens the log and its related files. Retries once before reporting corruption that would discard a lot of data, in
-/// case the disk was unavailable for longer than a read waits.
+/// Opens the log and its related files. If this finds corruption that would cause a lot of data to be discarded, it
+/// tries once more, because a temporary disk outage can look like corruption.
 fn open_log(dir: &DataDir, options: &LogOptions, is_alone: bool) -> Result<OpenedData<RealDisk>, OpenError> {
     let open = || OpenedData::open(dir.disk(), dir.directory, options.clone());
     let first = open();
@@ -292,7 +295,8 @@ fn open_log(dir: &DataDir, options: &LogOptions, is_alone: bool) -> Result<Opene
     open()
 }
 
-/// Classifies corruption that cannot be repaired. A read error may be transient, so a restart is worth trying then.
+/// Converts unrepairable corruption to a [`ServerError`]. If the file has read errors, the problem may be transient, so
+/// it is reported as a disk failure, for which a restart may help.
 fn corruption_error(disk: &RealDisk, file: &str, text: String) -> ServerError {
     if has_unreadable(disk, file) { ServerError::Failed(text) } else { ServerError::Damaged(text) }
 }
@@ -314,7 +318,7 @@ impl ResolvedHosts {
                 Ok(addresses) => hosts.known.push((id, addresses.iter().map(SocketAddr::ip).collect())),
                 Err(error) => {
                     let host = config.server(id).map_or("", |server| &server.host);
-                    log::warn!("cannot resolve host \"{host}\" of {id} yet: {error}");
+                    log::warn!("cannot resolve host \"{host}\" of {id}: {error}; will retry");
                 }
             }
         }
@@ -327,7 +331,8 @@ impl ResolvedHosts {
         ips.any(|ip| !ip.is_loopback())
     }
 
-    /// Checks that the other servers can reach this one. Many systems resolve their own name to 127.0.1.1.
+    /// Checks that the other servers can reach this server. A common pitfall is that many systems resolve their own
+    /// host name to 127.0.1.1.
     fn check_reachable(&self, own: &ServerConfig) -> Result<(), ServerError> {
         match self.own.first() {
             Some(first)
@@ -369,7 +374,7 @@ impl ResolvedHosts {
     }
 }
 
-/// Checks that this machine can run server `me`, beyond what the configuration file alone shows.
+/// Checks that server `me` can run on this machine. This catches problems that validating the file alone cannot.
 ///
 /// # Errors
 /// Returns [`ServerError::Misconfigured`] if the other servers could not reach it.
@@ -381,7 +386,7 @@ pub fn check(config: &Config, me: ServerId) -> Result<(), ServerError> {
 /// Returns the address on which a server binds its ports.
 fn listen_address(own: &ServerConfig) -> Result<SocketAddr, ServerError> {
     let host = own.listen.as_deref().unwrap_or(&own.host);
-    // After a power failure the DNS server may come up later than this machine, so a restart is worth trying.
+    // Report this as a retryable error: after a power failure, the DNS server may come up later than this machine.
     let addresses = resolve(host, 0).map_err(|error| {
         ServerError::Taken(format!("{}: cannot resolve listen address \"{host}\": {error}", own.id))
     })?;
@@ -473,7 +478,7 @@ fn open_error(disk: &RealDisk, data: &Path, error: &OpenError) -> ServerError {
 }
 
 fn log_recovery(report: &crate::storage::log::recovery::RecoveryReport) {
-    // Earlier segments are covered by the checkpoint and the index files.
+    // Only the end of the log is verified at startup. Earlier segments are covered by the checkpoint and index files.
     log::info!("the log has {} segments; verified the last {} records", report.segments, report.records);
     if let Some((file, offset)) = &report.cut_at {
         log::info!("truncated a torn write of {} bytes at {file} offset {offset}", report.cut_bytes);

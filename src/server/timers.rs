@@ -1,5 +1,6 @@
-//! The event loop's timer table. The node has its own deadline. Each key has at most one timer, and setting it again
-//! reschedules it. All operations are O(log n), so 20,000 connections waiting for their hello cost nothing while idle.
+//! The event loop's timers. The node's deadline is tracked separately. Each key has at most one timer, and setting a
+//! key again reschedules its timer. All operations are O(log n), so even 20,000 pending connection timeouts add no work
+//! while the server is idle.
 
 use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;

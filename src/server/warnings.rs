@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::limits;
 use crate::types::Tick;
 
-/// Maximum number of distinct warnings tracked. Further ones in the same interval share one counter.
+/// Maximum number of distinct warnings tracked. Any additional warnings are suppressed and counted together.
 const DISTINCT_MAX: usize = 64;
 
 /// Tracks when each warning was last logged and how often it has occurred since.

@@ -1,4 +1,4 @@
-//! A server's certificate and private key: loads them, checks that they match, and builds the TLS server configuration.
+//! Loads a server's certificate and private key, checks that they match, and builds the TLS server configuration.
 
 use std::fmt;
 use std::path::Path;
@@ -62,7 +62,7 @@ impl TlsIdentity {
         let builder = builder.map_err(|cause| error(cause.to_string()))?;
         let resolver = Arc::new(SingleCertAndKey::from(certified));
         let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
-        // Used only if the client offers ALPN, which native clients do not.
+        // This applies only to clients that offer ALPN. Native clients do not.
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
         // Disable resumption: a handshake takes under a millisecond, and tickets would add memory to every idle
         // connection.
@@ -110,16 +110,16 @@ impl fmt::Display for ValidityProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ValidityProblem::Expired(day) => {
-                write!(f, "the certificate expired on {day} and clients reject it: renew it")
+                write!(f, "the certificate expired on {day} and clients will reject it until it is renewed")
             }
             ValidityProblem::Early(day) => {
                 write!(
                     f,
-                    "the certificate is not valid until {day} and clients reject it: check this machine's \
+                    "the certificate is not valid until {day} and clients will reject it; check this machine's \
                          clock"
                 )
             }
-            ValidityProblem::Soon(day) => write!(f, "the certificate expires on {day}: renew it"),
+            ValidityProblem::Soon(day) => write!(f, "the certificate expires on {day}; renew it before then"),
         }
     }
 }

@@ -1,5 +1,6 @@
-//! Creates a private certificate authority (CA) and the certificate that all servers of a cluster share, for networks
-//! without a public CA. The names come from the configuration. Running it again renews the certificate.
+//! Creates a private certificate authority (CA) and a server certificate, for networks without a public CA. All servers
+//! of a cluster share the certificate, and its host names are taken from the cluster configuration. Calling [`issue`]
+//! again renews the certificate.
 
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{self, ErrorKind, Write};
@@ -24,7 +25,7 @@ released_paths!(tls::issue);
 const BACKDATE: Duration = Duration::hours(24);
 /// The longest validity that browsers accept for a server certificate, regardless of the issuer.
 const SERVER_VALIDITY: Duration = Duration::days(825);
-/// Long, because replacing the CA means updating every client.
+/// The validity period of the CA. It is long because replacing the CA means updating every client.
 const AUTHORITY_VALIDITY: Duration = Duration::days(20 * 365);
 
 /// File names within the output directory.
@@ -37,7 +38,7 @@ pub const SERVER_KEY: &str = "server.key";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IssuedCertificate {
     pub folder: PathBuf,
-    /// The files that were written. The others already existed.
+    /// The names of the files that were written. Existing files that were reused are not listed.
     pub files: Vec<&'static str>,
     /// The host names and addresses that the server certificate covers.
     pub names: Vec<String>,
@@ -64,8 +65,9 @@ impl IssuedCertificate {
                 "On every server, put server.crt and server.key next to cluster.toml and add:\n\n\
              \x20 [tls]\n  certificate_file = \"server.crt\"\n  key_file = \"server.key\"\n\n\
              On every client, install ca.crt and use --tls ca.crt, SYNCNET_TLS=ca.crt, or tls = \"ca.crt\" in client.toml.\n\
-             Without the file, a client can pin the server key instead: --tls {pin}\n\n\
-             Keep ca.key off the servers: anyone who has it can impersonate one. To renew, rerun this command with ca.key in place.\n"
+             Alternatively, a client can pin the server key: --tls {pin}\n\n\
+             Keep ca.key off the servers: anyone who has it can impersonate a server. \
+             To renew, rerun this command with ca.key in place.\n"
             )
     }
 
@@ -186,13 +188,13 @@ fn authority(
 fn serial() -> Result<SerialNumber, String> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| format!("cannot generate random bytes: {error}"))?;
-    // Make it positive and nonzero.
+    // Make the serial number positive and nonzero.
     bytes[0] = bytes[0] & 0x7F | 0x40;
     Ok(SerialNumber::from_slice(&bytes))
 }
 
 fn new_key(dir: &Path, name: &'static str, files: &mut Vec<&'static str>) -> Result<KeyPair, String> {
-    // The server signs with this key for every connection. The default, P-384, is forty times slower.
+    // Use P-256, because the server signs with this key for every connection. The default, P-384, is 40 times slower.
     let key =
         KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| format!("cannot generate a key: {error}"))?;
     write(dir, name, &key.serialize_pem(), 0o600, files)?;

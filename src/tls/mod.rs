@@ -1,8 +1,9 @@
 //! TLS 1.3 between clients and servers, based on `rustls`. No other module uses `rustls` connections directly. Depends
 //! only on the configuration and basic utilities.
 //!
-//! [`stream`] wraps a socket on either side. [`identity`] loads the server's certificate, parsed by `pem`. [`trust`]
-//! verifies it on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates certificates.
+//! [`stream`] wraps a client or server socket. [`identity`] loads the server's certificate, using `pem` to parse it.
+//! [`trust`] verifies the certificate on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates
+//! certificates.
 
 mod error;
 pub mod identity;
@@ -19,12 +20,12 @@ use std::sync::Arc;
 
 use rustls::crypto::{CryptoProvider, ring};
 
-/// Returns the crypto provider. `ring` needs only a C compiler to build. `rustls` deprecates it because it has no
-/// post-quantum key exchange. To switch providers, change the feature in `Cargo.toml` and this function.
+/// Returns the crypto provider. We use `ring` because it needs only a C compiler to build, although `rustls` deprecates
+/// it for lacking post-quantum key exchange. To switch providers, change the feature in `Cargo.toml` and this function.
 #[allow(deprecated)]
 fn provider() -> Arc<CryptoProvider> {
-    // The default prefers P-384, which costs each side 2 ms per connection. Every client supports one of these groups,
-    // and none can force the server to use a slower one.
+    // The default list prefers P-384, which costs each side 2 ms per connection. Offer only two fast groups, so that a
+    // client cannot force the server to use a slower one. Every client supports at least one of the two.
     let kx_groups = vec![ring::kx_group::X25519, ring::kx_group::SECP256R1];
     Arc::new(CryptoProvider { kx_groups, ..ring::default_provider() })
 }

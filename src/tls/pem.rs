@@ -1,5 +1,5 @@
 //! Lenient PEM parsing for certificates and private keys. Accepts a byte-order mark, any line endings and text around
-//! the blocks. Errors say what the file contains instead, because the two files are easily swapped.
+//! the blocks. The certificate and key files are easy to mix up, so errors describe what the file actually contains.
 
 use std::fs::File;
 use std::io::{self, Read};

@@ -1,7 +1,7 @@
-//! A plaintext or TLS connection with the interface of its socket, which may be blocking or non-blocking.
+//! A plaintext or TLS stream that behaves like the underlying socket, which may be blocking or non-blocking.
 //!
-//! The TLS layer may accept bytes that the socket cannot take yet. It accepts no more until those are sent, so at most
-//! one record is buffered. After its last write, the caller must call `flush` until nothing is buffered.
+//! A write may succeed even though the socket cannot take the data yet. Further writes block until that data is sent,
+//! so at most one TLS record is buffered. After the last write, the caller must call `flush` until nothing is buffered.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::sync::Arc;
@@ -65,8 +65,8 @@ impl<S> MaybeTlsStream<S> {
 }
 
 impl<S: Read + Write> MaybeTlsStream<S> {
-    /// Processes bytes that the caller has already read from the socket. They must be only the start of a handshake,
-    /// because there is no buffer for application data.
+    /// Processes bytes that the caller has already read from the socket. `bytes` must contain only the start of a
+    /// handshake, because this method has nowhere to put application data.
     ///
     /// # Errors
     /// Fails if the bytes are not valid TLS.
@@ -83,7 +83,8 @@ impl<S: Read + Write> MaybeTlsStream<S> {
     pub fn finish(&mut self) {
         if let Some(tls) = &mut self.tls {
             tls.send_close_notify();
-            // The socket has just accepted all earlier output. If it has failed since, the alert does not matter.
+            // All earlier output has already been written. If the socket has failed since then, the alert is not
+            // needed.
             let _ = write_pending(tls, &mut self.socket);
         }
     }
@@ -97,7 +98,7 @@ impl<S: Read + Write> Read for MaybeTlsStream<S> {
         if let Some(read) = decrypted(tls, out) {
             return read;
         }
-        // The peer may be waiting for the buffered output. A socket error shows up in the read below.
+        // Flush first, since the peer may be waiting for our buffered output. The read below reports any socket error.
         let _ = write_pending(tls, &mut self.socket);
         tls.read_tls(&mut self.socket)?;
         advance(tls, &mut self.socket)?;
@@ -111,10 +112,11 @@ impl<S: Read + Write> Write for MaybeTlsStream<S> {
         let Some(tls) = &mut self.tls else { return self.socket.write(bytes) };
         write_pending(tls, &mut self.socket)?;
         match tls.writer().write(bytes)? {
-            // Happens only if the buffer fills during the handshake, when callers send very little.
+            // This happens only if the buffer fills up during the handshake, which is rare because callers send very
+            // little at that stage.
             0 if !bytes.is_empty() => Err(ErrorKind::WouldBlock.into()),
             accepted => {
-                // The bytes are accepted either way. The next call reports any socket error.
+                // The TLS layer has accepted the bytes even if this write fails. The next call reports the error.
                 let _ = write_pending(tls, &mut self.socket);
                 Ok(accepted)
             }
@@ -138,7 +140,8 @@ fn bounded(mut tls: Connection) -> Box<Connection> {
 fn decrypted(tls: &mut Connection, out: &mut [u8]) -> Option<io::Result<usize>> {
     match tls.reader().read(out) {
         Err(error) if error.kind() == ErrorKind::WouldBlock => None,
-        // Closed without `close_notify`. This is safe because frames and requests are self-delimiting.
+        // The peer closed without `close_notify`. Treating this as a normal EOF is safe: frames and requests are
+        // self-delimiting, so a truncated one is never mistaken for a complete one.
         Err(error) if error.kind() == ErrorKind::UnexpectedEof => Some(Ok(0)),
         read => Some(read),
     }

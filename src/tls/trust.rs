@@ -45,14 +45,12 @@ impl TlsMode {
         match text {
             "off" => Ok(TlsMode::Off),
             "system" => Ok(TlsMode::System),
-            "" => {
-                Err("the value is empty; expected system, the FILE of a CA certificate, sha256:HEX or off".to_string())
-            }
+            "" => Err("the value is empty; expected system, off, sha256:HEX or a CA certificate file".to_string()),
             text => Pin::parse(text).map_or_else(|| Ok(TlsMode::Authorities(text.into())), |pin| pin.map(TlsMode::Key)),
         }
     }
 
-    /// Pins the key of a server certificate file, for callers that can read it.
+    /// Returns a mode that pins the key of the given server certificate. For callers with access to the server's files.
     ///
     /// # Errors
     /// Fails if the certificate cannot be read or parsed.
@@ -97,7 +95,7 @@ impl TlsConnector {
         Ok(TlsConnector(Some(Arc::new(config))))
     }
 
-    /// Wraps a socket connected to `address` (`host:port`), in TLS if it is enabled.
+    /// Wraps a socket that is connected to `address` (`host:port`). Starts a TLS session if TLS is enabled.
     ///
     /// # Errors
     /// Fails if the host is not a valid TLS server name.
@@ -219,7 +217,7 @@ fn describe_rejection(error: &Error, name: &ServerName<'_>) -> String {
         Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) => {
             let names: Vec<String> = presented.iter().map(|name| strip_name_type(name)).collect();
             format!(
-                "the server's certificate is not valid for {name}, only for {}; connect to one of these",
+                "the server's certificate is not valid for {name}, only for {}; connect using one of those names",
                 names.join(", ")
             )
         }

@@ -1,16 +1,17 @@
-//! Work limits: a quota per client, which shrinks under memory pressure, and overall budgets per loop iteration.
+//! Limits on client work. Each client has a quota, which shrinks under memory pressure. In addition, all clients share
+//! a read budget and a send budget in each event loop iteration.
 
 use crate::limits;
 
 /// The limits for a single client.
 pub struct ClientQuota {
-    /// Bytes of queued responses above which the client is no longer read.
+    /// The server stops reading from the client while more than this many bytes of responses are queued for it.
     pub output: usize,
-    /// Commands submitted but not yet applied.
+    /// Maximum number of commands that have been submitted but not yet applied.
     pub commands: usize,
-    /// Frames per iteration.
+    /// Maximum number of frames processed per event loop iteration.
     pub frames: usize,
-    /// Requests other than commands per iteration.
+    /// Maximum number of queries (requests other than commands) processed per event loop iteration.
     pub queries: usize,
 }
 
@@ -36,7 +37,7 @@ impl ClientQuota {
     }
 }
 
-/// What may still be sent to all clients in this iteration.
+/// The remaining budget for sending in this event loop iteration, shared by all clients.
 #[derive(Clone, Copy, Debug)]
 pub struct SendBudget {
     pub bytes: usize,
@@ -52,7 +53,7 @@ impl Default for SendBudget {
     }
 }
 
-/// What may still be read from all clients in this iteration.
+/// The remaining budget for reading in this event loop iteration, shared by all clients.
 pub struct ReadBudget {
     pub frames: usize,
     pub queries: usize,

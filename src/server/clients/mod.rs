@@ -1,6 +1,8 @@
-//! Client connections: admission up to a limit, round-robin reads with a budget per connection, and sending. The server
-//! stops reading from a client that does not consume its responses or whose commands the node cannot accept yet, so the
-//! kernel's socket buffers apply backpressure.
+//! Manages client connections: accepts them up to a limit, reads from them round-robin with a budget per connection,
+//! and sends their output.
+//!
+//! The server stops reading from a client if the client does not read its responses, or if the node cannot accept its
+//! commands yet. The kernel's socket buffers then fill up and apply backpressure.
 
 mod budget;
 pub mod connection;
@@ -39,12 +41,14 @@ use rate_limit::ClientRateLimiter;
 
 released_paths!(server::clients);
 
-/// TCP keepalive: probes an idle client after one minute and drops it two minutes later.
+/// TCP keepalive settings. Probing starts after one idle minute. A client that does not respond is dropped two minutes
+/// later.
 const KEEPALIVE: TcpKeepalive =
     TcpKeepalive::new().with_time(Duration::from_secs(60)).with_interval(Duration::from_secs(20)).with_retries(6);
 
-/// `TCP_USER_TIMEOUT` for native clients. Without it, a client that vanished from a busy room would hold its name for
-/// about 15 minutes. A client that was merely suspended reconnects and resumes where it left off.
+/// `TCP_USER_TIMEOUT` for native clients. Keepalive probes are not sent while data is unacknowledged, so without this
+/// timeout, a client that went offline in a busy room would keep its name reserved for about 15 minutes. A client that
+/// was only suspended reconnects and resumes where it left off.
 const UNACKED_DATA_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Sets the options of a client socket. Failures are ignored, since the client can be served without them.
@@ -52,7 +56,7 @@ fn set_options(socket: &SockRef, is_native: bool) {
     let _ = socket.set_tcp_user_timeout(is_native.then_some(UNACKED_DATA_TIMEOUT));
     // Frames are written whole, so Nagle's algorithm would only delay them.
     let _ = socket.set_tcp_nodelay(true);
-    // Frees the slot of a client whose machine is gone. A slow reader still acknowledges the probes.
+    // Keepalive detects clients whose machine has gone offline. Slow readers are safe: their kernel answers the probes.
     let _ = socket.set_tcp_keepalive(&KEEPALIVE);
     let _ = socket.set_send_buffer_size(limits::CLIENT_SOCKET_BYTES);
     let _ = socket.set_recv_buffer_size(limits::CLIENT_SOCKET_BYTES);
@@ -77,7 +81,7 @@ pub struct Clients {
     output: usize,
     /// Total bytes received from all clients and not yet consumed.
     input: usize,
-    /// `input` must exceed this before the next scan for stalled connections.
+    /// The next scan for stalled connections runs only once `input` exceeds this many bytes.
     next_scan_at: usize,
     warnings: WarningLimiter,
     /// Pending requests that the server handles itself instead of passing them to the node.
@@ -128,7 +132,8 @@ impl Clients {
     /// Returns whether input is pending, in which case the next poll must not block.
     #[must_use]
     pub fn has_unread(&self, node: &Node) -> bool {
-        // Readiness is edge-triggered: there is no new event for commands that arrived before the node had room.
+        // Readiness is edge-triggered, so the poll will not report held commands again. Check here whether the node can
+        // accept them now.
         let max = ClientQuota::for_backlog(self.output).commands;
         let has_room = |id| node.accepts_commands(id, max);
         !self.unread.is_empty() || !self.deferred.is_empty() || self.held.iter().any(has_room)
@@ -161,7 +166,7 @@ impl Clients {
             log::debug!("rejected client {address}: {text}");
             let mut frame = Vec::new();
             conversation.write_response(&Response::Fatal { text }, &mut frame);
-            // One attempt is enough: a new socket has buffer space for a short message.
+            // A single write is enough, because a new socket always has buffer space for a short message.
             let _ = std::io::Write::write(&mut stream, &frame);
             return;
         }
@@ -212,7 +217,8 @@ impl Clients {
             self.unread.push(id);
         }
         let mut budget = ReadBudget::default();
-        // Connections skipped in the last iteration go first. Those requeued during this one wait for the next.
+        // Connections skipped in the previous iteration go first. Connections that are requeued below wait until the
+        // next iteration.
         let (waiting, unread) = (self.deferred.len(), self.unread.len());
         for n in 0..waiting + unread {
             let list = if n < waiting { &mut self.deferred } else { &mut self.unread };
@@ -329,11 +335,13 @@ impl Clients {
         }
     }
 
-    /// Frees input buffers by disconnecting the older half (by bytes) of the stalled clients: those that have sent a
-    /// large partial message or do not read their responses. A legitimate sender finishes quickly or reconnects. Does
-    /// nothing if stalled clients hold only a small share, as when most input is waiting for room in the log.
+    /// Frees input memory by disconnecting stalled clients, oldest first, until half of the bytes they hold are freed.
+    ///
+    /// A client is stalled if it has a lot of buffered input and either has not finished its message or does not read
+    /// its responses. A legitimate sender either finishes quickly or reconnects. Does nothing if stalled clients hold
+    /// only a small share of the input, for example when most input is waiting for space in the log.
     fn evict_stalled(&mut self, context: &mut LoopContext<'_>) {
-        // Require more input before the next scan, to amortize the cost of visiting every connection.
+        // A scan visits every connection. To amortize that cost, wait for the input to grow before scanning again.
         self.next_scan_at = self.input + limits::CLIENTS_INPUT_BYTES_MAX / 16;
         let is_stalled = |conn: &Connection<_>| {
             let pending = conn.input.pending();
@@ -354,7 +362,8 @@ impl Clients {
                 break;
             }
             freed += conn_bytes;
-            let text = "too many clients have incomplete messages pending; reconnect and resend the message".to_owned();
+            let text = "the server's input buffers are full of incomplete messages; reconnect and resend the message"
+                .to_owned();
             self.close_with_error(id, text, context);
         }
         let text = "input buffers are full of incomplete messages; disconnected the oldest stalled clients";
@@ -424,7 +433,7 @@ impl Clients {
         }
     }
 
-    /// Applies new settings to all HTTP connections, and closes the streams that lose their access.
+    /// Applies new settings to all HTTP connections, and closes any stream that is no longer authorized.
     pub(super) fn reconfigure_http(
         &mut self,
         access: &Arc<http::HttpAccess>,
@@ -477,8 +486,8 @@ impl Clients {
         }
     }
 
-    /// Sends each client its responses, followed by events from its subscribed rooms. `budget` is what remains for this
-    /// iteration. Clients that it does not cover go first in the next one.
+    /// Sends each client its responses, followed by events from its subscribed rooms. Stops when `budget` is exhausted.
+    /// The remaining clients are served first in the next iteration.
     pub fn flush(&mut self, node: &mut Node, budget: &mut SendBudget, context: &mut LoopContext<'_>) {
         for _ in 0..self.unsent.len() {
             if budget.bytes == 0 || budget.connections == 0 {
@@ -500,8 +509,8 @@ impl Clients {
                 }
                 SendStatus::More => self.unsent.push(id),
                 SendStatus::All if conn.state == ConnectionState::Closing || conn.conversation.is_finished() => {
-                    // Shut down the write side and linger: closing a socket with unread input makes the kernel discard
-                    // the data sent last.
+                    // Shut down only the write side and wait for the client to close. Closing a socket that has unread
+                    // input resets the connection, which can discard the last data we sent.
                     conn.state = ConnectionState::Lingering;
                     conn.stream.finish();
                     let _ = conn.stream.socket().shutdown(Shutdown::Write);

@@ -1,4 +1,5 @@
-//! Bans and connection limits for the clients of trusted proxies, whose addresses are not known at accept.
+//! Bans and connection limits for clients behind a trusted proxy. These are checked per request, because the client's
+//! address is not known when the connection is accepted.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -8,7 +9,7 @@ use crate::protocol::http::{Gate, HttpError, RequestSource};
 use crate::server::listener::ConnectionCounter;
 use crate::types::{ConnId, Origin};
 
-/// The connections whose latest request was forwarded.
+/// Tracks the connections whose latest request was forwarded by a trusted proxy.
 #[derive(Debug)]
 pub(super) struct ProxiedClients {
     sources: BTreeMap<ConnId, RequestSource>,
@@ -17,7 +18,7 @@ pub(super) struct ProxiedClients {
 
 impl Default for ProxiedClients {
     fn default() -> ProxiedClients {
-        // The total is already limited when connections are accepted.
+        // No total limit is needed here, because it is enforced when connections are accepted.
         ProxiedClients { sources: BTreeMap::new(), counter: ConnectionCounter::new(usize::MAX) }
     }
 }
@@ -38,14 +39,16 @@ impl ProxiedClients {
         }
     }
 
-    /// Returns the banned connections that the node cannot find, because their headers disagree on the address.
+    /// Returns the connections that have a banned address in one of several conflicting forwarding headers. The node
+    /// cannot find these itself, because it knows only one origin per connection.
     pub fn banned(&self, node: &Node) -> Vec<ConnId> {
         let ambiguous = self.sources.iter().filter(|(_, source)| counted_as(source).is_unspecified());
         ambiguous.filter(|(_, source)| is_banned(source, node)).map(|(conn, _)| *conn).collect()
     }
 }
 
-/// Clients with conflicting headers share one limit, so that they cannot exhaust the limit of a spoofed address.
+/// Returns the address whose connection limit a request counts toward. Clients with conflicting forwarding headers all
+/// count as `0.0.0.0`, so that they cannot use up another client's limit by spoofing its address.
 fn counted_as(source: &RequestSource) -> IpAddr {
     match source.forwarded[..] {
         [address] if Origin::of(address) == source.origin => address,
@@ -66,7 +69,7 @@ pub(super) struct RequestGate<'a> {
 
 impl Gate for RequestGate<'_> {
     fn admit(&mut self, source: &RequestSource) -> Result<(), HttpError> {
-        // This also covers a direct keep-alive connection opened before the ban.
+        // This also rejects requests on a direct keep-alive connection that was opened before the ban.
         if self.node.is_banned(source.origin) || is_banned(source, self.node) {
             return Err(HttpError::new(403, "banned", BANNED_MESSAGE));
         }

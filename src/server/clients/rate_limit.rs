@@ -1,5 +1,5 @@
-//! Rate limits for writes (per connection, account and network) and for new connections (per network). The server
-//! briefly stops reading from a client that writes too fast, so nothing is lost and other clients are served.
+//! Rate limits for writes (per connection, account and network) and for new connections (per network). When a client
+//! writes too fast, the server briefly stops reading from it. No messages are lost, and other clients are still served.
 
 use crate::limits;
 use crate::model::Operation;
@@ -7,19 +7,20 @@ use crate::node::rate_limiter::RateLimiter;
 use crate::server::ready_list::ReadyList;
 use crate::types::{AccountId, ConnId, Origin, Span, Tick};
 
-/// How far a writer may run ahead of its rate.
+/// The burst allowance: a client may send this much time's worth of messages at once.
 const BURST: Span = Span::from_ms(1_000);
-/// Extra delay for a throttled writer, so that it resumes with a batch of messages.
+/// Extra delay before a throttled client is resumed, so that it can then send several messages in one batch.
 const RESUME_DELAY: Span = Span::from_ms(50);
-/// A message counts as one more for every this many bytes.
+/// A long message is charged as one additional message for every `MESSAGE_BYTES` bytes.
 const MESSAGE_BYTES: usize = 4096;
-/// Weight, in messages, of a change to a room or a name, which every client must be notified of and process.
+/// The number of messages that a change to a room or a name is charged as. Such changes are expensive because every
+/// client must be notified and has to process them.
 const CHANGE_WEIGHT: u64 = 10;
-/// One connection gets 1/`CONNECTION_DIVISOR` of its network's rate, so that it cannot starve the others on that
-/// network.
+/// A single connection is limited to its network's rate divided by this number, so that it cannot starve other
+/// connections from the same network.
 const CONNECTION_DIVISOR: u64 = 2;
 
-/// A key with its own rate limit.
+/// Identifies what a rate limit applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RateKey {
     Connection(ConnId),
@@ -31,9 +32,9 @@ enum RateKey {
 pub struct ClientRateLimiter {
     writers: RateLimiter<RateKey>,
     connects: RateLimiter<Origin>,
-    /// Time charged per message. Zero if there is no limit.
+    /// The cost of one message, as a time interval (the inverse of the rate). Zero if there is no limit.
     cost: Span,
-    /// Throttled connections, which are not being read.
+    /// Connections that the server has stopped reading from because they exceeded a limit.
     pub throttled: ReadyList,
 }
 

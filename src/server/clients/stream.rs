@@ -21,7 +21,7 @@ pub struct TlsSettings {
 #[derive(Debug)]
 pub struct DetectingStream<S> {
     inner: tls::stream::MaybeTlsStream<S>,
-    /// Present until TLS or plaintext has been detected.
+    /// The detection state. `None` once the transport is known.
     detection: Option<Box<Detection>>,
 }
 
@@ -30,7 +30,7 @@ pub struct DetectingStream<S> {
 struct Detection {
     identity: Option<Arc<ServerConfig>>,
     allows_plaintext: bool,
-    /// Buffered until TLS or plaintext is detected.
+    /// The bytes received so far, kept until the transport is known.
     buffered: Vec<u8>,
 }
 
@@ -43,8 +43,9 @@ enum Transport {
     Plain,
 }
 
-/// A TLS record starts with 22, 3 and a small nonzero number. A native client starts with the length of its hello as
-/// four little-endian bytes, and a hello is so short that the third is 0. HTTP starts with a letter.
+/// Detects the transport from a client's first bytes. A TLS record starts with the bytes 22, 3 and a small nonzero
+/// number. A native client starts with the length of its hello as a little-endian `u32`. A hello is short, so the third
+/// byte is always 0. An HTTP request starts with a letter.
 fn detect_transport(bytes: &[u8]) -> Transport {
     match bytes {
         [] | [22] | [22, 3] => Transport::Unknown,

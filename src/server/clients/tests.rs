@@ -130,7 +130,7 @@ fn clients_skipped_for_lack_of_budget_go_first_in_the_next_iteration() {
         server.with(|clients, node, context| clients.flush(node, &mut budget, context));
         assert_eq!(client.receive(), pong(client));
         assert!(server.clients.has_unsent());
-        // Its next response queues behind those of the other clients.
+        // This client's next response is queued behind the responses for the other clients.
         server.clients.reply(client.id, &Response::Pong { id: 0 });
     }
 }
@@ -225,7 +225,8 @@ fn active_sender_is_not_evicted_for_the_backlog_of_others() {
         let mut server = TestServer::new();
         let (others, mut client) = (server.connect(), server.connect());
         let conn = server.clients.table.get_mut(&others.id).unwrap();
-        // Complete frames that are waiting for room in the log, or for their client to read its responses.
+        // Simulate a backlog of complete frames. They are waiting for space in the log or, if `choked` is set, for the
+        // client to read its responses.
         (conn.state, conn.choked) = (ConnectionState::Open, choked);
         conn.input.extend(&vec![0; limits::CLIENTS_INPUT_BYTES_MAX]);
         server.clients.input = conn.input.len();

@@ -1,7 +1,8 @@
-//! The UDP socket for heartbeats and election messages, sent by multicast or by unicast to each server. Datagrams are
-//! only hints: losing or forging one must cost nothing but time. Datagrams that are from another cluster,
-//! unauthenticated or replayed are dropped, the first two with a rate-limited warning. Errors on this socket are never
-//! fatal.
+//! The UDP socket for heartbeats and election messages, sent by multicast or by unicast to each server.
+//!
+//! Datagrams are only hints: a lost or forged datagram may cause a delay but must never affect correctness. Datagrams
+//! that come from another cluster or fail authentication are dropped with a rate-limited warning. Replayed datagrams
+//! are dropped silently. Errors on this socket are never fatal.
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -23,9 +24,10 @@ use crate::types::{Boot, DirectoryId, ServerId, Tick};
 /// How datagrams are addressed.
 #[derive(Clone, Debug)]
 pub enum DatagramRoute {
-    /// To a multicast group, through the interface with the given address.
+    /// Send to a multicast group, through the interface with the given address.
     Multicast(SocketAddrV4, Ipv4Addr),
-    /// From the given local address to each server. Servers whose hosts are not resolved yet are absent.
+    /// Send from the given local address to each server in the map. The map omits servers whose hosts are not resolved
+    /// yet.
     Unicast(SocketAddr, BTreeMap<ServerId, SocketAddr>),
 }
 
@@ -34,7 +36,8 @@ pub enum DatagramRoute {
 pub enum ReceivedDatagram {
     /// A valid datagram for the node.
     Datagram(ServerId, DirectoryId, Datagram),
-    /// An authentic datagram from a server boot that no peer link has confirmed. It only hints that the server is up.
+    /// An authentic datagram whose data directory and boot count have not been confirmed by a peer link. It could be a
+    /// replay, so it is treated only as a hint that the server is up.
     Unknown(ServerId),
 }
 
@@ -107,12 +110,12 @@ impl HeartbeatSocket {
         self.filter.secrets = secrets;
     }
 
-    /// Records a server's data directory and boot, as confirmed by a peer link.
+    /// Records a server's data directory id and boot count, as confirmed by a peer link handshake.
     pub fn confirm_boot(&mut self, server: ServerId, directory: DirectoryId, boot: Boot) {
         self.filter.confirm_boot(server, directory, boot);
     }
 
-    /// Sends a datagram to all servers, or only to its addressee.
+    /// Sends a heartbeat to all servers, or an election token to the server that it is addressed to.
     pub fn send(&mut self, datagram: Datagram, sender: SenderIdentity, now: Tick) {
         self.sequence += 1;
         let to = match &datagram {
@@ -145,7 +148,7 @@ impl HeartbeatSocket {
     /// Reads a bounded number of pending datagrams.
     pub fn read(&mut self, ours: &SenderIdentity, now: Tick) -> Vec<ReceivedDatagram> {
         let mut received = Vec::new();
-        // The extra byte reveals a truncated datagram as too long.
+        // The buffer has one extra byte, so that an oversized datagram is detected instead of silently truncated.
         let mut bytes = [0; limits::DATAGRAM_BYTES_MAX + 1];
         for _ in 0..limits::DATAGRAMS_PER_ITERATION {
             if !self.ready {
@@ -165,8 +168,8 @@ impl HeartbeatSocket {
     }
 }
 
-/// Returns the first of a server's addresses that a socket bound to `own` can send to. The families must match, except
-/// that `::` reaches IPv4 through mapped addresses.
+/// Returns the first of `addresses` that a socket bound to `own` can send to. The address families must match, except
+/// that a socket bound to `::` can reach IPv4 hosts through IPv4-mapped addresses.
 #[must_use]
 pub fn reachable(own: &SocketAddr, addresses: &[SocketAddr]) -> Option<SocketAddr> {
     let same = addresses.iter().find(|address| address.is_ipv4() == own.is_ipv4()).copied();
@@ -181,7 +184,7 @@ pub fn reachable(own: &SocketAddr, addresses: &[SocketAddr]) -> Option<SocketAdd
 fn warn_on_send_error(warnings: &mut WarningLimiter, sent: io::Result<usize>, to: &str, now: Tick) {
     match sent {
         Ok(_) => {}
-        // The send buffer is full. The next heartbeat makes up for this one.
+        // The send buffer is full. Dropping this heartbeat is harmless, since another one follows shortly.
         Err(error) if error.kind() == ErrorKind::WouldBlock => {}
         Err(error) => warnings.warn(now, &format!("cannot send heartbeat to {to}: {error}")),
     }
@@ -197,7 +200,8 @@ struct DatagramFilter {
 
 impl DatagramFilter {
     fn confirm_boot(&mut self, server: ServerId, directory: DirectoryId, boot: Boot) {
-        // A new link to the same boot keeps the window, so that earlier datagrams cannot be replayed.
+        // Keep the replay window if the peer reconnected without restarting. Resetting it would allow earlier datagrams
+        // to be replayed.
         if self.windows.get(&server).is_none_or(|window| window.of != (directory, boot)) {
             self.windows.insert(server, ReplayWindow::new(directory, boot));
         }
@@ -220,8 +224,9 @@ impl DatagramFilter {
         check_same_cluster(ours, &sender)?;
         let known = self.windows.get(&server).map(|window| window.of);
         if known != Some((directory, boot)) {
-            // With a secret, only an authenticated link can confirm a boot, because a recorded datagram from an earlier
-            // boot is authentic too. Without a secret nothing can be verified, so the latest boot wins.
+            // If the cluster has a secret, only an authenticated link can confirm a new boot count, because a replayed
+            // datagram from an earlier boot would also pass authentication. Without a secret nothing can be verified,
+            // so the highest boot count is accepted.
             let older = known.is_some_and(|(known, last)| known == directory && boot < last);
             if !self.secrets.is_empty() || older {
                 return Ok(Some(ReceivedDatagram::Unknown(server)));

@@ -1,8 +1,8 @@
 //! Sans-IO encryption for peer links: the Noise `NNpsk0` handshake, keyed by the cluster secret, and the record layer.
 //!
 //! A record is a frame with an encrypted body. Record boundaries are independent of peer protocol frames: one record
-//! may hold thousands of frames, and a long frame spans several records. A record decrypts only once, in order and
-//! unmodified.
+//! may hold thousands of frames, and a long frame spans several records. Decryption fails if a record is replayed,
+//! reordered or modified.
 
 use snow::{Builder, HandshakeState, TransportState};
 
@@ -37,13 +37,14 @@ fn write_handshake_message(state: &mut HandshakeState) -> Option<Vec<u8>> {
     Some(message)
 }
 
-/// The initiator's pending handshakes. There is one per secret, since it does not know which one the peer has.
+/// The initiator's pending handshakes. It starts one per secret, since it does not know which secret the peer has.
 #[derive(Debug)]
 pub struct NoiseOffers(Vec<HandshakeState>);
 
 impl NoiseOffers {
-    /// Starts the handshakes and returns their first messages. `hellos` holds both hello bodies, the initiator's first.
-    /// It is the Noise prologue, so the handshake fails if the peer sent or received different hellos.
+    /// Starts one handshake per secret and returns the first message of each. `hellos` is the initiator's hello body
+    /// followed by the responder's. It is used as the Noise prologue, so the handshake fails if the two sides saw
+    /// different hellos.
     #[must_use]
     pub fn create(secrets: &[Secret], hellos: &[u8]) -> (NoiseOffers, Vec<Vec<u8>>) {
         let started = secrets.iter().filter_map(|secret| {
@@ -105,12 +106,12 @@ impl LinkCipher {
         encrypted.map(|_| n)
     }
 
-    /// Decrypts all records that `bytes` completes and appends the plaintext to `out`.
+    /// Processes newly received `bytes`. Decrypts every record that is now complete and appends the plaintext to `out`.
     ///
     /// # Errors
     /// Returns the reason if the link must be closed.
     pub fn decrypt(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), String> {
-        // Only a record that arrives in pieces is copied.
+        // Avoid copying: only incomplete records are buffered.
         if self.partial.is_empty() {
             let used = decrypt_complete(&mut self.noise, bytes, out)?;
             self.partial.extend(bytes.get(used..).unwrap_or_default());

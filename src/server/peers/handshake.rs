@@ -8,12 +8,15 @@
 //! The responder sends no proof and does no expensive computation until the initiator has proved that it knows the
 //! secret. This costs one extra round trip per link.
 //!
-//! Without a secret, or with an older release, each side sends a proof as soon as it has the other's hello, and the
-//! link is not encrypted. The proof is a MAC, keyed by the secret, over a side label and both hellos. Without a secret
-//! it is empty, and both sides must agree on that. In both variants the proof covers both hellos, each with a fresh
-//! nonce, which prevents replay on another link and version downgrade attacks.
+//! If there is no secret, or one side runs an older release, the link is not encrypted. Instead, each side sends a
+//! proof as soon as it has received the other side's hello. The proof is a MAC, keyed by the secret, over the sender's
+//! role (initiator or responder) and both hellos. Without a secret the proof is empty, and it is accepted only by a
+//! peer that has no secret either.
 //!
-//! During secret rotation a server holds two secrets. A link needs one that both sides share.
+//! Both the Noise handshake and the MAC authenticate the two hellos, each of which contains a fresh nonce. This
+//! prevents replay on another link as well as version downgrade attacks.
+//!
+//! During secret rotation a server holds two secrets. Two servers can connect if they have at least one in common.
 
 use crate::config::Secret;
 use crate::consensus::message::SenderIdentity;
@@ -53,7 +56,7 @@ pub struct PeerHandshake {
     theirs: Option<(Vec<u8>, SenderIdentity)>,
     /// The highest common protocol version, or 0 until the peer's hello arrives.
     version: u16,
-    /// The initiator's Noise handshakes, until the responder replies.
+    /// The initiator's pending Noise handshakes, kept until the responder replies.
     offers: Option<NoiseOffers>,
 }
 
@@ -266,7 +269,7 @@ pub fn check_same_cluster(ours: &SenderIdentity, theirs: &SenderIdentity) -> Res
     let (us, them) = (ours.server, theirs.server);
     if ours.cluster.0 != 0 && theirs.cluster.0 != 0 && ours.cluster != theirs.cluster {
         return Err(format!(
-            "{us} belongs to cluster {:016x} but {them} to {:016x}: one of them uses a data directory from \
+            "{us} belongs to cluster {:016x} but {them} belongs to {:016x}: one of them uses a data directory from \
                  another cluster",
             ours.cluster.0, theirs.cluster.0
         ));
@@ -351,8 +354,8 @@ mod tests {
         Some(body)
     }
 
-    /// Runs both sides until they finish or one rejects. `tamper` may modify each frame, and is passed whether the
-    /// initiator sent it and its body.
+    /// Runs both sides until they finish or one of them rejects the link. `tamper` may modify each frame. Its arguments
+    /// are whether the initiator sent the frame, and the frame body.
     fn run_tampered(
         a: &TestPeer,
         b: &TestPeer,
@@ -418,7 +421,7 @@ mod tests {
 
     #[test]
     fn links_come_up_in_every_phase_of_secret_rotation() {
-        // The servers add the new secret one by one, then remove the old one one by one.
+        // First each server in turn adds the new secret. Then each server in turn removes the old secret.
         let (old, both, next) = (&[7][..], &[7, 8][..], &[8][..]);
         for pair in [[old, old], [old, both], [both, both], [both, next], [next, next]] {
             for [a, b] in [pair, [pair[1], pair[0]]] {

@@ -47,8 +47,9 @@ pub struct PeerLink {
     pub input: Buffer,
     /// Frames waiting to be sent.
     pub output: Buffer,
-    /// For an encrypted link, the cipher and the record being sent. The next record is encrypted only once the socket
-    /// has accepted this one, so a burst is held in memory only once.
+    /// The cipher and the record currently being sent, or `None` if the link is not encrypted. The next record is
+    /// encrypted only after the current one has been written, so a burst is never buffered as both plaintext and
+    /// ciphertext.
     cipher: Option<(LinkCipher, Buffer)>,
     /// Whether the socket may be readable.
     pub readable: bool,
@@ -130,8 +131,8 @@ impl PeerLink {
             match self.stream.read(scratch) {
                 Ok(0) => return ReadStatus::Closed,
                 Ok(n) => {
-                    // A partial record also proves liveness: on a slow link, a whole one may take longer than the
-                    // timeout.
+                    // Even a partial record shows that the peer is alive. On a slow link, receiving a whole record may
+                    // take longer than the timeout.
                     self.heard = now;
                     return ReadStatus::Bytes(n);
                 }

@@ -159,7 +159,7 @@ fn partial_frame_counts_as_liveness() {
     run_until(&mut [&mut a, &mut b], |sides| sides[1].inputs.contains(&whole));
     let liveness_at = b.inputs.iter().position(|input| *input == Input::Heard(id(1)));
     let frame_at = b.inputs.iter().position(|input| *input == whole);
-    assert!(liveness_at.is_some() && liveness_at < frame_at, "the frame arrived within one iteration");
+    assert!(liveness_at.is_some() && liveness_at < frame_at, "expected a liveness input before the complete frame");
 }
 
 /// A proxy between two servers that records their traffic and can corrupt it.
@@ -224,7 +224,7 @@ fn traffic_cannot_be_read_or_modified_in_transit() {
     assert_eq!(
         b.inputs.iter().filter(|input| **input == expected).count(),
         1,
-        "the modified message was not delivered"
+        "the modified message must not be delivered"
     );
 }
 
@@ -264,7 +264,7 @@ fn duplicate_id_with_another_directory_does_not_displace_a_live_server() {
     let mut duplicate = TestServer::new(other_directory, id(2), b.listener.address().ok(), b"secret");
     duplicate.with(|peers, context| peers.dial_all(context));
     let ping = PeerMessage::Cluster(ClusterMessage::Ping);
-    // After a rejection it backs off, so a redial timer shows that it was rejected.
+    // A rejected initiator backs off before redialing, so a pending dial timer means that it was rejected.
     let is_rejected = |side: &TestServer| side.timers.is_set(TimerKey::Dial(id(2)));
     run_until(&mut [&mut a, &mut b, &mut duplicate], |sides| is_rejected(sides[2]));
     a.with(|peers, context| peers.send(id(2), &ping, context));

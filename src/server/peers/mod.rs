@@ -1,7 +1,7 @@
-//! Links to the other servers. Each pair shares one TCP connection, dialed by the server with the lower ring position.
-//! An unreachable server is redialed with exponential backoff, starting at one heartbeat interval, and immediately when
-//! a datagram from it arrives. A broken link is reported in the same iteration, so a killed process is detected by its
-//! connection reset rather than by a timeout.
+//! Links to the other servers. Each pair of servers shares one TCP connection, dialed by the server with the lower ring
+//! position. An unreachable server is redialed with exponential backoff, starting at one heartbeat interval. It is also
+//! redialed as soon as a datagram from it arrives. A broken link is reported to the node immediately, so a killed
+//! process is detected by its connection reset rather than by a timeout.
 
 pub mod datagrams;
 pub mod encryption;
@@ -132,7 +132,7 @@ impl Peers {
         self.links.values().all(PeerLink::is_flushed)
     }
 
-    /// Dials every server for which this one is the initiator.
+    /// Dials every peer whose link this server is responsible for initiating.
     pub fn dial_all(&mut self, context: &mut LoopContext<'_>) {
         for id in self.ids.clone() {
             self.dial(id, context);
@@ -171,7 +171,7 @@ impl Peers {
         }
     }
 
-    /// Dials a server that a datagram has shown to be alive, at most twice per heartbeat interval.
+    /// Dials a server after receiving a datagram from it. Dials at most twice per heartbeat interval.
     pub fn on_datagram(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
         let Some(peer) = self.peers.get(&server) else { return };
         if context.now.tick.since(peer.last_dial).times(2) >= self.timing.heartbeat_interval {
@@ -350,8 +350,8 @@ impl Peers {
                     let mut result = handshake.receive(&identity, body, &mut response).map_err(|r| (r.text, r.tell));
                     let theirs = handshake.theirs();
                     link.input.consume(consumed);
-                    // Check before replying, so that the peer never considers a link established that this side
-                    // rejects.
+                    // Check for a conflicting link before replying. Otherwise the peer could consider the link
+                    // established even though this side rejects it.
                     if let (Ok(_), Some(theirs)) = (&result, theirs)
                         && let Err(text) = self.may_replace(&theirs, context.now.tick)
                     {
@@ -375,8 +375,8 @@ impl Peers {
         }
     }
 
-    /// Checks whether a new link may replace the existing link to the same server. It may not if it comes from an
-    /// earlier boot, or if two processes appear to use the same id.
+    /// Checks whether a new link may replace the existing link to the same server. Fails if the new link comes from an
+    /// earlier boot of that server, or if two processes appear to be using the same server id.
     fn may_replace(&self, theirs: &SenderIdentity, now: Tick) -> Result<(), String> {
         let old = self.peers.get(&theirs.server).and_then(|peer| peer.up).and_then(|up| self.links.get(&up));
         let Some(PeerLink { phase: LinkState::Up { directory, boot, .. }, heard, .. }) = old else {
@@ -428,7 +428,7 @@ impl Peers {
             link.phase = LinkState::Up { server, directory, boot };
             link.heard = context.now.tick;
             log::info!("link to {server} established at {}", link.address);
-            // If the link breaks, try the address that worked first.
+            // If the link breaks, redial this address first, since it is known to work.
             if let Some(at) = peer.addresses.iter().position(|address| *address == link.address) {
                 peer.next = at;
             }

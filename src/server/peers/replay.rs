@@ -1,16 +1,20 @@
-//! Replay protection for datagrams. A replayed datagram is authentic and would make a dead server look alive, so each
-//! boot of a data directory numbers its datagrams and each number is accepted once. This is the sliding window of RFC
-//! 4303, section 3.4.3: the highest number seen plus a bitmap of the numbers just below it.
+//! Replay protection for datagrams. A replayed datagram passes authentication and would make a dead server look alive.
+//! To prevent this, each server numbers its datagrams, starting over at every boot, and the receiver accepts each
+//! number only once.
+//!
+//! This is the sliding window of RFC 4303, section 3.4.3: the highest number seen plus a bitmap of the numbers just
+//! below it.
 
 use crate::types::{Boot, DirectoryId};
 
-/// How far below the highest number a late or reordered datagram is accepted. Covers a few seconds of heartbeats.
+/// The window size. A late or reordered datagram is accepted if its sequence number is less than this far below the
+/// highest one seen. This covers a few seconds of heartbeats.
 const WINDOW: u64 = 64;
 
-/// The sequence numbers seen from one boot of one data directory.
+/// The sequence numbers received from one server since it last started.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplayWindow {
-    /// The sender. A new directory or boot gets a new window.
+    /// The sender's data directory id and boot count. If either changes, the window is replaced.
     pub of: (DirectoryId, Boot),
     highest: u64,
     seen: u64,

@@ -1,6 +1,6 @@
-//! Loads and reloads the server's TLS certificate. It is loaded before the server starts listening. A background thread
-//! reloads it on request or when its files change, and the new certificate applies to new connections. An invalid or
-//! expired replacement is rejected and the current certificate stays in use.
+//! Loads and reloads the server's TLS certificate. The certificate is first loaded before the server starts listening.
+//! A background thread reloads it on request or when its files change, and the new certificate applies to new
+//! connections. An invalid or expired replacement is rejected and the current certificate stays in use.
 
 use std::fs;
 use std::io;
@@ -118,8 +118,8 @@ struct CertificateWatcher {
 }
 
 impl CertificateWatcher {
-    /// Checks the files once and returns the new identity, if any. Changed files are loaded only when they are the same
-    /// in two consecutive checks, because the certificate and key are replaced one after the other.
+    /// Checks the files once and returns the new identity, if any. After a change, waits until the files are unchanged
+    /// for two consecutive checks, because the certificate and the key are not replaced at the same instant.
     fn check_files(&mut self, is_requested: bool, now: Timestamp) -> Option<TlsIdentity> {
         let stamps = stamps(&self.files);
         let is_settled = std::mem::replace(&mut self.last, stamps) == stamps;

@@ -1,5 +1,5 @@
-//! The password hashing thread. It hashes one password at a time, since each hash takes about 40 ms and 34 MiB by
-//! design, to slow down brute-force attacks on stolen hashes.
+//! The password hashing thread. Each hash deliberately takes about 40 ms and 34 MiB, to slow down brute-force attacks
+//! on stolen hashes. Because of this cost, passwords are hashed one at a time.
 
 use std::io;
 use std::sync::Arc;
@@ -13,8 +13,8 @@ use crate::chat::command::PasswordHash;
 use crate::limits;
 use crate::node::{HashJob, HashResult};
 
-/// Memory per hash. The allocator returns blocks above 32 MiB to the OS, but would cache about a dozen smaller ones
-/// forever.
+/// Memory used per hash, in KiB. It is just above 32 MiB because the allocator returns blocks of that size to the OS.
+/// With smaller blocks, it would keep about a dozen of them cached forever.
 const MEMORY_KIB: u32 = 34 * 1024;
 
 /// The event loop's handle to the hashing thread.

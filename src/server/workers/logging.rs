@@ -16,7 +16,7 @@ use simplelog::{ConfigBuilder, WriteLogger, format_description};
 
 use crate::limits;
 
-/// Maximum wait for queued lines at exit.
+/// How long to wait at exit for queued lines to be written.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A job for the writer thread.

@@ -1,6 +1,6 @@
-//! Host name resolution. This server's own host must resolve at startup. Other hosts may resolve later, so that a DNS
-//! outage does not prevent startup, and may change when a server moves. They are therefore re-resolved periodically on
-//! a background thread, because resolving blocks.
+//! Host name resolution. This server's own host must resolve at startup. The other servers' hosts do not have to, so a
+//! DNS outage does not prevent startup. Their addresses can also change when a server moves, so they are re-resolved
+//! periodically. This runs on a background thread, because lookups block.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -17,7 +17,8 @@ use crate::types::ServerId;
 
 /// Interval between re-resolutions.
 const RESOLVE_INTERVAL: Duration = Duration::from_secs(5);
-/// How long startup waits for the other servers' hosts. An unresponsive DNS server costs ten seconds per name.
+/// How long startup waits for the other servers' hosts to resolve. Without this limit, an unresponsive DNS server would
+/// delay startup by ten seconds per name.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Resolves a host to socket addresses, in order of preference for binding and dialing.
@@ -32,8 +33,9 @@ pub fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     Ok(addresses)
 }
 
-/// Sorts loopback last: Debian maps the machine's own name to 127.0.1.1, which the resolver returns first and other
-/// machines cannot reach. Sorts IPv4 before IPv6, so that `localhost` is bound and dialed consistently.
+/// Sorts loopback addresses last, because Debian maps the machine's own name to 127.0.1.1. The resolver returns that
+/// address first, but other machines cannot reach it. Also sorts IPv4 before IPv6, so that `localhost` means the same
+/// address when binding and when dialing.
 fn sort_by_preference(mut addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
     addresses.sort_by_key(|address| (address.ip().is_loopback(), address.is_ipv6()));
     addresses.dedup();
@@ -71,7 +73,7 @@ where
     found
 }
 
-/// A server whose host resolves to new addresses, given with port 0.
+/// A server id and the new addresses of its host. The port in each address is 0.
 pub type ResolvedHost = (ServerId, Vec<SocketAddr>);
 
 /// The host names that are re-resolved periodically, with their last known addresses.
@@ -79,8 +81,8 @@ pub type ResolvedHost = (ServerId, Vec<SocketAddr>);
 pub struct HostWatcher(Vec<(ServerId, String, Vec<SocketAddr>)>);
 
 impl HostWatcher {
-    /// Takes each host with its current addresses, which are empty if unresolved. IP literals never change and are
-    /// skipped.
+    /// Creates a watcher from each server's id, host and current addresses (empty if unresolved). Hosts that are IP
+    /// addresses are skipped, since they never change.
     #[must_use]
     pub fn of(hosts: impl Iterator<Item = (ServerId, String, Vec<SocketAddr>)>) -> HostWatcher {
         HostWatcher(hosts.filter(|(_, host, _)| host.parse::<IpAddr>().is_err()).collect())
@@ -88,7 +90,7 @@ impl HostWatcher {
 
     /// Resolves all names once and returns those that changed. A failed lookup keeps the previous addresses.
     fn refresh(&mut self, resolve: impl Fn(&str) -> io::Result<Vec<SocketAddr>>) -> Vec<ResolvedHost> {
-        // DNS servers rotate the order of addresses.
+        // Compare as sets, because DNS servers rotate the order of addresses.
         let sorted = |addresses: &[SocketAddr]| addresses.iter().copied().collect::<BTreeSet<_>>();
         let mut found = Vec::new();
         for (id, host, last) in &mut self.0 {

@@ -18,7 +18,7 @@ use crate::util::mailbox::TrySendError;
 /// A result from a storage worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum StorageResult {
-    /// All appends up to this one are durable.
+    /// All appends up to and including this id are durable.
     Persisted(AppendId),
     /// The result of a read request.
     Read(ReadResponse),
@@ -31,9 +31,10 @@ pub enum StorageResult {
     },
 }
 
-/// The storage workers and the jobs that do not fit into their channels yet. The node keeps its unpersisted appends
-/// below the channel capacity, so these queues only absorb an occasional burst. Clients are not read while the workers
-/// are behind.
+/// Handles to the storage workers, plus overflow queues for jobs that do not fit into the workers' channels yet.
+///
+/// The node keeps the number of unpersisted appends below the channel capacity, so the queues only absorb an occasional
+/// burst. The server stops reading from clients while the workers are behind.
 #[derive(Debug)]
 pub struct StorageWorkers {
     workers: LogThreads,
@@ -45,7 +46,7 @@ pub struct StorageWorkers {
     last_sync_requested: AppendId,
     /// The latest durable append.
     durable: AppendId,
-    /// The append whose sync latency is being sampled, and its start time. One is sampled at a time.
+    /// The append whose sync latency is being measured, and when it was queued. Only one append is measured at a time.
     sampled: Option<(AppendId, Tick)>,
     syncs: DurationHistogram,
     /// Whether a worker's channel was found disconnected.
@@ -84,7 +85,7 @@ impl StorageWorkers {
         self.reads.push(ReaderJob::Index(events));
     }
 
-    /// Queues a reset of the reader's room index to the given positions.
+    /// Queues a reset of the reader's room index, so that each room ends at the given position and message number.
     pub fn seed(&mut self, rooms: Vec<(RoomId, Position, Seq)>) {
         self.reads.push(ReaderJob::Seed(rooms));
     }
@@ -139,7 +140,7 @@ impl StorageWorkers {
         self.durable >= last
     }
 
-    /// Returns the next worker result. A worker that exited silently is reported as a failure.
+    /// Returns the next worker result. If a worker exited without reporting an error, returns a failure.
     pub fn next_result(&mut self, now: Tick) -> Option<StorageResult> {
         loop {
             return Some(match self.workers.answers.try_recv() {

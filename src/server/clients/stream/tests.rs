@@ -41,7 +41,7 @@ struct PipeEnd {
     incoming: Rc<RefCell<VecDeque<u8>>>,
     outgoing: Rc<RefCell<VecDeque<u8>>>,
     is_cut: Rc<RefCell<bool>>,
-    /// Maximum bytes in flight. `step` is the maximum per call.
+    /// Maximum number of bytes in flight. `step` is the maximum number of bytes per read or write.
     capacity: usize,
     step: usize,
 }
