@@ -1,4 +1,4 @@
-//! A client library for SyncNet, the chat that stays up during the outage.
+//! A client library for SyncNet, a fault-tolerant chat system that stays up during outages.
 //!
 //! The [`Client`] is blocking and needs no async runtime. It fails over between the servers of a cluster, and each
 //! message is stored and delivered exactly once.
@@ -19,13 +19,13 @@
 //! [`ClientBuilder`] configures servers, TLS and authentication, and [`Post`] adds a title, a priority or an
 //! idempotency key to a message. The `examples` directory has complete programs.
 //!
-//! The items on this page are the API. The crate also contains the server and the command-line programs, in modules that
-//! are hidden here; `docs/architecture.md` describes them.
+//! The items on this page are the public API. The crate also contains the server and the command-line programs. Their
+//! modules are hidden from this documentation and are described in `docs/architecture.md`.
 
 #[macro_use]
 mod compat;
 
-// These are public for the programs in `bin/`, the tests and the benchmarks.
+// These modules are public only so that the programs in `bin/`, the tests and the benchmarks can use them.
 #[doc(hidden)]
 pub mod chat;
 #[doc(hidden)]
@@ -61,7 +61,7 @@ pub use client::api::{Client, ClientBuilder, Error, Event, Message, Post, Receip
 
 released_paths!();
 
-/// Compiles the examples of the manual as doctests.
+/// Compiles the examples in `docs/library.md` as doctests.
 #[cfg(doctest)]
 #[doc = include_str!("../docs/library.md")]
 struct ManualExamples;

@@ -1,5 +1,5 @@
-//! Functions of release `655b252` that have since gained a parameter. That release had no TLS, no accounts and only
-//! version 1 of the client protocol.
+//! Backward-compatible wrappers for functions that have gained a parameter since the first release, `655b252`. That
+//! release had no TLS, no accounts and only version 1 of the client protocol.
 
 use std::path::PathBuf;
 

@@ -1,10 +1,10 @@
-//! Keeps programs compiling that were written against the releases `655b252` and `30973f4`.
+//! Backward compatibility: old names that keep programs written for releases `655b252` and `30973f4` compiling.
 //!
 //! Nothing else in the project may use these names. Building with `--cfg no_compat` leaves them out, which
 //! `scripts/check` does to enforce that. `tests/compat.rs` checks the paths and signatures.
 
-/// Adds the released names of a module that still exists, such as `chat::rooms`. Modules that no longer exist need no
-/// such line: the crate root, or their nearest existing ancestor, re-exports them.
+/// Re-exports the old item names of a module that still exists, such as `chat::rooms`. A module that no longer exists
+/// does not need this macro, because its nearest existing ancestor (or the crate root) re-exports the whole module.
 macro_rules! released_paths {
     ($($module:ident)::*) => {
         #[cfg(not(no_compat))]

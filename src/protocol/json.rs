@@ -1,7 +1,7 @@
 //! A read-only JSON document for untrusted input.
 //!
-//! `serde_json::Value` takes over 600 bytes for each small object. Here serde_json parses into three flat buffers
-//! instead, which take at most eight times the size of the input, whatever its shape.
+//! `serde_json::Value` needs over 600 bytes for each small object. This module uses serde_json to parse into three flat
+//! buffers instead, which use at most eight times the size of the input, regardless of its structure.
 
 use std::fmt;
 
@@ -10,7 +10,8 @@ use serde::{Deserializer, Serialize, Serializer};
 
 use crate::limits;
 
-/// A value or a member's name. Numbers are stored as bytes, which keeps the alignment at 4 and the size at 12.
+/// A JSON value or the name of an object member. Numbers are stored as byte arrays, which keeps the alignment at 4
+/// bytes and the size at 12 bytes.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Node {
     Null,
@@ -18,16 +19,17 @@ enum Node {
     Unsigned([u8; 8]),
     Signed([u8; 8]),
     Float([u8; 8]),
-    /// A range of `Document::strings`.
+    /// A byte range in `Document::strings`.
     String {
         start: u32,
         end: u32,
     },
-    /// Its descendants follow it, up to the node `end`.
+    /// An array. Its contents are the nodes that follow it, up to but excluding index `end`.
     Array {
         end: u32,
     },
-    /// Likewise, with each name before its value. `table` is an index into `Document::tables`.
+    /// An object, laid out like an array but with a name node before each value. `table` is an index into
+    /// `Document::tables`.
     Object {
         end: u32,
         table: u32,
@@ -36,10 +38,11 @@ enum Node {
 
 #[derive(Debug)]
 pub(in crate::protocol) struct Document {
-    /// In document order.
+    /// All nodes, in document order.
     nodes: Vec<Node>,
     strings: String,
-    /// For each object, the number of its members and then the nodes of their names, sorted and without duplicates.
+    /// One lookup table per object: the number of members, followed by the node indexes of the member names, sorted by
+    /// name and without duplicates.
     tables: Vec<u32>,
 }
 
@@ -49,10 +52,11 @@ pub(in crate::protocol) fn nodes_at_most(text: &[u8]) -> usize {
 }
 
 impl Document {
-    /// Parses a text. An exceeded limit is an error of the category `Data`.
+    /// Parses JSON text that has at most `values_max` values. Exceeding a limit yields an error in serde_json's `Data`
+    /// category.
     pub fn parse(text: &[u8], values_max: usize) -> serde_json::Result<Document> {
         if u32::try_from(text.len()).is_err() {
-            return Err(de::Error::custom("more than 4 GiB"));
+            return Err(de::Error::custom("the input is larger than 4 GiB"));
         }
         let nodes = Vec::with_capacity(nodes_at_most(text).min(2 * values_max + 1));
         let document = Document { nodes, strings: String::with_capacity(text.len()), tables: Vec::new() };
@@ -182,7 +186,7 @@ impl Serialize for Json<'_> {
 /// Builds a document from parser events. The parser limits the nesting depth.
 struct Builder {
     document: Document,
-    /// The nodes of the names in all open objects.
+    /// The node indexes of the member names in all objects that are still being parsed.
     names: Vec<u32>,
     values: usize,
     values_max: usize,
@@ -207,7 +211,8 @@ impl Builder {
         }
     }
 
-    /// Moves the names from `first` on into a new table. Among duplicate names, the last one wins.
+    /// Moves `names[first..]` into a new lookup table and returns its index. If a name occurs more than once, the last
+    /// occurrence wins.
     fn add_table(&mut self, first: usize) -> u32 {
         let Builder { document, names, .. } = self;
         names[first..].sort_unstable_by(|&a, &b| document.name(a).cmp(document.name(b)).then(b.cmp(&a)));

@@ -1,6 +1,6 @@
 //! Client-facing protocols, without I/O. A protocol decodes bytes into [`Request`]s and operations, and encodes
-//! [`Response`]s and room events. It contains no chat logic. To add one, add a directory here, a variant of
-//! [`ClientProtocol`] and, if its clients read rooms, a variant of [`Codec`].
+//! [`Response`]s and room events. It contains no chat logic. A new protocol needs a directory here and a variant of
+//! [`ClientProtocol`]. If its clients read rooms, it also needs a variant of [`Codec`].
 
 pub mod http;
 pub(crate) mod json;
@@ -32,14 +32,15 @@ impl Codec {
     /// The largest value in the `Ord` order.
     pub const LAST: Codec = Codec::WebUi;
 
-    /// Returns true if a reader of several rooms uses one cursor for all of them, so events must be merged in creation
-    /// order.
+    /// Returns true if clients of this kind resume all their rooms from a single cursor. Events from different rooms
+    /// must then be delivered in the order in which they were created.
     #[must_use]
     pub fn is_merged(self) -> bool {
         matches!(self, Codec::Web(_))
     }
 
-    /// Appends an event, unless this kind of client does not receive it. `room` is the name of its room.
+    /// Appends the encoded event to `out`, unless this kind of client does not receive such events. `room` is the
+    /// room's name.
     pub fn encode_event(self, room: &str, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
         match self {
             Codec::Native(version) => native::encode_event(version, event, out),
@@ -48,7 +49,7 @@ impl Codec {
         }
     }
 
-    /// Appends a response that is ordered with the events, such as a gap.
+    /// Appends a response that must be delivered in order with the room events, such as `Response::Gap`.
     pub fn write_response(self, response: &Response, out: &mut Vec<u8>) {
         match self {
             Codec::Native(version) => native::encode_response(version, response, out),
@@ -64,7 +65,8 @@ impl Codec {
 pub enum DecodeResult<'a> {
     /// More bytes are needed.
     Incomplete,
-    /// A decoded message and the number of bytes consumed. `None` if the protocol handled it internally.
+    /// A decoded message and the number of bytes consumed. The message is `None` if the protocol handled the input
+    /// itself.
     Complete(Option<ClientMessage<'a>>, usize),
     /// The previous request must be answered first.
     Busy,
@@ -77,10 +79,10 @@ pub enum DecodeResult<'a> {
 pub enum ClientMessage<'a> {
     /// Starts the connection and selects the codec for its room events.
     Hello(Codec),
-    /// An operation and its log encoding.
+    /// An operation, both decoded and in the encoded form that is stored in the log.
     Act(SequencedOperation<'a>, Cow<'a, [u8]>),
     Ask(Request),
-    /// A message from a client without an outbox, to be posted through a proxy session.
+    /// A message from a client that has no session of its own. The server posts it through a proxy session.
     Post(Box<ProxyMessage>),
     /// A request for the server's metrics, to be answered through [`ClientProtocol::write_metrics`].
     Metrics,
@@ -89,7 +91,7 @@ pub enum ClientMessage<'a> {
 /// The action to take when a client has not completed a request in time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TimeoutAction {
-    /// None, because a request is being processed.
+    /// Do nothing, because a request is being processed.
     Busy,
     /// Extend the deadline.
     Wait,
@@ -122,7 +124,7 @@ impl ClientProtocol {
         }
     }
 
-    /// Appends the error that TLS is required. Nothing may be sent after it.
+    /// Appends an error telling the client that TLS is required. Nothing may be sent after this error.
     pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
         match self {
             ClientProtocol::Native(native) => {
@@ -157,7 +159,7 @@ impl ClientProtocol {
     #[must_use]
     pub fn expects_output(&self, is_flushed: bool) -> bool {
         match self {
-            // A native client drains its outbox before it closes.
+            // A native client waits for all its acknowledgments before it closes the connection.
             ClientProtocol::Native(_) => false,
             ClientProtocol::Web(web) => !is_flushed || web.awaits_response(),
         }
@@ -172,7 +174,7 @@ impl ClientProtocol {
         }
     }
 
-    /// Handles the expiry of that timeout.
+    /// Decides what to do when the [`ClientProtocol::request_timeout`] expires.
     pub fn on_timeout(&mut self) -> TimeoutAction {
         match self {
             ClientProtocol::Native(native) if native.has_hello() => TimeoutAction::Busy,

@@ -44,8 +44,8 @@ macro_rules! number {
 }
 
 number!(
-    /// A Raft term, which has at most one leader. It is 0 before the cluster is formed, 1 for the first entry and 2 for
-    /// the first election.
+    /// A Raft term. Each term has at most one leader. The term is 0 before the cluster is formed. The first log entry
+    /// has term 1, and the first election is for term 2.
     Term(u64)
 );
 number!(
@@ -61,7 +61,8 @@ number!(
     Lsn(u64)
 );
 number!(
-    /// Identifies a replicated log with its own leader. A cluster currently has only [`GroupId::ROOT`].
+    /// Identifies a replication group, which is a replicated log with its own leader. A cluster currently has only
+    /// [`GroupId::ROOT`].
     GroupId(u32)
 );
 number!(
@@ -78,8 +79,8 @@ number!(
     ConnId(u64)
 );
 number!(
-    /// The sequence number of an append to the on-disk log. Append *n* is durable once it or a later one is reported as
-    /// persisted.
+    /// The sequence number of an append to the on-disk log. Append *n* is durable once append *n* or any later append
+    /// has been reported as persisted.
     AppendId(u64)
 );
 number!(
@@ -87,15 +88,17 @@ number!(
     ClusterId(u64)
 );
 number!(
-    /// A random number assigned when a data directory is created. A server with a new directory is a new voter.
+    /// A random number assigned when a data directory is created. A server whose data directory was replaced counts as
+    /// a different voter.
     DirectoryId(u64)
 );
 number!(
-    /// The number of times that a server has started with a data directory.
+    /// The number of times that a server has started with its current data directory.
     Boot(u64)
 );
 number!(
-    /// A server's position on the ring. The eligible server with the highest one is preferred as leader.
+    /// A server's position on the ring used for leader election. The eligible server with the highest position is
+    /// preferred as leader.
     RingPosition(u16)
 );
 number!(
@@ -124,25 +127,27 @@ number!(
 );
 
 number!(
-    /// A replicated number that identifies the features that all servers of a cluster support. A release supports all
-    /// levels up to that of its peer protocol, and each kind of command declares the level that it needs.
+    /// Identifies the set of features that all servers in a cluster support. The current level is part of the
+    /// replicated state. A release supports all levels up to its highest peer protocol version, and each kind of
+    /// command declares the level that it needs.
     FeatureLevel(u16)
 );
 
 impl FeatureLevel {
-    /// The level of the first release, and of a log that has never raised its level.
+    /// The feature level of the first release. A cluster stays at this level until the level is first raised.
     pub const RELEASED: FeatureLevel = FeatureLevel(3);
-    /// The level from which authorization uses ids instead of names, and bounded tables have per-user shares.
+    /// Starting at this level, authorization uses ids instead of names, and each user can fill only a share of the
+    /// size-limited tables.
     pub const HARDENED: FeatureLevel = FeatureLevel(6);
 }
 
 impl Lamport {
-    /// Formats the timestamp as the id of its message.
+    /// Formats the timestamp as a message id, padded with zeros to 12 digits.
     pub(crate) fn message_id(self) -> String {
         format!("{:012}", self.0)
     }
 
-    /// Parses exactly what [`Lamport::message_id`] produces.
+    /// Parses a message id. Accepts only the exact format that [`Lamport::message_id`] produces.
     pub(crate) fn from_message_id(id: &str) -> Option<Lamport> {
         id.parse().ok().map(Lamport).filter(|lamport| lamport.message_id() == id)
     }
@@ -154,11 +159,12 @@ impl GroupId {
 }
 
 impl Origin {
-    /// A client on a loopback connection that is not trusted as local. Limits apply to it, but it cannot be banned.
+    /// The origin of loopback clients that are not trusted as local users. Rate limits and quotas apply to this origin,
+    /// but it cannot be banned.
     pub(crate) const UNTRUSTED_LOOPBACK: Origin = Origin(0x7F00_0001);
 
-    /// Returns the origin to which a cluster token's usage is charged. It is in the IPv6 multicast range, so no client
-    /// can have it.
+    /// Returns a synthetic origin for a cluster token, used for the token's rate limits and quotas. The value lies in
+    /// the IPv6 multicast range, so it cannot collide with the origin of a real client.
     pub(crate) fn of_cluster_token(hash: u64) -> Origin {
         Origin(hash | 0xFF << 56)
     }
@@ -179,7 +185,7 @@ impl Origin {
 }
 
 impl RoomId {
-    /// The room that always exists. Its id is that of the initial membership entry, which is always entry 1.
+    /// The lobby, a room that always exists. Its id is 1, the log index of the initial membership entry.
     pub const LOBBY: RoomId = RoomId(1);
 }
 
@@ -205,11 +211,12 @@ pub struct Usage {
     pub resident_bytes: u64,
     /// The CPUs that the process may run on, or empty if unavailable.
     pub processors: Vec<u16>,
-    /// The CPU on which the responding thread ran.
+    /// The CPU that the reporting thread was running on.
     pub processor: u16,
-    /// The 99.9th percentile duration of poll loop iterations in the last one to two minutes, or 0 without a poll loop.
+    /// The 99.9th percentile duration of poll loop iterations over the last one to two minutes, in microseconds. 0 if
+    /// the process has no poll loop.
     pub turn_most_us: u64,
-    /// The longest of those iterations.
+    /// The duration of the longest poll loop iteration in the same period, in microseconds.
     pub turn_longest_us: u64,
 }
 
@@ -220,7 +227,7 @@ pub struct ServerId {
 }
 
 impl ServerId {
-    /// The placeholder shown to unauthenticated clients that may not learn the server's id.
+    /// A placeholder id, shown to unauthenticated clients that are not allowed to see the real one.
     pub const UNNAMED: ServerId = ServerId { bytes: padded(b"syncnet") };
 
     /// Parses an id of 1 to [`limits::SERVER_ID_BYTES_MAX`] ASCII letters, digits, `-`, `_` or `.`. Returns `None` for
@@ -290,8 +297,8 @@ impl<'de> Deserialize<'de> for ServerId {
 
 /// Shared, immutable bytes.
 ///
-/// An entry's payload is the same memory in the log batch, in the cache and in the frames sent to each follower. Blobs
-/// from one [`BlobBuilder`] are slices of one allocation, which lives as long as any of them.
+/// This lets the log batch, the cache and the frames sent to each follower share one copy of an entry's payload. Blobs
+/// from the same [`BlobBuilder`] are slices of one allocation, which is freed when the last of them is dropped.
 #[derive(Clone)]
 pub struct Blob {
     memory: Arc<[u8]>,
@@ -347,7 +354,8 @@ impl std::hash::Hash for Blob {
     }
 }
 
-/// Builds many [`Blob`]s with a single allocation. The pieces of one loop iteration are collected in a reusable buffer.
+/// Builds many [`Blob`]s with a single allocation. Byte strings ("pieces") are collected in a reusable buffer,
+/// typically for one event loop iteration, and [`BlobBuilder::take`] then turns each piece into a blob.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct BlobBuilder {
     bytes: Vec<u8>,
@@ -366,7 +374,7 @@ impl BlobBuilder {
         self.ends.is_empty()
     }
 
-    /// Adds a piece that consists of the bytes that `write` appends.
+    /// Adds a piece by calling `write`, which appends the piece's bytes to the buffer.
     pub fn push_with<T>(&mut self, write: impl FnOnce(&mut Vec<u8>) -> T) -> T {
         let written = write(&mut self.bytes);
         self.ends.push(self.bytes.len());

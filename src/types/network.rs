@@ -20,12 +20,12 @@ pub struct Network {
 }
 
 impl Network {
-    /// Returns the network that consists of one origin.
+    /// Returns the network that contains only `origin`: one IPv4 address or one IPv6 /64 prefix.
     pub(crate) fn of(origin: Origin) -> Network {
         Network { first: origin, last: origin }
     }
 
-    /// Returns whether `origin` is in this network. Clients on the server's own machine are in no network.
+    /// Returns whether `origin` is in this network. Always false for clients on the server's own machine.
     #[must_use]
     pub fn contains(&self, origin: Origin) -> bool {
         origin != Origin(0) && (self.first..=self.last).contains(&origin)
@@ -36,8 +36,9 @@ impl FromStr for Network {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Network, String> {
-        let invalid =
-            |reason: &str| format!("{text:?} {reason}; expected a form like 192.0.2.7, 192.0.2.0/24 or 2001:db8::/48");
+        let invalid = |reason: &str| {
+            format!("{text:?} {reason}; expected an address or range such as 192.0.2.7, 192.0.2.0/24 or 2001:db8::/48")
+        };
         let (address, bits) = text.split_once('/').map_or((text, None), |(address, bits)| (address, Some(bits)));
         let address: IpAddr = address.trim().parse().map_err(|_| invalid("is not a valid IP address"))?;
         let address = address.to_canonical();
@@ -51,7 +52,8 @@ impl FromStr for Network {
             Some(_) => return Err(invalid(&format!("must have a prefix length from {BITS_MIN} to {address_bits}"))),
         };
         let rest = (1u64 << (significant_bits - bits.min(significant_bits))) - 1;
-        // IPv6 addresses this low are not routable, and their origins would collide with those of IPv4 addresses.
+        // Reject loopback addresses and IPv6 ranges whose first 32 bits are zero. Such ranges are not routable, and
+        // their `Origin` values would collide with those of IPv4 addresses.
         if Origin::of(address) == Origin(0) || (address.is_ipv6() && origin & !rest <= u64::from(u32::MAX)) {
             return Err(invalid("is not the address of a remote host"));
         }

@@ -13,7 +13,8 @@ pub fn usage() -> Usage {
     let total_us = time.tv_sec.unsigned_abs() * 1_000_000 + time.tv_nsec.unsigned_abs() / 1000;
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
     let [user, pages] = parse_stat(&stat).unwrap_or_default();
-    // The kernel reports user time in clock ticks, but the sum of user and system time in nanoseconds.
+    // User time is only available in clock ticks, but total CPU time is available in nanoseconds. System time is
+    // computed as the difference.
     let tick_us = 1_000_000 / rustix::param::clock_ticks_per_second().max(1);
     let user_us = (user * tick_us).min(total_us);
     Usage {
@@ -27,7 +28,8 @@ pub fn usage() -> Usage {
     }
 }
 
-/// Parses the user time in ticks and the resident pages from `/proc/PID/stat` (see proc_pid_stat(5)).
+/// Parses the user CPU time (in clock ticks) and the resident set size (in pages) from `/proc/PID/stat`. See
+/// proc_pid_stat(5).
 fn parse_stat(stat: &str) -> Option<[u64; 2]> {
     // The program name is in parentheses and may contain anything, including parentheses.
     let (_, rest) = stat.rsplit_once(')')?;
@@ -61,7 +63,7 @@ pub fn pin(processors: &[u16]) -> std::io::Result<()> {
 /// Lowers the priority of the calling thread, for background work. The thread must not hold a contended lock for long.
 /// Contrary to POSIX, niceness is per thread on Linux; see sched(7).
 pub fn lower_thread_priority() {
-    // Without permission, the thread keeps its priority.
+    // Ignore errors. If this is not permitted, the thread just keeps its priority.
     let _ = rustix::process::nice(10);
 }
 

@@ -1,8 +1,9 @@
 //! A bounded channel with a single receiving thread, which parks while the channel is empty and is unparked by the
 //! sender.
 //!
-//! Crossbeam's own `recv` yields the CPU about ten times before it sleeps. With one wait per disk sync, that consumed a
-//! quarter of the servers' CPU time (8.6 `sched_yield` calls per message with one message in flight).
+//! This replaces Crossbeam's blocking `recv`, which yields the CPU about ten times before it sleeps. A server waits
+//! once per disk sync, and those yields consumed a quarter of its CPU time (8.6 `sched_yield` calls per message,
+//! measured with one message in flight).
 
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, Thread};
@@ -11,12 +12,12 @@ use std::time::{Duration, Instant};
 use crossbeam_channel as channel;
 pub use crossbeam_channel::{RecvTimeoutError, TryRecvError, TrySendError};
 
-/// The receiving thread, registered on its first wait.
+/// A handle to the receiving thread, set when that thread first waits.
 type Sleeper = Arc<OnceLock<Thread>>;
 
 #[derive(Debug)]
 pub struct Sender<T> {
-    /// `None` only while dropping: the channel must be closed before the receiver is woken.
+    /// Only `None` during `drop`, which must close the channel before it wakes the receiver.
     channel: Option<channel::Sender<T>>,
     sleeper: Sleeper,
 }

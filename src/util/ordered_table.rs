@@ -3,7 +3,8 @@
 //! entries in sorted chunks of up to `CHUNK_CAPACITY` entries, which ascending keys fill completely. A lookup uses
 //! binary search to find the chunk and then the entry.
 //!
-//! An insertion or removal shifts the entries of one chunk, so chunks are small. Box large values.
+//! An insertion or removal shifts the entries of one chunk, so chunks are kept small. For the same reason, large values
+//! should be boxed.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -11,15 +12,15 @@ use std::hash::{Hash, Hasher};
 
 /// The maximum number of entries per chunk.
 const CHUNK_CAPACITY: usize = 64;
-/// The capacity increment for all chunks but the last. With keys in random order, this bounds the unused capacity per
-/// chunk.
+/// The number of entries by which a chunk's capacity grows. Growing in small steps instead of doubling limits the
+/// unused capacity when keys are inserted in random order.
 const GROWTH_STEP: usize = 8;
 
 #[derive(Clone)]
 pub struct OrderedTable<K, V> {
-    /// The first key of each chunk. Lookups start here, in memory that stays in the CPU cache.
+    /// The first key of each chunk. Lookups search this list first, and it is small enough to stay in the CPU cache.
     first_keys: Vec<K>,
-    /// No chunk is empty.
+    /// The chunks in key order. None of them is empty.
     chunks: Vec<Chunk<K, V>>,
     len: usize,
 }
@@ -128,8 +129,8 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
             None => self.add_chunk(0, Chunk::with_capacity(0), &key),
             Some(full) if full.keys.len() >= CHUNK_CAPACITY => {
                 if at == CHUNK_CAPACITY {
-                    // Ascending keys fill one chunk completely before starting the next, even in the middle of the
-                    // table.
+                    // The key belongs after the end of a full chunk. Put it in the next chunk instead of splitting this
+                    // one, so that ascending keys leave full chunks behind, even in the middle of the table.
                     let next = self.chunks.get(chunk + 1);
                     if next.is_none_or(|next| next.keys.len() >= CHUNK_CAPACITY) {
                         let capacity = if chunk == last { CHUNK_CAPACITY } else { 0 };

@@ -1,5 +1,6 @@
-//! Converts piped, pasted or command-line input into message text. Editor artifacts and terminal control sequences are
-//! removed, and the rest must be valid text.
+//! Converts piped, pasted or command-line input into message text. Byte order marks, Windows line endings and terminal
+//! control sequences are removed. What remains must be valid UTF-8 without control characters other than tabs and
+//! newlines.
 
 use std::fmt;
 
@@ -14,7 +15,8 @@ pub struct PlainText {
     pub had_sequences: bool,
 }
 
-/// The reason why input cannot be sent as a message. Each cause has its own remedy.
+/// The reason why input cannot be sent as a message. The causes are distinguished so that each error message can
+/// suggest a specific fix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InvalidText {
     TooLong,
@@ -77,8 +79,8 @@ impl PlainText {
         if let Some(stripped) = text.strip_prefix(BYTE_ORDER_MARK) {
             text = stripped.to_string();
         }
-        // It would not fit in a frame. The server would close the connection, and the client would resend it on the
-        // next one.
+        // Text this long would not fit in a frame. The server would close the connection, and the client would resend
+        // the same text after every reconnect.
         if text.len() > limits::MESSAGE_BYTES_CEILING {
             return Err(InvalidText::TooLong);
         }
@@ -102,7 +104,8 @@ pub fn is_blank(text: &str) -> bool {
     text.chars().all(|c| c.is_whitespace() || matches!(c, '\u{200B}'..='\u{200F}' | '\u{2060}' | BYTE_ORDER_MARK))
 }
 
-/// A warning that is printed once, regardless of how many lines are affected.
+/// The warning to print if control sequences were removed. It is printed only once, regardless of how many lines are
+/// affected.
 pub const SEQUENCES_REMOVED: &str = "colors and other terminal control sequences were removed from the text";
 
 const BYTE_ORDER_MARK: char = '\u{FEFF}';
@@ -137,7 +140,7 @@ fn after_sequence(text: &str) -> Option<&str> {
     let Some(escaped) = text.strip_prefix('\x1b') else {
         return text.strip_prefix(SEQUENCE_STARTS);
     };
-    // A control string, such as a title or link, which has its own terminator.
+    // This is a control string, such as a window title or hyperlink. Skip to its terminator.
     if let Some(string) = escaped.strip_prefix([']', 'P', 'X', '^', '_']) {
         let (_, end) = string.split_at_checked(string.find(['\x07', '\x1b', '\u{9c}'])?)?;
         return ["\x07", "\x1b\\", "\u{9c}"].iter().find_map(|terminator| end.strip_prefix(terminator));

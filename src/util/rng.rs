@@ -19,7 +19,8 @@ impl Rng {
         mix(self.state)
     }
 
-    /// Returns a number less than `bound`, or 0 if `bound` is 0. The bias is below 2⁻³² for the bounds in use.
+    /// Returns a number less than `bound`, or 0 if `bound` is 0. For the bounds that this crate uses, the deviation
+    /// from a uniform distribution is below 2⁻³².
     pub fn below(&mut self, bound: u64) -> u64 {
         ((u128::from(self.draw()) * u128::from(bound)) >> 64) as u64
     }
@@ -34,7 +35,7 @@ impl Rng {
         self.below(100) < percent
     }
 
-    /// Creates a generator that is independent of this one's later output.
+    /// Creates a new generator, seeded from this one. The two then produce independent sequences.
     pub fn child(&mut self) -> Rng {
         Rng::new(self.draw())
     }

@@ -1,5 +1,5 @@
-//! A list and a queue that store a single element without allocating. The server has one of each per session, and
-//! almost all hold at most one element, because most clients are in one room and have one remembered command outcome.
+//! A list and a queue that store a single element without allocating. The server keeps a list of rooms and a queue of
+//! recent command outcomes for each session, and both usually hold at most one element.
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -71,8 +71,9 @@ impl<T> DerefMut for SmallList<T> {
     }
 }
 
-/// A queue. Once it has held two elements, it keeps its allocation until [`shrink_to_fit`](SmallQueue::shrink_to_fit)
-/// is called, because a busy client refills it immediately.
+/// A queue that stores a single element inline. Once it has held two elements, it keeps its heap allocation until
+/// [`shrink_to_fit`](SmallQueue::shrink_to_fit) is called, because a busy client would need the allocation again
+/// immediately.
 #[derive(Clone, Debug)]
 pub enum SmallQueue<T> {
     Inline(Option<T>),

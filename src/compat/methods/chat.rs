@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `chat`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `chat`.
 
 use crate::chat::accounts::{Accounts, Principal};
 use crate::chat::authorization::Permission;

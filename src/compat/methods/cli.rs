@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `cli`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `cli`.
 
 use crate::cli::commands::ConnectionStatus;
 use crate::cli::commands::backlog::Backlog;

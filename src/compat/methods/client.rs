@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `client`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `client`.
 
 use crate::client::core::ClientCore;
 use crate::client::core::calls::{Event, Query, Ticket};

@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `consensus`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `consensus`.
 
 use crate::consensus::message::{EntryKind, Hole};
 use crate::consensus::{Cluster, PeerStatus};

@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `metrics`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `metrics`.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Forwards the released names of associated items to their current names.
+//! Keeps the names that associated items had in earlier releases working, by forwarding them to the current names.
 
 #![allow(non_upper_case_globals, clippy::wrong_self_convention)]
 

@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `model`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `model`.
 
 use crate::model::{ErrorCode, EventKind, KeySecret, Notice, Operation, RoomEvent, RoomRole};
 

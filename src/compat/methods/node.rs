@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `node`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `node`.
 
 use crate::metrics::MetricsPage;
 use crate::model::{ClusterHistory, RoomEvent, SequencedOperation};

@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `protocol`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `protocol`.
 
 use crate::model::{Response, RoomEvent};
 use crate::protocol::http::{HttpProtocol, StreamFormat};

@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `server`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `server`.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};

@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `storage`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `storage`.
 
 use std::io;
 use std::path::{Path, PathBuf};

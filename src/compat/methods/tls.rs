@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `tls`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `tls`.
 
 use std::io;
 use std::path::Path;

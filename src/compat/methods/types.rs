@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `types`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `types`.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Released names of methods, associated constants and unit variants in `util`.
+//! Backward-compatible aliases for renamed methods, associated constants and unit variants in `util`.
 
 use crate::util::small_list::SmallQueue;
 

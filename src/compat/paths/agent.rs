@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::agent`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::agent`.
 
 pub use crate::client::core::ClientCore as Core;
 

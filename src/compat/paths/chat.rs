@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::chat`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::chat`.
 
 pub use crate::chat::{
     EventLocation as Placed, EventLocations as Items, OperationStatus as ActFate, OperationStatus as Verdict,

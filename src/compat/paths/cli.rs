@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::cli`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::cli`.
 
 pub use crate::cli::args::{GLOBAL_OPTIONS as GENERAL, Opt, PROGRAMS, Parsed as Line, Table, UsageError as Misuse};
 pub use crate::client::settings::host_port;

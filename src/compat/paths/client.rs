@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::client`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::client`.
 
 pub mod ask {
     pub use crate::cli::status::query::{QueryError as AskError, StatusResponse as Answer, Survey};

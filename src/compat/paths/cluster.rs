@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::cluster`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::cluster`.
 
 pub use crate::consensus::{
     Cluster, ClusterOutput, ClusterOutput as Output, PeerStatus as Sight, ReadPurpose as Purpose, ReadPurpose,

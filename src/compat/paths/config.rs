@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::config`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::config`.
 
 pub use crate::config::ParsedConfig as Parsed;
 

@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::doors`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::doors`.
 
 pub use crate::protocol::{
     ClientMessage as Said, ClientProtocol as Conversation, Codec, DecodeResult as Next, TimeoutAction as Late,

@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::keep`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::keep`.
 
 pub use crate::storage::maintenance::{
     MaintenanceJob as KeepJob, MaintenanceReport as Kept, RetainedCheckpoint as Mark, RetentionStatus as Holdings,

@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::limits`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::limits`.
 
 pub use crate::limits::{
     ACCEPT_RETRY_DELAY as ACCEPT_REST, ACCEPTS_PER_ITERATION as ACCEPTS_PER_TURN,

@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::log`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::log`.
 
 pub use crate::consensus::message::{HardState, Record, Recovered};
 pub use crate::storage::log::{

@@ -1,4 +1,4 @@
-//! The module tree of the releases, as re-exports. It holds only the paths that no longer resolve on their own.
+//! Recreates the module tree of earlier releases with re-exports. Only paths that were moved or renamed are listed.
 
 pub mod agent;
 pub mod chat;

@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::node`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::node`.
 
 pub use crate::node::{BANNED_MESSAGE as KEPT_OUT, HashResult as Hashed, LogEvent as Event, LogLevel as Level};
 

@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::programs`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::programs`.
 
 pub use crate::cli::commands::{
     ConnectionStatus as Condition, EXIT_AUTH as NAME, EXIT_NO_QUORUM as NO_QUORUM, EXIT_OK as OK,

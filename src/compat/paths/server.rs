@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::server`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::server`.
 
 pub use crate::server::{
     ConnIdAllocator as Ids, ListenerKind as Door, LoopContext as Context, ServerError as Failure, TimerKey as Alarm,

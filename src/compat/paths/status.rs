@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::status`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::status`.
 
 pub mod ask {
     pub use crate::cli::status::query::{

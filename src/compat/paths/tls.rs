@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::tls`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::tls`.
 
 pub mod identity {
     pub use crate::tls::identity::{TlsIdentity as Identity, ValidityProblem as Trouble};

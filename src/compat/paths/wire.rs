@@ -1,4 +1,4 @@
-//! Released paths under `syncnet::wire`.
+//! Backward-compatible re-exports for the paths that earlier releases had under `syncnet::wire`.
 
 pub use crate::protocol::wire::{Error, common_version};
 

@@ -12,8 +12,8 @@ use sha2::{Digest, Sha256};
 
 use crate::types::ServerId;
 
-/// The service worker, which lets a browser open the web UI while its server is down. It is served from the root so
-/// that its scope covers all files.
+/// The service worker, which lets a browser open the web UI even while the server is down. It is served from the root
+/// path, because a service worker only controls the paths below its own.
 pub const WORKER: (&str, &str) = (SCRIPT, include_str!("../../web/worker.js"));
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
@@ -38,7 +38,7 @@ static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
     include_str!("../../web/index.html").replace("<!-- style and scripts -->\n", &head)
 });
 
-/// The hash that allows the inline style sheet in the content security policy.
+/// The hash of the inline style sheet. The content security policy must list it, or browsers block the style sheet.
 static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
 
 #[must_use]

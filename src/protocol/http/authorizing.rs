@@ -1,4 +1,5 @@
-//! Holds back the status line of a read until the node has authorized every room in the request.
+//! Delays the response to a read request until the node has checked access to every requested room, so that a rejection
+//! can still be reported with an HTTP error status.
 
 use super::error::HttpError;
 use super::reply::Responder;
@@ -8,21 +9,21 @@ use super::subscribe::{self, HttpSubscriber};
 use super::{HttpStage, stage_after, upgrade};
 use crate::model::{Request, Response};
 
-/// A request that waits for the lookups of its rooms.
+/// An HTTP request that is waiting for the node to look up its rooms.
 #[derive(Clone, Debug)]
 pub(super) struct Authorizing {
     pub responder: Responder,
-    /// Sent if no lookup is rejected.
+    /// The HTTP response to send if no lookup is rejected.
     response: Vec<u8>,
-    /// The stage that follows the response.
+    /// The stage that the connection enters after sending `response`.
     next: HttpStage,
     lookups: usize,
-    /// The results so far, which are replayed to the next stage.
+    /// The lookup results received so far. They are replayed to the next stage.
     rooms: Vec<Response>,
 }
 
 impl Authorizing {
-    /// Prepares a stream. Also returns the lookups to send.
+    /// Prepares the response to a subscription request. Also returns the room lookups to send to the node.
     pub fn stream(
         request: &HttpRequest,
         format: StreamFormat,
@@ -41,7 +42,7 @@ impl Authorizing {
         Ok((Authorizing { responder, response, next, lookups: lookups.len(), rooms: Vec::new() }, lookups))
     }
 
-    /// Prepares the response to `/ROOMS/auth`. Also returns the lookups to send.
+    /// Prepares the response to `/ROOMS/auth`. Also returns the room lookups to send to the node.
     pub fn probe(responder: Responder, rooms: &str) -> Result<(Authorizing, Vec<Request>), HttpError> {
         let lookups = subscribe::count_rooms(rooms)?;
         let mut response = Vec::new();
@@ -54,8 +55,8 @@ impl Authorizing {
         ))
     }
 
-    /// Records a response from the node. Returns true once all rooms are authorized. A missing room counts as
-    /// authorized, and the node reports an invisible one as missing.
+    /// Records a response from the node. Returns true once all rooms are authorized. A room that does not exist counts
+    /// as authorized. So does a room that is hidden from the client, because the node reports it as nonexistent.
     pub fn record(&mut self, response: &Response) -> Result<bool, HttpError> {
         match response {
             Response::Room { .. } => self.rooms.push(response.clone()),

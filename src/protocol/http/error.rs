@@ -20,7 +20,8 @@ impl HttpError {
         HttpError { status, code: code.to_string(), text: text.to_string() }
     }
 
-    /// Converts a rejection by the cluster. Transient errors map to 503, the only status on which alert senders retry.
+    /// Converts a cluster error code into an HTTP error. Transient errors map to 503, because that is the only status
+    /// that makes alerting tools retry.
     #[must_use]
     pub fn from_code(code: ErrorCode, text: &str) -> HttpError {
         let status = match code {

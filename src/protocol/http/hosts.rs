@@ -36,7 +36,7 @@ impl AllowedHosts {
     /// # Errors
     /// Fails if the request may have been made by a browser on behalf of another site.
     pub fn check(&self, request: &HttpRequest) -> Result<(), HttpError> {
-        // Liveness is public, and the web UI of other servers probes it.
+        // The liveness endpoint is exempt: it is public, and web UIs loaded from other servers probe it cross-origin.
         if request.path == ["livez"] {
             return Ok(());
         }
@@ -71,7 +71,7 @@ impl AllowedHosts {
     }
 }
 
-/// Normalizes a `host:port`, mapping all names for loopback to one.
+/// Normalizes a `host:port` string: lowercases it and replaces `localhost` and `[::1]` with `127.0.0.1`.
 fn normalize_authority(authority: &str) -> String {
     let authority = authority.to_lowercase();
     match authority.rsplit_once(':') {

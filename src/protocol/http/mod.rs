@@ -1,8 +1,9 @@
-//! The HTTP/1.1 API for scripts, alerts and monitoring. Messages arrive in ntfy's formats or as [webhooks] and are
-//! posted through a proxy session. Subscribers read the same room tails as all other clients.
+//! The HTTP/1.1 API for scripts, alerts and monitoring. Messages arrive in the formats of the ntfy notification service
+//! or as [webhooks], and the server posts them on the client's behalf through a proxy session. Subscribers receive room
+//! events through the same mechanism as all other clients.
 //!
-//! `request` parses requests and `routes` routes them. `publish` and `subscribe` interpret them, and `reply` and
-//! `stream` write the responses.
+//! The `request` module parses requests, and `routes` maps them to endpoints. `publish` and `subscribe` interpret their
+//! parameters. `reply` and `stream` write the responses.
 
 pub mod assets;
 mod authorizing;
@@ -78,14 +79,14 @@ impl Default for HttpAccess {
 #[derive(Clone, Debug)]
 pub struct HttpProtocol {
     access: Arc<HttpAccess>,
-    /// The other end of the socket, which may be a proxy.
+    /// The address and network of the TCP peer, which may be a proxy.
     peer: (IpAddr, Origin),
-    /// The client of the current request.
+    /// The network of the client that sent the current request.
     origin: Origin,
     auth: AuthMode,
     /// The credential that authorized the current request.
     credential: Credential,
-    /// Whether the node holds the identity of an earlier request on this connection.
+    /// Whether the node may still associate this connection with the identity from an earlier request.
     is_known_to_node: bool,
     parser: HttpParser,
     stage: HttpStage,
@@ -97,7 +98,7 @@ pub struct HttpProtocol {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Credential {
-    /// The route is public, or the client is local.
+    /// No credential was needed, because the route is public or the client is local.
     None,
     ClusterToken(TokenId),
     /// An account key, which the node verifies.
@@ -109,7 +110,7 @@ enum HttpStage {
     /// Waiting for a request.
     #[default]
     Idle,
-    /// The request is waiting for the node to verify its key.
+    /// Waiting for the node to verify the request's account key.
     Authenticating(Box<Authenticating>),
     Authorizing(Box<Authorizing>),
     /// Waiting for the node's response.
@@ -128,7 +129,8 @@ struct Authenticating {
     responder: Responder,
     key: KeySecret,
     now_ms: u64,
-    /// Welcome responses received so far. The second one means that the node has accepted the key.
+    /// The number of `Welcome` responses received so far. The node sends the first in reply to the hello, and the
+    /// second once it has accepted the key.
     welcomes: u8,
 }
 
@@ -150,7 +152,8 @@ impl HttpProtocol {
         }
     }
 
-    /// Returns the origin of the current request, which behind a trusted proxy differs from that of the socket.
+    /// Returns the network of the client that sent the current request. Behind a trusted proxy, this comes from the
+    /// forwarding headers instead of the socket address.
     #[must_use]
     pub fn origin(&self) -> Origin {
         self.origin
@@ -159,7 +162,7 @@ impl HttpProtocol {
     /// Applies new settings. Call it whenever the cluster tokens or the node's effective `auth` change.
     ///
     /// # Errors
-    /// The reason why an open stream has lost its access. The caller must close the connection.
+    /// Returns the reason if an open stream is no longer authorized. The caller must then close the connection.
     pub fn reconfigure(&mut self, access: Arc<HttpAccess>, auth: AuthMode) -> Result<(), &'static str> {
         (self.access, self.auth) = (access, auth);
         match self.credential {
@@ -176,7 +179,7 @@ impl HttpProtocol {
         !self.outgoing.is_empty()
     }
 
-    /// Returns true if a finite response, as opposed to an endless stream, is still pending.
+    /// Returns true if the client is still waiting for a response. An endless subscription stream does not count.
     #[must_use]
     pub fn awaits_response(&self) -> bool {
         match &self.stage {
@@ -186,7 +189,8 @@ impl HttpProtocol {
         }
     }
 
-    /// Returns the size of a body that is parsed as soon as the node has accepted the request's token.
+    /// Returns the size of the request body that will be parsed once the node accepts the request's token, or 0 if no
+    /// request is waiting for authentication.
     pub(crate) fn deferred_bytes(&self) -> usize {
         if let HttpStage::Authenticating(authenticating) = &self.stage { authenticating.request.body.len() } else { 0 }
     }
@@ -238,7 +242,7 @@ impl HttpProtocol {
         self.next_gated(bytes, now_ms, &mut source::NoGate, out)
     }
 
-    /// Like [`HttpProtocol::next`], but each request has to pass the gate first.
+    /// Like [`HttpProtocol::next`], but calls `gate` to admit or reject each request before serving it.
     pub(crate) fn next_gated<'a>(
         &mut self,
         bytes: &'a [u8],
@@ -346,17 +350,18 @@ impl HttpProtocol {
         self.origin = source.origin;
         self.access.names.check(request)?;
         if request.header("Content-Encoding").is_some_and(|encoding| !matches!(&*encoding, "" | "identity")) {
-            return Err(HttpError::new(415, "compressed", "compressed bodies are not supported: send it uncompressed"));
+            return Err(HttpError::new(415, "compressed", "compressed bodies are not supported: disable compression"));
         }
         let route = route(request)?;
         let is_local = source.is_local;
-        // The web UI is local by default because its content security policy lists all servers.
+        // By default, only local clients can load the web UI, because its content security policy reveals the addresses
+        // of all servers.
         if matches!(route, Route::WebUi | Route::File(_) | Route::Chat) && !is_local && !self.access.has_remote_page {
             let text = "the web UI is only available on the server's own machine: to allow remote browsers, set \
                         `remote_page = true` in the [http] section of the server configuration";
             return Err(HttpError::new(403, "local_page", text));
         }
-        // A supplied key is used even where authentication is optional.
+        // If the request includes an account key, use it even if authentication is optional.
         let is_open = route.is_public(is_local, self.auth);
         let uses_credentials = !is_open || route.accesses_rooms();
         let hello = ClientMessage::Hello(Codec::Web(if let Route::Subscribe(form, _) = route {
@@ -381,7 +386,8 @@ impl HttpProtocol {
             }
         };
         let stage = self.serve(request, route, (KeySecret::default(), ""), responder, now_ms, out)?;
-        // A hello also resets the identity: a proxy sends the requests of different users over one connection.
+        // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
+        // over the same connection.
         if matches!(stage, HttpStage::Authorizing(_))
             || (self.is_known_to_node && matches!(stage, HttpStage::Waiting(..)))
         {
@@ -391,7 +397,8 @@ impl HttpProtocol {
         Ok(stage)
     }
 
-    /// Serves an authenticated request. `key` authenticates as `account`; both are empty without an account.
+    /// Serves an authenticated request. `key` is the client's account key and `account` is the account name. Both are
+    /// empty if the client is not using an account.
     fn serve(
         &mut self,
         request: &HttpRequest,
@@ -401,12 +408,13 @@ impl HttpProtocol {
         now_ms: u64,
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
-        // A cluster token has a single quota, regardless of the client address.
+        // All requests that use the same cluster token share one quota, regardless of the client address.
         let origin = if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin };
         match route {
             Route::Text(text) => responder.text(200, text, out),
             Route::WebUi => responder.file(assets::document(), &assets::policy(&self.access.servers), out),
-            // A service worker is governed by the policy of its own response.
+            // Files need the policy too, because browsers apply the policy that a service worker was served with, not
+            // the page's policy.
             Route::File(file) => responder.file(file, &assets::policy(&self.access.servers), out),
             Route::Chat => {
                 out.extend_from_slice(upgrade::accept(request)?.as_bytes());
@@ -473,7 +481,7 @@ impl HttpProtocol {
         HttpStage::Waiting(responder, page)
     }
 
-    /// Appends the error that TLS is required.
+    /// Appends an error response telling the client that TLS is required.
     pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
         let text = "this server requires TLS for remote clients: use https:// or wss://";
         Responder::default().error(&HttpError::new(403, "tls_only", text), out);
@@ -544,7 +552,8 @@ impl HttpProtocol {
             HttpStage::Streaming(mut subscriber) => {
                 let (requests, is_done) = subscriber.on_response(response);
                 self.outgoing.extend(requests.into_iter().map(ClientMessage::Ask));
-                // A rejected subscription would silently miss messages, so close and let the client reconnect.
+                // After a rejected subscription request, the stream would silently miss messages. Close the connection
+                // so that the client reconnects.
                 let is_broken = matches!(response, Response::Fatal { .. } | Response::Refused { .. });
                 match subscriber.form {
                     StreamFormat::Socket if is_done || is_broken => {

@@ -1,4 +1,4 @@
-//! The HTTP response that a request is waiting for, and how it is built from the node's response.
+//! Builds the HTTP response to a pending request once the node has responded.
 
 use super::error::HttpError;
 use super::reply::Responder;
@@ -39,7 +39,7 @@ impl PendingResponse {
         }
     }
 
-    /// Writes the response to a health check. Returns false if none was pending.
+    /// Writes the response to a health check. Returns false if the pending request is not a health check.
     fn write_health(&self, responder: Responder, row: &StatusRow, out: &mut Vec<u8>) -> bool {
         let problem = monitoring::not_ready_reason(row);
         let status = if problem.is_none() { 200 } else { 503 };

@@ -1,5 +1,5 @@
-//! Parses messages in ntfy's formats: the text in the body with parameters in headers or the query string, or
-//! everything as JSON.
+//! Parses publish requests in ntfy's two formats. Either the body is the message text and the parameters are in headers
+//! or the query string, or the body is a JSON object that contains both.
 
 use std::borrow::Cow;
 
@@ -19,7 +19,7 @@ use crate::util::plain_text::PlainText;
 /// The author of messages posted without an account.
 pub(crate) const AUTHOR: &str = "web";
 
-/// The text of an otherwise empty message, as in ntfy.
+/// The text that is substituted for an empty message, as in ntfy.
 const TRIGGERED: &str = "triggered";
 
 /// The names that ntfy clients use for each parameter, header names first.
@@ -32,8 +32,9 @@ const FILE: &[&str] = &["x-filename", "filename", "file", "f"];
 const CACHE: &[&str] = &["x-cache", "cache"];
 const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"];
 
-/// Unsupported ntfy features. They are rejected, because ignoring them would lose something. Cosmetic ones, such as
-/// icons and formatting, are ignored.
+/// Unsupported ntfy features, as (parameter names, description). Requests that use them are rejected, because ignoring
+/// them would silently drop something that the sender relies on. Cosmetic features, such as icons and formatting, are
+/// not listed and are ignored.
 const UNSUPPORTED: &[(&[&str], &str)] = &[
     (&["x-email", "x-e-mail", "email", "e-mail", "mail", "e"], "email"),
     (&["x-call", "call"], "phone calls"),
@@ -45,7 +46,8 @@ const UNSUPPORTED: &[(&[&str], &str)] = &[
     (&["x-unifiedpush", "unifiedpush", "up"], "UnifiedPush"),
 ];
 
-/// Parses a message for a room. `key` is the replacement key from the path.
+/// Parses a message to post to `room`. `key` is the optional replacement key from the URL path: a message replaces an
+/// earlier one with the same key.
 ///
 /// # Errors
 /// Fails if the message is invalid or uses an unsupported feature.
@@ -59,7 +61,7 @@ pub fn read(request: &HttpRequest, room: &str, key: Option<&str>) -> Result<Prox
     if matches!(&*get(CACHE).to_lowercase(), "0" | "no" | "false") {
         return Err(unsupported("uncached messages"));
     }
-    // Clients send long texts as files.
+    // Some clients upload long messages as file attachments, so an attachment is accepted if it is text.
     let body = plain(request.body.clone())
         .map_err(|rejection| if get(FILE).is_empty() { rejection } else { unsupported("non-text attachments") })?;
     let text = match body.trim() {
@@ -97,7 +99,7 @@ pub fn read_json(request: &HttpRequest) -> Result<ProxyMessage, HttpError> {
     read(&HttpRequest { headers: request.headers.clone(), query, body, ..HttpRequest::default() }, &room, None)
 }
 
-/// Checks whether [`read`] uses a parameter of this name.
+/// Returns true if `name` is a parameter that [`read`] checks.
 fn is_parameter(name: &str) -> bool {
     let supported = [TITLE, MESSAGE, PRIORITY, TAGS, CLICK, FILE, CACHE, SEQUENCE];
     let mut names = supported.into_iter().chain(UNSUPPORTED.iter().map(|(names, _)| *names)).flatten();
@@ -191,7 +193,7 @@ fn priority(text: &str) -> Result<u8, HttpError> {
         "2" | "low" => 2,
         "4" | "high" => 4,
         "5" | "max" | "urgent" => 5,
-        // RFC 9218 request priority, which browsers and proxies send under the same header name.
+        // This is an RFC 9218 request priority, which browsers and proxies also send in a `Priority` header. Ignore it.
         rfc if rfc.starts_with("u=") => 3,
         _ => {
             let text = format!("invalid priority \"{text}\": use 1 to 5, min, low, default, high or urgent");
@@ -200,7 +202,7 @@ fn priority(text: &str) -> Result<u8, HttpError> {
     })
 }
 
-/// Returns the first header with one of these names, falling back to the query string.
+/// Returns the value of the first nonempty header named in `names`, or else of the first such query parameter.
 #[must_use]
 pub fn parameter(request: &HttpRequest, names: &[&str]) -> Option<String> {
     let in_query = |name: &&str| {

@@ -3,7 +3,7 @@
 use super::error::HttpError;
 use super::request::HttpRequest;
 
-/// Writes a response in the form that the request calls for.
+/// Writes a response in the format that the request's method, HTTP version and headers require.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Responder {
     /// Whether to omit the body because the method was `HEAD`.
@@ -76,7 +76,7 @@ impl Responder {
         match status {
             401 => header("WWW-Authenticate", "Basic realm=\"SyncNet\""),
             405 => header("Allow", super::METHODS),
-            // Keep it short, because alert senders give up after a few attempts.
+            // Keep the delay short, because alerting tools give up after a few attempts.
             503 => header("Retry-After", "1"),
             _ => {}
         }

@@ -50,10 +50,11 @@ pub enum ParseResult {
     Complete(HttpRequest, usize),
 }
 
-/// Parser state for the request at the start of the input. Each byte is scanned once, however slowly the bytes arrive.
+/// Parser state for the request at the start of the input. It remembers its progress, so input that arrives in small
+/// pieces is not rescanned.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HttpParser {
-    /// The number of bytes already scanned for the end of the head.
+    /// The number of bytes already scanned for the blank line that ends the headers.
     scanned: usize,
     head: Option<Head>,
 }
@@ -67,7 +68,8 @@ struct Head {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Body {
     Sized(Range<usize>),
-    /// The chunks received so far, and the offset of the next one.
+    /// A chunked body. `chunks` holds the byte ranges received so far, `next` is the offset of the next chunk, and
+    /// `bytes` is the body length so far.
     Chunked {
         chunks: Vec<Range<usize>>,
         next: usize,
@@ -85,7 +87,8 @@ impl HttpParser {
     /// Parses the unconsumed input.
     ///
     /// # Errors
-    /// The error to send before closing the connection, since the start of the next request is unknown.
+    /// Returns the error response to send. The connection must then be closed, because the start of the next request
+    /// cannot be determined.
     pub fn read(&mut self, bytes: &[u8]) -> Result<ParseResult, HttpError> {
         if self.head.is_none() {
             let Some(head) = self.read_head(bytes)? else { return Ok(ParseResult::Incomplete) };
@@ -158,7 +161,8 @@ impl HttpParser {
     }
 }
 
-/// Determines the body's framing. Ambiguous framing is rejected to prevent request smuggling.
+/// Determines where the body ends, from `Content-Length` or `Transfer-Encoding`. Ambiguous headers are rejected to
+/// prevent request smuggling.
 fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
     let ambiguous = |text: &str| HttpError::new(400, "bad_length", text);
     let all = |name: &str| -> Vec<&[u8]> {
@@ -176,7 +180,7 @@ fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
             let digits = std::str::from_utf8(length).ok().filter(|text| text.bytes().all(|byte| byte.is_ascii_digit()));
             let digits = digits.filter(|text| !text.is_empty());
             let digits = digits.ok_or_else(|| ambiguous("Content-Length must be a number"))?;
-            // A length that overflows is also too large.
+            // Treat a length that overflows `usize` as too large.
             let length = digits.parse().unwrap_or(usize::MAX);
             if length > limits::HTTP_BODY_BYTES_MAX { Err(too_long()) } else { Ok(Body::Sized(head..head + length)) }
         }

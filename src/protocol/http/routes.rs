@@ -76,7 +76,7 @@ impl Route<'_> {
     }
 }
 
-/// Routes a request as described in `openapi.json`. Any path that is not reserved names a room.
+/// Routes a request as described in `openapi.json`. Any path that is not reserved is treated as a room name.
 pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
     let path: Vec<&str> = request.path.iter().map(String::as_str).collect();
     let is_browser = request.header("Accept").is_some_and(|kinds| kinds.contains("text/html"));
@@ -103,7 +103,8 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             [rooms, "ws"] => Route::Subscribe(StreamFormat::Socket, rooms),
             [rooms, "auth"] => Route::CheckAccess(rooms),
             [room, "publish" | "send" | "trigger"] if request.method == "GET" => {
-                // Otherwise an image on any website could post through its visitors' browsers.
+                // Reject browsers. Otherwise any website could embed this URL as an image and post through its
+                // visitors' browsers.
                 if request.header("User-Agent").is_some_and(|agent| agent.starts_with("Mozilla/")) {
                     return Err(HttpError::new(403, "foreign_page", "browsers cannot post with GET: use POST"));
                 }

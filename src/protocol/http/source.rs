@@ -1,7 +1,7 @@
 //! Determines which client a request comes from, given the TCP peer and the forwarding headers.
 //!
-//! A proxy sets some of these headers and passes the others on from the client, and the server cannot tell which.
-//! An address is therefore used only if all headers agree on it.
+//! A proxy sets some of these headers itself and copies the rest from the client, who can forge them. The server cannot
+//! tell which are which, so it uses a forwarded address only if all headers agree on it.
 
 use core::net::{IpAddr, SocketAddr};
 
@@ -15,7 +15,8 @@ const HEADERS: [&str; 3] = [FORWARDED, "X-Forwarded-For", "X-Real-IP"];
 /// The client of one request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RequestSource {
-    /// The key for rate limits and quotas. It is the exempt `Origin(0)` only for direct, trusted connections.
+    /// The client's network, used as the key for rate limits and quotas. `Origin(0)` is exempt from those limits and is
+    /// assigned only to trusted connections that did not pass through a proxy.
     pub origin: Origin,
     /// Whether the client has the rights of a local user.
     pub is_local: bool,
@@ -43,7 +44,8 @@ impl Gate for NoGate {
 }
 
 impl RequestSource {
-    /// Resolves the client. `peer_origin` is `Origin(0)` if the peer is on this machine, under any of its addresses.
+    /// Identifies the client that sent `request`. `peer_origin` is `Origin(0)` if the TCP peer is on this machine, even
+    /// if it connected from a non-loopback address.
     pub(super) fn of(request: &HttpRequest, (peer, peer_origin): (IpAddr, Origin), trust: &HttpTrust) -> RequestSource {
         let peer = peer.to_canonical();
         let present = || HEADERS.into_iter().filter(|name| request.header(name).is_some());
@@ -56,7 +58,8 @@ impl RequestSource {
         };
         let trusted = present().filter(|_| is_proxy(peer));
         let mut claims: Vec<Option<IpAddr>> = trusted.map(|name| client_in(request, name, is_proxy)).collect();
-        // In a chain of proxies, X-Real-IP may name only the previous one.
+        // In a chain of proxies, X-Real-IP may contain the address of the previous proxy instead of the client. Ignore
+        // proxy addresses unless there are no others.
         if !claims.iter().all(|claim| claim.is_some_and(is_proxy)) {
             claims.retain(|claim| !claim.is_some_and(is_proxy));
         }
@@ -71,14 +74,16 @@ impl RequestSource {
     }
 }
 
-/// Excludes addresses whose origin would alias this machine, a cluster token or an IPv4 client.
+/// Returns true if `address` can identify a remote client. That is not the case if its `Origin` would collide with the
+/// `Origin` of this machine, of a cluster token or (for an IPv6 address) of an IPv4 client.
 fn is_remote(address: &IpAddr) -> bool {
     let origin = Origin::of(*address);
     origin != Origin(0) && !origin.is_cluster_token() && (address.is_ipv4() || origin.0 > u32::MAX.into())
 }
 
-/// Returns the rightmost hop that is not a trusted proxy, or else the leftmost. Returns `None` if that hop cannot be
-/// parsed, because the client may have forged anything to its left.
+/// Returns the client address in a forwarding header: the rightmost address that is not a trusted proxy, or the
+/// leftmost address if all are trusted proxies. Returns `None` on reaching an entry that cannot be parsed, because the
+/// client may have forged the entries to its left.
 fn client_in(request: &HttpRequest, header: &str, is_proxy: impl Fn(IpAddr) -> bool) -> Option<IpAddr> {
     let mut client = None;
     for (_, line) in request.headers.iter().rev().filter(|(name, _)| name.eq_ignore_ascii_case(header)) {
@@ -102,7 +107,8 @@ fn rsplit_unquoted(text: &str, separator: char) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Returns the only `for` parameter of an RFC 7239 element. Escapes are rejected: no address or host needs them.
+/// Returns the value of the `for` parameter in an RFC 7239 `Forwarded` element. Returns `None` unless there is exactly
+/// one, or if the element contains backslash escapes, which no address or host name needs.
 fn for_parameter(element: &str) -> Option<&str> {
     let pairs = rsplit_unquoted(element, ';').filter_map(|pair| pair.trim().split_once('='));
     let mut values = pairs.filter(|(name, _)| name.eq_ignore_ascii_case("for"));

@@ -11,11 +11,11 @@ use crate::protocol::websocket::frame;
 pub enum StreamFormat {
     /// One JSON object per line.
     Json,
-    /// Server-sent events with the same objects.
+    /// Server-sent events, each containing one JSON object.
     Sse,
     /// One message text per line.
     Raw,
-    /// The same objects over a WebSocket.
+    /// One JSON object per WebSocket message.
     Socket,
 }
 

@@ -1,4 +1,5 @@
-//! Room subscriptions over HTTP: parses their parameters and tracks the lookups and subscriptions still to be made.
+//! Room subscriptions over HTTP. Parses the request parameters and tracks which rooms still need to be looked up and
+//! subscribed to.
 
 use super::error::HttpError;
 use super::publish::{self, parameter};
@@ -24,14 +25,14 @@ pub struct HttpSubscriber {
     missing: Vec<u8>,
     /// The number of lookups in flight.
     lookups_in_flight: u8,
-    /// Whether a lookup was answered from possibly stale state.
+    /// Whether any lookup in the current batch was answered from state that may be out of date.
     is_stale: bool,
     /// The rooms found so far, without duplicates.
     found: Vec<RoomId>,
-    /// The number of found rooms not yet subscribed to. They are subscribed together once all lookups finish, so that
-    /// their events are merged in order.
+    /// The number of rooms in `found` that have not been subscribed to yet. All subscriptions start together after the
+    /// last lookup finishes, so that events from different rooms are merged in order.
     unsubscribed: u8,
-    /// Whether the initial lookups are complete. Rooms found after that are newly created.
+    /// Whether the initial lookups are complete. A room that is found later must have been created in the meantime.
     is_initialized: bool,
     /// The number of subscriptions that have not ended.
     open: u8,
@@ -107,8 +108,9 @@ impl HttpSubscriber {
         match response {
             Response::Room { id, room, fresh } => {
                 self.lookups_in_flight = self.lookups_in_flight.saturating_sub(1);
-                // Without a quorum, a poll returns what is available. Everything else waits for a fresh result, because
-                // the server may have just started replaying its log.
+                // Without a quorum, the result may be stale. A poll accepts a stale result if the room was found, and
+                // returns the messages that this server has. In all other cases, retry until the result is fresh,
+                // because the server may have just started replaying its log.
                 self.is_stale |= !(*fresh || (self.is_poll && room.is_some()));
                 if let Some(info) = room {
                     self.missing.retain(|&index| u64::from(index) != *id);
@@ -129,7 +131,8 @@ impl HttpSubscriber {
                 self.open += new as u8;
                 let requests = self.found.iter().rev().take(new).map(|&room| self.subscribe(room)).collect();
                 self.is_initialized = true;
-                // A poll of nonexistent rooms is empty. A stream waits for them to be created.
+                // A poll ends immediately if none of its rooms exist. A stream stays open and waits for them to be
+                // created.
                 (requests, self.is_poll && self.open == 0)
             }
             Response::End { .. } if self.is_poll => {
@@ -143,7 +146,7 @@ impl HttpSubscriber {
     fn subscribe(&self, room: RoomId) -> Request {
         // A room created after the subscription started contains only new messages.
         let from = if self.is_initialized { StartAt::AfterSeq(Seq(0)) } else { self.from };
-        // The lookup has already brought the server up to date.
+        // `StopAt::Here` is sufficient for a poll, because the lookup already waited for this server to catch up.
         Request::Subscribe { id: 0, room, from, until: if self.is_poll { StopAt::Here } else { StopAt::Forever } }
     }
 
@@ -154,7 +157,7 @@ impl HttpSubscriber {
     }
 }
 
-/// Counts the rooms in a path, and rejects none or too many.
+/// Counts the rooms in a comma-separated list. Fails if there are none or too many.
 pub(super) fn count_rooms(rooms: &str) -> Result<usize, HttpError> {
     let count = room_names(rooms).count();
     if count == 0 || count > limits::HTTP_ROOMS_MAX {
@@ -178,12 +181,15 @@ fn parse_since(since: &str, is_poll: bool) -> Result<StartAt, HttpError> {
         "" | "none" => StartAt::Last(0),
         "all" => StartAt::AfterSeq(Seq(0)),
         "latest" => StartAt::Last(1),
-        // IDs have 12 digits, which timestamps will not reach for 30,000 years.
+        // Message IDs have at least 12 digits, whereas Unix timestamps in seconds will stay shorter for thousands of
+        // years.
         _ if is_number && since.len() >= 12 => StartAt::After(Lamport(number())),
         _ if is_number => StartAt::Time(number().saturating_mul(1000)),
         _ => StartAt::Ago(Span::parse(since).map(Span::as_ms).ok_or_else(|| {
-            let text =
-                format!("invalid `since` \"{since}\": use all, latest, none, a message ID, a Unix timestamp, or 10m");
+            let text = format!(
+                "invalid `since` \"{since}\": use all, latest, none, a message ID, a Unix timestamp, or a duration \
+                 such as 10m"
+            );
             HttpError::new(400, "bad_since", &text)
         })?),
     })
@@ -245,7 +251,7 @@ mod tests {
         // Lookups in flight are not repeated, however long they take.
         assert!(!subscriber.keepalive_tick() && subscriber.next_lookups().is_empty());
         assert_eq!(subscriber.on_response(&found(2, 8)), nothing);
-        // The first room again, in a different case.
+        // The fourth name, `A`, differs from the first only in case and resolves to the same room.
         let (requests, is_done) = subscriber.on_response(&found(3, 7));
         let wanted =
             |room| Request::Subscribe { id: 0, room: RoomId(room), from: StartAt::Last(1), until: StopAt::Here };

@@ -271,7 +271,7 @@ fn the_openapi_document_matches_the_routes() {
             });
         }
     }
-    // One for each arm of `route` that is not an error.
+    // Expect one entry for each non-error match arm in `route`.
     assert_eq!(found.len(), 17, "{found:?}");
 }
 
@@ -358,7 +358,7 @@ fn the_chat_protocol_runs_over_one_websocket() {
         assert_eq!(page.next(&operation[..end], 0, &mut out), DecodeResult::Incomplete);
     }
     for _ in 0..2 {
-        // The same bytes are decoded again until the server has capacity for them.
+        // The server decodes the same bytes repeatedly until it has capacity for the operation.
         let DecodeResult::Complete(Some(ClientMessage::Act(operation, _)), _) = page.next(&operation, 0, &mut out)
         else {
             panic!("expected an operation")

@@ -1,5 +1,6 @@
-//! Token authentication for HTTP. Local clients need no token where guests are allowed. All others need a cluster token
-//! or an account token, which is accepted in any of the places where clients can put one.
+//! Token authentication for HTTP. Local clients need no token for anything that guests may do. All other requests need
+//! a cluster token or an account token. Clients differ in where they can send a token, so several headers and query
+//! parameters are accepted.
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
@@ -39,7 +40,7 @@ impl Tokens {
         self.find(request).map(|_| ()).ok_or_else(|| self.rejection())
     }
 
-    /// Returns the token that the request carries or is signed with.
+    /// Returns the ID of the cluster token that the request contains, or that was used to sign its body.
     pub(super) fn find(&self, request: &HttpRequest) -> Option<TokenId> {
         let candidates: Vec<TokenId> = candidates(request).iter().map(|token| TokenId::of(token.as_bytes())).collect();
         let mut tokens = self.0.iter().map(|token| (TokenId::of(&token.0), token));
@@ -74,9 +75,11 @@ pub(super) fn is_presented(request: &HttpRequest) -> bool {
     candidates(request).iter().any(|token| !token.is_empty()) || request.header("X-Hub-Signature-256").is_some()
 }
 
-/// Returns whether the request tries to authenticate as an account. Its sender may mean a private room.
+/// Returns whether the request contains anything that looks like an account token. Such a request must not be served as
+/// a guest, because the sender may have intended it for a private room.
 pub(super) fn claims_account(request: &HttpRequest) -> bool {
-    // The token may lack its scheme or encoding, or be where other services expect one.
+    // Also detect tokens that lack the `Bearer` prefix or base64 encoding, or that are in a header or query parameter
+    // used by other services.
     let headers = ["Authorization", "X-Api-Key", "X-Auth-Token", "X-Token", "Token"].map(|name| request.header(name));
     let is_credential =
         |name: &str| ["auth", "token", "api"].iter().any(|word| name.to_ascii_lowercase().contains(word));
@@ -98,12 +101,12 @@ fn candidates(request: &HttpRequest) -> Vec<String> {
     };
     // ntfy clients that cannot set headers put the header value in the query string.
     let header = request.header("Authorization").or_else(|| decoded(&in_query("auth")?));
-    // An unencoded plus sign decodes as a space.
+    // Query decoding turns an unescaped `+` into a space, so change it back.
     let token = in_query("token").map(|token| token.replace(' ', "+"));
     let mut candidates: Vec<String> = request.header("X-Gitlab-Token").into_iter().chain(token).collect();
     match header.as_deref().and_then(|header| header.split_once(' ')) {
         Some((kind, text)) if kind.eq_ignore_ascii_case("basic") => {
-            // Some clients only have a username field.
+            // Try both the username and the password, because some clients only have a username field.
             candidates.extend(decoded(text).iter().flat_map(|pair| pair.splitn(2, ':')).map(str::to_string));
         }
         Some((_, token)) => candidates.push(token.trim().to_string()),

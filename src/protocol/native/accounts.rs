@@ -1,5 +1,5 @@
-//! Encoding of account requests and responses. The tags assigned here must never change. Records are extensible, as in
-//! all frames.
+//! Encoding of account requests and responses. The tags assigned here must never change. As in other frames, new fields
+//! can be appended to a record (see the `fields` module).
 
 use super::fields::{FieldReader, FieldWriter};
 use crate::model::{
@@ -134,7 +134,7 @@ fn role_tag(rank: AccountRole) -> u8 {
     }
 }
 
-/// Reads an account role. Unknown roles from newer versions map to the lowest one.
+/// Reads an account role. An unknown role from a newer version is treated as `Member`, the least privileged role.
 fn read_role(fields: &mut FieldReader<'_>) -> Result<AccountRole, Error> {
     Ok(if fields.field::<u8>()? == 1 { AccountRole::Administrator } else { AccountRole::Member })
 }

@@ -6,7 +6,8 @@ use crate::model::{ErrorCode, Response};
 use crate::protocol::wire::frame::{Split, split};
 use crate::protocol::{ClientMessage, Codec, DecodeResult};
 
-/// Protocol state of a native connection. It uses version 1 until the hello, so that every client can read a rejection.
+/// Protocol state of a native connection. Version 1 is used until the client's hello has been accepted, so that clients
+/// of any version can decode a rejection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NativeProtocol {
     version: u16,
@@ -28,7 +29,7 @@ impl NativeProtocol {
 
     pub fn next<'a>(&mut self, bytes: &'a [u8], out: &mut Vec<u8>) -> DecodeResult<'a> {
         const HINT: &str = "this port uses SyncNet's native protocol";
-        // The hello is small, so a client that has not sent one gets only a small buffer.
+        // The hello frame is small, so apply a much lower size limit until it has been received.
         let max = if self.has_hello { limits::CLIENT_FRAME_BYTES_MAX } else { limits::HELLO_BYTES_MAX };
         let (body, consumed) = match split(bytes, max) {
             Split::Incomplete => return DecodeResult::Incomplete,

@@ -1,6 +1,6 @@
-//! Sequential encoding of the fields of frames and records. Extensible data goes into records. From version
-//! [`RECORDS_VERSION`] on, each record has a length prefix so that readers can skip unknown fields. Fields that an
-//! older writer omits decode as zero, empty or `None`.
+//! Encodes and decodes the fields of a frame in sequence. A record is a group of fields that later versions may extend.
+//! Starting with version [`RECORDS_VERSION`], each record has a length prefix so that readers can skip unknown fields.
+//! Fields that an older writer omits decode as zero, empty or `None`.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use super::RECORDS_VERSION;
 use crate::limits;
 use crate::protocol::wire::{Error, decode_prefix, encode, varint};
 
-/// The source from which missing fields are decoded.
+/// Missing fields are decoded from these zero bytes.
 static ZEROS: [u8; 64] = [0; 64];
 
 /// Appends fields in the encoding of a protocol version.

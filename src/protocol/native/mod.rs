@@ -1,10 +1,10 @@
 //! The native protocol. A frame consists of a 4-byte little-endian length (at most `limits::CLIENT_FRAME_BYTES_MAX`), a
 //! type tag, and bincode-encoded fields. The tags are assigned in `requests` and `responses` and must never change.
 //!
-//! Version 1 is the protocol of the first release, where an unknown type or field closes the connection. Version 1
-//! peers are therefore never sent either: an event that they cannot decode becomes a gap without messages, which keeps
-//! their positions in sync. From version 2 on, readers skip unknown types and fields, so both can be added without a
-//! new version.
+//! Version 1 is the protocol of the first release. Its peers close the connection on an unknown frame type or field, so
+//! they must never be sent one. An event that they cannot decode is sent as a gap that covers no messages, which keeps
+//! their room position in sync. Starting with version 2, readers skip unknown types and fields, so these can be added
+//! without a new version.
 
 mod accounts;
 mod connection;

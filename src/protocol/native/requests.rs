@@ -36,7 +36,7 @@ pub enum RequestFrame<'a> {
         version: u16,
         agent: String,
     },
-    /// An operation and its log encoding.
+    /// An operation, both decoded and in the encoded form that is stored in the log.
     Act(SequencedOperation<'a>, &'a [u8]),
     Ask(Request),
     /// A frame type from a newer version.
@@ -109,7 +109,7 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
     };
     if kind == OPERATION {
         let bytes = varint::take_bytes(&mut rest).filter(|_| rest.is_empty());
-        let bytes = bytes.ok_or_else(|| Error::Malformed { what: "operation", why: "wrong length".to_string() })?;
+        let bytes = bytes.ok_or_else(|| Error::Malformed { what: "operation", why: "length mismatch".to_string() })?;
         return Ok(RequestFrame::Act(command::decode_operation(bytes)?, bytes));
     }
     let mut fields = FieldReader { version, rest };

@@ -1,4 +1,5 @@
-//! Encoding of responses and room events. Extensible data (rooms, users, servers) is wrapped in records.
+//! Encoding of responses and room events. Data that may gain fields later (rooms, users, servers) is wrapped in
+//! length-prefixed records.
 
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -270,7 +271,8 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
     Ok(ResponseFrame::Answer(response))
 }
 
-/// Decodes a room event. An unknown kind becomes a gap without messages, which only advances the position.
+/// Decodes a room event. An event of an unknown kind is returned as a gap that covers no messages, so the reader just
+/// advances its position.
 fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
     let (room, position, seq) = fields.field()?;
     let (lamport, time_ms, session, client_seq) = fields.field()?;

@@ -59,7 +59,7 @@ fn event(what: EventKind<'static>) -> Response {
     })
 }
 
-/// Responses with the golden bytes that the first release's servers send.
+/// Returns sample responses, each with the exact bytes (in hex) that a server of the first release sends for it.
 fn golden_responses() -> Vec<(Response, &'static str)> {
     let posted =
         Outcome::Posted { room: RoomId(1), seq: Seq(2), position: Position(3), lamport: Lamport(4), time_ms: 300 };

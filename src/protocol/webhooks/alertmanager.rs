@@ -1,5 +1,5 @@
-//! Alertmanager webhooks, and the parts that Grafana's format shares. A request describes a group of alerts. Each group
-//! is one notice, which is updated in place from firing to resolved.
+//! Alertmanager webhooks. Grafana webhooks extend this format and reuse this code. Each request describes a group of
+//! alerts. A group is posted as one notice, which is updated in place as its alerts fire and resolve.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,11 @@ use crate::protocol::json::Json;
 
 /// Maximum alerts listed individually. More would push other messages out of view.
 const ALERTS_SHOWN: usize = 5;
-/// Maximum labels shown per alert, followed by the maximum length of each in bytes.
+/// Maximum number of labels shown per alert, and maximum length of each label in bytes.
 const LABELS_SHOWN: usize = 5;
 const LABEL_BYTES_MAX: usize = 80;
 
-/// Human-readable annotations, shortest first.
+/// The names of annotations that hold human-readable text, ordered from typically shortest to longest.
 const TEXT_ANNOTATIONS: [&str; 4] = ["summary", "title", "description", "message"];
 /// Labels that are shown elsewhere in the notice or say nothing about the problem.
 const HIDDEN: [&str; 3] = ["severity", "grafana_folder", "prometheus"];
@@ -31,15 +31,16 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     Ok((group.count > 0).then(|| group.notice()))
 }
 
-/// The labels or annotations that all alerts have in common. Values other than strings are empty.
+/// The labels or annotations that all alerts have in common. Non-string values are stored as empty strings.
 type Common<'a> = BTreeMap<&'a str, &'a str>;
 
-/// Reads the common labels or annotations from the group. If the sender omits that field (Alertmanager never does),
-/// compares the alerts instead.
+/// Returns the labels or annotations common to all alerts, as listed in the group's field `of_group`. If the sender
+/// omits that field (Alertmanager never does), computes them by comparing the field `of_alert` of each alert.
 fn common<'a>(json: Json<'a>, of_group: &str, of_alert: &str) -> Common<'a> {
     let (given, alerts) = (json.get(of_group), list(json, "alerts").map(|alert| alert.get(of_alert)));
     let candidates = if given.is_object() { Some(given) } else { alerts.clone().next() };
-    // Skip nulls. Missing members also read as null, so each would be compared with every alert of a long list.
+    // Skip null values. A missing member also reads as null, so the comparison would not stop early and could scan a
+    // long list of alerts once per null.
     let is_common = |(name, value): &(&str, Json<'a>)| {
         !value.is_null() && (given.is_object() || alerts.clone().all(|alert| alert.get(name) == *value))
     };
@@ -47,7 +48,7 @@ fn common<'a>(json: Json<'a>, of_group: &str, of_alert: &str) -> Common<'a> {
     common.map(|(name, value)| (name, value.as_str().unwrap_or_default())).collect()
 }
 
-/// Returns the alerts that are resolved, or those that are not.
+/// Returns the resolved alerts if `resolved` is true, and the firing alerts otherwise.
 fn alerts(json: Json<'_>, resolved: bool) -> impl Iterator<Item = Json<'_>> {
     let default = text(json, "status");
     list(json, "alerts").filter(move |alert| {
@@ -60,11 +61,11 @@ struct Group<'a> {
     json: Json<'a>,
     labels: Common<'a>,
     annotations: Common<'a>,
-    /// The alerts that the text lists, firing ones first.
+    /// The alerts to list in the notice text, with firing alerts first.
     listed: Vec<Json<'a>>,
     count: usize,
     firing: usize,
-    /// The number of alerts that the sender truncated.
+    /// The number of alerts that the sender left out of the payload.
     truncated: usize,
 }
 
@@ -112,7 +113,7 @@ impl<'a> Group<'a> {
     fn title(&self) -> String {
         let name = self.name();
         let resolved = self.count - self.firing;
-        // The state of truncated alerts is unknown.
+        // The state of the alerts that the sender left out is unknown, so mark the count as a lower bound.
         let more = if self.truncated > 0 { "+" } else { "" };
         let count = match (self.firing, resolved) {
             (1, 0) | (0, 1) if more.is_empty() => String::new(),
@@ -178,8 +179,8 @@ impl<'a> Group<'a> {
         lines.join("\n")
     }
 
-    /// Returns the common labels that locate the problem: the grouping labels and the instance. If no alert has a
-    /// description, returns all common labels.
+    /// Returns the common labels that show where the problem is: the grouping labels and `instance`. If no alert has a
+    /// description, returns all common labels. Values that already occur in `existing` are omitted.
     fn common_labels(&self, existing: &str) -> Vec<String> {
         let common = self.labels.iter().map(|(name, value)| (*name, *value)).filter(is_shown);
         let mut annotations = list(self.json, "alerts").flat_map(|alert| alert.get("annotations").members());
@@ -190,7 +191,8 @@ impl<'a> Group<'a> {
         format_labels(common.filter(|(name, _)| *name != "alertname" && is_relevant(name)), existing)
     }
 
-    /// Describes how the alerts differ: one line each if any has its own description, otherwise a single line.
+    /// Describes how the alerts differ. Uses one line per alert if any alert has its own description, and a single line
+    /// otherwise.
     fn differences(&self) -> String {
         let mut has_description = false;
         let mut alerts: Vec<String> = Vec::new();
@@ -232,7 +234,7 @@ fn is_shown((name, value): &(&str, &str)) -> bool {
 /// Formats labels, such as `db1` or `mountpoint=/var`. Omits values that already occur in `existing`.
 fn format_labels<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>, existing: &str) -> Vec<String> {
     let is_name = |name: &str| matches!(name, "alertname" | "instance");
-    // A value of one or two characters would match almost any text.
+    // Always keep values of one or two characters, because they occur in almost any text by chance.
     let mut labels: Vec<(&str, &str)> =
         labels.filter(|(_, value)| value.len() < 3 || !existing.contains(value)).collect();
     labels.sort_by_key(|(name, _)| !is_name(name));
@@ -244,7 +246,8 @@ fn format_labels<'a>(labels: impl Iterator<Item = (&'a str, &'a str)>, existing:
         .collect()
 }
 
-/// Formats Grafana's measured values, such as `B=93.25`. Omits boolean expressions (0 or 1), which add nothing.
+/// Formats Grafana's measured values, such as `B=93.25`. Omits 0 and 1, which are usually the results of boolean
+/// expressions and add no information.
 fn values(alert: Json<'_>) -> Option<String> {
     let values = alert.get("values").members().filter_map(|(name, value)| Some((name, value.as_f64()?)));
     let shown: Vec<String> = values

@@ -3,7 +3,7 @@
 use super::text::{SUMMARY_BYTES_MAX, duration, line};
 use crate::model::Notice;
 
-/// Maximum commits of a push whose subject lines are shown.
+/// Maximum number of commit subject lines shown for a push.
 const COMMITS_SHOWN: usize = 3;
 
 /// Builds a notice about a user's action, such as `acme/shop: ann merged #12 Fix the login`.
@@ -18,7 +18,7 @@ pub fn activity(place: &str, who: &str, what: &str, text: String, link: &str) ->
     }
 }
 
-/// Formats a subject such as `#12 Fix the login`. `sign` is the host's prefix for the number.
+/// Formats a subject such as `#12 Fix the login`. `sign` is the prefix for the number, such as `#` or `!`.
 pub fn subject(sign: &str, number: &str, title: &str) -> String {
     let sign = if number.is_empty() { "" } else { sign };
     format!("{sign}{number} {title}").trim().to_string()
@@ -40,7 +40,7 @@ pub fn excerpt(markdown: &str) -> String {
     line(&paragraph.join(" "), SUMMARY_BYTES_MAX)
 }
 
-/// Returns the commit messages that a push shows, the newest first.
+/// Returns the commit messages to show for a push, newest first.
 pub fn newest<'a>(messages: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
     let mut newest = Vec::new();
     for message in messages {
@@ -65,7 +65,8 @@ pub struct Push<'a> {
 }
 
 impl Push<'_> {
-    /// Returns `None` if a branch was only created or deleted. That happens with every merge, which has its own notice.
+    /// Builds the notice for this push. Returns `None` if the push only created or deleted a branch. Such pushes
+    /// accompany every merge, and the merge is reported separately.
     pub fn notice(&self) -> Option<Notice<'static>> {
         let Push { place, who, reference, commits, link, .. } = self;
         if let Some(tag) = reference.strip_prefix("refs/tags/") {
@@ -86,7 +87,7 @@ impl Push<'_> {
     }
 }
 
-/// A build, check or deployment. It is one notice, which is updated from running to its result.
+/// A build, check or deployment. It is posted as one notice, which is updated in place when it finishes.
 #[derive(Default)]
 pub struct Build<'a> {
     pub place: &'a str,
@@ -94,13 +95,14 @@ pub struct Build<'a> {
     pub name: &'a str,
     /// Empty if not applicable.
     pub branch: &'a str,
-    /// The state as the host names it.
+    /// The state as reported by GitHub or GitLab, such as `in_progress` or `failed`.
     pub state: &'a str,
     pub seconds: Option<u64>,
     pub text: String,
     pub link: &'a str,
     pub key: String,
-    /// Whether a failure affects the whole team, as on the default branch. A failure on a personal branch does not.
+    /// Whether a failure affects the whole team. True for the default branch, for example, but not for a personal
+    /// branch.
     pub is_shared: bool,
 }
 

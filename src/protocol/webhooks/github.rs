@@ -1,5 +1,5 @@
-//! GitHub webhooks, which Gitea and Forgejo also send. The simplest setting is "send me everything", so events that a
-//! team would consider noise are filtered out here.
+//! GitHub webhooks. Gitea and Forgejo use the same format. Users often choose GitHub's "Send me everything" option, so
+//! this module filters out events that a team would consider noise.
 
 use super::code_host::{Build, Push, activity, excerpt, newest, subject};
 use super::payload::{at, first, list, scalar, text};
@@ -51,14 +51,15 @@ impl GithubEvent<'_> {
             "status" => self.status(),
             "deployment_status" => self.deployment(),
             "dependabot_alert" | "code_scanning_alert" | "secret_scanning_alert" => self.security_alert(event),
-            // `create` and `delete` are covered by the push, `workflow_job` by its run, and
-            // `pull_request_review_comment` by its review. Stars, forks, labels, milestones and settings only interest
-            // maintainers. Unknown events are ignored too.
+            // Ignore events that duplicate others: `create` and `delete` are reported as a push, `workflow_job` as its
+            // workflow run, and `pull_request_review_comment` as its review. Also ignore unknown events and those that
+            // only interest maintainers (stars, forks, labels, milestones and settings).
             _ => None,
         }
     }
 
-    /// Builds a notice about an action on the payload member named `object`.
+    /// Builds a notice about an action on a pull request, issue or discussion. `object` is the name of the payload
+    /// field that describes it.
     fn activity_on(&self, verb: &str, object: &str, body: &str) -> Notice<'static> {
         let object = self.json.get(object);
         let subject = subject("#", &scalar(object, "number"), text(object, "title"));
@@ -91,7 +92,7 @@ impl GithubEvent<'_> {
             "reopened" => ("reopened", String::new()),
             "closed" if is("merged") => ("merged", String::new()),
             "closed" => ("closed", String::new()),
-            // Commits, labels, assignments and review requests: GitHub notifies the affected users itself.
+            // Ignore new commits, labels, assignments and review requests. GitHub already notifies the affected users.
             _ => return None,
         };
         Some(self.activity_on(verb, "pull_request", &body))
@@ -106,8 +107,8 @@ impl GithubEvent<'_> {
         }
     }
 
-    /// Builds a notice about a new comment on the payload member named `object`. Bot comments are skipped, because they
-    /// repeat build results.
+    /// Builds a notice about a new comment. `object` is the name of the payload field that describes what was commented
+    /// on. Bot comments are skipped, because they repeat build results.
     fn comment(&self, object: &str, sign: &str) -> Option<Notice<'static>> {
         if self.action != "created" || text(self.json, "sender.type") == "Bot" {
             return None;
@@ -135,7 +136,8 @@ impl GithubEvent<'_> {
         Some(Notice { link: link.into(), ..self.activity_on(verb, "pull_request", &body) })
     }
 
-    /// Reports only `published`, because `created`, `released` and `edited` accompany or follow it.
+    /// Reports a published release. The `created`, `released` and `edited` actions are ignored, because they would
+    /// duplicate that notice.
     fn release(&self) -> Option<Notice<'static>> {
         let release = self.json.get("release");
         let (tag, name) = (text(release, "tag_name"), text(release, "name"));
@@ -164,7 +166,8 @@ impl GithubEvent<'_> {
         build.notice()
     }
 
-    /// Reports a third-party check. GitHub Actions also sends these, but its `workflow_run` has more detail.
+    /// Reports a third-party check. Checks from GitHub Actions are skipped, because its `workflow_run` event has more
+    /// detail.
     fn check(&self, kind: &str) -> Option<Notice<'static>> {
         let check = self.json.get(kind);
         if text(check, "app.slug") == "github-actions" {
@@ -243,7 +246,7 @@ impl GithubEvent<'_> {
             .into(),
             link: first(self.json, &["alert.html_url", "repository.html_url"]).to_string().into(),
             tags: severity.replace(',', " ").into(),
-            // High priority, but not enough to page anyone.
+            // Cap the priority at 4 (high), so that a security alert does not page anyone.
             priority: if severity.is_empty() { 4 } else { priority(severity).min(4) },
             ..Notice::default()
         })

@@ -1,5 +1,5 @@
-//! GitLab webhooks. Each event type is enabled explicitly in GitLab, so almost all are posted, if only as one short
-//! line.
+//! GitLab webhooks. GitLab only sends event types that the user has explicitly enabled, so almost every event is
+//! posted, in some cases as just one short line.
 
 use super::code_host::{Build, Push, activity, excerpt, newest, subject};
 use super::github::is_null_hash;
@@ -44,7 +44,7 @@ impl GitlabEvent<'_> {
             "build" => self.job(),
             "deployment" => self.deployment(),
             "release" => self.release(),
-            // Reactions only interest the author.
+            // Ignore emoji reactions, which only interest the author.
             "emoji" => None,
             _ => Some(self.other()),
         }
@@ -68,7 +68,7 @@ impl GitlabEvent<'_> {
             format!("{project}/-/compare/{before}...{after}")
         };
         let commits = list(self.json, "commits");
-        // The list is truncated at twenty commits.
+        // GitLab includes at most 20 commits in the list, so prefer the total count.
         let count = self.json.get("total_commits_count").as_u64().and_then(|count| usize::try_from(count).ok());
         let push = Push {
             place: self.place,
@@ -95,10 +95,10 @@ impl GitlabEvent<'_> {
             "reopen" => ("reopened", String::new()),
             "merge" => ("merged", String::new()),
             "close" => ("closed", String::new()),
-            // One of several approvals, or the final one.
+            // GitLab sends `approval` when more approvals are still required, and `approved` for the final one.
             "approval" | "approved" => ("approved", String::new()),
             "unapproval" | "unapproved" => ("took back the approval of", String::new()),
-            // Commits, labels and assignments.
+            // Ignore new commits, labels and assignments.
             _ => return None,
         };
         Some(self.activity_on(verb, "!", &body))
@@ -233,7 +233,7 @@ impl GitlabEvent<'_> {
     }
 }
 
-/// Returns the first of these members that is a number or a nonempty string.
+/// Returns the value of the first field in `names` that holds a number or a nonempty string.
 fn first_scalar(json: Json<'_>, names: &[&str]) -> String {
     names.iter().map(|name| scalar(json, name)).find(|word| !word.is_empty()).unwrap_or_default()
 }

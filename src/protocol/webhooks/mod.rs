@@ -1,8 +1,8 @@
 //! Converts webhooks from monitoring and code hosting services into notices. This module does no I/O and knows nothing
 //! about rooms or connections.
 //!
-//! Each sender has a file that selects what is worth posting. They share `payload`, which reads untrusted JSON, and
-//! `text`, which sanitizes and truncates text. GitHub and GitLab also share `code_host`.
+//! There is one submodule per service, which decides which events are worth posting. All of them use `payload` to read
+//! untrusted JSON and `text` to sanitize and truncate text. GitHub and GitLab also share `code_host`.
 
 mod alertmanager;
 mod code_host;
@@ -55,14 +55,14 @@ impl WebhookSender {
 pub struct WebhookDelivery {
     /// `None` if there is nothing to post, as for a ping.
     pub notice: Option<Notice<'static>>,
-    /// The idempotency key, which is identical for retries of this delivery and for nothing else.
+    /// The idempotency key. Retries of this delivery have the same key, and every other delivery has a different one.
     pub once: Option<String>,
 }
 
 /// Parses a webhook request. `header` looks up a header case-insensitively, and `bytes_max` is the message size limit.
 ///
 /// # Errors
-/// An error message for the person who configured the webhook.
+/// Returns an error message intended for the user who configured the webhook.
 pub fn read(
     sender: WebhookSender,
     header: &dyn Fn(&str) -> Option<String>,
@@ -90,13 +90,14 @@ fn delivery_id(sender: WebhookSender, header: &dyn Fn(&str) -> Option<String>, b
     let named = |name: &str| header(name).filter(|value| !value.is_empty());
     match sender {
         WebhookSender::Github => named("X-GitHub-Delivery"),
-        // Before GitLab 17.4, the only ID is shared by all events caused by one request, so combine it with the body.
+        // GitLab sends `Idempotency-Key` since version 17.4. Older versions only send an ID that is shared by all
+        // events caused by the same request, so combine that ID with the body.
         WebhookSender::Gitlab => named("Idempotency-Key").or_else(|| {
             let event = named("X-Gitlab-Event-UUID")?;
             Some(text::key(&[&event, &String::from_utf8_lossy(body)]))
         }),
-        // These resend identical payloads as reminders, which are not retries. The replacement key keeps them to one
-        // line.
+        // These services deliberately resend identical payloads as reminders, which must not be dropped as retries. A
+        // repeated alert has the same replacement key, so it replaces the earlier notice.
         WebhookSender::Alertmanager | WebhookSender::Grafana | WebhookSender::Slack => None,
     }
 }

@@ -10,7 +10,7 @@ use crate::protocol::json::{Document, Json};
 /// # Errors
 /// Fails if the body contains no valid JSON.
 pub fn parse(body: &[u8]) -> Result<Document, String> {
-    // An invalid byte should garble one value, not lose the notice.
+    // Decode lossily, so that an invalid byte garbles one value instead of causing the whole notice to be rejected.
     let body = String::from_utf8_lossy(body);
     let body = body.trim_start_matches('\u{FEFF}').trim();
     if body.is_empty() {

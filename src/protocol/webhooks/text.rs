@@ -17,8 +17,8 @@ pub const SUMMARY_BYTES_MAX: usize = 320;
 const _: () =
     assert!(TITLE_BYTES_MAX <= limits::NOTICE_LINE_BYTES_MAX && LINK_BYTES_MAX <= limits::NOTICE_LINK_BYTES_MAX);
 
-/// Sanitizes and truncates a notice so that the cluster accepts it, because an alert rejected for its length would be
-/// lost. The notice's key must come from [`key`].
+/// Sanitizes and truncates a notice so that it fits in `bytes_max` bytes. Otherwise the cluster would reject an
+/// overlong alert, and the alert would be lost. The notice's key is not truncated, so it must come from [`key`].
 pub fn fit(notice: &Notice<'_>, bytes_max: usize) -> Notice<'static> {
     let mut fit = Notice {
         title: line(&without_sequences(&notice.title), TITLE_BYTES_MAX).into(),
@@ -28,7 +28,8 @@ pub fn fit(notice: &Notice<'_>, bytes_max: usize) -> Notice<'static> {
         key: notice.key.to_string().into(),
         priority: notice.priority.clamp(1, 5),
     };
-    // Older clusters receive all fields as one text, joined by a colon and spaces.
+    // Reserve space for separators, because clusters that do not support notices receive all fields as a single text,
+    // joined by a colon and spaces.
     let others = |fit: &Notice<'_>| fit.len() + ":  ".len();
     if others(&fit) > bytes_max {
         fit.link = "".into();
@@ -98,7 +99,7 @@ pub fn priority(severity: &str) -> u8 {
     }
 }
 
-/// Derives a fixed-length replacement key from `names`.
+/// Hashes `names` into a fixed-length replacement key. A notice replaces an earlier notice with the same key.
 pub fn key(names: &[&str]) -> String {
     let mut hash = Sha256::new();
     for name in names {

@@ -26,7 +26,7 @@ pub enum Incoming {
 /// Reads the next frame from a subscriber. Data frames are ignored.
 ///
 /// # Errors
-/// The close frame to send.
+/// Returns the close frame to send if the client violated the protocol or a size limit.
 pub fn read_control(bytes: &[u8]) -> Result<Incoming, Vec<u8>> {
     Ok(match read(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX)? {
         None => Incoming::Incomplete,
@@ -39,7 +39,7 @@ pub fn read_control(bytes: &[u8]) -> Result<Incoming, Vec<u8>> {
 /// Reads the next message from a chat client, reassembling fragments.
 ///
 /// # Errors
-/// The close frame to send.
+/// Returns the close frame to send if the client violated the protocol or a size limit.
 pub fn read_message(bytes: &[u8]) -> Result<Incoming, Vec<u8>> {
     let (mut text, mut at) = (Vec::new(), 0);
     for _ in 0..limits::WEBSOCKET_FRAGMENTS_MAX {

@@ -1,5 +1,6 @@
-//! The WebSocket protocol used by the web UI and by bots: JSON objects with the same sessions, sequence numbers,
-//! positions and permissions as the native protocol. [`requests`] decodes requests and [`responses`] encodes responses.
+//! The WebSocket protocol used by the web UI and by bots. Messages are JSON objects. Sessions, sequence numbers,
+//! positions and permissions work as in the native protocol. [`requests`] decodes requests and [`responses`] encodes
+//! responses.
 
 pub(crate) mod frame;
 pub mod requests;
@@ -15,10 +16,11 @@ const KEEPALIVE_TICKS: u8 = 9;
 /// The state of a WebSocket protocol connection.
 #[derive(Clone, Debug, Default)]
 pub struct WebSocketState {
-    /// The session, which is added to every operation together with `name`.
+    /// The client's session. The server adds this ID and the username in `name` to every operation.
     session: SessionId,
     name: Box<str>,
-    /// A pending rename: its sequence number and the name that applies to later operations.
+    /// A rename that has not been acknowledged yet: its sequence number, and the new username to use for later
+    /// operations.
     pending_rename: Option<(ClientSeq, Box<str>)>,
     ticks: u8,
 }
@@ -42,7 +44,7 @@ impl WebSocketState {
         }
     }
 
-    /// Records a pending rename.
+    /// Records the new username if `message` is a rename operation.
     pub fn on_request(&mut self, message: &ClientMessage<'_>) {
         if let ClientMessage::Act(operation, _) = message
             && let Operation::Rename { name } = &operation.act

@@ -127,7 +127,8 @@ struct Credentials {
     once: u64,
     name: String,
     password: SecretString,
-    /// The login key that will authenticate as the account.
+    /// A new login key in hexadecimal, chosen by the client. If the request succeeds, the key authenticates the client
+    /// as this account.
     key: String,
     #[serde(default)]
     label: String,
@@ -209,7 +210,8 @@ impl WebSocketOperation {
 /// # Errors
 /// A description of why the request is invalid.
 pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'static>, String> {
-    // To find the `type`, serde buffers all values, including those of unknown fields.
+    // Limit the number of values first. To find the `type` tag, serde buffers every value in the request, including
+    // those of unknown fields.
     if nodes_at_most(bytes) > limits::WEBSOCKET_VALUES_MAX {
         Document::parse(bytes, limits::WEBSOCKET_VALUES_MAX).map_err(|error| error.to_string())?;
     }

@@ -87,7 +87,7 @@ enum WebSocketResponse<'a> {
         clients: u64,
         messages: u64,
         term: u64,
-        /// The last log index. `commit` is the last index known to be committed.
+        /// The index of the last log entry. `commit` is the index of the last entry known to be committed.
         last: u64,
         commit: u64,
         uptime: u64,
@@ -200,8 +200,8 @@ struct NoticeJson<'a> {
     priority: u8,
 }
 
-/// Appends a response frame. `servers` are the servers' HTTP addresses. Responses that this protocol has no use for are
-/// dropped.
+/// Appends a response frame. `servers` lists the HTTP address of each server. Response types that this protocol does
+/// not use are dropped.
 pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
     let message = match response {
         Response::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => {
@@ -209,7 +209,8 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
                 version: VERSION,
                 cluster,
                 server: *server,
-                // Hidden from unauthenticated clients.
+                // The node sends an empty server list to clients that may not see it. Hide the HTTP addresses from
+                // those clients too.
                 servers: servers
                     .iter()
                     .filter(|_| !known.is_empty())

@@ -1,6 +1,7 @@
-//! A hand-written codec for appends. A frame can hold thousands of entries, each consisting of a few small integers and
-//! a payload, and a generic deserializer would cost more per entry than all other processing combined. The encoding is
-//! identical to that of `PeerMessage::Cluster(ClusterMessage::Append { .. })`, which the tests verify.
+//! A hand-written codec for Raft `Append` messages. One message can hold thousands of entries, each consisting of a few
+//! small integers and a payload. A generic deserializer would cost more per entry than all other processing combined.
+//! The encoding is identical to the bincode encoding of `PeerMessage::Cluster(ClusterMessage::Append { .. })`, and the
+//! tests verify this.
 
 use super::varint;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind, LogPosition};
@@ -11,7 +12,7 @@ const APPEND: [u8; 2] = [0, 5];
 /// The encoded size of the smallest entry.
 const ENTRY_BYTES_MIN: usize = 4;
 
-/// Encodes the message body into `out` if the message is an append. Returns false otherwise.
+/// If `message` is an `Append`, encodes it into `out` and returns true. Otherwise returns false.
 pub fn encode(message: &ClusterMessage, out: &mut Vec<u8>) -> bool {
     let ClusterMessage::Append { group, term, prev, prev_chain, commit, round, entries } = message else {
         return false;
@@ -40,8 +41,10 @@ pub fn encode(message: &ClusterMessage, out: &mut Vec<u8>) -> bool {
     true
 }
 
-/// Decodes an append, whose entry payloads then share one allocation. Returns `None` for any other or malformed
-/// message, which is left to the generic deserializer.
+/// Decodes an `Append` message. To avoid one allocation per entry, the payloads are slices of a single shared buffer.
+///
+/// Returns `None` if `body` is malformed or is a different kind of message. The caller then falls back to the generic
+/// deserializer.
 pub fn decode(body: &[u8]) -> Option<ClusterMessage> {
     let mut rest = body.strip_prefix(&APPEND)?;
     let rest = &mut rest;
@@ -66,7 +69,7 @@ pub fn decode(body: &[u8]) -> Option<ClusterMessage> {
             index,
             term,
             kind,
-            // Membership entries are long-lived and would keep the whole shared buffer alive.
+            // Copy membership entries. They are long-lived, so a slice would keep the whole shared buffer alive.
             payload: if kind == EntryKind::Members {
                 Blob::new(payload)
             } else {

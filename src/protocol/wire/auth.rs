@@ -34,7 +34,8 @@ pub fn prove(secret: &Secret, parts: &[&[u8]]) -> [u8; PROOF_BYTES] {
     mac(secret, parts).map_or([0; PROOF_BYTES], |mac| mac.finalize().into_bytes().into())
 }
 
-/// Verifies, in constant time, that `proof` is the MAC of `parts`. It may be truncated to no fewer than 16 bytes.
+/// Verifies, in constant time, that `proof` is the MAC of `parts`. `proof` may be truncated, but must be at least 16
+/// bytes long.
 #[must_use]
 pub fn verify(secret: &Secret, parts: &[&[u8]], proof: &[u8]) -> bool {
     proof.len() >= 16 && mac(secret, parts).is_some_and(|mac| mac.verify_truncated_left(proof).is_ok())
@@ -75,7 +76,7 @@ fn hash16(label: &[u8], bytes: &[u8]) -> [u8; 16] {
     truncated
 }
 
-/// Derives the operator key from the cluster secret. If there is no secret, any local user can derive it.
+/// Derives the operator key from the cluster secret. If the cluster has no secret, any local user can derive the key.
 #[must_use]
 pub fn operator_key(cluster: &str, secret: Option<&Secret>) -> [u8; PROOF_BYTES] {
     let none = Secret(Vec::new());
@@ -105,7 +106,7 @@ pub fn key_id(key: &[u8; 32]) -> KeyId {
     KeyId(hash16(b"syncnet key", key))
 }
 
-/// Returns the hash of a session secret, which is what the log stores.
+/// Hashes a session secret. The log stores only this hash.
 #[must_use]
 pub fn secret_hash(secret: &[u8; 16]) -> SecretHash {
     SecretHash(hash16(b"syncnet session", secret))

@@ -1,6 +1,6 @@
 //! The command encoding, used both on the wire and in the log: kind, version, length, body. The bytes that a client
 //! sends are stored in the log unchanged (see [`super::entry`]). Kind numbers are assigned here and must never change.
-//! 48, 49 and 50 are reserved for cross-group commands (prepare, decide, forget).
+//! Kinds 48, 49 and 50 are reserved for commands that span replication groups (prepare, decide, forget).
 
 use std::borrow::Cow;
 
@@ -186,7 +186,7 @@ pub fn decode_operation(bytes: &[u8]) -> Result<SequencedOperation<'_>, Error> {
 fn split_envelope(bytes: &[u8]) -> Result<(u16, &[u8]), Error> {
     let malformed = |why| Error::Malformed { what: "command", why };
     let Some((envelope, body)) = bytes.split_first_chunk::<ENVELOPE_BYTES>() else {
-        return Err(malformed(format!("only {} bytes", bytes.len())));
+        return Err(malformed(format!("too short ({} bytes)", bytes.len())));
     };
     let kind = u16::from_le_bytes([envelope[0], envelope[1]]);
     let version = u16::from_le_bytes([envelope[2], envelope[3]]);
@@ -266,8 +266,8 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
     Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
 }
 
-/// A fast path for decoding ordinary posts, with the same result as the generic deserializer in a tenth of the time.
-/// Almost all commands are posts, and each is decoded several times.
+/// A fast path for decoding ordinary posts. It gives the same result as the generic deserializer and is about ten times
+/// faster. This matters because almost all commands are posts, and each is decoded several times.
 fn decode_post_fast(body: &[u8]) -> Option<SequencedOperation<'_>> {
     let mut rest = body;
     let head = OperationHeader {
@@ -540,7 +540,7 @@ mod tests {
                 },
             });
             let mut bytes = encode(&post)[ENVELOPE_BYTES..].to_vec();
-            // Leave a third intact, change one byte in a third, and truncate a third.
+            // Randomly leave the input intact, change one byte, or truncate it.
             match rng.below(3) {
                 0 => {}
                 1 => {

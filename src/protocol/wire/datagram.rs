@@ -1,6 +1,6 @@
-//! The datagram format of the heartbeat socket: magic, version range, body and, if there is a secret, a 16-byte
-//! HMAC-SHA-256 over everything before it. The first six bytes have the same layout in every version, so an unknown
-//! version can be distinguished from unrelated traffic.
+//! The datagram format of the heartbeat socket. A datagram consists of a magic number, a version range and a body. If
+//! the cluster has a secret, a 16-byte HMAC-SHA-256 of those fields follows. The first six bytes have the same layout
+//! in every version, so an unknown version can be distinguished from unrelated traffic.
 
 use serde::{Deserialize, Serialize};
 

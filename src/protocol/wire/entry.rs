@@ -1,5 +1,6 @@
-//! The payload of a command entry: the leader's stamp, followed by one or more commands. Each command has the stamp of
-//! the previous one, with the Lamport time incremented by one.
+//! The payload of a log entry that holds commands: a [`Stamp`] with the leader's timestamps, followed by one or more
+//! commands. The stamp applies to the first command. Each later command gets the same stamp, except that the Lamport
+//! time increases by one per command.
 
 use super::Error;
 use super::command::{ENVELOPE_BYTES, decode};
@@ -26,7 +27,8 @@ pub fn payload_into(stamp: &Stamp, command: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(command);
 }
 
-/// Returns the Lamport time and Unix time in milliseconds of the command at `part`. Reads only the stamp.
+/// Returns the Lamport time and the Unix time (in milliseconds) of the command at index `part`, without decoding any
+/// commands.
 #[must_use]
 pub fn timestamps(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
     let (lamport, rest) = payload.split_first_chunk::<8>()?;
@@ -41,7 +43,7 @@ pub fn timestamps(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
 /// reported by the iterator.
 pub fn parse_commands(payload: &[u8]) -> Result<Commands<'_>, Error> {
     let Some((stamp, rest)) = payload.split_first_chunk::<STAMP_BYTES>().filter(|(_, rest)| !rest.is_empty()) else {
-        return Err(Error::Malformed { what: "payload", why: format!("only {} bytes", payload.len()) });
+        return Err(Error::Malformed { what: "payload", why: format!("too short ({} bytes)", payload.len()) });
     };
     let number = |at: usize| {
         let mut bytes = [0; 8];
@@ -166,8 +168,8 @@ mod tests {
         (0..=ENTRY_COMMANDS_MAX).for_each(|_| encode_into(&all[0], &mut more));
         let whole = parse_commands(&more).unwrap().take_while(Result::is_ok).count();
         assert_eq!(whole, ENTRY_COMMANDS_MAX, "the number of commands per entry is limited");
-        // After truncation at any point, the earlier commands still decode, and the truncated one yields an error or
-        // nothing.
+        // Truncate the payload at every offset. The commands before the cut must still decode, and the truncated
+        // command must yield an error or end the iteration.
         for end in STAMP_BYTES + 1..bytes.len() {
             let mut cut = parse_commands(&bytes[..end]).unwrap();
             let whole = (&mut cut).take_while(Result::is_ok).count();

@@ -23,7 +23,7 @@ use std::fmt;
 
 use no_prealloc::NoPrealloc;
 
-/// A decoding error, which is always caused by the sender.
+/// A decoding error. It always indicates bad input, never a local failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
     /// The bytes are not a valid encoding of the expected value.
@@ -77,8 +77,8 @@ pub(crate) fn encode<T: Serialize>(value: &T, out: &mut Vec<u8>) {
     assert!(result.is_ok(), "encoding an internal type must not fail: {result:?}");
 }
 
-/// Decodes a value that occupies all of `bytes`. The value is limited to about `LIMIT` bytes, and length prefixes alone
-/// cause no allocation.
+/// Decodes a value that occupies all of `bytes`. The decoded value is limited to about `LIMIT` bytes. A length prefix
+/// never causes an allocation unless the data is actually present.
 pub(crate) fn decode<'a, T: Deserialize<'a>, const LIMIT: usize>(
     bytes: &'a [u8],
     what: &'static str,

@@ -1,7 +1,7 @@
 //! Decoding that never allocates based on an untrusted length. Sequences and strings are length-prefixed, and
-//! deserializers normally preallocate that much, so a few bytes from an untrusted client could force a huge allocation.
-//! This wrapper around bincode's deserializer grows a sequence as its elements are decoded and copies a string only if
-//! all of it is present. Everything else is delegated unchanged.
+//! deserializers normally preallocate space for the stated length. A few bytes from an untrusted client could therefore
+//! force a huge allocation. This wrapper around bincode's deserializer grows a sequence as its elements are decoded,
+//! and copies a string only if all its bytes are present. Everything else is delegated unchanged.
 
 use serde::de::{
     Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error as _, SeqAccess, VariantAccess, Visitor,
@@ -18,7 +18,8 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for NoPrealloc<T> {
     }
 }
 
-/// Wraps a deserializer, visitor, seed or accessor, and recursively wraps everything that it passes on.
+/// Wraps a serde deserializer, visitor, seed or accessor. Any such object that it hands out is wrapped too, so nested
+/// values are also protected.
 struct Wrapper<T>(T);
 
 /// A stateless seed for values of type `T`.

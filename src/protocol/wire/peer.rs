@@ -12,10 +12,10 @@ use crate::limits;
 use crate::model::AuthMode;
 use crate::types::{Blob, BlobBuilder, GroupId, Term};
 
-/// The lowest and highest supported peer protocol version. The lowest is that of the first release. The highest is also
-/// the supported feature level, so adding a command kind raises it.
+/// The lowest and highest supported peer protocol versions. The lowest is the version of the first release. The highest
+/// is also the highest feature level that this build supports, so it must be raised when a command kind is added.
 pub const VERSIONS: (u16, u16) = (3, 6);
-/// The first version in which links between servers with a secret are encrypted.
+/// The first version that encrypts peer links, provided that the cluster has a secret.
 pub const ENCRYPTED_SINCE: u16 = 5;
 /// The first version in which servers send [`PeerMessage::ConfiguredAuth`].
 pub(crate) const ANNOUNCES_AUTH: u16 = 6;
@@ -42,8 +42,8 @@ pub enum Handshake {
         /// A random value that prevents a proof from being replayed.
         nonce: [u8; 16],
     },
-    /// An HMAC-SHA-256, keyed with the cluster secret, over the side's label and both hello bodies, the initiator's
-    /// first. See `protocol::wire::auth::link_proof`.
+    /// Proves that the sender knows the cluster secret. This is an HMAC-SHA-256, keyed with the secret, over a label
+    /// for the sender's side, the initiator's hello and the responder's hello. See `protocol::wire::auth::link_proof`.
     Proof {
         /// 32 bytes, or empty if there is no secret.
         mac: Vec<u8>,
@@ -53,10 +53,11 @@ pub enum Handshake {
         /// A human-readable reason.
         text: String,
     },
-    /// Messages of the Noise handshake `NNpsk0_25519_ChaChaPoly_BLAKE2s`. Its prologue consists of both hello bodies,
-    /// the initiator's first.
+    /// Messages of the Noise handshake `NNpsk0_25519_ChaChaPoly_BLAKE2s`. The Noise prologue is the initiator's hello
+    /// followed by the responder's hello.
     Noise {
-        /// The initiator sends one first message per secret. The responder sends the reply to one of them.
+        /// The initiator sends one opening message for each of its configured secrets. The responder replies to just
+        /// one of them.
         messages: Vec<Vec<u8>>,
     },
 }
@@ -86,9 +87,11 @@ pub enum PeerMessage {
     },
     /// A copy of each multicast heartbeat, for networks that drop datagrams.
     Heartbeat(Heartbeat),
-    /// The names of users who have connected to or disconnected from the sender. Requires version 5.
+    /// Presence changes: the names of users who have connected to the sending server (`here`) or disconnected from it
+    /// (`gone`). Requires version 5.
     Presence {
-        /// Whether this is the complete list of connected users. Set in the first such message on every link.
+        /// Whether `here` lists all connected users instead of only the changes. True in the first `Presence` message
+        /// on every link.
         is_all: bool,
         here: Vec<Arc<str>>,
         gone: Vec<Arc<str>>,

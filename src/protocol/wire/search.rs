@@ -1,9 +1,9 @@
 //! Extracts search terms (words, authors and rooms) from log entries and matches entries against queries. This lets the
 //! log search messages without understanding their format.
 //!
-//! Text is lowercased and Unicode-normalized before comparison. A word is a run of letters and digits. In scripts that
-//! do not separate words with spaces, or that attach suffixes to them, each character counts as a word, but the
-//! characters of a query must still be adjacent.
+//! Text is lowercased and Unicode-normalized before comparison. A word is a run of letters and digits. Some writing
+//! systems do not separate words with spaces (Chinese) or attach suffixes to words (Korean). For these, each character
+//! is indexed as a word, and a query matches only if its characters appear consecutively.
 
 use std::borrow::Cow;
 
@@ -31,8 +31,8 @@ pub struct PreparedQuery {
 }
 
 impl PreparedQuery {
-    /// Prepares a query. `room` is the room that the query names, and `before` is where the previous page of results
-    /// ended.
+    /// Prepares a query. `room` restricts the search to one room. `before` is the Lamport time at which the previous
+    /// page of results ended.
     #[must_use]
     pub fn new(search: &Search, room: Option<RoomId>, before: Option<Lamport>) -> PreparedQuery {
         let words = search.words.iter().map(|word| fold(word).into_owned());
@@ -45,8 +45,8 @@ impl PreparedQuery {
         PreparedQuery { words, user, rooms: room.map(|room| vec![room]), since_ms: search.since_ms, before, terms }
     }
 
-    /// Limits the search to these rooms, which must be in ascending order. Messages in other rooms are then not
-    /// compared, so their contents do not affect how long the search takes.
+    /// Limits the search to `rooms`, which must be in ascending order. Messages in other rooms are skipped without
+    /// comparing their text, so the search time reveals nothing about their contents.
     pub(crate) fn restrict_to(&mut self, rooms: Vec<RoomId>) {
         self.rooms = Some(rooms);
     }
@@ -55,26 +55,26 @@ impl PreparedQuery {
         self.rooms.as_ref().is_none_or(|rooms| rooms.binary_search(&room).is_ok())
     }
 
-    /// Returns the terms that an entry must all have in order to contain a match.
+    /// Returns the query's search terms. An entry can only match if it contains all of them.
     #[must_use]
     pub fn terms(&self) -> &[SearchTerm] {
         &self.terms
     }
 
-    /// Returns whether an entry, and therefore every later one, is too new.
+    /// Returns whether an entry is newer than the query's time range. If so, all later entries are too.
     #[must_use]
     pub fn is_too_new(&self, payload: &[u8]) -> bool {
         timestamps(payload, Part(0))
             .is_some_and(|(lamport, time_ms)| lamport >= self.before.0 || time_ms >= self.before.1)
     }
 
-    /// Returns whether an entry, and therefore every earlier one, is too old.
+    /// Returns whether an entry is older than the query's time range. If so, all earlier entries are too.
     #[must_use]
     pub fn is_too_old(&self, payload: &[u8]) -> bool {
         timestamps(payload, Part(0)).is_some_and(|(_, time_ms)| time_ms < self.since_ms)
     }
 
-    /// Returns the position and room of each matching command in an entry.
+    /// Returns the matching commands in an entry, each as its index within the entry and its room.
     #[must_use]
     pub fn find(&self, payload: &[u8]) -> Vec<(Part, RoomId)> {
         let mut found = Vec::new();

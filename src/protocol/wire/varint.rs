@@ -1,6 +1,6 @@
-//! A hand-written codec for bincode's variable-length integers, for the few frame types that are frequent enough for a
-//! generic deserializer to be too slow. Values up to 250 take one byte. Larger values have a marker byte that gives the
-//! width, followed by the little-endian value.
+//! A hand-written codec for bincode's variable-length integers. It is used for the few frame types that are so frequent
+//! that a generic deserializer would be too slow. Values up to 250 take one byte. Larger values have a marker byte that
+//! gives the width, followed by the little-endian value.
 
 /// Returns the encoded size of `n`.
 pub fn encoded_len(n: u64) -> usize {

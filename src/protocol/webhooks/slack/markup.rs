@@ -4,8 +4,8 @@ use crate::protocol::json::Json;
 use crate::protocol::webhooks::payload::{first, list, text};
 use crate::protocol::webhooks::text::link;
 
-/// Strips the markup from a text. If `main_link` is empty, the first named link is stored there and only its name is
-/// kept in the text.
+/// Converts Slack markup to plain text. If `main_link` is empty, it receives the URL of the first link that has a
+/// label, and only the label is kept in the text.
 pub fn plain(markup: &str, main_link: &mut String) -> String {
     let mut plain = String::with_capacity(markup.len());
     let mut rest = markup;
@@ -16,7 +16,7 @@ pub fn plain(markup: &str, main_link: &mut String) -> String {
             rest = tail;
             break;
         };
-        // A reference cannot contain `<`, so everything before the last one is literal text.
+        // A reference (`<…>`) cannot contain `<`, so everything before the last `<` is literal text.
         let inside = match inside.rsplit_once('<') {
             Some((text, inside)) => {
                 plain.push('<');

@@ -41,7 +41,7 @@ pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
 #[derive(Default)]
 struct NoticeBuilder {
     title: String,
-    /// The parts of the body, each no longer than the largest message.
+    /// The paragraphs of the body. Each is limited to the maximum message size.
     paragraphs: Vec<String>,
     parts: usize,
     link: String,
@@ -49,15 +49,15 @@ struct NoticeBuilder {
 }
 
 impl NoticeBuilder {
-    /// Appends a text in Slack's markup, unless it is a duplicate. Some senders repeat the text for each kind of
-    /// client.
+    /// Converts Slack markup to plain text and appends it, unless it duplicates earlier text. Some senders include the
+    /// same text several times, for different kinds of Slack client.
     fn add_text(&mut self, markup: &str) {
         if markup.trim().is_empty() || self.parts == PARTS_MAX {
             return;
         }
         self.parts += 1;
         let plain = lines(&markup::plain(markup, &mut self.link), limits::MESSAGE_BYTES_CEILING);
-        // Anything beyond this would be truncated anyway.
+        // Stop adding text at the maximum message size, since the rest would be truncated anyway.
         let is_full = self.paragraphs.iter().map(String::len).sum::<usize>() >= limits::MESSAGE_BYTES_CEILING;
         let framed = format!("\n{plain}\n");
         let (first, last) = (&framed[1..], &framed[..framed.len() - 1]);
@@ -111,12 +111,13 @@ impl NoticeBuilder {
             }
             "markdown" => self.add_text(text(block, "text")),
             "actions" => list(block, "elements").for_each(|element| self.button(element)),
-            // Images and dividers.
+            // Ignore other blocks, such as images and dividers.
             _ => {}
         }
     }
 
-    /// Appends a section. One whose first line is bold is a field, such as `*Status*` above `down`.
+    /// Appends a section. If its first line is bold, as in `*Status*` followed by `down`, it is treated as a name-value
+    /// field.
     fn section(&mut self, markup: &str) {
         match markup.split_once('\n') {
             Some((name, value)) if name.len() > 2 && name.starts_with('*') && name.trim_end().ends_with('*') => {
@@ -151,7 +152,8 @@ impl NoticeBuilder {
 
     fn notice(self, username: &str) -> Notice<'static> {
         let body = self.paragraphs.join("\n");
-        // All these notices have the same author, so the sender's username distinguishes them.
+        // All Slack-format notices have the author `slack`, so without a title, show the payload's username to identify
+        // the sender.
         let title = if self.title.is_empty() { line(username, 80) } else { self.title };
         let body = body.strip_prefix(&title).filter(|rest| rest.starts_with('\n')).unwrap_or(&body).to_string();
         let priority = if self.is_alarm { 4 } else { Notice::DEFAULT_PRIORITY };

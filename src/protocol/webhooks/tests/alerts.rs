@@ -1,4 +1,4 @@
-//! Alertmanager and Grafana.
+//! Tests for Alertmanager and Grafana webhooks.
 
 use serde_json::{Value, json};
 

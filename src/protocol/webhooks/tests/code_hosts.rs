@@ -1,4 +1,4 @@
-//! GitHub and GitLab.
+//! Tests for GitHub and GitLab webhooks.
 
 use serde_json::{Value, json};
 

@@ -1,5 +1,5 @@
-//! Tests how each sender's payloads are rendered, and that no payload causes harm. The payloads are synthetic and
-//! follow the documented formats.
+//! Tests how each sender's payloads are rendered, and that malformed or oversized payloads are handled safely. The
+//! payloads are synthetic and follow the documented formats.
 
 mod alerts;
 mod code_hosts;
@@ -15,10 +15,10 @@ use crate::model::{EventKind, Notice, RoomEvent};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 use crate::util::rng::Rng;
 
-/// The event (GitHub's header), the body, and the expected terminal output.
+/// A test case: the `X-GitHub-Event` header value, the request body, and the expected terminal output.
 type Sample = (&'static str, &'static str, &'static str);
 
-/// The smallest message size limit at which notices must still get through.
+/// The smallest message size limit under which notices must still be accepted.
 const SMALL_MESSAGE_LIMIT: usize = 4096;
 
 fn deliver(sender: WebhookSender, event: &str, body: &[u8]) -> Result<WebhookDelivery, String> {

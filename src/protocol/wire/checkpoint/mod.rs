@@ -1,6 +1,6 @@
 //! The portable encoding of a checkpoint, used both between servers and in checkpoint files. Servers with the same
-//! state produce identical bytes. It consists of a version, a header, the rows of the state, and a trailer with the row
-//! count:
+//! state produce identical bytes. A checkpoint consists of a version, a header, the rows of the state, and a trailer
+//! with the row count:
 //!
 //! ```text
 //! version u16 | length u32, head | (length u32, row)* | 0 u32, number of rows u64
@@ -31,9 +31,9 @@ pub struct TransferHeader {
     pub group: GroupId,
     /// The last entry covered by the checkpoint.
     pub at: LogPosition,
-    /// The chain checksum up to and including that entry.
+    /// The running checksum of the log up to and including `at`.
     pub chain: u32,
-    /// The state digest.
+    /// A hash of the replicated state, used to verify the state that is rebuilt from the rows.
     pub digest: u64,
     /// The active membership entry.
     pub members: Entry,
@@ -44,7 +44,7 @@ pub struct TransferHeader {
 pub enum CheckpointPart {
     /// The header, which comes first.
     Head(TransferHeader),
-    /// One of any number of rows.
+    /// A row of the state. A checkpoint can have any number of rows.
     Row(SnapshotRow),
     /// The trailer, which confirms that all rows were present.
     End,
@@ -170,7 +170,8 @@ impl Decoder {
         const MAX: usize = limits::SNAPSHOT_ROW_BYTES_MAX;
         match frame::split(bytes, MAX) {
             Split::Complete { body: [], .. } => self.end(rows, bytes),
-            // A one-byte integer counts as eight bytes against bincode's limit.
+            // The limit is larger than the row, because bincode counts an integer as eight bytes even if it is encoded
+            // in one.
             Split::Complete { body, consumed } => match decode::<SnapshotRow, { 16 * MAX }>(body, "checkpoint row") {
                 Ok(row) => {
                     self.stage = DecoderStage::Rows(rows.saturating_add(1));

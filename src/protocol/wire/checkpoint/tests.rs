@@ -1,4 +1,4 @@
-//! The checkpoint encoding is stable, and only complete checkpoints are accepted.
+//! Tests that the checkpoint encoding is stable and that only complete checkpoints are accepted.
 
 use super::*;
 use crate::chat::command::{Command, KeyId, LeaderCommand, OpenCommand, SecretHash, Settings, Stamp};
