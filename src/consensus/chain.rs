@@ -1,5 +1,5 @@
-//! The chain checksum: each entry's checksum covers the checksum of the previous entry. Two logs that diverge have
-//! different checksums from that point on, so the divergence is detected by the next append instead of by readers.
+//! The chain checksum: each entry's checksum also covers the checksum of the previous entry. If two logs diverge, all
+//! their later checksums differ, so the next append detects the divergence before a reader sees it.
 
 use crate::consensus::message::EntryKind;
 use crate::types::{LogIndex, Term};

@@ -1,5 +1,5 @@
-//! The encoding of a membership entry, and the comparison of the membership with the configuration. The entry is
-//! encoded by hand because the consensus core must read it and must not depend on `protocol::wire`.
+//! Encodes and decodes membership entries, and compares the membership with the configuration. The encoding is written
+//! by hand because the consensus core needs to read these entries but must not depend on `protocol::wire`.
 //!
 //! Layout (little-endian): version u16 (1), cluster id u64, member count u16, then for each member: id length u8, id,
 //! ring position u16, directory id u64.

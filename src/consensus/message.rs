@@ -63,7 +63,7 @@ pub struct ClusterMembers {
 pub struct ClusterMember {
     pub id: ServerId,
     pub ring: RingPosition,
-    /// The data directory whose votes and responses count.
+    /// The member's data directory. Its votes and responses count only while it uses this directory.
     pub directory: DirectoryId,
 }
 
@@ -72,8 +72,8 @@ pub struct ClusterMember {
 pub enum ClusterMessage {
     /// A keepalive, sent to any peer when nothing else was sent to it for a heartbeat interval.
     Ping,
-    /// Sent by a prospective candidate to ask all members whether they would vote for it. Changes neither term nor
-    /// vote.
+    /// Sent by a prospective candidate to ask all members whether they would vote for it. It does not change the
+    /// receiver's term or vote.
     PreVote {
         group: GroupId,
         /// The term that the sender would campaign for.
@@ -121,14 +121,14 @@ pub enum ClusterMessage {
         prev_chain: u32,
         /// The leader's commit index.
         commit: LogIndex,
-        /// The leader's latest round. The response echoes it, which proves that the follower heard from the leader
-        /// after the round started.
+        /// The leader's current round number, a counter that it uses to confirm its leadership. The follower echoes the
+        /// number in its response, which proves that it heard from the leader after the round started.
         round: u64,
         /// Consecutive entries after `prev`.
         entries: Vec<Entry>,
     },
-    /// The response to an `Append`. Sent when more entries have become durable, when the round is new, and in any case
-    /// for the leader's next heartbeat.
+    /// The response to an `Append`. A follower sends it when more entries have become durable or when it sees a new
+    /// round number. It also responds to every heartbeat, even if nothing has changed.
     AppendAnswer {
         group: GroupId,
         term: Term,
@@ -139,8 +139,8 @@ pub enum ClusterMessage {
     },
     /// Sent by the leader to make the transfer target start an election immediately (Raft's TimeoutNow).
     TransferNow { group: GroupId, term: Term },
-    /// Sent by a follower to ask the leader for a read index: the index it must apply to observe everything committed
-    /// so far.
+    /// Sent by a follower to ask the leader for a read index. Once the follower has applied the log up to that index,
+    /// its state includes everything committed so far.
     ReadIndex {
         group: GroupId,
         /// Chosen by the requester and echoed in the response.
@@ -155,13 +155,13 @@ pub enum ClusterMessage {
     },
     /// Sent by a member to give the first log entry to a member whose log is empty.
     Form {
-        /// Entry 1 of every group.
+        /// The initial membership, which is entry 1 of every group's log.
         members: ClusterMembers,
     },
-    /// The first frame on a link, sent again once the sender has joined a cluster. Bootstrap waits until every server
-    /// has reported an empty log, and must not depend on datagrams.
+    /// The first frame on a link. It is sent again once the sender has joined a cluster. Bootstrap uses it to verify
+    /// that every server has an empty log, because datagrams may not get through.
     Hello {
-        /// The sender's cluster id, or 0 if the checkpoint has no membershiphip entry yet.
+        /// The sender's cluster id, or 0 if the sender has not joined a cluster yet.
         cluster: ClusterId,
         /// A digest of the ids and ring positions in the sender's configuration.
         members: u64,
@@ -177,11 +177,12 @@ pub enum ClusterMessage {
         group: GroupId,
         /// The first requested index.
         from: LogIndex,
-        /// Consecutive committed entries starting at `from`, possibly fewer than requested. Empty if the sender lacks
-        /// the first one.
+        /// Consecutive committed entries starting at `from`, possibly fewer than requested. Empty if the sender does
+        /// not have the entry at `from`.
         entries: Vec<Entry>,
     },
-    /// A checkpoint chunk, sent by the leader to a follower that needs trimmed entries (Raft's InstallSnapshot).
+    /// A checkpoint chunk (Raft's InstallSnapshot). The leader sends a checkpoint when a follower needs entries that
+    /// have been trimmed from the leader's log.
     Checkpoint {
         group: GroupId,
         term: Term,
@@ -202,9 +203,9 @@ pub enum ClusterMessage {
     /// Announces that an entry is committed. Sent when a link comes up and with each pre-vote response. A receiver that
     /// has the same entry advances its commit index.
     Committed { group: GroupId, at: LogPosition },
-    /// Sent by the leader to a member whose log ends before an entry that it had acknowledged. The member's disk has
-    /// lost data, so it must quarantine its data directory and restart with an empty one. It cannot vote until it is
-    /// admitted again.
+    /// Sent by the leader to a member whose log no longer contains an entry that the member had acknowledged. The
+    /// member's disk has lost data, so it must quarantine its data directory and restart with an empty one. It cannot
+    /// vote until it is admitted again.
     LogLost { group: GroupId, term: Term, acknowledged: LogIndex },
     /// Like `TransferNow`, but requested by an operator. The target keeps leadership for a while, even if another
     /// server has a higher ring position. Requires feature level 5.
@@ -220,13 +221,13 @@ pub enum PreVoteRejection {
     HasLeader,
     /// The requester's log is behind.
     LogBehind,
-    /// The voter outranks the requester and campaigns itself.
+    /// The voter has a higher priority than the requester and will campaign instead.
     Outranked,
     /// The requester's term is behind.
     TermBehind,
 }
 
-/// Whether the follower's log matches the leader's at the `prev` of an append.
+/// The outcome of an append: whether the follower's log matches the leader's at the append's `prev` position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AppendResult {
     /// The log matches up to `received` and is durable on the follower up to `durable`.
@@ -238,9 +239,9 @@ pub enum AppendResult {
         /// The follower's last entry that could match.
         hint: LogPosition,
     },
-    /// The follower cannot read an entry at or before `prev` and cannot fetch it from a peer, because the entry is not
-    /// known to be committed or no server has it. The leader must resend the log starting at `from`, and nothing from
-    /// there on counts as durable.
+    /// The follower has an unreadable entry at or before `prev`. It cannot fetch the entry from a peer, because the
+    /// entry is not known to be committed or no server has it. The leader must resend the log starting at `from`, and
+    /// must no longer count those entries as durable on the follower.
     Damaged { from: LogIndex },
 }
 
@@ -259,8 +260,8 @@ pub struct Heartbeat {
 pub struct HeartbeatFlags {
     /// The sender belongs to a formed cluster.
     pub formed: bool,
-    /// The sender could lead: it can vote, has a working disk with free space and no unreadable entries, and its state
-    /// machine keeps up.
+    /// The sender is able to lead: it can vote, its disk works and has free space, its log has no unreadable entries,
+    /// and its state machine is keeping up with the log.
     pub fit: bool,
     pub stopping: bool,
 }
@@ -273,7 +274,8 @@ pub struct GroupHeartbeat {
     pub leader: Option<ServerId>,
     pub last: LogPosition,
     pub commit: LogIndex,
-    /// The last multiple of `limits::DIGEST_INTERVAL` that the sender applied, and its state digest at that index.
+    /// The sender's latest state digest and the log index at which it was computed. The index is a multiple of
+    /// `limits::DIGEST_INTERVAL`.
     pub digest: (LogIndex, u64),
 }
 
@@ -289,17 +291,19 @@ pub enum Datagram {
     },
 }
 
-/// The token of a ring election (Le Lann 1977, Chang and Roberts 1979). Each server passes it to its successor only if
-/// the token's candidate is better than itself. A token that returns to its origin nominates that server.
+/// The token of a ring election (Le Lann 1977, Chang and Roberts 1979). Each server forwards the token to its successor
+/// only if the token's candidate has a higher priority than the server itself. If the token travels all the way around
+/// the ring, its candidate becomes the nominee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RingToken {
-    /// The server that the token nominates.
+    /// The candidate, which is the server that created the token.
     pub origin: ServerId,
-    /// The term after the one that lost its leader. Tokens from earlier rounds are stale.
+    /// The term that this election is for: one higher than the term whose leader was lost. Tokens from earlier rounds
+    /// are stale.
     pub round: Term,
-    /// The origin's last log position, which is compared first.
+    /// The candidate's last log position. Candidates are compared by this first.
     pub last: LogPosition,
-    /// The origin's ring position, which breaks ties.
+    /// The candidate's ring position, which breaks ties.
     pub ring: RingPosition,
     /// The number of hops so far, at most twice the number of servers.
     pub hops: u16,
@@ -308,7 +312,7 @@ pub struct RingToken {
 /// The sender of a datagram or handshake. Verified before anything reaches the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct SenderIdentity {
-    /// 0 until the cluster is formed.
+    /// The sender's cluster id, or 0 if the cluster is not formed yet.
     pub cluster: ClusterId,
     /// A digest of the configured servers. Servers with different digests must not communicate.
     pub members: u64,
@@ -337,8 +341,9 @@ pub enum Record {
     Entry {
         group: GroupId,
         entry: Entry,
-        /// The chain checksum up to and including this entry, or 0 if unknown. It is unknown if, after a restart, the
-        /// log was truncated below the in-memory entries and the leader did not know the checksum either.
+        /// The chain checksum up to and including this entry, or 0 if unknown. The checksum is unknown if the log was
+        /// truncated to an entry that is not in memory (for example after a restart) and the leader could not supply
+        /// the checksum either.
         chain: u32,
     },
     /// Replaces one unreadable entry and leaves the later entries in place.
@@ -349,7 +354,7 @@ pub enum Record {
         /// The chain checksum up to and including it; 0 if unknown.
         chain: u32,
     },
-    /// Restarts the log after a durable checkpoint. All earlier entries are discarded.
+    /// Resets the log so that it continues after a durable checkpoint. All previously written entries are discarded.
     Base {
         group: GroupId,
         /// The last entry covered by the checkpoint.
@@ -366,19 +371,19 @@ pub enum Record {
 pub struct Recovered {
     /// The last hard state, with the highest commit index found in any record.
     pub state: HardState,
-    /// The position before the first entry in the log. Entries up to it are trimmed and covered by a checkpoint. 0 if
-    /// nothing is trimmed.
+    /// The position just before the first entry in the log, or 0 if nothing has been trimmed. Entries up to and
+    /// including this position have been trimmed and are covered by a checkpoint.
     pub base: LogPosition,
     /// The chain checksum up to and including `base`; 0 if unknown.
     pub base_chain: u32,
     pub last: LogPosition,
     /// The chain checksum up to and including the last entry; 0 if unknown.
     pub last_chain: u32,
-    /// The first index of each term in the log, in ascending order. For the term of `base`, the index may be later than
-    /// the term's first.
+    /// The first index of each term in the log, in ascending order. The term of `base` may have started before the
+    /// listed index, because its earlier entries have been trimmed.
     pub terms: Vec<(LogIndex, Term)>,
-    /// The membership entries in ascending order: the last one that was committed when the first segment started, and
-    /// all later ones.
+    /// The membership entries in ascending order. The list starts with the last one that was committed before the
+    /// oldest segment was created, and includes all later ones.
     pub members: Vec<Entry>,
     /// Unreadable entries after `base`, in ascending order.
     pub holes: Vec<Hole>,

@@ -58,12 +58,12 @@ pub enum ReplicaRole {
     Learner,
 }
 
-/// The purpose of reading entries from disk.
+/// The reason for reading entries from disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ReadPurpose {
-    /// The next append to a follower.
+    /// The entries are for the next append to a follower.
     Append,
-    /// The response to a peer that is repairing its log.
+    /// The entries are for a peer that is repairing its log.
     Fetch,
 }
 
@@ -82,9 +82,9 @@ pub enum ClusterOutput {
         follower: ServerId,
         purpose: ReadPurpose,
         from: LogIndex,
-        /// Inclusive.
+        /// The last index to read, inclusive.
         to: LogIndex,
-        /// The size limit. A single entry may exceed it.
+        /// The maximum total size in bytes. A single entry is returned even if it is larger.
         bytes_max: usize,
     },
     /// The result of [`Cluster::read`]. All entries up to `index` must be applied before responding to the reader.
@@ -104,7 +104,7 @@ pub enum ClusterOutput {
     /// outstanding.
     ReadCheckpoint {
         follower: ServerId,
-        /// `None` selects the oldest checkpoint.
+        /// The checkpoint to read, or `None` for the oldest one.
         id: Option<CheckpointId>,
         offset: u64,
     },
@@ -124,11 +124,12 @@ pub struct Cluster {
     ring: RingPosition,
     rng: Rng,
     now: Now,
-    /// After this process was paused, no peer is suspected before this time, because its messages may still be queued
-    /// in our sockets.
+    /// No peer is suspected before this time. It is set when this process resumes from a pause, because messages from
+    /// the peers may still be queued in our sockets.
     pause_grace_until: Tick,
     outputs: VecDeque<ClusterOutput>,
-    /// The digest of the configured servers. It matches the membership, or this server would not have started.
+    /// The digest of the configured servers. The configuration always matches the membership in the log, because the
+    /// server does not start otherwise.
     members_digest: u64,
     /// All configured servers except this one.
     peers: BTreeMap<ServerId, PeerState>,
@@ -145,9 +146,9 @@ pub struct Cluster {
     applied: LogIndex,
     role: RoleState,
     repair: Repair,
-    /// When the checkpoint chunk write that is in progress started.
+    /// When we started writing the current checkpoint chunk. `None` if no write is in progress.
     storing_since: Option<Tick>,
-    /// The data directory of the learner for whose admission this leader sought re-election.
+    /// The data directory of the learner that this leader last sought re-election for. See `check_admission`.
     reelected_for: Option<DirectoryId>,
     /// The candidate to send our vote to once the vote is durable.
     pending_vote: Option<ServerId>,
@@ -157,7 +158,7 @@ pub struct Cluster {
     /// Whether the disk has enough free space for a leader.
     has_disk_space: bool,
     stopping: Option<Tick>,
-    /// Until this time we do not campaign against the target of a leadership transfer.
+    /// We do not campaign before this time, to avoid competing with the target of a leadership transfer.
     defer_campaign_until: Tick,
     /// When an operator last transferred leadership to this server.
     manual_transfer_at: Option<Tick>,
@@ -168,7 +169,7 @@ pub struct Cluster {
     /// Our state digests by log index, oldest first.
     digests: VecDeque<(LogIndex, u64)>,
     formation_report_at: Tick,
-    /// The leader and term that were last announced.
+    /// The leader and term that were last reported with [`ClusterOutput::LeaderChanged`].
     announced: Option<(ServerId, Term)>,
 }
 
@@ -300,8 +301,8 @@ impl Cluster {
         }
     }
 
-    /// Runs all timers that are due. Deliver all queued frames first, because they may show that a silent server is
-    /// alive.
+    /// Runs all timers that are due. Deliver all queued frames before calling this, so that a peer whose messages are
+    /// still waiting is not suspected.
     pub fn timer(&mut self, now: Now) {
         self.advance_clock(now);
         self.check_silence();
@@ -358,7 +359,8 @@ impl Cluster {
         self.outputs.pop_front()
     }
 
-    /// Sends the work batched during an iteration: one append for all proposals, one response for all appends.
+    /// Sends the messages batched during an event loop iteration. All proposals share one append per follower, and all
+    /// received appends share one response.
     fn flush(&mut self) {
         self.flush_reads();
         self.flush_transfer();
@@ -422,8 +424,8 @@ impl Cluster {
         self.commit
     }
 
-    /// Returns the position before the first entry in our log. Entries up to it are trimmed and covered by a
-    /// checkpoint.
+    /// Returns the position just before the first entry in our log. Entries up to and including this position have been
+    /// trimmed and are covered by a checkpoint.
     #[must_use]
     pub fn base(&self) -> LogPosition {
         self.log.start()
@@ -447,9 +449,9 @@ impl Cluster {
         }
     }
 
-    /// Sets whether the state machine keeps up. A lagging server still campaigns when its election timeout expires,
-    /// because it may be the only one with some of the entries. It transfers leadership as soon as another server has
-    /// them.
+    /// Sets whether the state machine is keeping up with the log. A lagging server still campaigns when its election
+    /// timeout expires, because it may be the only server that has some of the entries. If elected, it transfers
+    /// leadership as soon as another server has caught up.
     pub fn set_fit(&mut self, now: Now, fit: bool) {
         self.advance_clock(now);
         if self.fit != fit {
@@ -459,8 +461,8 @@ impl Cluster {
         }
     }
 
-    /// Sets whether the disk has enough free space. A leader that is low on space transfers leadership to a server that
-    /// is not, and remains leader if there is none.
+    /// Sets whether the disk has enough free space. A leader that is low on space transfers leadership to a server with
+    /// enough space. If there is no such server, it remains leader.
     pub fn set_has_disk_space(&mut self, now: Now, has_disk_space: bool) {
         self.advance_clock(now);
         if self.has_disk_space != has_disk_space {

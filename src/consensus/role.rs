@@ -27,13 +27,13 @@ pub(super) struct Leaderless {
     pub(super) timer_started_at: Tick,
     /// A random delay added to the election timer, so that two servers do not split the vote repeatedly.
     pub(super) jitter: Span,
-    /// Whether the nominee may campaign without waiting. Set after a change that may let it win, and cleared by the
-    /// attempt.
+    /// Whether this server may campaign without waiting for the election timeout, provided that it is the nominee. Set
+    /// after a change that could allow it to win, and cleared when it campaigns.
     pub(super) may_campaign_now: bool,
-    /// Failed attempts since the last leader.
+    /// The number of failed election attempts since there was last a leader.
     pub(super) failed_attempts: u32,
-    /// The current pre-vote. It stays open until the next attempt, because a server that rejects it while it still has
-    /// a leader may grant it a moment later.
+    /// The current pre-vote. It stays open until the next attempt, because a server that rejected it for still having a
+    /// leader may lose that leader and grant the pre-vote a moment later.
     pub(super) pre_vote: Option<PreVoteRound>,
     pub(super) ring: RingRound,
 }
@@ -59,7 +59,7 @@ pub(super) struct Following {
     pub(super) append_at: Tick,
     /// When the leader last claimed leadership in a heartbeat.
     pub(super) heartbeat_at: Tick,
-    /// The highest round seen in this term.
+    /// The highest round number received from the leader in this term.
     pub(super) round: u64,
     /// The highest index up to which our log is known to match the leader's.
     pub(super) matched: LogIndex,
@@ -67,15 +67,15 @@ pub(super) struct Following {
     pub(super) is_response_due: bool,
     /// The last `Matched` response.
     pub(super) last_response: Option<LastResponse>,
-    /// The last append, if our unreadable entries made it impossible to tell whether it matches. Merging it with the
-    /// next append may settle that.
+    /// The last append, held back because our unreadable entries made it impossible to tell whether it matches our log.
+    /// It is merged with the next append, whose additional entries may resolve the question.
     pub(super) undecided: Option<LogSlice>,
     /// Pre-votes that were rejected because we had a leader, with each candidate's term and last entry. They are
     /// re-evaluated as soon as the leader is lost, without a second request.
     pub(super) rejected_pre_votes: BTreeMap<ServerId, (Term, LogPosition)>,
     /// A ring token that arrived while we still had a leader. It is forwarded if that leader is lost.
     pub(super) token: Option<RingToken>,
-    /// Whether a divergence between the two logs was logged. If so, this leader's entries are rejected.
+    /// Whether we have logged that our log diverges from the leader's. If so, we reject this leader's entries.
     pub(super) is_divergence_reported: bool,
 }
 
@@ -114,13 +114,13 @@ pub(super) struct Leader {
     /// The index of the no-op entry that started the term.
     pub(super) term_start: LogIndex,
     pub(super) votes: BTreeSet<ServerId>,
-    /// When it was last logged that a follower needs a checkpoint but none exists.
+    /// When we last logged that a follower needs a checkpoint but none exists.
     pub(super) no_checkpoint_at: Option<Tick>,
     pub(super) progress: BTreeMap<ServerId, FollowerProgress>,
-    /// The latest round number. A response that echoes it proves that the follower heard from us after the round
-    /// started.
+    /// The current round number, a counter that is sent with every append. A response that echoes the number proves
+    /// that the follower heard from us after the round started.
     pub(super) round: u64,
-    /// Whether this round has not been sent in an append yet, so that more reads can share it.
+    /// True until the current round is first sent in an append. Until then, new reads can join the round.
     pub(super) is_round_open: bool,
     /// Read index requests waiting for a quorum, oldest first.
     pub(super) read_requests: VecDeque<ReadIndexRequest>,
@@ -128,10 +128,11 @@ pub(super) struct Leader {
     pub(super) proposed_at: Tick,
     /// Whether the last two proposals arrived in quick succession.
     pub(super) is_busy: bool,
-    /// When the commit index first advanced beyond what some follower has been sent.
+    /// When the commit index advanced without all followers having been told. `None` once the new index has been sent
+    /// to all of them.
     pub(super) commit_unsent_since: Option<Tick>,
     pub(super) transfer: Option<LeaderTransfer>,
-    /// The preferred transfer target, and since when it has been able to take over.
+    /// The preferred transfer target, and the time at which it became able to take over.
     pub(super) preferred: Option<(ServerId, Tick)>,
 }
 
@@ -167,8 +168,8 @@ impl Leader {
         }
     }
 
-    /// Returns when followers must be notified of a new commit index: immediately, or slightly later under load, when
-    /// the next append will carry it anyway.
+    /// Returns when followers must be notified of a new commit index. This is normally immediate. Under load the
+    /// notification is delayed briefly, because the next append will probably carry the commit index anyway.
     pub(super) fn commit_notice_at(&self) -> Option<Tick> {
         let hold = if self.is_busy { limits::COMMIT_HOLD } else { Span(0) };
         self.commit_unsent_since.map(|since| since.after(hold))
@@ -247,8 +248,8 @@ impl Cluster {
         self.reads.leader_changed();
     }
 
-    /// Handles the loss of the leader we were following. Re-evaluates the pre-votes that were rejected because of it,
-    /// and campaigns if we are the nominee.
+    /// Handles the loss of the leader we were following. Re-evaluates the pre-votes that we rejected while we had a
+    /// leader, and campaigns if we are the nominee.
     pub(super) fn lose_leader(&mut self, reason: &str) {
         let RoleState::Following(following) = &mut self.role else {
             return;
@@ -293,7 +294,7 @@ impl Cluster {
         }
     }
 
-    /// Starts following `leader` after receiving its append as a leaderless follower or candidate.
+    /// Starts following `leader`. Called when a leaderless follower or a candidate receives an append.
     pub(super) fn become_following(&mut self, leader: ServerId) {
         assert!(
             matches!(self.role, RoleState::Leaderless(_) | RoleState::Candidate(_)),
@@ -386,7 +387,8 @@ impl Cluster {
         let (at, next) = (self.now.tick, self.log.last().index.next());
         match &mut self.role {
             RoleState::Leader(leader) => {
-                // A response with this round or a later one belongs to an append sent over this link.
+                // Start a new round, so that responses to appends sent over the new link can be told apart from older
+                // ones.
                 leader.round += 1;
                 if let Some(progress) = leader.progress.get_mut(&server) {
                     progress.connect(directory, next, at, leader.round);

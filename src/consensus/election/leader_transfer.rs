@@ -21,8 +21,8 @@ impl Cluster {
         }
     }
 
-    /// Returns whether the process may exit after [`stop`](Cluster::stop): leadership has been transferred, or cannot
-    /// be.
+    /// Returns whether the process may exit after [`stop`](Cluster::stop). This is the case once this server is not the
+    /// leader, no other member is connected, or the leadership transfer has timed out.
     #[must_use]
     pub fn stopped(&self, now: Now) -> bool {
         let Some(since) = self.stopping else {
@@ -74,8 +74,8 @@ impl Cluster {
         true
     }
 
-    /// Returns whether every server connected to us is also connected to `server`. If not, a transfer would cut one of
-    /// them off from the leader.
+    /// Returns whether every member connected to us is also connected to `server`. If not, transferring leadership to
+    /// `server` would leave a member without a link to the leader.
     fn is_reachable_by_all(&self, server: ServerId) -> bool {
         let heartbeat = self.peer(server).and_then(|peer| peer.last_heartbeat.as_ref());
         let reaches =
@@ -160,7 +160,7 @@ impl Cluster {
         self.now.tick < self.defer_campaign_until
     }
 
-    /// Tells the target to start an election once the whole log is durable there.
+    /// Tells the transfer target to start an election once it has stored the whole log durably.
     pub(in crate::consensus) fn flush_transfer(&mut self) {
         let (last, term) = (self.log.last().index, self.hard_state.term);
         let RoleState::Leader(leader) = &mut self.role else {

@@ -1,5 +1,5 @@
-//! Nomination decides which server campaigns first, and when. Only votes decide who leads, so a wrong, late or lost
-//! nomination costs time but never safety.
+//! Nomination decides which server campaigns first, and when. The leader is still chosen by votes alone, so a wrong,
+//! late or lost nomination can delay an election but cannot violate safety.
 //!
 //! The nominee is the eligible server with the most up-to-date log (last term, then last index). Ties go to the highest
 //! ring position. The nominee campaigns as soon as the leader is lost. Every other server waits one additional election
@@ -24,8 +24,8 @@ impl Cluster {
         self.formed() && !self.is_quarantining && self.is_member(self.me, self.directory)
     }
 
-    /// Returns whether we may vote, which requires that our log contains the entry that admits us, committed or not. A
-    /// candidate counts the vote only if it knows that the entry is committed.
+    /// Returns whether we may vote. Our log must contain the membership entry that admits us, but the entry does not
+    /// have to be committed. A candidate counts our vote only if it knows that the entry is committed.
     pub(in crate::consensus) fn may_vote(&self) -> bool {
         self.formed() && !self.is_quarantining && self.roster.latest_contains(self.me, self.directory)
     }
@@ -36,7 +36,7 @@ impl Cluster {
         self.is_voter() && self.stopping.is_none() && self.log.holes() == 0
     }
 
-    /// Returns whether we could lead, ignoring connectivity. Heartbeats carry this as `fit`.
+    /// Returns whether we could lead, ignoring connectivity. Heartbeats report this in their `fit` flag.
     pub(in crate::consensus) fn could_lead(&self) -> bool {
         let stalled = self.durability.is_stalled(self.now.tick, self.config.timing.failure_timeout);
         self.may_campaign() && self.fit && self.has_disk_space && !stalled
@@ -98,7 +98,8 @@ impl Cluster {
         }
     }
 
-    /// Returns whether the lost leader is alive and reports that it no longer leads, which makes it eligible again.
+    /// Returns whether the former leader `lost` has reported in a heartbeat that it is no longer the leader. If so, it
+    /// is eligible again.
     fn is_eligible_again(&self, lost: ServerId) -> bool {
         let heartbeat = self.peer(lost).and_then(|peer| peer.last_heartbeat.as_ref());
         heartbeat.is_some_and(|heartbeat| heartbeat.leader != Some(lost) && heartbeat.term >= self.hard_state.term)
@@ -110,8 +111,8 @@ impl Cluster {
         leaderless.timer_started_at.after(wait).after(leaderless.jitter)
     }
 
-    /// Returns whether all members are connected and none has a leader. The first election waits for this, because the
-    /// best server may still be starting.
+    /// Returns whether all members are connected and none of them has a leader. The first election waits for this,
+    /// because the server with the highest priority may still be starting up.
     fn are_all_members_leaderless(&self) -> bool {
         let is_leaderless = |(&server, peer): (&ServerId, &PeerState)| {
             let heartbeat = peer.last_heartbeat.as_ref();
@@ -123,7 +124,8 @@ impl Cluster {
         self.peers.iter().all(is_leaderless)
     }
 
-    /// Allows us to campaign immediately if we are the nominee. Called after a change that may let us win.
+    /// Lets this server campaign without waiting for the election timeout, provided that it is the nominee. Called
+    /// after a change that could allow it to win.
     pub(in crate::consensus) fn allow_immediate_campaign(&mut self) {
         if let RoleState::Leaderless(leaderless) = &mut self.role
             && leaderless.failed_attempts < limits::ELECTION_BACKOFF_MAX
@@ -132,7 +134,8 @@ impl Cluster {
         }
     }
 
-    /// Campaigns immediately if we are allowed to and are the nominee, or starts a ring election.
+    /// If an immediate campaign is allowed, starts a pre-vote if we are the nominee, or starts a ring election if that
+    /// election mode is configured.
     pub(in crate::consensus) fn maybe_campaign(&mut self) {
         let RoleState::Leaderless(leaderless) = &self.role else {
             return;
@@ -347,7 +350,7 @@ impl Cluster {
         let mine = self.priority();
         let RoleState::Leaderless(leaderless) = &mut self.role else {
             if let RoleState::Following(following) = &mut self.role {
-                // Only the best token would be forwarded, so keep just that one.
+                // Only the highest-priority token would be forwarded later, so there is no need to keep the others.
                 let sort_key = |token: &RingToken| (token.round, token.last, token.ring);
                 following.token = following.token.take().into_iter().chain([token]).max_by_key(sort_key);
             }

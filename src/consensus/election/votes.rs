@@ -8,9 +8,10 @@ use crate::consensus::{Cluster, ClusterOutput};
 use crate::types::{DirectoryId, GroupId, LogLevel, ServerId, Span, Term};
 
 impl Cluster {
-    /// Returns whether we reject vote requests because there is an active leader: it sent an append within the failure
-    /// timeout and its link is up. Datagrams do not count, because they may get through when appends do not. The leader
-    /// itself rejects vote requests as long as a quorum responds to it.
+    /// Returns whether there is an active leader, in which case we reject vote requests. A follower considers its
+    /// leader active if their link is up and an append arrived within the failure timeout. Datagrams do not count,
+    /// because they may get through when appends do not. A leader considers itself active as long as a quorum responds
+    /// to it.
     pub(in crate::consensus) fn has_active_leader(&self) -> bool {
         match &self.role {
             RoleState::Following(following) => {
@@ -106,8 +107,8 @@ impl Cluster {
             return;
         }
         if term > self.hard_state.term {
-            // A server that rejects us because it has a leader responds with that leader's term, which is not above
-            // ours. So this really is a newer term.
+            // A server that rejects our request because it still has a leader responds with that leader's term, which
+            // is never higher than ours. A higher term therefore means that a newer term really has started.
             self.adopt_term(term, None);
             return;
         }
@@ -149,8 +150,9 @@ impl Cluster {
         }
     }
 
-    /// Declares the leader lost if it has been silent for the failure timeout. Its datagrams count as activity here,
-    /// because appends may just be delayed. A silent link is detected by `check_silence`.
+    /// Declares the leader lost if it has been silent for the failure timeout. The leader's datagrams count as activity
+    /// here, because its appends may just be delayed. A link that goes silent is detected separately, by
+    /// `check_silence`.
     pub(in crate::consensus) fn check_leader(&mut self) {
         let RoleState::Following(following) = &self.role else {
             return;

@@ -2,8 +2,8 @@
 //! index 1) and sends it to the others.
 //!
 //! All configured servers must be connected and have empty logs. If a majority were enough, a server that lost its disk
-//! and one that never joined could bootstrap a second cluster next to the first. The author sends the entry only after
-//! it is durable locally, so there can never be two different first entries.
+//! and a server that never joined could together bootstrap a second cluster alongside the first. The bootstrapping
+//! server sends the entry only after storing it durably, so there can never be two different first entries.
 
 use crate::consensus::members::{config_mismatch, configured_digest, encode_members, is_valid};
 use crate::consensus::membership::peer::PeerHello;
@@ -12,8 +12,8 @@ use crate::consensus::{Cluster, ClusterOutput};
 use crate::limits;
 use crate::types::{Blob, ClusterId, LogIndex, LogLevel, ServerId, Term};
 
-/// The reason why a server with an empty log can still block the bootstrap: servers that hold the old log may be about
-/// to start.
+/// The reason logged when a server with a replacement data directory blocks the bootstrap. Its log is empty, but other
+/// servers that still have the old log may be about to start.
 const REPLACED_REASON: &str = "its data directory replaces an earlier one, so it cannot bootstrap a cluster";
 
 impl Cluster {

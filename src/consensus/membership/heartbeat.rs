@@ -64,8 +64,8 @@ impl Cluster {
         self.maybe_campaign();
     }
 
-    /// Records activity on a link: bytes that are not a complete message yet, or not a consensus message. This matters
-    /// on a slow link, where one append can take longer than the failure timeout.
+    /// Records that a link received data other than a complete consensus message, such as part of a frame. This keeps a
+    /// slow link from timing out when a single append takes longer than the failure timeout to arrive.
     pub fn link_activity(&mut self, now: Now, server: ServerId) {
         self.advance_clock(now);
         self.record_link_activity(server);
@@ -144,7 +144,8 @@ impl Cluster {
             self.send_first_entry(from);
         }
         self.on_leader_heartbeat(from, group.term, group.leader);
-        // A server that has just joined or just lost its leader may give us a majority.
+        // A peer that has just joined the cluster or just lost its leader may now provide the vote that we need for a
+        // majority.
         let joined = before.is_none_or(|(formed, leader)| !formed || leader.is_some());
         if joined && formed && group.leader.is_none() {
             self.allow_immediate_campaign();
@@ -167,7 +168,7 @@ impl Cluster {
         Heartbeat { flags, links, groups: vec![beat] }
     }
 
-    /// Runs on every heartbeat interval: schedules a heartbeat and makes sure that no link stays idle.
+    /// Runs once per heartbeat interval. Schedules a heartbeat and sends a keepalive on idle links.
     pub(in crate::consensus) fn on_heartbeat_tick(&mut self) {
         self.heartbeat_due = true;
         let mut pings = Vec::new();
@@ -191,8 +192,8 @@ impl Cluster {
         }
     }
 
-    /// Logs when a peer becomes suspected or alive. `reason` is the reason for the suspicion, or empty if the peer was
-    /// just heard from.
+    /// Logs a change in a peer's liveness. `reason` explains why the peer is suspected to be down, and is empty if we
+    /// have just heard from the peer.
     pub(in crate::consensus) fn report_peer(&mut self, server: ServerId, reason: &str) {
         let (now, timing) = (self.now.tick, self.config.timing);
         let Some(peer) = self.peers.get_mut(&server) else {
@@ -234,7 +235,7 @@ impl Cluster {
         }
     }
 
-    /// Returns when the next link will reach the failure timeout if nothing arrives.
+    /// Returns the earliest time at which a link will reach the failure timeout if no more data arrives.
     pub(in crate::consensus) fn silence_deadline(&self) -> Option<Tick> {
         let links = self.peers.values().filter_map(|peer| peer.link.as_ref());
         let last_activity = links.filter(|link| !link.is_silent).map(|link| link.last_received_at).min()?;
@@ -266,8 +267,8 @@ impl Cluster {
         }
     }
 
-    /// Records the digest of our state at a multiple of `limits::DIGEST_INTERVAL`, for comparison with the other
-    /// servers.
+    /// Records the digest `value` of our state at `index`, so that it can be compared with the digests of the other
+    /// servers. `index` is a multiple of `limits::DIGEST_INTERVAL`.
     pub fn digest(&mut self, index: LogIndex, value: u64) {
         if self.digests.back().is_some_and(|&(last, _)| last >= index) {
             return;
@@ -322,12 +323,12 @@ impl Cluster {
         self.log_event(LogLevel::Error, text);
     }
 
-    /// Warns, once per directory, that a server has no vote because its data directory is not the one in the membership
-    /// entry.
+    /// Warns that a server cannot vote because its data directory is not the one listed in the membership entry. The
+    /// warning is logged once per directory.
     pub(in crate::consensus) fn report_unknown_directory(&mut self, server: ServerId, directory: DirectoryId) {
         let now = self.now.tick;
         if self.leader() == Some(server) {
-            return; // A leader is a member; we just do not have its admission entry yet.
+            return; // The leader must be a member. We have not received the entry that admitted it yet.
         }
         let is_suppressed =
             |(known, at): (DirectoryId, Tick)| known == directory || now.since(at) < limits::WARNING_INTERVAL;
@@ -344,7 +345,7 @@ impl Cluster {
         self.peers.get(&server)
     }
 
-    /// Returns a server's preference as leader. Higher is better.
+    /// Returns a server's priority for becoming leader, derived from its ring position. Higher values are preferred.
     pub(in crate::consensus) fn rank_of(&self, server: ServerId) -> u64 {
         let ring = if server == self.me { Some(self.ring) } else { self.peer(server).map(|peer| peer.ring) };
         ring.map_or(0, |ring| config::rank(GroupId::ROOT, ring))

@@ -42,7 +42,7 @@ pub(in crate::consensus) struct PeerLink {
     pub(super) last_received_at: Tick,
     /// Whether nothing has been received for the failure timeout.
     pub(super) is_silent: bool,
-    /// Whether anything was sent since the last heartbeat.
+    /// Whether we have sent anything on this link since our last heartbeat.
     pub(in crate::consensus) is_busy: bool,
     pub(in crate::consensus) hello: Option<PeerHello>,
 }
@@ -50,7 +50,7 @@ pub(in crate::consensus) struct PeerLink {
 /// The contents of a peer's `Hello`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(in crate::consensus) struct PeerHello {
-    /// 0 until the peer has joined a cluster.
+    /// The peer's cluster id, or 0 if it has not joined a cluster yet.
     pub(in crate::consensus) cluster: ClusterId,
     /// The digest of the peer's configured servers.
     pub(in crate::consensus) digest: u64,
@@ -95,9 +95,9 @@ impl PeerState {
         }
     }
 
-    /// Returns whether the peer was heard from within the failure timeout. After a link reset, a heartbeat counts only
-    /// if it arrived at least half an interval later, because earlier heartbeats from a dead process may still have
-    /// been queued in our socket.
+    /// Returns whether we have heard from the peer within the failure timeout. After a link reset, heartbeats are
+    /// ignored for half a heartbeat interval, because the peer may have died while its last heartbeats were still
+    /// queued in our socket.
     pub(in crate::consensus) fn is_alive(&self, now: Tick, timing: &Timing) -> bool {
         let recent = |at: Tick| now.since(at) <= timing.failure_timeout;
         let grace = Span(timing.heartbeat_interval.0 / 2);

@@ -2,13 +2,13 @@
 //!
 //! A membership entry lists each server with its data directory. A server with a different directory is a learner: it
 //! receives the log but cannot vote. Once it has caught up, the leader proposes a membership entry with the new
-//! directory ("admission"). Two rules make this safe, for one server at a time:
+//! directory ("admission"). Servers are admitted one at a time, and two rules make this safe:
 //!
 //! 1. While a server has the new entry in its log but does not know it to be committed, it counts neither the old nor
 //!    the new directory, for commits or for elections. Any majority without the entry therefore overlaps the majority
 //!    that committed it.
-//! 2. The leader that proposes the entry must have been elected without the replaced server's vote. Any vote from the
-//!    old directory then belongs to an earlier term, so the new directory cannot cast it a second time.
+//! 2. The leader that proposes the entry must have been elected without the replaced server's vote. Any vote cast with
+//!    the old directory then belongs to an earlier term, so the server cannot vote twice in the same term.
 
 use std::collections::BTreeSet;
 
@@ -20,8 +20,8 @@ use crate::consensus::{Cluster, ClusterOutput};
 use crate::limits;
 use crate::types::{Blob, DirectoryId, GroupId, LogIndex, LogLevel, ServerId};
 
-/// The active membership entry, followed by any uncommitted ones. The active entry is the last one known to be
-/// committed, or the very first.
+/// The membership entries in the log: the active entry, followed by any uncommitted ones. The active entry is the last
+/// one known to be committed or, if none is, the first one in the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::consensus) struct Roster {
     entries: Vec<(LogIndex, ClusterMembers)>,
@@ -31,7 +31,7 @@ pub(in crate::consensus) struct Roster {
 }
 
 impl Roster {
-    /// Returns the active membership, whose votes and responses count.
+    /// Returns the active membership. Only its members' votes and responses count toward a quorum.
     pub(in crate::consensus) fn active(&self) -> Option<&ClusterMembers> {
         self.entries.first().map(|(_, members)| members)
     }
@@ -67,7 +67,7 @@ impl Roster {
         self.entries.push((index, members));
     }
 
-    /// Inserts a repaired membership entry.
+    /// Inserts a membership entry that was unreadable and has been repaired.
     pub(in crate::consensus) fn insert(&mut self, index: LogIndex, members: ClusterMembers) {
         let at = self.entries.partition_point(|&(other, _)| other < index);
         if at > 0 && self.entries.get(at).is_none_or(|&(other, _)| other != index) {
@@ -111,7 +111,8 @@ impl Cluster {
         self.roster.active().map_or(0, |members| members.members.len())
     }
 
-    /// Returns whether the server is a member with this data directory, so that its votes and responses count.
+    /// Returns whether the server is a member with this data directory. Only then do its votes and responses count
+    /// toward a quorum.
     pub(in crate::consensus) fn is_member(&self, server: ServerId, directory: DirectoryId) -> bool {
         self.member(server)
             .is_some_and(|member| member.directory == directory && self.roster.counts_toward_quorum(member))
@@ -139,10 +140,10 @@ impl Cluster {
         self.link_directory(server).is_some_and(|directory| self.is_known(server, directory))
     }
 
-    /// Returns whether we accept a connected server as leader or candidate. We may not know its data directory if we
-    /// lack the entry that admitted it, which this same leader will send us. Accepting it is safe: a server campaigns
-    /// only if it knows that it is a member (Ongaro's thesis, 2014, §4.1), and an elected server has all committed
-    /// entries.
+    /// Returns whether we accept a connected server as leader or candidate. Its data directory may be unknown to us,
+    /// because we may be missing the entry that admitted it and can only get that entry from the leader. Accepting such
+    /// a server is safe: a server campaigns only if it knows that it is a member (Ongaro's thesis, 2014, §4.1), and an
+    /// elected server has all committed entries.
     pub(in crate::consensus) fn accepts_as_leader(&self, server: ServerId) -> bool {
         let Some(link) = self.peer(server).and_then(|peer| peer.link.as_ref()) else {
             return false;
@@ -204,7 +205,8 @@ impl Cluster {
         true
     }
 
-    /// Warns that this server has a new data directory and cannot vote yet. `commit_members` logs when it can.
+    /// Warns that this server has a new data directory and cannot vote yet. `commit_members` logs a second message once
+    /// the server can vote again.
     pub(in crate::consensus) fn report_catching_up(&mut self) {
         if self.member_count() > 0 && !self.is_known(self.me, self.directory) {
             let text = format!(
@@ -290,8 +292,8 @@ impl Cluster {
         }
     }
 
-    /// Handles a peer's notice that an entry is committed. If our log has the same entry, it and all earlier entries
-    /// are committed here too.
+    /// Handles a peer's notification that the entry at `at` is committed. If our log contains the same entry, we
+    /// advance our commit index to it.
     pub(in crate::consensus) fn on_committed(&mut self, from: ServerId, at: LogPosition) {
         if self.accepts_as_leader(from)
             && self.formed()

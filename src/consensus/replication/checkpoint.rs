@@ -1,4 +1,4 @@
-//! Checkpoint transfer to followers that need trimmed entries.
+//! Checkpoint transfer, used when a follower needs entries that the leader has already trimmed from its log.
 //!
 //! 1. The leader asks how many bytes of the checkpoint the follower has.
 //! 2. It sends the rest, one chunk at a time. Received chunks survive a link reset and even a leader change, because a
@@ -131,7 +131,8 @@ impl Cluster {
 
     // --- Follower ---------------------------------------------------------------------------------
 
-    /// Returns whether we need the checkpoint. If we do not, it still tells us that its last entry is committed.
+    /// Returns whether we need the checkpoint that ends at `at`. If our log already contains that entry, advances the
+    /// commit index to it, because a checkpoint covers only committed entries.
     fn needs_checkpoint(&mut self, at: LogPosition) -> bool {
         let has_entry = self.log.term_at(at.index) == Some(at.term);
         let has_holes = self.repair.is_exhausted() && self.log.first_hole().is_some_and(|hole| hole <= at.index);
@@ -142,8 +143,8 @@ impl Cluster {
             return !has_entry && at.index > self.commit;
         }
         if self.log.last().index > at.index && (has_entry || at.index <= self.commit) {
-            // Installing the checkpoint would drop later entries that we have acknowledged. That is only safe with a
-            // new data directory.
+            // Installing the checkpoint would drop later entries that we have already acknowledged. Dropping them is
+            // only safe if we start over with a new data directory.
             let text = "the log has unreadable entries that no other server still retains".to_owned();
             self.request_quarantine(text);
             return false;
@@ -195,7 +196,7 @@ impl Cluster {
         }
     }
 
-    /// Reports that the first `next` bytes of a checkpoint are stored. Once it is complete, call
+    /// Reports that the first `next` bytes of a checkpoint are stored. Once the whole checkpoint is stored, call
     /// [`checkpoint_installed`](Cluster::checkpoint_installed).
     pub fn checkpoint_stored(&mut self, now: Now, id: CheckpointId, next: u64) {
         self.advance_clock(now);

@@ -55,8 +55,8 @@ impl Cluster {
         self.shrink();
     }
 
-    /// Reports that the state machine has applied the log up to `index`. That prefix is therefore committed, even if
-    /// this server lost that knowledge in a restart.
+    /// Reports that the state machine has applied the log up to `index`. Applied entries are always committed, so this
+    /// also advances the commit index if it was recovered with an older value after a restart.
     pub fn applied(&mut self, index: LogIndex) {
         let index = index.min(self.log.last().index);
         if index > self.commit {
@@ -71,7 +71,8 @@ impl Cluster {
             RoleState::Leader(leader) => leader.progress.values().map(|progress| progress.durable).min(),
             _ => None,
         };
-        // Not `self.durable()`: entries after an unreadable one can also be read from disk.
+        // Use `durability.index()` rather than `self.durable()`, which stops at the first unreadable entry. The entries
+        // after that one can still be read from disk, so they may be evicted too.
         self.log.shrink(self.durability.index(), self.applied, self.commit, durable_everywhere.unwrap_or(self.applied));
     }
 
@@ -92,8 +93,9 @@ impl Cluster {
             leader.commit_unsent_since.get_or_insert(self.now.tick);
         }
         self.commit_members();
-        // Do not restart the repair on every commit. Under load no round of fetches would ever finish, so a leader with
-        // an unrecoverable entry would never transfer leadership.
+        // Restart the repair only if a missing entry has just been committed. If every commit restarted it, no round of
+        // fetches would ever finish under load, and a leader with an unrecoverable entry would never transfer
+        // leadership.
         if self.log.missing_between(before, commit).is_some() {
             self.restart_fetch_round();
         }
@@ -102,8 +104,8 @@ impl Cluster {
         }
     }
 
-    /// Handles the leader's notice that our log ends before an entry that we had acknowledged. The disk may also have
-    /// lost a vote, so the data directory is quarantined.
+    /// Handles the leader's notification that our log is missing an entry that we had acknowledged. The disk may also
+    /// have lost a vote, so the data directory is quarantined.
     pub(in crate::consensus) fn on_log_lost(&mut self, from: ServerId, term: Term, acknowledged: LogIndex) {
         let is_from_leader = matches!(&self.role, RoleState::Following(following) if following.leader == from);
         if is_from_leader && term == self.hard_state.term && self.is_voter() {
@@ -115,7 +117,7 @@ impl Cluster {
         }
     }
 
-    /// Requests that this data directory be quarantined. From now on this replica neither votes nor acknowledges
+    /// Requests that this data directory be quarantined. After this call, the replica will not vote or acknowledge
     /// entries.
     pub(in crate::consensus) fn request_quarantine(&mut self, text: String) {
         if !self.is_quarantining {

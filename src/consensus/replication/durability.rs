@@ -1,6 +1,6 @@
 //! Tracks which entries, term and vote are durable. A record is first emitted, then assigned an append id, and later
-//! becomes durable. If the log is truncated in between, the old append becoming durable says nothing about the new
-//! entries at the same indexes.
+//! becomes durable. The log may be truncated and rewritten in the meantime. In that case, the completion of the old
+//! append must not mark the new entries at the same indexes as durable.
 
 use std::collections::VecDeque;
 
@@ -10,10 +10,10 @@ use crate::types::{AppendId, LogIndex, Span, Tick};
 /// Records that become durable together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Batch {
-    /// The index up to which the log is durable once this batch is. Truncation lowers it, so it never covers entries
-    /// written later.
+    /// The log is durable up to this index once the batch is durable. Truncating the log lowers the index, so that it
+    /// never covers entries written after the batch.
     end: LogIndex,
-    /// Entries that replace unreadable ones.
+    /// The indexes of the unreadable entries that this batch rewrites.
     fills: Vec<LogIndex>,
     state: Option<HardState>,
     records: u64,
@@ -51,7 +51,8 @@ impl Durability {
         self.open.records += 1;
     }
 
-    /// Records that the log restarts after `at`. Until that is durable, only entries up to `held` count as durable.
+    /// Records that the log was reset to continue after the checkpoint at `at`. Until the reset is durable, only
+    /// entries up to `held` count as durable.
     pub(in crate::consensus) fn wrote_base(&mut self, at: LogIndex, held: LogIndex) {
         self.truncated(held);
         self.wrote_entry(at);
@@ -77,7 +78,7 @@ impl Durability {
         }
     }
 
-    /// Marks appends up to `id` as durable. Returns the unreadable entries that they replaced.
+    /// Marks appends up to `id` as durable. Returns the indexes of the unreadable entries that those appends rewrote.
     pub(in crate::consensus) fn persisted(&mut self, id: AppendId) -> Vec<LogIndex> {
         let mut fills = Vec::new();
         while self.pending.front().is_some_and(|&(pending, _, _)| pending <= id) {

@@ -9,8 +9,8 @@ use crate::limits;
 use crate::types::{GroupId, LogIndex, LogLevel, ServerId, Span, Term};
 
 impl Cluster {
-    /// Returns whether our log conflicts with the leader's where the two must be identical. If so, we reject the
-    /// leader's entries.
+    /// Returns whether our log differs from the leader's at a position where Raft guarantees that they are identical.
+    /// If so, we reject the leader's entries.
     #[must_use]
     pub fn has_diverged(&self) -> bool {
         matches!(&self.role, RoleState::Following(following) if following.is_divergence_reported)
@@ -58,7 +58,8 @@ impl Cluster {
         self.accept_entries(from, commit, slice);
     }
 
-    /// Merges an append with the previous undecided one if it continues it.
+    /// Prepends the entries of the previous append to `slice`, if that append was held back (see
+    /// `Following::undecided`) and `slice` directly follows it.
     fn merge_with_undecided(&mut self, slice: LogSlice) -> LogSlice {
         let RoleState::Following(following) = &mut self.role else {
             return slice;
@@ -99,8 +100,8 @@ impl Cluster {
             return;
         }
         if ours.is_none() {
-            // The chain checksum is unknown only at the end of the log, after truncating to an entry that is no longer
-            // in memory.
+            // The chain checksum is unknown if the log was truncated to an entry that is no longer in memory. If that
+            // entry is `prev`, take the checksum from the leader.
             self.log.adopt_chain(prev.index, prev_chain);
         }
         if commit.min(prev.index) > self.commit {
@@ -176,14 +177,14 @@ impl Cluster {
         }
     }
 
-    /// Returns how many leading entries our log already contains, and rewrites those that are unreadable on disk.
-    /// Returns `None` if these entries are not enough to decide whether the logs match.
+    /// Returns how many of the leading `entries` our log already contains, and rewrites any of those that are
+    /// unreadable on disk. Returns `None` if more entries are needed to decide whether the logs match.
     ///
-    /// If the term of our entry is unknown, the decision depends on our next entry with a known term T. If the leader's
-    /// entry at our index has
-    /// - term T, the leader of T created both entries, so they are identical;
-    /// - a later term, they differ;
-    /// - an earlier term, they are identical if the logs match at the entry with the known term.
+    /// If one of our entries is unreadable and its term is unknown, we look at our next entry whose term is known. Call
+    /// that term T. The term of the leader's entry at the unreadable index then decides:
+    /// - If it is T, the leader of term T created both entries, so they are identical.
+    /// - If it is later than T, the entries differ.
+    /// - If it is earlier than T, the entries are identical provided that the logs match at our entry with term T.
     fn match_and_repair(&mut self, entries: &[Entry]) -> Option<usize> {
         let last = self.log.last().index;
         let mut existing = 0;
@@ -266,9 +267,9 @@ impl Cluster {
         }
     }
 
-    /// Sends one response for all appends that arrived or became durable since the last response. Entries are
-    /// acknowledged once they are durable, because an earlier response is of no use to the leader. Even without
-    /// progress, every heartbeat gets a response so that the leader knows we are alive.
+    /// Sends one response for all appends that arrived or became durable since the last response. Entries are normally
+    /// acknowledged only once they are durable, because the leader cannot commit them any earlier. Every heartbeat gets
+    /// a response even if nothing has changed, so that the leader knows we are alive.
     pub(in crate::consensus) fn flush_response(&mut self) {
         let (durable, at) = (self.durable(), self.now.tick);
         let min_interval = Span(self.config.timing.heartbeat_interval.0 / 2);
@@ -292,8 +293,7 @@ impl Cluster {
     }
 }
 
-/// Returns whether the entries follow `prev` without gaps, with terms that never decrease and do not exceed the
-/// leader's.
+/// Returns whether `entries` follow `prev` without gaps, and their terms never decrease or exceed the leader's `term`.
 fn is_consecutive(prev: LogPosition, term: Term, entries: &[Entry]) -> bool {
     let mut last = prev;
     let follows = entries.iter().all(|entry| {

@@ -56,8 +56,8 @@ impl Cluster {
         progress.into_iter().flatten().map(|(&server, progress)| (server, progress.durable))
     }
 
-    /// Records that a follower forwarded a command. Its client is waiting, so the follower is notified of the commit
-    /// immediately.
+    /// Records that a follower forwarded a command. A client of that follower is waiting for the result, so the
+    /// follower will be notified as soon as the commit index advances.
     pub fn forwarded(&mut self, now: Now, server: ServerId) {
         self.advance_clock(now);
         if let RoleState::Leader(leader) = &mut self.role
@@ -126,7 +126,8 @@ impl Cluster {
                 });
                 continue;
             }
-            // When probing below the in-memory entries, an empty append is enough to find where the logs match.
+            // If a probe falls before the entries in memory, skip the disk read. An empty append is enough to find
+            // where the logs match.
             let probes = progress.mode == SendMode::Probe { in_flight: false };
             let client_is_waiting = progress.forwarded_at.is_some_and(|at| now.since(at) < forward_window);
             let commit_notice_due = client_is_waiting || notify_at.is_none_or(|at| now >= at);
@@ -246,9 +247,9 @@ impl Cluster {
         if term < self.hard_state.term {
             return;
         }
-        // On the first response over a new link, verify that the follower still has what it acknowledged. A `Matched`
-        // with a lower index does not prove a loss, because it covers only what was sent. A rejection does report the
-        // end of the log.
+        // On the first response over a new link, verify that the follower still has the entries that it acknowledged. A
+        // `Matched` response with a lower index does not prove data loss, because it only covers the entries that we
+        // sent. A `Mismatch` response does show where the follower's log ends.
         let is_fresh = progress.verify_round.is_some_and(|verify| round >= verify);
         let (is_first, follower_last) = match result {
             AppendResult::Matched { received, .. } => (is_fresh && received >= progress.acknowledged, received),
@@ -279,7 +280,7 @@ impl Cluster {
                     return;
                 }
                 if is_first {
-                    progress.limit_durable_to(durable); // It may have found unreadable entries since.
+                    progress.limit_durable_to(durable); // The follower may have found new unreadable entries.
                 }
                 progress.matched(received, durable);
                 if counts {
@@ -308,8 +309,8 @@ impl Cluster {
         }
     }
 
-    /// Handles a follower whose log ends before an entry that it had acknowledged as durable. Its disk may also have
-    /// lost a vote, so its responses do not count until it restarts with an empty data directory.
+    /// Handles a follower whose log is missing an entry that it had acknowledged as durable. Its disk may also have
+    /// lost a vote, so its responses are not counted until it restarts with an empty data directory.
     fn on_follower_data_loss(&mut self, server: ServerId, follower_last: LogIndex, acknowledged: LogIndex) {
         let (group, term, next) = (GroupId::ROOT, self.hard_state.term, follower_last.next());
         if let RoleState::Leader(leader) = &mut self.role

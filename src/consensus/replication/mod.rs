@@ -1,9 +1,9 @@
 //! Log replication and commit. Read `leader` (sending appends and committing) together with `progress` (the leader's
 //! per-follower state), then `follower` (accepting appends and responding).
 //!
-//! These build on `memory_log` (the in-memory part of the log) and `durability` (how much of it is on the local disk).
-//! Related modules are `checkpoint` (catching up a follower that needs trimmed entries), `repair` (recovering
-//! unreadable entries) and `read_index` (linearizable reads).
+//! These build on `memory_log` (the in-memory part of the log) and `durability` (how much of the log is durable on the
+//! local disk). Related modules are `checkpoint` (catching up a follower that needs trimmed entries), `repair`
+//! (recovering unreadable entries) and `read_index` (linearizable reads).
 
 mod checkpoint;
 mod commit;

@@ -16,8 +16,8 @@ pub(in crate::consensus) enum SendMode {
     },
     /// The logs match up to `received`. Appends are pipelined without waiting for responses.
     Replicate,
-    /// The follower needs entries that the leader has trimmed. It receives a checkpoint, and only empty appends in the
-    /// meantime.
+    /// The follower needs entries that the leader has trimmed, so the leader sends a checkpoint. Until the transfer
+    /// completes, all appends are empty.
     Checkpoint,
 }
 
@@ -28,21 +28,21 @@ pub(in crate::consensus) struct FollowerProgress {
     pub(in crate::consensus) mode: SendMode,
     /// The next entry to send.
     pub(in crate::consensus) next: LogIndex,
-    /// The highest index up to which its log matches ours.
+    /// The highest index up to which the follower's log matches ours.
     pub(in crate::consensus) received: LogIndex,
-    /// The prefix of `received` that is durable on the follower.
+    /// The highest index that is durable on the follower and matches our log.
     pub(in crate::consensus) durable: LogIndex,
-    /// Like `durable`, but only from responses that count toward a commit: those from a member with the data directory
-    /// listed in the membership entry.
+    /// Like `durable`, but updated only by responses that count toward a commit. A response counts if the follower uses
+    /// the data directory listed in the membership entry.
     pub(in crate::consensus) counted: LogIndex,
-    /// The last index and size of each append that is not yet durable on the follower. Bounds how much is sent to a
-    /// follower whose disk is stalled.
+    /// The last index and the size in bytes of each append that is not yet durable on the follower. This limits how
+    /// much is sent to a follower whose disk is stalled.
     inflight: VecDeque<(LogIndex, usize)>,
-    /// The highest index that the follower acknowledged as durable in this term. If its log ends earlier, its disk has
-    /// lost data.
+    /// The highest index that the follower acknowledged as durable in this term. If the follower's log later turns out
+    /// to be shorter, its disk has lost data.
     pub(in crate::consensus) acknowledged: LogIndex,
-    /// Set when a link comes up, until an append from this round or later gets a response. That response shows whether
-    /// the follower still has what it acknowledged.
+    /// The first round sent over the current link. The first response to this round or a later one shows whether the
+    /// follower still has the entries that it acknowledged. `None` if no such check is pending.
     pub(in crate::consensus) verify_round: Option<u64>,
     /// Whether the follower lost acknowledged entries, in which case its responses no longer count.
     pub(in crate::consensus) lost_data: bool,
@@ -52,20 +52,20 @@ pub(in crate::consensus) struct FollowerProgress {
     pub(in crate::consensus) reading: Option<LogIndex>,
     /// The earliest time for the next disk read, after a read that returned nothing.
     pub(in crate::consensus) retry_read_at: Tick,
-    /// When the follower last responded to an append of this term as a member.
+    /// When the follower last responded in this term. Responses from a learner do not count.
     pub(in crate::consensus) last_response_at: Tick,
-    /// The highest round that the follower has acknowledged as a member.
+    /// The highest round that the follower has acknowledged. Responses from a learner do not count.
     pub(in crate::consensus) round: u64,
     /// The highest round sent to the follower.
     pub(in crate::consensus) round_sent: u64,
-    /// When the follower last forwarded a command, whose client is waiting for the commit.
+    /// When the follower last forwarded a command from one of its clients.
     pub(in crate::consensus) forwarded_at: Option<Tick>,
     /// The last commit index sent to the follower.
     pub(in crate::consensus) commit_sent: LogIndex,
     /// Whether an append is due, even if it is empty.
     pub(in crate::consensus) is_heartbeat_due: bool,
-    /// After a failed leadership transfer, the follower is skipped as a target. Holds the end of that backoff and its
-    /// length, which doubles each time.
+    /// The end time and the duration of the backoff after a failed leadership transfer. The follower is not chosen as a
+    /// transfer target during the backoff. The duration doubles with each failure.
     transfer_backoff: (Tick, Span),
 }
 
@@ -144,7 +144,8 @@ impl FollowerProgress {
         now < self.transfer_backoff.0
     }
 
-    /// Discards the appends that were in flight on a lost link. Entries that were durable on the follower remain so.
+    /// Discards the appends that were in flight on a lost link, but remembers which entries are durable on the
+    /// follower.
     pub(in crate::consensus) fn disconnect(&mut self, next: LogIndex, now: Tick) {
         let fresh = FollowerProgress::new(next, now);
         *self = FollowerProgress {
@@ -160,8 +161,8 @@ impl FollowerProgress {
         };
     }
 
-    /// Restarts replication on a new link, and resets all state if the follower has a different data directory. Appends
-    /// from `round` on are sent over this link.
+    /// Restarts replication on a new link, and resets all state if the follower has a different data directory. `round`
+    /// is the first round that will be sent over the new link.
     pub(in crate::consensus) fn connect(&mut self, directory: DirectoryId, next: LogIndex, now: Tick, round: u64) {
         self.disconnect(next, now);
         if self.directory.is_some_and(|before| before != directory) {
@@ -172,8 +173,8 @@ impl FollowerProgress {
         self.verify_round = (self.acknowledged.0 > 0).then_some(round);
     }
 
-    /// Switches to checkpoint transfer. A chunk read for an earlier transfer was never sent, so the follower is queried
-    /// again.
+    /// Switches to checkpoint transfer. If an earlier transfer was interrupted, its last chunk may never have been
+    /// sent, so the follower is asked again how many bytes it has.
     pub(in crate::consensus) fn send_checkpoint(&mut self, now: Tick) {
         self.mode = SendMode::Checkpoint;
         self.sending = self.sending.as_ref().map(|sending| sending.resumed(now));
@@ -182,7 +183,7 @@ impl FollowerProgress {
         self.inflight_bytes = 0;
     }
 
-    /// Records that the follower no longer guarantees the entries after `index`.
+    /// Records that entries after `index` no longer count as durable on the follower.
     pub(in crate::consensus) fn limit_durable_to(&mut self, index: LogIndex) {
         self.durable = self.durable.min(index);
         self.counted = self.counted.min(index);

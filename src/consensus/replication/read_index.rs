@@ -1,5 +1,5 @@
-//! Linearizable reads (Ongaro's thesis, 2014, §6.4). To serve the latest state, a server asks the leader for the index
-//! up to which it must have applied the log. The leader responds once
+//! Linearizable reads (Ongaro's thesis, 2014, §6.4). Before serving a read, a server asks the leader for a read index
+//! and then waits until it has applied the log up to that index. The leader responds when both of these hold:
 //! 1. an entry from its own term is committed, and
 //! 2. a quorum has responded to an append sent after the request arrived. Otherwise a leader that was paused could
 //!    serve stale state.
@@ -17,7 +17,7 @@ use crate::types::{GroupId, LogIndex, Now, ServerId, Span, Tick};
 pub(in crate::consensus) struct Reads {
     last_token: u64,
     last_id: u64,
-    /// Oldest first.
+    /// The pending reads, oldest first.
     waiting: VecDeque<PendingReadIndex>,
 }
 
@@ -54,7 +54,7 @@ impl Reads {
 }
 
 impl Cluster {
-    /// Requests an index that covers everything committed so far. Returns the token for the matching
+    /// Requests a read index: a log index that covers everything committed so far. Returns the token for the matching
     /// [`ClusterOutput::ReadDone`], or `None` if too many reads are pending.
     pub fn read(&mut self, now: Now) -> Option<u64> {
         self.advance_clock(now);
@@ -72,7 +72,7 @@ impl Cluster {
         Some(token)
     }
 
-    /// Sends one request to the leader for all reads that have none in flight.
+    /// Sends a single request to the leader on behalf of all reads that are not covered by a request in flight.
     pub(in crate::consensus) fn flush_reads(&mut self) {
         let (at, me) = (self.now.tick, self.me);
         let Some(leader) = self.leader() else {
@@ -100,7 +100,8 @@ impl Cluster {
         let (since, commit) = (self.now.tick, self.commit);
         match &mut self.role {
             RoleState::Leader(leader) if leader.read_requests.len() < limits::READS_WAITING_MAX => {
-                // A round that has not been sent yet also starts after this request, so it can be shared.
+                // If the current round has not been sent yet, it will go out after this request arrived, so the request
+                // can share it.
                 if !leader.is_round_open {
                     leader.is_round_open = true;
                     leader.round += 1;
@@ -111,7 +112,7 @@ impl Cluster {
         }
     }
 
-    /// Responds to the requests whose round a quorum has acknowledged.
+    /// Responds to each read index request whose round has been acknowledged by a quorum.
     pub(in crate::consensus) fn flush_read_requests(&mut self) {
         let RoleState::Leader(leader) = &mut self.role else {
             return;

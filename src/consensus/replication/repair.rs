@@ -1,8 +1,8 @@
 //! Repair of entries that cannot be read from the local disk ("holes"). An unreadable entry does not count as durable.
 //!
-//! Committed entries are identical on all servers, so any peer can supply them, even without a leader. Above the commit
-//! index only the leader knows the correct entry, so the follower responds to its append with `Damaged` and the leader
-//! resends the log from there.
+//! Committed entries are identical on all servers, so any peer can supply them, even if there is no leader. Above the
+//! commit index, only the leader knows which entry is correct. In that case the follower responds to the leader's
+//! append with `Damaged`, and the leader resends the log starting at the unreadable entry.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,26 +13,28 @@ use crate::consensus::{Cluster, ClusterOutput, ReadPurpose};
 use crate::limits;
 use crate::types::{GroupId, LogIndex, LogLevel, Now, ServerId, Term, Tick};
 
-/// The state of fetching our unreadable entries, and of disk reads for peers that are repairing theirs.
+/// The state of log repair: our own requests for unreadable entries, and the disk reads that serve such requests from
+/// peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::consensus) struct Repair {
     /// The outstanding request: server, first index and time sent.
     outstanding: Option<(ServerId, LogIndex, Tick)>,
-    /// Servers that do not have the entry.
+    /// The servers that have failed to supply the missing entry in the current round.
     tried: BTreeSet<ServerId>,
     /// The earliest time for the next attempt, after no server had the entry.
     retry_at: Option<Tick>,
-    /// The number of rounds in which all connected servers were asked without success, since the last repaired entry.
+    /// The number of consecutive failed rounds. A round fails when every connected server has been asked and none
+    /// supplied the entry.
     failed_rounds: u32,
-    /// When it was last logged that no server has the entry.
+    /// When we last logged that no server has the entry.
     reported_at: Option<Tick>,
     /// The first index of the disk read in progress for each peer.
     reading: BTreeMap<ServerId, LogIndex>,
 }
 
 impl Repair {
-    /// Returns whether no connected server has the missing entry. One round is not enough to conclude that, because
-    /// servers connect one by one at startup.
+    /// Returns whether we have concluded that no connected server has the missing entry. This takes more than one
+    /// failed round, because at startup the servers connect one by one.
     pub(in crate::consensus) fn is_exhausted(&self) -> bool {
         self.failed_rounds > 1
     }
@@ -55,8 +57,8 @@ impl Cluster {
         self.log.first_hole()
     }
 
-    /// Returns whether this server is incomplete: it has unreadable entries, has diverged from the leader's log, or is
-    /// a learner.
+    /// Returns whether this server's copy of the log is incomplete: it has unreadable entries, it has diverged from the
+    /// leader's log, or this server is still a learner.
     #[must_use]
     pub fn is_repairing(&self) -> bool {
         self.log.holes() > 0 || self.has_diverged() || (self.formed() && !self.is_voter())
@@ -207,8 +209,8 @@ impl Cluster {
         }
     }
 
-    /// Makes all servers available for fetching again. Called when a server connects or the commit index passes a
-    /// missing entry.
+    /// Starts a new round of fetches, in which every server is asked again. Called when a server connects or a missing
+    /// entry becomes committed.
     pub(in crate::consensus) fn restart_fetch_round(&mut self) {
         self.repair.tried.clear();
         self.repair.retry_at = None;
@@ -270,7 +272,7 @@ impl Cluster {
 
     // --- Serving fetches --------------------------------------------------------------------------
 
-    /// Sends a peer that is repairing its log the requested entries that we know to be committed.
+    /// Handles a fetch from a peer that is repairing its log. Sends only entries that we know to be committed.
     pub(in crate::consensus) fn on_fetch(&mut self, from: ServerId, first: LogIndex, last: LogIndex) {
         let mut last = last.min(self.commit);
         if let Some(hole) = self.log.next_hole(first.previous()) {

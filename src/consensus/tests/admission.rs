@@ -23,7 +23,7 @@ fn server_with_replaced_disk_catches_up_and_regains_its_vote() {
                 let cluster = world.cluster(id(n));
                 assert!(!cluster.is_known(id(1), former), "the old directory must be rejected");
             }
-            // Make its vote necessary for a quorum.
+            // Kill enough servers that a quorum needs s1.
             let majority = servers / 2 + 1;
             let leader = world.leader().unwrap();
             let killed: Vec<_> = (2..=servers).map(id).filter(|&server| server != leader).collect();
@@ -41,7 +41,7 @@ fn server_with_replaced_disk_catches_up_and_regains_its_vote() {
 #[test]
 fn admission_requires_reelection_if_the_old_directory_voted_for_the_leader() {
     let mut world = settled(3, 46);
-    // Get the leader elected by s1 and itself.
+    // Arrange for s3 to be elected with only its own vote and that of s1.
     world.kill(id(2));
     world.kill(id(3));
     world.start(id(3));
@@ -132,13 +132,14 @@ fn cluster_survives_replacing_disks_one_at_a_time() {
             assert_eq!(world.cluster(id(n)).holes(), 0);
             assert_ne!(world.cluster(id(n)).role(), ReplicaRole::Learner, "{n}: {:#?}", world.recent_events());
         }
-        // A server that had been down throughout would now have to follow a leader with an unknown directory.
+        // The cluster still accepts proposals after every disk has been replaced.
         propose_many(&mut world, 10);
         world.check_same_logs();
     }
 }
 
-/// Creates five servers, of which s1 is down and has missed the admission of s5 and s4 with new disks.
+/// Creates a five-server cluster in which s4 and s5 were admitted with new disks while s1 was down. s1 is still down on
+/// return.
 fn replace_disks_while_one_is_down(seed: u64) -> World {
     let mut world = settled(5, seed);
     propose_many(&mut world, 10);
@@ -189,7 +190,7 @@ fn returning_server_votes_for_a_candidate_admitted_in_its_absence() {
     for seed in 60..68 {
         let mut world = replace_disks_while_one_is_down(seed);
         propose_many(&mut world, 10);
-        // Three of five servers remain, and one of them knows neither of the other two directories.
+        // Only s1, s4 and s5 will be running, and s1 does not know the new data directories of s4 and s5.
         world.kill(id(2));
         world.kill(id(3));
         world.run_ms(3000);
@@ -199,8 +200,8 @@ fn returning_server_votes_for_a_candidate_admitted_in_its_absence() {
     }
 }
 
-/// Gives s1 a new disk and lets it receive its admission entry, then partitions it from `cut` so that it never learns
-/// that the entry is committed.
+/// Gives s1 a new disk and lets it receive its admission entry. Then partitions s1 from the servers in `cut`, so that
+/// it never learns that the entry is committed.
 fn admit_without_commit_notice(world: &mut World, servers: usize, cut: &[usize]) {
     world.kill(id(1));
     world.replace_disk(id(1));

@@ -22,7 +22,7 @@ pub struct Checkpoint {
 pub struct Disk {
     pub state: HardState,
     pub log: BTreeMap<LogIndex, (Entry, u32)>,
-    /// The unreadable entries of `log`, and for each whether its term is still readable.
+    /// The indexes of the unreadable entries in `log`. The value is true if the entry's term is still readable.
     pub corrupt: BTreeMap<LogIndex, bool>,
     /// The position before the first entry.
     pub base: LogPosition,
@@ -53,8 +53,8 @@ impl Disk {
                     return; // Already covered by a checkpoint.
                 }
                 let old = self.log.insert(entry.index, (entry.clone(), *chain));
-                let (old, _) = old.expect("a fill must replace an existing entry");
-                assert_eq!(&old, entry, "a fill must restore the original entry");
+                let (old, _) = old.expect("a `Fill` record must replace an existing entry");
+                assert_eq!(&old, entry, "a `Fill` record must restore the original entry");
                 self.corrupt.remove(&entry.index);
             }
             Record::Base { at, chain, members, .. } => {

@@ -107,7 +107,8 @@ pub struct World {
     pub servers: BTreeMap<ServerId, Server>,
     queue: BTreeMap<(Tick, u64), SimEvent>,
     counter: u64,
-    /// The links that are up, each with its epoch.
+    /// The links that are up. The value is an epoch number that distinguishes successive links between the same two
+    /// servers.
     pub(super) links: BTreeMap<(ServerId, ServerId), u64>,
     pub cuts: BTreeSet<(ServerId, ServerId)>,
     /// The last arrival time per link and direction, which keeps frames in order.
@@ -120,7 +121,7 @@ pub struct World {
     pub misconfigured: Vec<(ServerId, String)>,
     /// The server whose disk may lose acknowledged entries.
     pub victim: Option<ServerId>,
-    /// Every checkpoint from which a chunk was read, so that a complete transfer can be matched to its contents.
+    /// Every checkpoint that a server has started to send. Used to verify the bytes that the receiver ends up with.
     pub(super) served_checkpoints: Vec<Checkpoint>,
 }
 

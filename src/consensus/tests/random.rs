@@ -11,7 +11,8 @@ use crate::types::{LogIndex, ServerId, Span};
 enum Faults {
     /// Process, link and datagram failures, and slow disks.
     Crashes,
-    /// In addition, one server's disk loses entries and is replaced, and all logs are trimmed.
+    /// Everything in `Crashes`, plus log trimming on all servers and entry corruption and disk replacement on one
+    /// server.
     Losses,
 }
 
@@ -33,7 +34,8 @@ fn inject_disk_fault(world: &mut World, victim: ServerId) {
                 bad.push(if world.rng.chance(50) { near } else { any });
             }
             let keeps_term = world.rng.chance(50);
-            // Otherwise it is found at the next start, or when the entry is read for a peer.
+            // Sometimes report the corruption right away. Otherwise it is found at the next startup, or when the entry
+            // is read for a peer.
             let is_now = world.is_up(victim) && world.rng.chance(50);
             for &index in &bad {
                 world.corrupt_entry(victim, LogIndex(index), keeps_term);
@@ -194,8 +196,9 @@ fn simulate_seeds(servers: usize, election: Election, faults: Faults, seeds: std
     }
 }
 
-/// Each seed exposed a bug: appends that could not be matched against a log with unreadable entries were resent
-/// forever, and a heartbeat from an old data directory prevented its server from leading.
+/// These seeds exposed two bugs. First, the leader resent an append forever if the follower's unreadable entries kept
+/// it from deciding whether the append matched. Second, a heartbeat sent from a server's old data directory prevented
+/// that server from becoming leader.
 #[test]
 fn regression_seeds_pass() {
     for (servers, election, seed) in

@@ -36,7 +36,11 @@ fn unreadable_entries_are_fetched_from_peers_and_rewritten() {
         world.start(id(1));
         assert_eq!(world.cluster(id(1)).holes(), 5);
         assert_eq!(world.cluster(id(1)).first_hole(), Some(LogIndex(5)));
-        assert_eq!(world.cluster(id(1)).durable(), LogIndex(4), "entries after a hole must not count as durable");
+        assert_eq!(
+            world.cluster(id(1)).durable(),
+            LogIndex(4),
+            "entries after an unreadable one must not count as durable"
+        );
         assert!(world.cluster(id(1)).is_repairing());
         world.run_ms(2000);
         assert!(is_intact(&world, id(1)), "seed {seed}: {:#?}", world.recent_events());
@@ -60,7 +64,7 @@ fn server_with_holes_neither_campaigns_nor_receives_leadership() {
     world.run_until(1000, |world| world.leader() == Some(id(2)));
     world.start(id(3));
     world.run_ms(6000);
-    assert_eq!(world.leader(), Some(id(2)), "s3 is preferred but has a hole");
+    assert_eq!(world.leader(), Some(id(2)), "s3 is preferred but has an unreadable entry");
     assert!(!world.cluster(id(3)).could_lead(), "its heartbeats must report that it cannot lead");
     assert!(world.logged("log entry 9 is unreadable, and no connected server has it"));
     world.kill(id(2));
@@ -152,7 +156,7 @@ fn follower_that_lost_acknowledged_entries_is_quarantined() {
         let reason = world.servers[&id(1)].quarantine_reason.clone();
         assert!(reason.is_some_and(|text| text.contains("the disk has lost data")), "{:#?}", world.recent_events());
         assert!(world.logged("the log of s1 ends at"));
-        // It does not count toward a quorum until it restarts with an empty directory.
+        // s1 does not count toward a quorum until it restarts with an empty data directory.
         world.kill(id(2));
         let index = world.propose(id(3), "alone").unwrap();
         world.run_ms(300);
@@ -278,7 +282,7 @@ fn leader_with_an_unrecoverable_hole_transfers_leadership_and_is_quarantined() {
         world.run_ms(2);
     }
     let first = world.cluster(id(3)).log.first();
-    assert!(first > LogIndex(100), "entries after the hole must be evicted from memory");
+    assert!(first > LogIndex(100), "entries after the unreadable one must be evicted from memory");
     world.run_ms(6_000);
     assert!(
         world.logged("is transferring leadership to s2: it has unreadable log entries"),

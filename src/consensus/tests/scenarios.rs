@@ -14,8 +14,8 @@ fn killed_leader_is_replaced_immediately_by_the_highest_server() {
             world.kill(id(5));
             let elapsed = world.run_until(1000, |world| world.leader().is_some());
             assert_eq!(world.leader(), Some(id(4)), "seed {seed}: {:#?}", world.events);
-            // Failover waits for no heartbeat or timeout: only link resets, one round trip each for the pre-vote and
-            // the vote, and two syncs.
+            // Failover does not wait for a heartbeat or a timeout. It only needs the link resets, one round trip each
+            // for the pre-vote and the vote, and two disk syncs.
             assert!(elapsed < Span::from_ms(50), "{election:?}, seed {seed}: {elapsed:?} {:#?}", world.recent_events());
         }
     }
@@ -230,7 +230,7 @@ fn server_that_lost_its_disk_cannot_vote_or_bootstrap() {
     let commit = world.cluster(id(3)).commit();
     world.propose(id(3), "not committed");
     world.run_ms(100);
-    // Another locally durable entry makes the leader recompute the commit index.
+    // Propose a second entry. When it becomes durable locally, the leader recomputes the commit index.
     world.propose(id(3), "nor this");
     world.run_ms(3000);
     assert!(world.leader().is_none(), "one member and one learner are not a quorum");
@@ -375,7 +375,7 @@ fn server_that_cannot_apply_leads_only_until_another_has_caught_up() {
 #[test]
 fn failed_leadership_transfers_back_off() {
     let mut world = World::new(config(3, Election::Highest, LeaderMode::Preferred), 20);
-    // The other servers never learn that the highest one is low on disk space.
+    // Drop all datagrams, so that the other servers never learn that s3 is low on disk space.
     world.fault_rates.lose_datagram = 100;
     (1..=3).for_each(|n| world.start(id(n)));
     world.run_until(5_000, |world| world.leader() == Some(id(3)));

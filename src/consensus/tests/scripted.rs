@@ -9,7 +9,8 @@ use crate::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind, 
 use crate::consensus::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use crate::types::{AppendId, Blob, DirectoryId, GroupId, LogIndex, LogLevel, Now, ServerId, Span, Term, Tick};
 
-/// A leaderless member with links to two silent peers. Its appends get ids but become durable only on request.
+/// A member that has no leader and is linked to two peers that send only what the test delivers. Its disk writes become
+/// durable only when the test calls `persisted`.
 struct ScriptedServer {
     cluster: Cluster,
     now: Now,
@@ -64,7 +65,7 @@ impl ScriptedServer {
 
 const GROUP: GroupId = GroupId::ROOT;
 
-/// Builds an empty append from a leader of term 9 whose log this server already has in full.
+/// Builds an empty append from the leader of term 9. `prev` is the last entry in the leader's log and is committed.
 fn empty_append(prev: LogPosition) -> ClusterMessage {
     ClusterMessage::Append {
         group: GROUP,

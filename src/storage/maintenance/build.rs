@@ -1,7 +1,7 @@
-//! Builds checkpoints and index files by replaying the log. A checkpoint starts from an older one, applies the entries
-//! read back from disk, and is kept only if its digest matches the live state. This detects disk faults and
-//! nondeterministic state long before they matter. The replay sees every room event, so it also writes the index files
-//! of full segments.
+//! Builds checkpoints and index files by replaying the log. To build a checkpoint, the worker loads an older one and
+//! applies the later entries, which it reads back from disk. The result is kept only if its digest matches that of the
+//! live state, which detects disk faults and nondeterminism early. The replay produces every room event, so it is also
+//! used to write the index files of full segments.
 
 use std::io;
 
@@ -29,7 +29,7 @@ impl Build {
     /// Returns any disk error.
     pub fn step<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> io::Result<bool> {
         let advanced = match self.advance(worker) {
-            // Abandon the build and its file.
+            // The disk is full. Abandon the build and its partially written file.
             Err(error) if is_full(&error) => Err(error.to_string()),
             other => other?,
         };
@@ -77,7 +77,8 @@ impl Build {
             return Ok(Ok(false));
         };
         if replay.at.index < end {
-            // Stop just before the segment, because events from earlier entries do not belong in its index file.
+            // End the batch just before the segment's first entry, because events from earlier entries do not belong in
+            // the segment's index file.
             let stop = match self.goal {
                 BuildGoal::Index(target) if replay.at.index < target.first.previous() => target.first.previous(),
                 _ => end,
@@ -112,7 +113,8 @@ impl Build {
                 worker.write_index(replay, target.segment, range, (positions, self.as_of))
             }
             BuildGoal::Checkpoint(index, live) => {
-                // Index after every step, so that `pending` holds less than one segment's events.
+                // Write index files as the replay advances, so that `pending` never grows beyond about one segment's
+                // worth of events.
                 if worker.index_segment(replay)? || replay.at.index < end {
                     return Ok(Ok(false));
                 }
@@ -143,15 +145,15 @@ impl<D: Disk> MaintenanceWorker<D> {
         })
     }
 
-    /// Returns the last entry that is no longer needed. Holes up to it are not filled, since other servers may have
-    /// removed those entries.
+    /// Returns the index up to which entries are no longer needed. Unreadable entries in that range are not repaired,
+    /// because the other servers may already have removed them.
     fn unneeded(&self) -> LogIndex {
         let oldest = self.checkpoints.list().first().map(|info| info.id.at.index);
         oldest.filter(|&oldest| oldest <= self.trimmed).unwrap_or(LogIndex(0))
     }
 
-    /// Loads the newest checkpoint at or before `end` whose pending events start at or before `indexed` (by default,
-    /// the end of the index files). The inner error says why there is none.
+    /// Loads the newest checkpoint at or before `end` that can supply all room events after entry `indexed`. `indexed`
+    /// defaults to the last entry covered by an index file. The inner error says why no checkpoint qualifies.
     fn replay_before(&mut self, end: LogIndex, indexed: Option<LogIndex>) -> io::Result<Result<Replay, String>> {
         let (first, target) = {
             let index = self.shared.read();
@@ -172,16 +174,17 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(Ok(Replay::new()))
     }
 
-    /// Writes the index file of the oldest unindexed full segment, if all its entries are replayed. Returns whether it
-    /// did.
+    /// Writes the index file for the oldest full segment that has none, provided that all its entries have been
+    /// replayed. Returns whether a file was written.
     fn index_segment(&mut self, replay: &mut Replay) -> io::Result<bool> {
         let next = {
             let index = self.shared.read();
-            // Startup looks for fills only in unindexed segments, so stale index files must be rewritten first.
+            // At startup, only segments without an index file are scanned for `Fill` records (repaired entries). Index
+            // files that do not list those repairs yet must therefore be rewritten before another segment is indexed.
             if index.stale().is_empty() { index.next_unindexed(GroupId::ROOT) } else { None }
         };
-        // Wait until a later entry is durable. The next segment's head record is then durable too, so a power cut
-        // cannot make this segment active again.
+        // Wait until an entry after this segment is durable. By then the head record of the next segment is durable
+        // too, so this segment cannot become the active segment again after a power failure.
         let Some((segment, first, last)) = next.filter(|&(_, _, last)| last < replay.at.index) else {
             return Ok(false);
         };
@@ -189,8 +192,8 @@ impl<D: Disk> MaintenanceWorker<D> {
             return Ok(false);
         }
         replay.indexed_to(first.previous());
-        // Read the change counter first, so that concurrent fills mark the file as stale. Look up in small batches,
-        // because the lock blocks the writer.
+        // Read the change counter first, so that the file is marked as stale if an entry is repaired concurrently. Look
+        // up the positions in small batches, because holding the lock blocks the log writer.
         let (as_of, unneeded) = (self.shared.read().changes(), self.unneeded());
         let mut positions = Vec::new();
         loop {
@@ -198,7 +201,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             let lookup = self.shared.read().lookup(GroupId::ROOT, from, last, limits::READ_ENTRIES_MAX);
             match lookup {
                 Lookup::Places(batch) if !batch.is_empty() => positions.extend(batch),
-                // These holes are no longer needed, so give them a placeholder position.
+                // These unreadable entries are no longer needed, so give them a placeholder position.
                 Lookup::Holes(holes, near) if from <= unneeded => {
                     positions.extend(holes.iter().filter(|&&hole| hole <= unneeded).map(|_| near));
                 }
@@ -211,7 +214,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(self.write_index(replay, segment, (first, last), (positions, as_of))?.is_ok())
     }
 
-    /// Writes the index file for the entries `first..=last` and their pending events.
+    /// Writes the index file for the entries `first..=last` and for their room events, which are taken from
+    /// `replay.pending`.
     fn write_index(
         &mut self,
         replay: &mut Replay,

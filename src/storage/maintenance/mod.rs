@@ -5,13 +5,13 @@
 //! - exchanges checkpoints with other servers;
 //! - scrubs old files to find corruption while other servers can still repair it.
 //!
-//! Suggested reading order: `worker` (scheduling), `progress` (state kept between steps), `replay` (the state after a
-//! checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
-//! `retention`, `scrub`, `transfer`, `search_index` (search indexes) and [`thread`]. [`open`] opens a data directory,
-//! and [`offline`] supports the offline tools.
+//! Suggested reading order: `worker` (scheduling), `progress` (state kept between steps), `replay` (applying the log on
+//! top of a checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
+//! `retention`, `scrub`, `transfer`, `search_index` and [`thread`]. [`open`] opens a data directory, and [`offline`]
+//! supports the offline tools.
 //!
-//! Depends on `log`, `protocol::wire`, `chat`, the utility modules, and on `consensus` only for messages, membership
-//! and the running checksum.
+//! Depends on `log`, `protocol::wire`, `chat` and the utility modules. From `consensus` it uses only the message types,
+//! the membership encoding and the chain checksum.
 
 mod build;
 pub mod offline;
@@ -42,20 +42,23 @@ pub enum MaintenanceJob {
         /// The digest of the live state at that entry.
         digest: u64,
     },
-    /// Entries up to `index` may be removed.
+    /// Allows the worker to remove entries up to `index`.
     Trim {
-        /// The last trimmed entry at which the digests of a majority agree.
+        /// The last entry that may be removed. It has been trimmed from the state, and a majority of servers agree on
+        /// the state digest up to it.
         index: LogIndex,
     },
-    /// Stores a chunk of another server's checkpoint. An empty chunk queries the next missing offset.
+    /// Stores a chunk of another server's checkpoint. An empty chunk only asks for the offset at which the transfer
+    /// should continue.
     Store { id: CheckpointId, offset: u64, bytes: Blob },
-    /// The log restarted after an installed checkpoint (`taken`), or continues without it.
+    /// Reports the outcome of installing the checkpoint at `index`. If `taken` is true, the log was reset to continue
+    /// after the checkpoint. Otherwise the checkpoint was not needed.
     Begun { index: LogIndex, taken: bool },
     /// Reads a chunk of a local checkpoint for another server.
     Read {
         /// Echoed in the response.
         token: u64,
-        /// `None` selects the oldest checkpoint from which the log continues.
+        /// The checkpoint to read. `None` selects the oldest checkpoint for which the log still has all later entries.
         id: Option<CheckpointId>,
         offset: u64,
     },
@@ -79,20 +82,20 @@ pub enum MaintenanceReport {
     /// A chunk of another server's checkpoint was stored.
     Stored {
         id: CheckpointId,
-        /// The next missing offset.
+        /// The offset of the next chunk to request.
         next: u64,
     },
     /// Another server's checkpoint was fully received and stored.
     Installed {
         id: CheckpointId,
-        /// The membership entry in effect.
+        /// The membership entry that is active at the checkpoint's last index.
         members: Entry,
         state: Box<State>,
     },
     /// The response to [`MaintenanceJob::Read`].
     Piece {
         token: u64,
-        /// Checkpoint, offset and bytes; `None` if there is no such checkpoint.
+        /// The checkpoint id, the offset and the chunk, or `None` if there is no such checkpoint.
         piece: Option<(CheckpointId, u64, Blob)>,
     },
     /// The retained checkpoints and entries, reported at startup and on every change.
@@ -122,7 +125,7 @@ pub struct RetentionStatus {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct RetainedCheckpoint {
     pub index: LogIndex,
-    /// The log age at the checkpoint's last entry, in milliseconds.
+    /// The timestamp of the checkpoint's last entry on the log's monotonic clock, in milliseconds.
     pub age_ms: u64,
     /// The size of the log after the checkpoint, in bytes.
     pub bytes_after: u64,

@@ -35,8 +35,8 @@ impl<D: Disk> OpenedData<D> {
     /// Opens a data directory, initializing it if it is empty.
     ///
     /// # Errors
-    /// [`OpenError`]. If it is `Untrusted` or `Newer`, the only possible change is that unreadable checkpoints were
-    /// quarantined.
+    /// Returns an [`OpenError`] if the directory cannot be opened. After an `Untrusted` or `Newer` error the directory
+    /// is unchanged, except that unreadable checkpoints may have been quarantined.
     pub fn open(disk: D, directory: DirectoryId, options: LogOptions) -> Result<OpenedData<D>, OpenError> {
         let mut checkpoints = Checkpoints::open(disk.clone(), directory).map_err(io_error)?;
         if let Some(file) = checkpoints.newer() {
@@ -64,7 +64,7 @@ impl<D: Disk> OpenedData<D> {
         let shared = opened.reader.shared().clone();
         let replay = match newest {
             None => None,
-            // The process died between installing the checkpoint and restarting the log.
+            // The process died after installing the checkpoint but before resetting the log to continue from it.
             Some((info, replay)) if opened.behind && info.begins => {
                 let members =
                     replay.members.clone().ok_or_else(|| untrusted(&info, "the checkpoint has no membership"))?;
@@ -116,8 +116,9 @@ impl<D: Disk> OpenedData<D> {
     }
 }
 
-/// Returns the newest checkpoint from which all room events after `base` can be found, meaning that its pending events
-/// start at or before the end of the index files. If an index file is lost, this may be an older checkpoint.
+/// Returns the newest checkpoint that makes all room events after `base` available. A checkpoint stores the events that
+/// were not yet indexed when it was written, so it qualifies if the index files cover all earlier events. If an index
+/// file has been lost, an older checkpoint may be needed.
 fn select_checkpoint<D: Disk>(
     checkpoints: &mut Checkpoints<D>,
     newest: (CheckpointInfo, Replay),
@@ -132,7 +133,8 @@ fn select_checkpoint<D: Disk>(
     }
     let mut oldest = newest;
     for info in checkpoints.list().to_vec().into_iter().rev() {
-        // Skip a checkpoint that was installed but not adopted, or is older than the log.
+        // Skip checkpoints that were received from another server but never used, and checkpoints from before the start
+        // of the log.
         if (info.begins && info.id.at.index != base) || info.id.at.index < base {
             continue;
         }

@@ -13,13 +13,13 @@ use crate::storage::log::scrubber::Scrubber;
 use crate::storage::log::segment::Segment;
 use crate::types::{LogIndex, Lsn, RoomId, Span};
 
-/// The entries of a segment with their positions.
+/// The entries of a segment by index, each with its byte position in the log.
 pub(super) type SegmentEntries = BTreeMap<LogIndex, (Lsn, Entry)>;
 
 /// What a build produces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BuildGoal {
-    /// A checkpoint at this entry, with the digest of the live state there.
+    /// A checkpoint at the given index. The second field is the digest of the live state at that index.
     Checkpoint(LogIndex, u64),
     /// A replacement for a segment's unreadable index file.
     Index(IndexedSegment),
@@ -31,9 +31,10 @@ pub(super) struct Build {
     pub goal: BuildGoal,
     /// The replay so far, or `None` until an older checkpoint is loaded.
     pub replay: Option<Replay>,
-    /// For an index file: the entries of its segment.
+    /// The entries of the segment. Used only when building an index file.
     pub live_entries: SegmentEntries,
-    /// For an index file: the index change counter when `live_entries` was read.
+    /// The value of the entry index's change counter when `live_entries` was read. Used only when building an index
+    /// file.
     pub as_of: u64,
 }
 
@@ -102,6 +103,6 @@ pub(super) struct SearchIndexProgress {
     pub remaining: Vec<IndexedSegment>,
     /// Rooms known to be public, in ascending order. A room's privacy never changes.
     pub public: Vec<RoomId>,
-    /// The segment being indexed, its next entry, and the writer.
+    /// The segment being indexed, the index of its next entry to process, and the writer for its search index.
     pub current: Option<(IndexedSegment, LogIndex, SearchIndexWriter)>,
 }

@@ -13,20 +13,20 @@ use crate::storage::log::checkpoint::{CheckpointInfo, CheckpointStream, Checkpoi
 use crate::storage::log::disk::{Disk, DiskFile};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 
-/// A state being advanced from one checkpoint to the next.
+/// A replay in progress: the state from a checkpoint, with the later entries up to `at` applied.
 #[derive(Debug)]
 pub(super) struct Replay {
     pub state: State,
     pub at: LogPosition,
-    /// The running checksum up to and including `at`.
+    /// The chain checksum up to and including `at`.
     pub chain: u32,
-    /// The membership entry in effect.
+    /// The membership entry that is active at `at`.
     pub members: Option<Entry>,
     /// The last entry covered by an index file.
     pub indexed: LogIndex,
-    /// The events of later entries, in order.
+    /// The room events of the entries after `indexed`, in log order.
     pub pending: Vec<EventRef>,
-    /// Each room's last position and message number at `indexed`.
+    /// Each room's last event position and last message number as of entry `indexed`.
     pub ends: BTreeMap<RoomId, (Position, Seq)>,
 }
 
@@ -50,7 +50,7 @@ impl Replay {
         for (room, position, seq) in state.room_ends() {
             ends.insert(room, (position, seq));
         }
-        // The state's rooms end after the pending events, so rewind over those.
+        // `state` already includes the pending events. Step back over them to find where each room ended at `indexed`.
         for event in pending.iter().rev() {
             let before = ends.entry(event.room).or_default();
             let number = if event.seq == Seq(0) { before.1 } else { event.seq.previous() };

@@ -1,6 +1,6 @@
-//! Retention of checkpoints and segments. A server that is far behind receives the oldest checkpoint and every entry
-//! after it, so the two are removed together: first unneeded checkpoints, then the segments that the oldest remaining
-//! checkpoint covers.
+//! Retention of checkpoints and segments. A server that is far behind is sent the oldest checkpoint and every entry
+//! after it, so checkpoints and segments must be removed together. The unneeded checkpoints are removed first, followed
+//! by the segments that the oldest remaining checkpoint covers.
 
 use std::io;
 
@@ -17,7 +17,7 @@ use crate::types::{GroupId, LogIndex, Lsn};
 
 impl<D: Disk> MaintenanceWorker<D> {
     pub(super) fn retention_status(&self) -> RetentionStatus {
-        // Copy what is needed and release the lock, which blocks the writer.
+        // Copy what is needed and release the lock quickly, because holding it blocks the log writer.
         let (segments, indexed, open, first) = {
             let index = self.shared.read();
             let segments = index.segments();
@@ -27,7 +27,8 @@ impl<D: Disk> MaintenanceWorker<D> {
             (segments, indexed, open, index.first(GroupId::ROOT))
         };
         let end = segments.last().map_or(Lsn(0), |segment| segment.end());
-        // Measure from the segment that holds the entry after a checkpoint to the end of the log.
+        // Count the bytes from the start of the segment that holds the first entry after the checkpoint to the end of
+        // the log.
         let bytes_after = |at: LogIndex| {
             let next = indexed.partition_point(|indexed| indexed.last <= at);
             let from = indexed.get(next).map(|indexed| indexed.segment.base).or(open);
@@ -43,8 +44,8 @@ impl<D: Disk> MaintenanceWorker<D> {
     }
 
     /// Keeps the last two checkpoints at or before `index` and removes everything older. Two are kept because one may
-    /// be corrupt, and a trimmed log is useless without a checkpoint. If there are not two that old, for example
-    /// because this server received its state from another, nothing is removed yet.
+    /// be corrupt, and a trimmed log is useless without a checkpoint. Nothing is removed if fewer than two such
+    /// checkpoints exist, for example because this server recently received its state from another server.
     ///
     /// # Errors
     /// Returns any disk error.
@@ -62,9 +63,9 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(())
     }
 
-    /// Returns where the log can start if entries up to `base` are not needed: the last eligible segment whose head
-    /// record correctly names the entry before it. After a leader change, a head record may name an entry that was
-    /// later overwritten.
+    /// Returns the latest position at which the log can start if entries up to `base` are no longer needed. The log can
+    /// start at a segment only if the segment's head record correctly identifies the preceding entry. That is not
+    /// always the case: after a leader change, the entry named in a head record may have been overwritten.
     fn log_start(&self, base: LogIndex) -> io::Result<Lsn> {
         let index = self.shared.read();
         let (held, segments) = (first_needed_segment(&index, base), index.segments());
@@ -83,8 +84,9 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(Lsn(0))
     }
 
-    /// Removes the segments from before a log restart. This is urgent, because they may fill the whole retention budget
-    /// and the new log is about to need as much again. Returns whether any were removed.
+    /// Removes the segments that became obsolete when the log was reset to continue from a received checkpoint. This is
+    /// urgent: the old segments may use up the whole retention budget, and the new log will soon need the same amount
+    /// of space. Returns whether any segments were removed.
     ///
     /// # Errors
     /// Returns any disk error.
@@ -98,8 +100,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(removed > 0)
     }
 
-    /// Thins out the checkpoints evenly, so that retention advances in small steps and a corrupt checkpoint has a
-    /// nearby predecessor.
+    /// Removes surplus checkpoints while keeping the rest evenly spaced. Even spacing lets the log be trimmed in small
+    /// steps, and provides a nearby fallback if a checkpoint is corrupt.
     ///
     /// # Errors
     /// Returns any disk error.
@@ -127,8 +129,9 @@ fn surplus(checkpoints: &[(LogIndex, u64)], log_bytes: u64) -> Option<LogIndex> 
     (checkpoints.len() > limit).then_some(three[1].0)
 }
 
-/// Returns the base of the first segment with an entry after `base`, or else of the last segment. Segments without
-/// index files can be removed too, since a lost index file cannot be rebuilt without a checkpoint that old.
+/// Returns the start position of the first segment that holds an entry after `base`, or of the last segment if there is
+/// none. Earlier segments may be removed even if they have no index file, because rebuilding that file would require a
+/// checkpoint older than `base`.
 fn first_needed_segment(index: &EntryIndex, base: LogIndex) -> Lsn {
     let segments = index.segments();
     let holds = |segment: &&Segment| index.last_in(GroupId::ROOT, **segment) > base;
@@ -142,7 +145,8 @@ fn first_needed_segment(index: &EntryIndex, base: LogIndex) -> Lsn {
 mod tests {
     use super::*;
 
-    /// Returns the peak log length relative to the retention target, with `parts` checkpoints per retention period.
+    /// Simulates retention with `parts` checkpoints per retention period. Returns the peak log length as a multiple of
+    /// the retention target.
     fn longest(parts: u64, checkpoint_bytes: u64) -> f64 {
         let (mut kept, mut first, mut longest) = (Vec::new(), 0, 0);
         for end in 1..=6 * parts {

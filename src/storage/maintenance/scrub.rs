@@ -1,5 +1,5 @@
-//! Verifies all segments, index files and checkpoints over a period of days, so that corruption is found while other
-//! servers can still repair it, rather than at startup after a power cut.
+//! Verifies all segments, index files and checkpoints over a period of days. The goal is to find corruption while other
+//! servers can still repair it, rather than at startup after a power failure.
 
 use std::collections::VecDeque;
 use std::io;
@@ -68,11 +68,11 @@ impl<D: Disk> MaintenanceWorker<D> {
             let indexes: VecDeque<Segment> = indexes.copied().collect();
             (full, indexes)
         };
-        // A step reads from one segment only.
+        // A step never reads across a segment boundary, so round up for each segment.
         let reads = |segment: &Segment| segment.size.div_ceil(limits::SCRUB_STEP_BYTES as u64);
         let reads: u64 = full.iter().map(reads).sum();
         let checkpoints: VecDeque<CheckpointInfo> = self.checkpoints.list().iter().copied().collect();
-        // Add this step and the final one, which finds nothing left.
+        // The two extra steps are this one and the final one, which finds that nothing is left to check.
         let steps = reads + (indexes.len() + checkpoints.len()) as u64 + 2;
         self.scrub_progress.pause = Span((self.scrub_progress.period.0 / steps).min(limits::SCRUB_DELAY_MAX.0));
         self.scrub_progress.remaining =
@@ -93,7 +93,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         }
     }
 
-    /// Marks the live entries in a corrupt range as holes.
+    /// Marks the entries stored in a corrupt byte range as unreadable and reports them. Records that have since been
+    /// superseded are ignored.
     fn handle_corruption(&mut self, segment: Segment, offset: u64, length: u64, description: &str) {
         let (from, to) = (Lsn(segment.base.0 + offset), Lsn(segment.base.0 + offset + length));
         let bad: Vec<LogIndex> = self
@@ -113,7 +114,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         });
     }
 
-    /// Returns the live entries of a segment with their positions.
+    /// Returns the live entries of a segment, meaning those that have not been overwritten, with their positions.
     fn live_entries(&self, segment: Segment) -> Vec<(LogIndex, Lsn)> {
         let indexed = self.shared.read().indexed_segment(segment);
         let (first, last) = match indexed {

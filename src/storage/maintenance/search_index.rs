@@ -15,8 +15,9 @@ use crate::storage::log::{ReadRequest, ReadResponse};
 use crate::types::{GroupId, LogIndex, RoomId};
 
 impl<D: Disk> MaintenanceWorker<D> {
-    /// Runs one indexing step and returns whether there was any work. A segment that fails is skipped until the set of
-    /// segments changes, since search returns the same results without an index.
+    /// Runs one indexing step and returns whether there was any work. If a segment cannot be indexed, it is skipped
+    /// until the set of segments changes. This is harmless, because search returns the same results without an index,
+    /// only more slowly.
     pub(super) fn build_search_index(&mut self) -> io::Result<bool> {
         let generation = self.shared.read().generation();
         if self.search_indexing.generation != Some(generation) {
@@ -24,7 +25,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             let names = self.disk.list(DIR_NAME)?;
             let has_search_index = |indexed: &IndexedSegment| {
                 let name = file_name(indexed.segment.base);
-                // After startup, a file may have an older format version.
+                // A file from before this startup may use an older format version, so check that it can be opened.
                 let is_current = || SearchIndexFile::open(&self.disk, self.directory, indexed.segment).is_ok();
                 let is_checked =
                     self.search_indexing.generation.is_some() && !self.search_indexing.remaining.contains(indexed);
@@ -63,7 +64,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(true)
     }
 
-    /// Returns the public rooms in the newest checkpoint. Omitting some makes search indexes larger, but not incorrect.
+    /// Returns the public rooms in the newest checkpoint. The list may be incomplete, which makes search indexes larger
+    /// but does not affect search results.
     fn public_rooms(&self) -> Option<Vec<RoomId>> {
         let id = self.checkpoints.list().last()?.id;
         let (_, state) = decode_snapshot(self.checkpoints.open_stream(&id).ok()?, id.at.index).ok()?;

@@ -17,12 +17,14 @@ use crate::storage::log::segment::record::{Header, RecordKind};
 use crate::storage::log::segment::visit::{Visited, visit_records};
 use crate::types::{Blob, GroupId, LogIndex, Lsn};
 
-/// Entries changed since the segment was indexed: the new position if filled, or `None` if lost.
+/// The entries that changed after the segment was indexed. The value is the new position of a repaired entry, or `None`
+/// for an unreadable one.
 type Changed = BTreeMap<LogIndex, Option<Lsn>>;
 
 impl<D: Disk> MaintenanceWorker<D> {
-    /// Returns all entries of a previously indexed segment, using at most about the segment's size in memory. Entries
-    /// up to `unneeded` may be missing. The inner error says why any others are unavailable.
+    /// Scans a previously indexed segment and returns all its entries. Memory use is bounded by roughly the segment
+    /// size. Entries up to `unneeded` may be missing from the result. If a later entry is unavailable, the inner error
+    /// says why.
     ///
     /// # Errors
     /// Returns any disk error.
@@ -49,8 +51,9 @@ impl<D: Disk> MaintenanceWorker<D> {
         {
             proved = self.reader.follows(GroupId::ROOT, after, Some(position), checksum)?;
         }
-        // The record that overwrote the last entries may have been corrupt and restored by a fill that only the lost
-        // index file knew about.
+        // If the next entry does not chain from the last scanned one, the scanned entries at the end were overwritten.
+        // The overwriting record may have been corrupted and then repaired by a `Fill` record that only the lost index
+        // file listed. Keep only the entries known to be committed.
         if proved == Some(false) {
             live_entries.split_off(&committed.next());
         }
@@ -109,8 +112,10 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(position)
     }
 
-    /// Scans a segment. Returns its entries, the commit index according to the records before the first corruption, and
-    /// the last entry that is not in `changed`, with its running checksum.
+    /// Scans a segment and returns:
+    /// - its entries;
+    /// - the highest commit index recorded before the first corrupt record;
+    /// - the index and chain checksum of the last entry that is not in `changed`.
     fn scan_entries(
         &self,
         indexed: IndexedSegment,
@@ -142,7 +147,8 @@ impl<D: Disk> MaintenanceWorker<D> {
             }
             true
         })?;
-        // If an entry does not chain from its predecessor, the record that overwrote the predecessor is corrupt.
+        // If an entry's chain checksum does not follow from the previous entry, then the previous entry was overwritten
+        // by a record that is now corrupt. Drop the uncommitted entries before that point.
         let breaks_chain = |(index, (_, entry)): &(&LogIndex, &(Lsn, Entry))| {
             let checksums = (checksums.get(&index.previous()), checksums.get(index));
             matches!(checksums, (Some(&before), Some(&checksum))
@@ -155,8 +161,8 @@ impl<D: Disk> MaintenanceWorker<D> {
     }
 }
 
-/// Returns the positions of a segment's entries. A missing entry gets a neighbor's position as a placeholder, where
-/// reading it will fail.
+/// Returns the positions of a segment's entries. A missing entry gets the position of a neighbor as a placeholder, so
+/// an attempt to read it fails.
 pub(super) fn entry_positions(live_entries: &SegmentEntries, indexed: IndexedSegment) -> Vec<Lsn> {
     let mut near = indexed.segment.base;
     let position = |index| {

@@ -1,6 +1,6 @@
-//! The maintenance thread: a thin wrapper around [`MaintenanceWorker`]. Jobs arrive on a bounded channel, and reports
-//! return on another and wake the poll loop. Dropping the sender stops the thread, and an unfinished job is repeated
-//! after the next startup.
+//! The maintenance thread: a thin wrapper around [`MaintenanceWorker`]. Jobs arrive on a bounded channel. Reports are
+//! sent back on a second channel, and each report wakes the event loop. Dropping the job sender stops the thread. A job
+//! that was left unfinished is repeated after the next startup.
 
 use std::io;
 use std::thread::{Builder, JoinHandle};
@@ -19,11 +19,13 @@ use crate::util::mailbox::{self, RecvTimeoutError, TryRecvError};
 /// The maintenance thread and its channels.
 #[derive(Debug)]
 pub struct MaintenanceHandle {
-    /// To the thread. Holds [`MAINTENANCE_JOBS_MAX`] jobs. Never block on it.
+    /// Sends jobs to the thread. The capacity is [`MAINTENANCE_JOBS_MAX`] jobs. The event loop must never block on this
+    /// channel.
     pub jobs: mailbox::Sender<MaintenanceJob>,
-    /// From the thread. The thread blocks while it is full, so drain it every iteration.
+    /// Receives reports from the thread. The thread blocks while this channel is full, so drain it in every event loop
+    /// iteration.
     pub answers: channel::Receiver<Result<MaintenanceReport, String>>,
-    /// The thread exits when the sender is dropped.
+    /// The thread's join handle. The thread exits when `jobs` is dropped.
     pub thread: JoinHandle<()>,
 }
 
@@ -95,8 +97,8 @@ impl<D: Disk> MaintenanceThread<D> {
         }
     }
 
-    /// Waits for a job or the end of the pause. Also polls for work found by the reader or writer, which do not use the
-    /// channel.
+    /// Waits until a job arrives or `pause` has elapsed. Also polls for urgent work discovered by the log reader or
+    /// writer, because they do not send jobs over the channel.
     fn wait(
         &mut self,
         jobs: &mailbox::Receiver<MaintenanceJob>,

@@ -1,4 +1,5 @@
-//! Exchanges checkpoints with other servers: serves chunks of local ones and assembles those received from the leader.
+//! Exchanges checkpoints with other servers: serves chunks of local checkpoints, and assembles checkpoints received
+//! from the leader.
 
 use std::io;
 
@@ -14,7 +15,8 @@ use crate::storage::log::disk::Disk;
 use crate::types::{Blob, GroupId, LogIndex, LogLevel};
 
 impl<D: Disk> MaintenanceWorker<D> {
-    /// Reads a chunk of checkpoint `id`, or of the oldest checkpoint from which the log continues.
+    /// Reads a chunk of checkpoint `id`. If `id` is `None`, uses the oldest checkpoint for which the log still has all
+    /// later entries.
     pub(super) fn read_chunk(&mut self, token: u64, id: Option<CheckpointId>, offset: u64) -> io::Result<()> {
         let mut list = self.checkpoints.list().iter();
         let first = self.shared.read().first(GroupId::ROOT);
@@ -84,7 +86,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(Some(MaintenanceReport::Installed { id: *id, members: head.members, state: Box::new(state) }))
     }
 
-    /// Cleans up after the log restarted after the checkpoint at `index` (`adopted`), or continued without it.
+    /// Cleans up after the checkpoint at `index` was installed. If the log now continues from it (`adopted`), all older
+    /// checkpoints are removed. Otherwise the installed checkpoint itself is removed.
     pub(super) fn finish_install(&mut self, index: LogIndex, adopted: bool) -> io::Result<()> {
         let all: Vec<LogIndex> = self.checkpoints.list().iter().map(|info| info.id.at.index).collect();
         for at in all {

@@ -37,16 +37,17 @@ pub struct MaintenanceWorker<D: Disk> {
     pub(super) build: Option<Build>,
     pub(super) scrub_progress: ScrubProgress<D>,
     pub(super) search_indexing: SearchIndexProgress,
-    /// Whether rewriting an index file hit a full disk, so the worker should sleep before retrying.
+    /// Whether the last rewrite of an index file failed because the disk is full. If so, the worker sleeps before
+    /// retrying.
     is_full: bool,
-    /// Whether the current sleep is such a backoff.
+    /// Whether the worker is currently sleeping because the disk is full.
     backing_off: bool,
     /// Entries up to this one may be removed.
     pub(super) trimmed: LogIndex,
-    /// Segments whose index file could not be rebuilt, with the index change counter at that time. They are retried
-    /// after a fill or a delay.
+    /// Segments whose index file could not be rebuilt, each with the value of the entry index's change counter at the
+    /// time of the failure. A rebuild is retried after an entry has been repaired or after a delay.
     pub(super) failed_rebuilds: Vec<(Segment, u64)>,
-    /// The time slept since the last such failure.
+    /// The total time slept since an index file rebuild last failed.
     pub(super) slept: Span,
     reports: VecDeque<MaintenanceReport>,
     /// The last reported retention status.
@@ -107,8 +108,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(())
     }
 
-    /// Runs one step: a queued job if there is one, otherwise part of a build, otherwise part of a search index and of
-    /// the scrub.
+    /// Runs one step. Queued jobs have the highest priority, followed by the build in progress. When there is nothing
+    /// else to do, the step advances search indexing and the scrub.
     ///
     /// # Errors
     /// Returns any disk error, after which the worker must not be stepped again.
@@ -164,8 +165,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(MaintenanceStep::Rest(pause))
     }
 
-    /// Returns whether a sleep should end early, because a reader is waiting for a corrupt index file to be rebuilt or
-    /// old segments became obsolete.
+    /// Returns whether the worker should wake up early. This is the case if a reader is waiting for a corrupt index
+    /// file to be rebuilt, or if there are obsolete segments to remove.
     #[must_use]
     pub fn has_urgent_work(&self) -> bool {
         !self.backing_off && (self.shared.read().obsolete_before().is_some() || self.next_lost_index().is_some())
@@ -185,7 +186,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(())
     }
 
-    /// Rewrites one index file that lacks fills. Returns whether there was one.
+    /// Rewrites one index file that does not yet list the new positions of repaired entries. Returns whether there was
+    /// such a file.
     fn rewrite_stale_index(&mut self) -> io::Result<bool> {
         let Some(indexed) = self.shared.read().stale().first().copied() else {
             return Ok(false);
@@ -208,7 +210,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         }
     }
 
-    /// Returns a segment whose index file must be rebuilt, skipping failed ones that have not changed since.
+    /// Returns a segment whose index file must be rebuilt. A segment whose rebuild failed is skipped if the entry index
+    /// has not changed since the failure.
     fn next_lost_index(&self) -> Option<IndexedSegment> {
         let (lost, changes) = (self.shared.lost_indexes(), self.shared.read().changes());
         let mut known = lost

@@ -1,6 +1,6 @@
-//! The in-memory view of the log: a cache of recent entries, the first index of every term, and the entries that cannot
-//! be read from disk ("holes"). All entries after `start` are on disk. Followers and the state machine are almost
-//! always near the end of the log, so the cache serves them.
+//! The in-memory view of the log. It holds a cache of recent entries, the first index of every term, and the set of
+//! entries that cannot be read from disk ("holes"). All entries after `start` are on disk. Followers and the state
+//! machine almost always read near the end of the log, so most reads are served from the cache.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,17 +18,18 @@ pub(in crate::consensus) fn entry_bytes(entry: &Entry) -> usize {
 pub(in crate::consensus) struct MemoryLog {
     /// Consecutive entries ending at `last`, each with the chain checksum up to and including it.
     cache: VecDeque<(Entry, Option<u32>)>,
-    /// The total size of the cached entries.
+    /// The total size of the cached entries, in bytes.
     bytes: usize,
-    /// The position before the first entry in the log. Entries up to it are trimmed and covered by a checkpoint.
+    /// The position just before the first entry in the log. Entries up to and including this position have been trimmed
+    /// and are covered by a checkpoint.
     start: LogPosition,
     /// The chain checksum up to and including `start`.
     start_chain: Option<u32>,
     /// The first index of each term, in ascending order. The term of `start` is listed with the index of `start`.
     terms: Vec<(LogIndex, Term)>,
     last: LogPosition,
-    /// The chain checksum of the entry before the first cached one. `None` after truncating to an entry that is only on
-    /// disk, until the leader's next append supplies it.
+    /// The chain checksum of the entry just before the first cached entry. After the log is truncated to an entry that
+    /// is only on disk, this is `None` until the leader's next append supplies the checksum.
     chain_before_cache: Option<u32>,
     /// Entries after `start` that should be on disk but cannot be read.
     holes: BTreeMap<LogIndex, HoleState>,
@@ -36,7 +37,7 @@ pub(in crate::consensus) struct MemoryLog {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct HoleState {
-    /// `None` if the term is unknown because the neighboring entries have different terms.
+    /// The entry's term, or `None` if it is unknown and cannot be inferred from the neighboring entries.
     term: Option<Term>,
     /// Whether the replacement record is being written to disk.
     is_filling: bool,
@@ -126,7 +127,8 @@ impl MemoryLog {
         self.cached(index)?.1
     }
 
-    /// Adopts the chain checksum for the end of the log from a leader whose log matches ours at that index.
+    /// Sets the chain checksum of our last entry, if it is unknown, to the leader's `checksum`. The leader's log must
+    /// match ours at index `at`.
     pub(in crate::consensus) fn adopt_chain(&mut self, at: LogIndex, checksum: u32) {
         if at == self.last.index && self.cache.is_empty() && self.chain_before_cache.is_none() && checksum != 0 {
             self.chain_before_cache = Some(checksum);
@@ -134,7 +136,7 @@ impl MemoryLog {
     }
 
     /// Returns the last position at or before `index` whose term is at most `term`. This is the last point at which two
-    /// logs that differ at `index` can still match. Returns position 0 if it precedes our first entry.
+    /// logs that differ at `index` can still match. Returns position 0 if that point is before our first entry.
     pub(in crate::consensus) fn last_possible_match(&self, index: LogIndex, term: Term) -> LogPosition {
         let mut at = index.min(self.last.index);
         for &(first, run) in self.terms.iter().rev() {
@@ -243,7 +245,8 @@ impl MemoryLog {
         let unknown: Vec<_> = self.holes.iter().filter_map(unknown).collect();
         let mut lows = Vec::with_capacity(unknown.len());
         for &index in &unknown {
-            // A run of unreadable entries shares the lower bound given by the entry before the run.
+            // Terms never decrease, so the term of the preceding readable entry is a lower bound for a whole run of
+            // unreadable entries.
             let low = match lows.last() {
                 Some(&(before, low)) if index == LogIndex::next(before) => low,
                 _ => self.term_at(index.previous()),
@@ -289,7 +292,7 @@ impl MemoryLog {
         self.holes.last_key_value().map(|(&index, _)| index)
     }
 
-    /// Returns the first hole after the given index.
+    /// Returns the index of the first unreadable entry after `after`.
     pub(in crate::consensus) fn next_hole(&self, after: LogIndex) -> Option<LogIndex> {
         self.holes.range(after.next()..).next().map(|(&index, _)| index)
     }
@@ -309,12 +312,13 @@ impl MemoryLog {
         holes.find(|(_, gap)| !gap.is_filling).map(|(&index, _)| index)
     }
 
-    /// Returns whether any replacement is being written to disk.
+    /// Returns whether a replacement for any unreadable entry is being written to disk.
     pub(in crate::consensus) fn is_filling(&self) -> bool {
         self.holes.values().any(|gap| gap.is_filling)
     }
 
-    /// Returns the first and last index of the first run of missing entries up to `to`.
+    /// Returns the first and last index of the earliest run of consecutive missing entries, considering only entries up
+    /// to `to`.
     pub(in crate::consensus) fn missing(&self, to: LogIndex) -> Option<(LogIndex, LogIndex)> {
         let mut open = self.holes.range(..=to).filter(|(_, gap)| !gap.is_filling).map(|(&index, _)| index);
         let first = open.next()?;
@@ -329,7 +333,7 @@ impl MemoryLog {
     }
 
     /// Records that the replacement for an unreadable entry is being written. Returns the chain checksum up to and
-    /// including it, or 0 if unknown.
+    /// including that entry, or 0 if unknown.
     pub(in crate::consensus) fn fill(&mut self, entry: &Entry) -> u32 {
         if let Some(gap) = self.holes.get_mut(&entry.index) {
             *gap = HoleState { term: Some(entry.term), is_filling: true };
@@ -342,12 +346,12 @@ impl MemoryLog {
         self.chain_at(entry.index).or_else(computed).unwrap_or(0)
     }
 
-    /// Records that the replacement is durable.
+    /// Records that the replacement for the unreadable entry at `index` is durable.
     pub(in crate::consensus) fn filled(&mut self, index: LogIndex) {
         self.holes.remove(&index);
     }
 
-    /// Corrects `terms` at one index.
+    /// Updates `terms` so that the entry at `index` has the given term. Other entries keep their terms.
     fn set_run(&mut self, index: LogIndex, term: Term) {
         if self.run_at(index) == Some(term) {
             return;
@@ -363,7 +367,7 @@ impl MemoryLog {
         }
     }
 
-    /// Evicts durable entries from the front of the cache. Which ones depends on the cache size:
+    /// Evicts durable entries from the front of the cache. The larger the cache, the more entries qualify:
     /// - Normally, entries that are applied locally and durable on all followers (`durable_everywhere`).
     /// - Above the limit, entries that are applied locally. A slow follower is then served from disk.
     /// - Above twice the limit, committed entries. A slow state machine then reads them from disk too.
@@ -390,7 +394,7 @@ impl MemoryLog {
                 self.chain_before_cache = checksum;
             }
         }
-        // Otherwise the queue would keep its peak capacity forever.
+        // Release unused capacity. Otherwise the queue would stay at its peak size forever.
         if self.cache.capacity() / 8 > self.cache.len().max(64) {
             self.cache.shrink_to(2 * self.cache.len());
         }

@@ -16,7 +16,7 @@ use crate::storage::log::segment::visit::{Visited, visit_records};
 use crate::storage::log::segment::{Segment, file_name};
 use crate::types::{AccountId, LogIndex, Lsn, RoomId, Seq};
 
-/// The range of entries to dump. With neither bound, all records are dumped.
+/// The range of entries to dump. If neither bound is set, all records are dumped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct DumpRange {
     /// The first index, inclusive.
@@ -35,8 +35,8 @@ impl DumpRange {
     }
 }
 
-/// Calls `show` for each record in order, until it returns false. Invalid ranges are always included, because they may
-/// have held requested entries.
+/// Calls `show` for each record in order, until it returns false. Byte ranges that hold no valid record are always
+/// included, because they may have held entries in `range`.
 ///
 /// # Errors
 /// Fails if the log directory is unreadable. An unreadable file is reported as a row instead.
@@ -166,7 +166,8 @@ fn group_fields(group: u64, state: &HardState, last: LogPosition, chain: u32) ->
     hard_state(fields, state)
 }
 
-/// Adds the hard state. Its term is named `state_term`, because a state record also has the term of the last entry.
+/// Adds the hard state. Its term is output as `state_term`, because a state record already has a `term` field for the
+/// term of the last entry.
 pub(super) fn hard_state(fields: Fields, state: &HardState) -> Fields {
     let fields = fields.number("state_term", state.term.0);
     let fields = match &state.vote {

@@ -1,5 +1,6 @@
 //! Read-only inspection of a data directory: [`dump`] prints the log's records and [`verify`] checks all files. If a
-//! server is running on the directory, its latest writes may look torn and files it removes may be reported missing.
+//! server is running on the directory, its latest writes may appear incomplete, and files that it removes during the
+//! inspection may be reported as missing.
 
 pub mod dump;
 pub mod fields;
@@ -28,7 +29,7 @@ pub struct OfflineDirectory<D> {
 pub enum OfflineError {
     /// The directory is missing or inaccessible. The message includes its path.
     Unreadable(String),
-    /// The identity is corrupt, so no record can be verified. The message includes the file and offset.
+    /// The identity file is corrupt, so no record can be verified. The message includes the file and offset.
     Damaged(String),
 }
 
@@ -68,7 +69,7 @@ pub fn open(path: &Path) -> Result<(OfflineDirectory<ReadOnlyDisk>, bool), Offli
 }
 
 impl<D: Disk> OfflineDirectory<D> {
-    /// Lists the log's segments in ascending order. Returns none if the log directory does not exist.
+    /// Lists the log's segments in ascending order. The list is empty if the log directory does not exist.
     fn segments(&self) -> Result<Vec<Segment>, OpenError> {
         match dry_run::segments(&self.disk) {
             Err(OpenError::Io { error, file }) if error.kind() == io::ErrorKind::NotFound && !file.contains('/') => {

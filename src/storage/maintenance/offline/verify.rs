@@ -1,8 +1,8 @@
 //! Verifies a data directory: every record, index file and checkpoint, and their consistency with each other.
 //!
-//! Invalid ranges are classified as in recovery: as corruption if they were once synced, and as a torn write if they
-//! are past the end of the log. A [dry run](crate::storage::log::recovery::dry_run) of recovery shows how startup would
-//! treat the log as a whole.
+//! Byte ranges that hold no valid record are classified the same way as during recovery. A range that had been synced
+//! to disk is corruption, and a range past the end of the log is a torn write. A [dry
+//! run](crate::storage::log::recovery::dry_run) of recovery shows how startup would treat the log as a whole.
 //!
 //! The text of each finding is part of the JSON output, including texts that come from recovery and from file errors.
 
@@ -97,7 +97,7 @@ pub struct VerifySummary {
     pub indexes: usize,
     /// The last entry of each valid checkpoint, in ascending order.
     pub checkpoints: Vec<LogIndex>,
-    /// What startup would find, or `None` if the log is untrusted or missing.
+    /// The result of the recovery dry run, or `None` if the log is missing or recovery would reject it.
     pub log: Option<DryRun>,
     /// The number of corruption findings.
     pub damaged: u64,
@@ -195,7 +195,8 @@ struct InvalidRange {
     offset: u64,
     bytes: u64,
     header: Option<Header>,
-    /// For a range without a valid header, the entries it must have held, if there are entries on both sides.
+    /// For a range without a valid header, the first and last index of the entries that it must have held. They are
+    /// inferred from the entries before and after the range.
     hidden: Option<(LogIndex, LogIndex)>,
 }
 
@@ -216,11 +217,11 @@ struct VerifyState {
     invalid_ranges: Vec<InvalidRange>,
     /// The number of invalid ranges that did not fit in `invalid_ranges`.
     omitted_ranges: u64,
-    /// The highest position that any header says was synced.
+    /// The highest log position that any record header reports as synced.
     synced: Lsn,
-    /// The entries that were repaired by a fill.
+    /// The entries that were repaired by a later `Fill` record.
     filled: BTreeSet<LogIndex>,
-    /// The term and running checksum of each checkpoint's last entry.
+    /// The term and chain checksum of each checkpoint's last entry, as found in the log.
     checkpoint_ends: BTreeMap<LogIndex, (Term, u32)>,
     /// The last entry seen.
     last: LogIndex,
@@ -301,7 +302,7 @@ impl VerifyState {
         }
     }
 
-    /// Records that the last invalid range held the entries before `index`.
+    /// Records that the most recent invalid range held the entries between the last entry seen and `index`.
     fn hidden_until(&mut self, index: LogIndex) {
         let last = self.last;
         if let Some(range) = self.invalid_ranges.last_mut()
@@ -327,7 +328,7 @@ impl VerifyState {
         self.invalid_ranges.push(InvalidRange { segment, offset, bytes, header, hidden: None });
     }
 
-    /// Returns whether the entries of an invalid range are known and have all been filled.
+    /// Returns whether the entries in an invalid range are known and have all been repaired by `Fill` records.
     fn is_filled(&self, range: &InvalidRange) -> bool {
         let (from, to) = match (&range.header, range.hidden) {
             (Some(header), _) if header.kind == RecordKind::Entry => (header.index, header.index),
@@ -340,8 +341,8 @@ impl VerifyState {
 
 const NEWER: &str = "written by a newer version of this program; use that version to inspect it";
 
-/// Verifies everything and passes each finding to `report`. Findings come in file order, and those about the log as a
-/// whole follow those about its invalid ranges.
+/// Verifies the whole data directory and passes each finding to `report`. Findings are reported in file order. Findings
+/// about the log as a whole come after the findings about individual byte ranges.
 pub fn verify<D: Disk>(offline: &OfflineDirectory<D>, report: &mut dyn FnMut(&Finding)) -> VerifySummary {
     let mut found = VerifyState::default();
     let mut reported = 0;
@@ -444,7 +445,8 @@ fn verify_log<D: Disk>(
     let examined = dry_run(disk, identity.directory, identity.log_end, newest.map(|info| info.id.at));
     let (begin, end) = match &examined {
         Ok(examined) => (examined.begin, examined.end),
-        // The end of the log is unknown, but anything that a valid header reports as synced was once complete.
+        // Recovery failed, so the end of the log is unknown. Use the highest position known to have been synced,
+        // because everything before it was once written completely.
         Err(_) => (Lsn(0), found.synced.max(identity.log_end)),
     };
     for range in std::mem::take(&mut found.invalid_ranges) {

@@ -114,7 +114,7 @@ fn segment(base: Lsn) -> crate::storage::log::segment::Segment {
     crate::storage::log::segment::Segment { base, size: SEGMENT }
 }
 
-/// Returns the fills that peers would send for `lost`. `entries` is the whole log.
+/// Returns the `Fill` records that would repair the entries in `lost`. `entries` is the whole log.
 fn fills(entries: &[Entry], lost: &[LogIndex]) -> Vec<Record> {
     let mut chains = vec![0];
     for e in entries {
@@ -156,7 +156,7 @@ fn scrub_reports_the_entry_hit_by_a_bit_flip() {
         let reports = run_scrub(&mut fixture);
         assert_eq!(reported_holes(&reports), [index], "indexed: {indexed}, {reports:?}");
         assert!(fixture.history_from(1).is_err());
-        // A fill from another server restores the history permanently.
+        // Rewriting the entry with a copy from another server restores the history permanently.
         let entry = entries[index.0 as usize - 1].clone();
         let chain = chains[index.0 as usize - 1];
         fixture.append(vec![Record::Fill { group: ROOT, entry, chain }]);
@@ -232,7 +232,7 @@ fn scrub_of_many_short_segments_finishes_within_its_period() {
     assert!(slept > PERIOD.0 / 2 && slept <= PERIOD.0, "corruption was found after {slept} of {}", PERIOD.0);
 }
 
-/// Appends an entry after `index` that will never be committed. `checksum` is the running checksum.
+/// Appends an entry after `index` that will never be committed. Advances `index` and the chain `checksum`.
 fn append_uncommitted(fixture: &mut Fixture, index: &mut LogIndex, checksum: &mut u32) {
     let (kind, payload) = (EntryKind::Command, Blob::new(&[b'x'; 3000]));
     *index = index.next();
@@ -241,7 +241,8 @@ fn append_uncommitted(fixture: &mut Fixture, index: &mut LogIndex, checksum: &mu
     fixture.append(vec![Record::Entry { group: ROOT, entry, chain: *checksum }]);
 }
 
-/// Appends uncommitted entries up to the first of the next segment, plus `more`. Returns that segment's base.
+/// Appends uncommitted entries until one lands in the next segment, and then `more` additional entries. Returns the
+/// start position of that segment.
 fn fill_with_uncommitted(fixture: &mut Fixture, more: u64) -> Lsn {
     let full = fixture.log.segment().end();
     let (mut index, mut checksum, mut left) = (fixture.live.applied(), fixture.chain, more + 1);
@@ -254,7 +255,8 @@ fn fill_with_uncommitted(fixture: &mut Fixture, more: u64) -> Lsn {
 
 #[test]
 fn index_rebuild_never_restores_overwritten_entries() {
-    // The overwriting records are corrupted, with or without their segment's head record, and restored by fills.
+    // Corrupt the records that overwrote the uncommitted entries, then repair them with `Fill` records. Depending on
+    // `more`, the head record of their segment is corrupted too.
     for more in [0, 3] {
         let mut fixture = Fixture::with_checkpoints(2);
         let old = fixture.log.segment();
@@ -283,7 +285,7 @@ fn index_rebuild_never_restores_overwritten_entries() {
         let mut fixture = fixture.reopen();
         assert_eq!(fixture.history(), history);
 
-        // Test both at startup and at runtime, with the fills in a full segment.
+        // Test both at startup and at runtime, after the segment that holds the `Fill` records has become full.
         for start in [true, false] {
             fixture.fill_segments(1);
             fixture.checkpoint();
@@ -292,12 +294,12 @@ fn index_rebuild_never_restores_overwritten_entries() {
                 fixture = fixture.reopen();
             }
             let _ = fixture.history_from(1);
-            // The fills reveal that the entries before them were overwritten.
+            // The `Fill` records reveal that the entries before them were overwritten.
             for _ in 0..3 {
                 let mut lost = reported_holes(&run_scrub(&mut fixture));
                 lost.sort_unstable();
                 lost.dedup();
-                assert!(lost.is_empty() || !start, "startup must find the fills: {lost:?}");
+                assert!(lost.is_empty() || !start, "startup must find the `Fill` records: {lost:?}");
                 fixture.append(fills(&entries, &lost));
             }
             assert_eq!(fixture.history()[..history.len()], history, "{more} {start}");
@@ -396,7 +398,7 @@ fn corrupt_checkpoint_on_a_full_disk_is_not_fatal() {
 
 #[test]
 fn failed_index_rebuild_does_not_block_other_work() {
-    // The segment's lost entries are either still needed or covered by the oldest checkpoint.
+    // Test two cases: the segment's unreadable entries are still needed, or the oldest checkpoint covers them.
     for needed in [true, false] {
         let mut fixture = Fixture::new(LOCAL);
         for _ in 0..6 {

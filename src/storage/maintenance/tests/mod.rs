@@ -416,7 +416,7 @@ fn trim_removes_only_data_before_the_base() {
     // A checkpoint exactly at the trim index counts.
     fixture.job(MaintenanceJob::Trim { index: LogIndex(checkpoints[3]) });
     assert_eq!(fixture.checkpoint_indexes(), checkpoints[2..]);
-    // No checkpoint is that old, so nothing is removed.
+    // There are no longer two checkpoints at or before this index, so nothing is removed.
     let left = fixture.log_files(".seg");
     fixture.job(MaintenanceJob::Trim { index: LogIndex(checkpoints[1]) });
     assert_eq!((fixture.checkpoint_indexes(), fixture.log_files(".seg")), (checkpoints[2..].to_vec(), left));

@@ -63,13 +63,13 @@ fn finds_every_message_with_and_without_search_indexes() {
         assert_eq!(all.len() + 4, fixture.history().len(), "{all:?}");
     };
     check(&mut fixture);
-    // A corrupt search index is ignored and removed, and another one is missing.
+    // Corrupt one search index and delete another. The search ignores and removes the corrupt one.
     let file = fixture.disk.open(&words_of(full[0])).unwrap();
     file.write_at(&[1; 9], 4096 + 200).unwrap();
     fixture.disk.remove(&words_of(full[1])).unwrap();
     check(&mut fixture);
     assert_eq!(fixture.log_files(".wrd"), full[2..]);
-    // After a restart, all are rebuilt, including one with an older format version.
+    // After a restart, all search indexes are rebuilt, including one that has an older format version.
     fixture.disk.open(&words_of(full[2])).unwrap().write_at(&[1], 8).unwrap();
     let mut fixture = fixture.reopen();
     fixture.build_search_indexes();

@@ -61,7 +61,7 @@ fn chunked_transfer_reproduces_the_state() {
     assert_eq!((to.live.clone(), to.recovered.base), (from.live.clone(), id.at));
     let held: Vec<_> = from.history().into_iter().filter(|event| event.entry.index > id.at.index).collect();
     assert_eq!(to.history(), held);
-    // The installed checkpoint can be sent on unchanged.
+    // The receiver can in turn send the installed checkpoint to another server.
     let MaintenanceReport::Installed { state, .. } = transfer(&mut to, &mut Fixture::new(LOCAL), usize::MAX, None)
     else {
         panic!("the checkpoint was not installed");
@@ -174,7 +174,8 @@ fn crash_during_install_leaves_the_old_log_or_the_new_one() {
     assert!(olds > 5 && news > 5, "{olds} {news}");
 }
 
-/// Installs a checkpoint and restarts the log after it, until the disk fails. Returns whether it completed.
+/// Installs a checkpoint and resets the log to continue from it. Returns false if a disk failure interrupted the
+/// process.
 fn install(fixture: &mut Fixture, id: CheckpointId, bytes: &Blob) -> bool {
     fixture.worker.submit(MaintenanceJob::Store { id, offset: 0, bytes: bytes.clone() });
     let mut members = None;
