@@ -1,4 +1,4 @@
-//! Accounts, their keys, invitations, and the principals that keys authenticate as.
+//! Accounts, their keys and invitations, and the lookup from a key to its [`Principal`].
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -18,13 +18,14 @@ released_paths!(chat::accounts);
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Account {
     pub id: AccountId,
-    /// Reserved for this account.
+    /// The user name. Only this account may use it.
     pub name: Name,
     pub rank: AccountRole,
     pub is_suspended: bool,
     /// If `None`, the account can only authenticate with keys.
     pub password: Option<PasswordHash>,
-    /// Incremented on each password change, which invalidates checks made against the previous password.
+    /// Incremented on each password change. A request that was verified against an older password carries an older
+    /// generation and is rejected.
     pub generation: u32,
     /// Creation time, as Unix time in milliseconds.
     pub since_ms: u64,
@@ -38,9 +39,9 @@ pub struct AccountKey {
     pub reach: TokenScope,
     /// Creation time, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// When the key last opened a session, or 0 if it never has.
+    /// When the key last opened a session, as Unix time in milliseconds, or 0 if it never has.
     pub used_ms: u64,
-    /// When the key expires, or 0 if it never does.
+    /// When the key expires, as Unix time in milliseconds, or 0 if it never does.
     pub expires_ms: u64,
 }
 
@@ -55,7 +56,8 @@ impl AccountKey {
 pub(super) enum FormerKey {
     RevokedToken,
     RevokedLogin,
-    /// The only kind that can log in again, because released clients keep one key for all their logins.
+    /// A login key that was removed by logging out. Unlike a revoked key it may log in again, because clients from
+    /// earlier releases reuse the same key for every login.
     LoggedOut,
 }
 
@@ -71,16 +73,16 @@ pub struct Invitation {
 /// The identity on whose behalf a request is made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Principal<'a> {
-    /// Has the cluster secret. An operator has no user name.
+    /// A client that has the cluster secret. An operator has no user name.
     Operator,
-    /// A server's proxy session, which posts for the HTTP clients that the server has authorized.
+    /// A session that a server uses to post on behalf of HTTP clients. The server has already authorized those clients.
     Proxy,
     Account(&'a Account, &'a TokenScope),
     Guest,
 }
 
 impl Principal<'_> {
-    /// Returns the user to whom table entries are charged when this principal connects with `key` from `origin`.
+    /// Returns the user whose quota is charged when this principal connects with `key` from the network `origin`.
     pub(super) fn owner(self, key: &KeyId, origin: Origin) -> Owner {
         match self {
             Principal::Account(account, _) => Owner::Account(account.id),
@@ -98,16 +100,17 @@ pub struct Accounts {
     keys: BTreeMap<KeyId, AccountKey>,
     by_account: BTreeSet<(AccountId, KeyId)>,
     pub(super) grants: Grants,
-    /// Keys that were removed from an account. The entry's owner is that account and its rank is the log index of the
-    /// removal.
+    /// Keys that were removed from an account. In each entry, `owner` is that account and `rank` is the log index at
+    /// which the key was removed.
     pub(super) former_keys: SharedTable<KeyId, FormerKey>,
-    /// The networks from which accounts were registered without an invitation.
+    /// For each account that was registered without an invitation, the network whose quota it counts against.
     pub(super) owners: Ledger<AccountId>,
     /// Indexed by the hash of the invitation code.
     invitations: BTreeMap<KeyId, Invitation>,
     /// The audit log room, created with the first audit entry.
     pub(super) audit_room: Option<RoomId>,
-    /// Results of recent account changes, oldest first: (log age in milliseconds, ticket, result).
+    /// Results of recent account changes, oldest first, as (time applied, ticket, result). Times are in milliseconds on
+    /// the log's monotonic clock.
     recent_results: VecDeque<(u64, u64, Result<(), ErrorCode>)>,
 }
 
@@ -174,8 +177,9 @@ impl Accounts {
         }
     }
 
-    /// Returns the id under which a session with `key` holds a name: the account's if the name is registered, otherwise
-    /// the key itself. Returns `None` if the name belongs to a different account.
+    /// Returns the id to record as the holder when a session with `key` takes the name `folded`. This is the account's
+    /// pseudo key id if the name is registered, and `key` itself otherwise. Returns `None` if the name is registered
+    /// and `key` does not belong to that account.
     #[must_use]
     pub fn holder(&self, folded: &str, key: KeyId) -> Option<KeyId> {
         // Fast path: there are no accounts.
@@ -251,12 +255,13 @@ impl Accounts {
         }
     }
 
-    /// Returns whether a key was revoked. It may have leaked, so no account can have it again.
+    /// Returns whether a key was revoked. A revoked key may have leaked, so it cannot be added to any account again.
     pub(super) fn is_revoked(&self, id: &KeyId) -> bool {
         self.former_keys.get(id).is_some_and(|kind| *kind != FormerKey::LoggedOut)
     }
 
-    /// Returns whether a key is a token that was revoked or has expired. Unlike a login key, it never becomes a guest.
+    /// Returns whether a key is a token that was revoked or has expired. Such a token is rejected, whereas a removed
+    /// login key is treated as a guest.
     pub(crate) fn is_revoked_or_expired_token(&self, id: &KeyId, now_ms: u64) -> bool {
         self.former_keys.get(id) == Some(&FormerKey::RevokedToken)
             || (self.is_token(id) && self.key(id).is_some_and(|key| key.is_expired(now_ms)))
@@ -267,7 +272,8 @@ impl Accounts {
         self.grants.get(id).is_some()
     }
 
-    /// Returns the room that each room name of a token is pinned to.
+    /// Returns, for each room name in a token's scope, the id of the room that it is pinned to, or `None` if it is not
+    /// pinned yet.
     pub(crate) fn pins(&self, id: &KeyId) -> impl Iterator<Item = Option<RoomId>> + use<'_> {
         self.grants.get(id).into_iter().flat_map(Grant::pins)
     }
@@ -298,13 +304,14 @@ impl Accounts {
         }
     }
 
-    /// Returns the result of a change that was already applied. A retry can arrive long after later changes.
+    /// Returns the result of the change with this `ticket`, if it was already applied. This keeps a delayed retry from
+    /// being applied again and undoing later changes.
     #[must_use]
     pub fn outcome_of(&self, ticket: u64) -> Option<Result<(), ErrorCode>> {
         self.recent_results.iter().find(|(_, other, _)| *other == ticket).map(|(_, _, result)| *result)
     }
 
-    /// Records the result of a change, and drops results that are too old to be retried.
+    /// Records the result of a change, and drops results that are so old that no retry is expected anymore.
     pub(super) fn record_result(&mut self, ticket: u64, result: Result<(), ErrorCode>, age_ms: u64) {
         let is_old = |(since_ms, ..): &(u64, u64, _)| since_ms + limits::CHANGE_RESULT_TTL.as_ms() < age_ms;
         while self.recent_results.len() >= limits::CHANGE_RESULTS_MAX || self.recent_results.front().is_some_and(is_old)

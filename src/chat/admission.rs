@@ -1,7 +1,7 @@
-//! Validation of names and texts before a command enters the log.
+//! Admission: validates names and text before a command enters the log.
 //!
-//! Names are case-folded here, once, and carried in the command, so that all servers compare them the same way whatever
-//! their Unicode tables.
+//! Names are case-folded once, here, and the folded form is stored in the command. All servers therefore compare names
+//! the same way, even if they were built with different Unicode versions.
 
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
@@ -91,7 +91,7 @@ pub fn check_text(text: &str, bytes_max: usize) -> Result<(), ErrorCode> {
     Ok(())
 }
 
-/// Validates a notice. Its fields together must fit in `bytes_max`, and all except the text must be single lines.
+/// Validates a notice. The total size of its fields must not exceed `bytes_max`, and only `text` may contain newlines.
 ///
 /// # Errors
 /// The same as for [`check_text`].
@@ -158,7 +158,8 @@ fn fold(text: &str, bytes_max: usize) -> Option<Name> {
     }
     let shown: String = text.nfkc().collect();
     let first = shown.chars().next()?;
-    // A slash starts a command and a dash an option. A combining mark would attach to whatever is printed before it.
+    // A leading slash would look like a command, and a leading dash like an option. A leading combining mark would
+    // attach to whatever is printed before the name.
     if matches!(first, '/' | '-') || is_combining_mark(first) || shown.chars().any(is_invisible) {
         return None;
     }

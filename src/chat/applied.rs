@@ -19,30 +19,31 @@ pub struct Applied {
 pub enum Reply {
     /// No client is waiting for a reply.
     None,
-    /// For the client that sent an `Open` command with this secret.
+    /// The reply to an `Open` command, for the client that sent `secret`.
     Opened {
         /// Identifies the waiting client.
         secret: SecretHash,
         /// The session, or why it could not be opened.
         result: Result<SessionId, ErrorCode>,
     },
-    /// For the client of a session.
+    /// The reply to a session's operation.
     Act { session: SessionId, seq: ClientSeq, fate: OperationStatus },
-    /// For the client that is waiting for the account change with this ticket.
+    /// The reply to an account change, for the client that is waiting on `ticket`.
     Account { ticket: u64, result: Result<(), ErrorCode> },
 }
 
 /// What happened to a submitted operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum OperationStatus {
-    /// Its outcome, from now or from when it was first applied.
+    /// The operation's outcome. For a retry, this is the stored outcome of the first attempt.
     Outcome(Outcome),
-    /// It was not applied because it is not next in sequence. The client must resend from `expected` on.
+    /// The operation was not applied because it is not next in sequence. The client must resend its operations,
+    /// starting at `expected`.
     Gap {
         /// The sequence number that the session expects next.
         expected: ClientSeq,
     },
-    /// It was applied earlier but its outcome is no longer stored: the client has acknowledged it, or has more
-    /// unacknowledged operations than are kept.
+    /// The operation was applied earlier, but its outcome is no longer stored. Either the client has already
+    /// acknowledged the outcome, or the session exceeded its limit of unacknowledged outcomes.
     Forgotten,
 }

@@ -7,7 +7,7 @@ use super::rooms::Room;
 use crate::model::{AccountRole, AuthMode, ErrorCode, Privacy, RoomRole, Scope};
 use crate::types::RoomId;
 
-/// The name of the audit log room. Users cannot create a room with such a name.
+/// The name of the audit log room. It starts with a slash, so users cannot create a room with this name.
 pub const AUDIT_ROOM: &str = "/audit";
 
 /// The properties of a room that matter for authorization.
@@ -20,7 +20,7 @@ pub struct RoomRef<'a> {
 }
 
 impl<'a> RoomRef<'a> {
-    /// Refers to a room that does not exist, or of which only the name is known.
+    /// Refers to a room by name only, for example because the room does not exist yet.
     #[must_use]
     pub fn named(name: &'a str) -> RoomRef<'a> {
         RoomRef { name, id: None, group: None }
@@ -113,7 +113,8 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
         }
         (Principal::Proxy, _) => {}
         (Principal::Account(account, token_scope), permission) => {
-            // Until it is pinned to an id, a token is bound to the room that the name means to its account.
+            // A room name in a token's scope that is not pinned to an id yet matches only the room that the account
+            // reaches by that plain name, not one that the account must address as `NAME~ID`.
             let has_numbered_name = group.is_some_and(|group| group.numbered_for.contains(&account.id));
             let is_in_scope = |room: RoomRef<'_>| {
                 let is_match = |element: &str| match pinned_room(element) {
@@ -134,7 +135,7 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
                     token_scope.scope == Scope::All && is_in_scope(room)
                 }
                 Permission::ManageOwnAccount => is_unrestricted,
-                // In open mode guests may do this, so ordinary accounts may too.
+                // In open mode even guests may transfer leadership, so ordinary accounts may too.
                 Permission::TransferLeadership if auth == AuthMode::Open => is_unrestricted,
                 Permission::TransferLeadership | Permission::Administer => {
                     is_unrestricted && account.rank == AccountRole::Administrator
@@ -166,7 +167,8 @@ fn is_private(group: Option<&Group>) -> bool {
     group.is_some_and(|group| group.privacy != Privacy::Everybody)
 }
 
-/// Returns a principal's role in a room. Administrators are owners of every public room, whatever role they were given.
+/// Returns a principal's role in a room. Administrators count as owners of every public room, regardless of their
+/// assigned role.
 pub(super) fn effective_role(principal: Principal<'_>, group: Option<&Group>) -> Option<RoomRole> {
     match principal {
         Principal::Account(account, _) if account.rank == AccountRole::Administrator && !is_private(group) => {
@@ -189,7 +191,7 @@ fn check_room_role(
         Permission::Govern(_) => RoomRole::Owner,
         Permission::Write(_) if role == Some(RoomRole::Muted) => return Err(ErrorCode::Muted),
         Permission::Write(_) if group.is_some_and(|group| group.is_archived) => return Err(ErrorCode::Archived),
-        // In a public room, giving up the role would lift the mute.
+        // In a public room, a muted user could otherwise lift the mute by giving up their role.
         Permission::Resign(_) if role == Some(RoomRole::Muted) && !is_private(group) => return Err(ErrorCode::Muted),
         Permission::Read(_) | Permission::Write(_) | Permission::Resign(_) if role == Some(RoomRole::Banned) => {
             return Err(ErrorCode::NotPermitted);
@@ -270,7 +272,7 @@ mod tests {
         ];
         for (auth, principal, expected) in table {
             assert_eq!(row(auth, principal), expected, "{auth:?} {principal:?}");
-            // Whatever a stricter mode allows, a less strict mode allows too.
+            // Anything that a stricter mode allows must also be allowed in a less strict mode.
             for laxer in [AuthMode::Open, AuthMode::Accounts].into_iter().filter(|laxer| *laxer < auth) {
                 assert!(
                     row(laxer, principal)

@@ -13,7 +13,7 @@ use crate::types::{Network, Origin};
 pub struct Ban {
     /// When the ban started, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// When the ban expires, or 0 if it lasts until it is lifted.
+    /// When the ban expires, as Unix time in milliseconds, or 0 if it lasts until it is lifted.
     pub expires_ms: u64,
 }
 
@@ -31,7 +31,8 @@ pub struct Bans {
 }
 
 impl Bans {
-    /// Returns whether `origin` is banned. The table is small, so a linear scan is cheaper than accepting a connection.
+    /// Returns whether `origin` is banned. A linear scan is fine: the table is small, so the scan costs less than
+    /// accepting the connection.
     #[must_use]
     pub fn is_banned(&self, origin: Origin, now_ms: u64) -> bool {
         self.by_network.iter().any(|(network, ban)| network.contains(origin) && ban.is_active(now_ms))

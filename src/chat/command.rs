@@ -1,8 +1,9 @@
-//! The commands stored in the log, grouped by who may submit them so that every match is exhaustive.
+//! The commands stored in the log. They are grouped by who may submit them, so that each handler can match exhaustively
+//! on its own group.
 //!
-//! A command's form and size are validated before it enters the log. Checks that depend on the state happen when it is
-//! applied. An entry's events can be derived from the entry alone, apart from their positions, so history read from the
-//! log matches what live subscribers saw.
+//! A command's format and size are validated before it enters the log. Checks that depend on the state happen when it
+//! is applied. A log entry contains everything needed to rebuild its events except their positions, so history read
+//! from the log matches what live subscribers saw.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
 };
 
-// Public because this is a released path.
+// Re-exported because earlier releases of the library exposed this path.
 #[doc(hidden)]
 pub use crate::model::Name;
 released_paths!(chat::command);
@@ -29,7 +30,8 @@ pub struct Stamp {
     pub lamport: Lamport,
     /// The leader's wall clock, as Unix time in milliseconds. Never decreases within the log.
     pub time_ms: u64,
-    /// The log age in milliseconds, which is the clock used for expiry.
+    /// The log age: a timestamp in milliseconds on the log's monotonic clock. Session expiry and reminders use this
+    /// clock.
     pub age_ms: u64,
 }
 
@@ -38,7 +40,8 @@ pub struct Stamp {
 pub struct KeyId(pub [u8; 16]);
 
 impl KeyId {
-    /// The id used by the servers' proxy sessions. It cannot collide with real ids, which are hashes.
+    /// The key id of the sessions that servers use to post for HTTP clients. It cannot collide with real ids, which are
+    /// hashes.
     pub const PROXY: KeyId = KeyId(*b"syncnet's agents");
 
     /// Returns the short form shown to users.
@@ -52,10 +55,10 @@ impl KeyId {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct SecretHash(pub [u8; 16]);
 
-/// A command in the log, where it follows its [`Stamp`]. The numeric tags are in `protocol::wire::command`.
+/// A command in the log, stored after its [`Stamp`]. The numeric tags are defined in `protocol::wire::command`.
 ///
-/// A decoded command borrows its strings from the input, because each message is decoded several times and no use needs
-/// a copy.
+/// A decoded command borrows its strings from the input, because each message is decoded several times and none of the
+/// callers needs an owned copy.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Command<'a> {
     /// From a session.
@@ -84,7 +87,8 @@ pub struct OpenCommand {
     pub secret: SecretHash,
     /// The highest Lamport timestamp that the client has seen.
     pub lamport: Lamport,
-    /// Whether the user did not choose `name`, so that the name of the key's account may be used instead.
+    /// True if `name` is a default rather than the user's choice. The server then uses the account's name instead, if
+    /// the key belongs to an account.
     pub is_guess: bool,
     /// The client's network, for the per-network session limit.
     pub origin: Origin,
@@ -93,9 +97,9 @@ pub struct OpenCommand {
 /// A change to accounts, keys, invitations or bans. It is idempotent, so a server retries it until it is applied.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AccountCommand<'a> {
-    /// Identifies retries of this command, and the client that is waiting for it.
+    /// A unique id that is used to detect retries of this command and to route the reply to the waiting client.
     pub ticket: u64,
-    /// Who requested the change. Authorization happens when it is applied.
+    /// Who requested the change. The request is authorized when the command is applied.
     pub by: Actor,
     /// The requester's name, for the audit log.
     pub author: Cow<'a, str>,
@@ -113,7 +117,7 @@ pub enum Actor {
     Key(KeyId),
     /// A client that has the cluster secret.
     Operator,
-    /// Like `Anonymous`, for a registration that counts against this network's share of accounts. Requires feature
+    /// Like `Anonymous`, but for a registration that counts against this network's account quota. Requires feature
     /// level 6.
     Network(Origin),
 }
@@ -136,7 +140,8 @@ pub enum Change {
         key: Option<NewKey>,
         invitation: Option<KeyId>,
     },
-    /// Adds a key to an account. `generation` is that of the password that was verified.
+    /// Adds a key to an account. `generation` is the account's password generation at the time the password was
+    /// verified.
     AddKey {
         account: AccountId,
         generation: u32,
@@ -147,7 +152,8 @@ pub enum Change {
         account: AccountId,
         keys: Vec<KeyId>,
     },
-    /// Sets or removes the password. `generation` is that of the old password, if it was verified.
+    /// Sets or removes the password. If the old password was verified, `generation` is the account's password
+    /// generation at that time.
     Password {
         account: AccountId,
         generation: u32,
@@ -215,7 +221,8 @@ impl std::fmt::Debug for PasswordHash {
 }
 
 impl AccountCommand<'_> {
-    /// Returns whether the change is audited below feature level 6. From that level on, all changes are.
+    /// Returns whether the change is written to the audit log when the feature level is below 6. From level 6 on, all
+    /// changes are audited.
     #[must_use]
     pub fn is_audited(&self) -> bool {
         let is_own = match self.change {
@@ -269,7 +276,7 @@ impl AccountCommand<'_> {
         }
     }
 
-    /// Returns whether the command removes the key that sent it, and no other.
+    /// Returns whether the command removes only the key that it was sent with.
     pub(super) fn removes_own_key(&self) -> bool {
         match (&self.change, self.by) {
             (Change::RemoveKeys { keys, .. }, Actor::Key(own)) => keys[..] == [own],
@@ -293,7 +300,8 @@ fn pluralize(n: usize, noun: &str) -> String {
 pub enum ServerCommand {
     /// Replaces an operation that was rejected at admission, so that the session's sequence has no gap.
     Skip { head: OperationHeader, code: ErrorCode },
-    /// Reports sessions that are connected to the server, at most `limits::TOUCH_SESSIONS_MAX`.
+    /// Reports sessions that are still connected to `server`, which keeps them active. Lists at most
+    /// `limits::TOUCH_SESSIONS_MAX` sessions.
     Touch { server: ServerId, sessions: Vec<SessionId> },
     /// Advances read markers, at most `limits::READ_MARKERS_PER_COMMAND`.
     Seen { marks: Vec<(AccountId, RoomId, Seq)> },
@@ -302,8 +310,9 @@ pub enum ServerCommand {
 /// A command that only the leader submits.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum LeaderCommand<'a> {
-    /// Releases the name of an idle session and removes it from its rooms. Ignored if the session has been active
-    /// since. `user` is its name, so that the entry can be read without the state.
+    /// Releases the name of an idle session and removes the session from its rooms. Ignored if the session has been
+    /// active since the command was proposed. `user` is the session's name, included so that the leave events can be
+    /// rebuilt from the log entry alone.
     Release { session: SessionId, user: Cow<'a, str> },
     /// Removes an expired session and its outcomes.
     Expire { session: SessionId },
@@ -318,13 +327,13 @@ pub enum LeaderCommand<'a> {
     Raise { level: FeatureLevel },
     /// Sets the authentication mode.
     Admit { auth: AuthMode },
-    /// Posts a reminder about a message. `user` set the reminder and `text` is the start of the message, so that the
-    /// entry can be read without the state.
+    /// Posts a reminder about a message. `user` is the name of the user who set the reminder and `text` is the start of
+    /// the message. Both are included so that the event can be rebuilt from the log entry alone.
     Remind { room: RoomId, seq: Seq, user: Cow<'a, str>, text: Cow<'a, str> },
 }
 
 impl Command<'_> {
-    /// Returns the command's position in its session, if it belongs to one.
+    /// Returns the operation header (session and sequence number), if the command belongs to a session.
     #[must_use]
     pub fn head(&self) -> Option<&OperationHeader> {
         match self {
@@ -386,9 +395,9 @@ impl Command<'_> {
 /// replicas diverge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Settings {
-    /// The log age in milliseconds after which an idle session or an idempotency key is removed.
+    /// How long an idle session or an idempotency key is kept, in milliseconds.
     pub session_expiry_ms: u64,
-    /// The log age in milliseconds after which an idle session's name is released.
+    /// How long an idle session keeps its name, in milliseconds.
     pub name_release_ms: u64,
 }
 

@@ -1,6 +1,8 @@
-//! Idempotency keys: a client's key posts only once, whichever session sends it.
+//! Idempotency keys. A client that repeats an idempotency key does not post a second message, even from a different
+//! session.
 //!
-//! Keys expire oldest first. Expiry uses the log age, so all replicas remove the same keys.
+//! Keys expire oldest first. Expiry is measured on the log's monotonic clock (the log age), so all replicas remove the
+//! same keys.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -14,7 +16,8 @@ use crate::types::{Lamport, Position, RoomId, Seq};
 
 released_paths!(chat::dedup);
 
-/// An idempotency key, qualified by the client key that sent it.
+/// An idempotency key, paired with the id of the client key that sent it. Different clients can therefore use the same
+/// idempotency key.
 pub type ScopedKey = (KeyId, IdempotencyKey);
 
 /// The location and timestamps of the message posted with a key.
@@ -43,9 +46,11 @@ impl PostedMessage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct IdempotencyKeys {
     posted: BTreeMap<ScopedKey, PostedMessage>,
-    /// Sorted by log age, because the log age never decreases.
+    /// Each key with the log age at which it was added, oldest first. Appending keeps this sorted, because the log age
+    /// never decreases.
     ages: VecDeque<(u64, ScopedKey)>,
-    /// The owners of the newest `charged` keys, run-length encoded in the same order. Older keys predate level 6.
+    /// The users whose quotas the newest `charged` keys count against, run-length encoded in the order of `ages`. Any
+    /// older keys were added before feature level 6 and count against no quota.
     owners: VecDeque<(Owner, u32)>,
     charged: usize,
     counts: Counts<Owner>,
@@ -64,7 +69,7 @@ impl IdempotencyKeys {
         self.posted.len() >= limits::IDEMPOTENCY_KEYS_MAX
     }
 
-    /// Adds a new key at the given log age.
+    /// Adds a new key. `age_ms` is the current time on the log's monotonic clock.
     pub fn add(&mut self, key: ScopedKey, posted: PostedMessage, age_ms: u64) {
         self.posted.insert(key, posted);
         self.ages.push_back((age_ms, key));
@@ -74,7 +79,8 @@ impl IdempotencyKeys {
         has_share(self.counts.get(owner), self.len(), limits::IDEMPOTENCY_KEYS_MAX)
     }
 
-    /// Charges the next `count` keys to an owner. Returns false if there are not that many.
+    /// Counts `count` more keys against the quota of `owner`. Returns false if `count` is 0 or exceeds the number of
+    /// keys that have not been charged yet.
     pub(super) fn charge(&mut self, owner: Owner, count: u32) -> bool {
         if count == 0 || count as usize > self.len() - self.charged {
             return false;
@@ -108,18 +114,18 @@ impl IdempotencyKeys {
         self.ages.iter().filter_map(move |(age_ms, key)| Some((*age_ms, *key, posted(key)?)))
     }
 
-    /// Returns the log age of the newest key.
+    /// Returns when the newest key was added, in milliseconds on the log's monotonic clock.
     pub(super) fn newest_ms(&self) -> Option<u64> {
         self.ages.back().map(|(age_ms, _)| *age_ms)
     }
 
-    /// Returns the log age of the oldest key.
+    /// Returns when the oldest key was added, in milliseconds on the log's monotonic clock.
     #[must_use]
     pub fn oldest_ms(&self) -> Option<u64> {
         self.ages.front().map(|(age_ms, _)| *age_ms)
     }
 
-    /// Removes up to `max` keys that were added at or before log age `until_ms`.
+    /// Removes up to `max` keys that were added at or before `until_ms` on the log's monotonic clock.
     pub fn forget(&mut self, until_ms: u64, max: usize) {
         for _ in 0..max {
             match self.ages.front() {

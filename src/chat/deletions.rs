@@ -9,9 +9,10 @@ use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Deletions {
-    /// Each value is the slot of the message's replacement key, if it has one.
+    /// The deleted messages. If a message has a replacement key, the value is the hash of that key (see `Slot`).
     messages: SharedTable<(RoomId, Seq), Option<Slot>>,
-    /// Earlier messages in these slots are hidden too, however many there are.
+    /// An index of `messages` by slot. It is used to hide all earlier versions of a deleted message without storing an
+    /// entry for each version.
     slots: BTreeSet<(RoomId, Slot, Seq)>,
 }
 

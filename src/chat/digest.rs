@@ -1,9 +1,9 @@
 //! The running digest: a 64-bit hash chain used to detect diverging replicas.
 //!
-//! It covers the results of `apply` (each command's entry index, reply and events), not the tables themselves. It
-//! therefore costs a few multiplications per command whatever the size of the state, and once two replicas produce
-//! different results their digests stay different. A corrupt table is detected as soon as a result depends on it. The
-//! digest detects faults, not attacks: collisions are easy to compute.
+//! The digest covers the results of `apply` (each command's entry index, reply and events), not the tables themselves.
+//! It therefore costs only a few multiplications per command, regardless of the size of the state. Once two replicas
+//! produce different results, their digests stay different. A corrupt table is detected as soon as a result depends on
+//! it. The digest detects faults, not attacks: collisions are easy to compute.
 
 use crate::model::{ErrorCode, Outcome};
 use crate::types::{ClientSeq, LogIndex, Position, RoomId, Seq, SessionId};
@@ -100,9 +100,9 @@ impl Digest {
         self.number(second);
     }
 
-    /// Adds one number. The rotation makes order matter, and the constant makes a run of zeros change the state. The
-    /// step is a bijection of the previous state, so differences persist. The [`mix`] after each entry completes the
-    /// diffusion.
+    /// Adds one number to the hash. The rotation makes the hash depend on input order, and the added constant ensures
+    /// that zeros also change the state. Each step maps distinct states to distinct states, so a difference is not
+    /// lost. The call to [`mix`] after each entry spreads differences across all bits.
     fn number(&mut self, value: u64) {
         self.0 =
             (self.0.rotate_left(23) ^ value.wrapping_add(0x9E37_79B9_7F4A_7C15)).wrapping_mul(0xD6E8_FEB8_6659_FD93);

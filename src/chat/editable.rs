@@ -1,4 +1,5 @@
-//! The messages that each account may still edit or delete. Replaces `recent` from feature level 6 on.
+//! The messages that each account may still edit or delete. From feature level 6 on, this table is used instead of
+//! `RecentMessages`.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,7 +9,7 @@ use crate::types::{AccountId, Lamport, RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Editable {
-    /// Oldest first, never empty.
+    /// Each account's messages with their ids, oldest first. Accounts without messages have no entry.
     by_author: BTreeMap<AccountId, VecDeque<(Lamport, RecentMessage)>>,
     len: usize,
 }
@@ -48,7 +49,8 @@ impl Editable {
         messages.get(at).filter(|(lamport, _)| *lamport == id).map(|(_, message)| *message)
     }
 
-    /// Frees half of the table at the expense of the accounts that have posted the most.
+    /// Shrinks the table to half its capacity by dropping the oldest messages of the accounts that have posted the
+    /// most.
     fn shrink(&mut self, now_ms: u64) {
         let mut quota = limits::RECENT_MAX;
         while self.len > limits::EDITABLE_MAX / 2 {
@@ -65,7 +67,7 @@ fn is_expired(message: &RecentMessage, now_ms: u64) -> bool {
     message.time_ms < now_ms.saturating_sub(limits::EDIT_WINDOW.as_ms())
 }
 
-/// Drops expired messages and those beyond `quota`. Returns the number dropped.
+/// Drops expired messages, then the oldest messages until at most `quota` remain. Returns the number dropped.
 fn drop_oldest(messages: &mut VecDeque<(Lamport, RecentMessage)>, quota: usize, now_ms: u64) -> usize {
     let before = messages.len();
     while messages.len() > quota || messages.front().is_some_and(|(_, oldest)| is_expired(oldest, now_ms)) {

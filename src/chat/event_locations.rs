@@ -1,4 +1,5 @@
-//! The locations of the events that a command produces. The common case of zero or one needs no allocation.
+//! The locations of the events that a command produces. Most commands produce at most one event, which is stored
+//! without allocating.
 
 use std::ops::Deref;
 

@@ -1,4 +1,7 @@
-//! Token restrictions beyond the stored scope: the rooms that a token is pinned to, and the token that issued it.
+//! Additional token restrictions: the rooms that a token is pinned to, and the token that issued it.
+//!
+//! A token's scope lists rooms by name. Pinning replaces such a name with the room's id, so that the token follows the
+//! room when it is renamed and gets no access to another room that takes the name.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,7 +12,8 @@ use super::command::KeyId;
 use crate::model::TokenScope;
 use crate::types::RoomId;
 
-/// Marks a room id among the room names of a scope. No room name that a user can give starts with it.
+/// The prefix that marks an element of a token's scope as a room id instead of a room name. Users cannot choose a room
+/// name that starts with this character.
 const PIN_PREFIX: char = '/';
 
 /// Returns the room to which an element of [`TokenScope::rooms`] is pinned, or `None` if it is still a name.
@@ -20,14 +24,15 @@ pub(super) fn pinned_room(element: &str) -> Option<RoomId> {
 /// The restrictions of a token. Unrestricted login keys have none.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Grant {
-    /// The token that issued this one; revoking it revokes this one. `None` if a login key or a password did.
+    /// The token that issued this token. Revoking the issuer also revokes this token. `None` if this token was issued
+    /// with a login key or a password.
     pub issuer: Option<KeyId>,
     /// The effective scope: each room name is replaced by the room's id once the room exists.
     pub scope: TokenScope,
 }
 
 impl Grant {
-    /// Returns the room that each element of the scope is pinned to.
+    /// Returns, for each room in the scope, the id that it is pinned to, or `None` if it is not pinned yet.
     pub fn pins(&self) -> impl Iterator<Item = Option<RoomId>> {
         self.scope.rooms.iter().map(|room| pinned_room(room))
     }
@@ -40,7 +45,7 @@ impl Grant {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Grants {
     by_key: BTreeMap<KeyId, Grant>,
-    /// Tokens whose room does not exist yet, by the room's name.
+    /// (room name, token) for each room name in a token's scope that is not pinned to a room yet.
     unpinned: BTreeSet<(Arc<str>, KeyId)>,
 }
 
@@ -65,7 +70,7 @@ impl Grants {
         }
     }
 
-    /// Returns the tokens that are waiting for a room with this name.
+    /// Returns the tokens whose scope contains the room name `name` and that have not been pinned to a room for it yet.
     pub fn waiting_for(&self, name: &Arc<str>) -> Vec<KeyId> {
         let range = (name.clone(), KeyId([0; 16]))..=(name.clone(), KeyId([0xFF; 16]));
         self.unpinned.range(range).map(|(_, key)| *key).collect()

@@ -6,15 +6,15 @@ use crate::limits;
 use crate::model::{ErrorCode, Privacy, RoomRole};
 use crate::types::AccountId;
 
-/// The access settings of a room that is private, archived or has member roles. Other rooms have none.
+/// A room's access settings. Only rooms that are private, archived or have member roles store a `Group`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Group {
     pub privacy: Privacy,
     /// Whether the room is read-only.
     pub is_archived: bool,
     roles: BTreeMap<AccountId, RoomRole>,
-    /// Members who address this private room by its numbered name, because its plain name already meant another room to
-    /// them. See `Rooms::find`.
+    /// Members who must address this private room by its numbered name (`NAME~ID`), because its plain name already
+    /// referred to a different room for them. See `Rooms::find`.
     pub(super) numbered_for: BTreeSet<AccountId>,
 }
 

@@ -4,8 +4,8 @@
 //! before a command enters the log is in [`admission`]. This module depends on `model` and the utility modules, and
 //! knows nothing about consensus.
 //!
-//! Start with [`command`] (the inputs), then read [`state`] (the dispatch), [`authorization`] (authorization), and
-//! finally the tables that they operate on.
+//! Start with [`command`] (the inputs), then read [`state`] (the dispatch), [`authorization`] (the permission checks),
+//! and finally the tables that they operate on.
 
 pub mod accounts;
 pub mod admission;

@@ -1,7 +1,8 @@
 //! User name ownership.
 //!
-//! Any number of sessions of one key can hold a name, and other keys cannot use it until the last of them releases it.
-//! A registered name is shared by all keys of its account, under [`holder_of`](super::accounts::holder_of).
+//! Any number of sessions can hold a name, as long as they use the same key. Other keys cannot use the name until all
+//! of those sessions have released it. A registered name is shared by all keys of its account, and its holder is
+//! recorded as the pseudo key id from [`holder_of`](super::accounts::holder_of).
 
 use std::sync::Arc;
 
@@ -9,7 +10,8 @@ use super::command::KeyId;
 use crate::model::Name;
 use crate::util::ordered_table::OrderedTable;
 
-/// The display form of a name in a table keyed by the folded form. Stored only if the two differ, which is rare.
+/// The display form of a name, for tables that are keyed by the case-folded form. It is stored only if the two forms
+/// differ, which is rare.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct DisplayName(Option<Box<Arc<str>>>);
 
@@ -34,7 +36,7 @@ impl DisplayName {
 /// A name that is in use.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct HeldName {
-    /// The spelling used by the session that acquired the name last.
+    /// The spelling used by the session that most recently acquired the name.
     shown: DisplayName,
     /// The key that holds the name, or the pseudo key of an account.
     holder: KeyId,
@@ -42,7 +44,7 @@ struct HeldName {
     sessions: u32,
 }
 
-/// All names in use, keyed by folded form. There is at most one per session.
+/// All names in use, keyed by their case-folded form. Each session holds at most one name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Names {
     held: OrderedTable<Arc<str>, HeldName>,
@@ -62,7 +64,7 @@ impl Names {
         }
     }
 
-    /// Returns the name as its holders spell it, if it is in use.
+    /// Returns the name with its current display spelling, or `None` if it is not in use.
     #[must_use]
     pub fn named(&self, folded: &str) -> Option<Name> {
         let (folded, held) = self.held.get_key_value(folded)?;

@@ -1,4 +1,13 @@
-//! Tracks which private room a name refers to for each account, now and in the past.
+//! Tracks which private room a name refers to for each account, and which room it used to refer to.
+//!
+//! Private rooms may share a name, so each account has its own view of room names. These terms are used here and in
+//! `rooms`:
+//!
+//! - Plain name: the room's own name, such as `plans`.
+//! - Numbered name: the unique form `NAME~ID`, such as `plans~4711`, used when the plain name is taken.
+//! - Former name: a name that used to refer to a private room. It is blocked (requests that use it are rejected), so
+//!   that messages meant for that room do not end up in another one.
+//! - Contested name: a name that is blocked because it could refer to several rooms.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,30 +18,38 @@ use crate::limits;
 use crate::model::Privacy;
 use crate::types::{AccountId, RoomId};
 
-/// Added to the rank of a former name that the account has used, so that unwanted invitations cannot evict it.
+/// Set in the eviction rank of a former name that the account has actually used. Such names are evicted last, so a
+/// flood of unwanted invitations cannot push them out.
 const USED_RANK: u64 = 1 << 63;
 
-/// The placeholder in `former` for a name that several rooms have had, so that the account must choose one.
+/// Stored in `former` instead of a room id if a name could refer to several rooms. The name is rejected as ambiguous
+/// until the account chooses one of them.
 pub(super) const CONTESTED: RoomId = RoomId(0);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct PrivateNames {
-    /// (member, folded name, whether the member knows the room by its numbered name, room).
+    /// One entry per member of each private room: (member, case-folded room name, whether the member must use the
+    /// numbered name, room id).
     current: BTreeSet<(AccountId, Arc<str>, bool, RoomId)>,
-    /// Whether the history tables below are maintained, which is the case from feature level 6 on.
+    /// Whether the tables below are maintained. True from feature level 6 on.
     pub tracks_history: bool,
-    /// Names that another user's invitation or rename gave to the account, and that it has not used yet.
+    /// (account, room) pairs where another user invited the account to the room or renamed the room, and the account
+    /// has not used the room since. The room's name becomes ambiguous for the account if a second room has the same
+    /// name.
     pub unconfirmed: BTreeSet<(AccountId, RoomId)>,
-    /// Names that no longer refer to the private room that they last referred to.
+    /// Each account's former room names, mapped to the private room that the name last referred to, or to `CONTESTED`.
     pub former: SharedTable<(AccountId, Arc<str>), RoomId>,
-    /// Contested names of rooms of which the account is still a member. Other users can flood `former`, but not this.
+    /// Contested names for which the account is still a member of a room with that name. They are also recorded here
+    /// because other users can evict entries from `former` by flooding it.
     pub contested: BTreeSet<(AccountId, Arc<str>)>,
-    /// Names that public rooms had. Scripts may still send to them, so an invitation does not take them over.
+    /// The old names of public rooms that were renamed or deleted. Scripts may still send to these names, so an
+    /// invitation to a private room must not take them over.
     pub vacated: SharedTable<Arc<str>, ()>,
 }
 
 impl PrivateNames {
-    /// Returns the account's private rooms of that name, oldest first.
+    /// Returns the account's private rooms that are called `name`, oldest first. `numbered` selects whether to return
+    /// the rooms that it addresses by numbered name or by plain name.
     pub fn rooms(
         &self,
         account: AccountId,
@@ -43,14 +60,14 @@ impl PrivateNames {
         self.current.range(key(0)..=key(u64::MAX)).map(|(.., room)| *room)
     }
 
-    /// Indexes a room under the name by which a member knows it now.
+    /// Updates the entry in `current` for one member of a room.
     pub fn index(&mut self, account: AccountId, room: &Room) {
         let numbered = room.is_numbered_for(account);
         self.current.remove(&(account, room.name.folded.clone(), !numbered, room.id));
         self.current.insert((account, room.name.folded.clone(), numbered, room.id));
     }
 
-    /// Records that an account became a member, or that its room has a new name.
+    /// Records that `account` has become a member of `room`, or that the room has been renamed.
     pub fn add(&mut self, account: AccountId, room: &Room) {
         self.index(account, room);
         if self.tracks(room) {
@@ -61,7 +78,7 @@ impl PrivateNames {
         }
     }
 
-    /// Records that an account is about to lose a room, or the room its name.
+    /// Records that `account` is about to lose access to `room`, or that the room is about to be renamed.
     pub fn remove(&mut self, account: AccountId, room: &Room) {
         self.current.remove(&(account, room.name.folded.clone(), room.is_numbered_for(account), room.id));
         if self.rooms(account, &room.name.folded, true).next().is_none() {
@@ -73,7 +90,8 @@ impl PrivateNames {
         }
     }
 
-    /// Records that a name last meant `room` to an account.
+    /// Blocks `name` for `account`, recording that it last referred to `room`. `was_used` is whether the account has
+    /// used that room.
     pub fn retire(&mut self, account: AccountId, name: Arc<str>, room: RoomId, was_used: bool) {
         if room == CONTESTED && self.rooms(account, &name, true).next().is_some() {
             self.contested.insert((account, name.clone()));
@@ -83,13 +101,13 @@ impl PrivateNames {
         self.former.insert_evicting((account, name), entry, limits::FORMER_NAMES_MAX);
     }
 
-    /// Returns the room that a rejected name last meant to an account, or [`CONTESTED`].
+    /// If `name` is blocked for `account`, returns the room that it last referred to, or [`CONTESTED`].
     pub fn former_room(&self, account: AccountId, name: &Arc<str>) -> Option<RoomId> {
         let key = (account, name.clone());
         self.former.get(&key).copied().or_else(|| self.contested.contains(&key).then_some(CONTESTED))
     }
 
-    /// Makes a rejected name usable again.
+    /// Unblocks `name` for `account`.
     pub fn release(&mut self, account: AccountId, name: Arc<str>) {
         let key = (account, name);
         self.former.remove(&key);
@@ -103,7 +121,8 @@ impl PrivateNames {
         }
     }
 
-    /// Direct messages are addressed by their members, not by name.
+    /// Returns whether name history is kept for `room`. Direct messages are excluded, because they are identified by
+    /// their members rather than by name.
     pub fn tracks(&self, room: &Room) -> bool {
         self.tracks_history && room.privacy() == Privacy::Members
     }

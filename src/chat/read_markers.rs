@@ -13,9 +13,10 @@ pub struct ReadMarkers {
     markers: BTreeMap<(AccountId, RoomId), Seq>,
     /// The latest messages that mention each account, oldest first.
     mentioned_in: BTreeMap<AccountId, VecDeque<(RoomId, Seq)>>,
-    /// Read markers per account.
+    /// The number of read markers that each account has.
     counts: Counts<AccountId>,
-    /// Read markers and mentions by room, so that deleting a room does not scan the others.
+    /// The number of read markers and mentions per room and account, so that deleting a room does not require a full
+    /// scan.
     by_room: Counts<(RoomId, AccountId)>,
 }
 
@@ -69,7 +70,7 @@ impl ReadMarkers {
         self.markers.len()
     }
 
-    /// Returns whether an account has a read marker in the room, or may add one.
+    /// Returns whether an account already has a read marker in the room, or has enough quota left to add one.
     pub(crate) fn has_share(&self, account: AccountId, room: RoomId) -> bool {
         self.of(account, room).is_some() || has_share(self.counts.get(account), self.count(), limits::READ_MARKERS_MAX)
     }
@@ -121,8 +122,8 @@ impl ReadMarkers {
     }
 }
 
-/// Returns the names that a text mentions, as in `@ann`. Only ASCII letters are case-folded, so that all servers find
-/// the same names whatever their Unicode tables.
+/// Returns the names mentioned in `text`, as in `@ann`. Only ASCII letters are case-folded, so that all servers find
+/// the same names even if they were built with different Unicode versions.
 pub fn mentioned_names(text: &str) -> impl Iterator<Item = String> {
     let is_delimiter = |c: char| c.is_whitespace() || ",;:!?()[]{}<>\"'".contains(c);
     let name = move |rest: &str| {

@@ -1,5 +1,5 @@
-//! The authors of recent messages. Only its author may change a message, and `apply` cannot read the log to find out
-//! who that is.
+//! The authors of recent messages. Editing or deleting a message requires an authorship check, and `apply` cannot read
+//! the log to look up the author.
 
 use std::collections::VecDeque;
 

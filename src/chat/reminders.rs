@@ -1,4 +1,5 @@
-//! Reminders, which repeat a message in its room until a user takes or settles it.
+//! Reminders. A reminder periodically reposts a message in its room until a user takes responsibility for the message
+//! or marks it as resolved.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,8 @@ pub struct Reminder {
     /// The start of the message.
     pub text: String,
     pub every_ms: u64,
-    /// The latest messages that this reminder has posted. Users may take one of these instead of the original.
+    /// The numbers of the latest messages that this reminder has posted. Taking one of these messages stops the
+    /// reminder, just like taking the original.
     pub repeats: Vec<Seq>,
 }
 
@@ -35,15 +37,15 @@ impl Reminder {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Creator {
     pub owner: Owner,
-    /// The token that set the reminder. `None` for a login key, because logging out cancels no reminder.
+    /// The token that was used to set the reminder. `None` for a login key, because reminders continue after a logout.
     pub token: Option<KeyId>,
 }
 
-/// All reminders, ordered by the log age in milliseconds at which they are due.
+/// All reminders, ordered by due time. Due times are in milliseconds on the log's monotonic clock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Reminders {
     due: BTreeMap<(u64, RoomId, Seq), Reminder>,
-    /// Keyed by message. Maintained from feature level 6 on.
+    /// The creator of each reminder, keyed by the original message. Maintained from feature level 6 on.
     pub(super) creators: BTreeMap<(RoomId, Seq), Creator>,
 }
 
@@ -53,18 +55,19 @@ impl Reminders {
         self.due.first_key_value().map(|(&(at_ms, room, seq), reminder)| (at_ms, room, seq, reminder))
     }
 
-    /// Returns the reminders that are due at log age `age_ms`.
+    /// Returns the reminders that are due at `age_ms`, a timestamp on the log's monotonic clock.
     pub fn due(&self, age_ms: u64) -> impl Iterator<Item = (RoomId, Seq, &Reminder)> {
         let due = self.due.iter().take_while(move |((at_ms, ..), _)| *at_ms <= age_ms);
         due.map(|(&(_, room, seq), reminder)| (room, seq, reminder))
     }
 
-    /// Schedules a reminder one interval after `age_ms`. If the message already has one, only its interval is replaced.
+    /// Schedules a reminder for one interval after `age_ms`. If the message already has a reminder, that reminder keeps
+    /// its user and text and is rescheduled with the new interval.
     ///
     /// # Errors
     /// [`ErrorCode::RemindersFull`] if the table is full.
     pub(super) fn add(&mut self, age_ms: u64, (room, seq): (RoomId, Seq), reminder: Reminder) -> Result<(), ErrorCode> {
-        // A repetition refers to the original message, and earlier repetitions must keep doing so.
+        // If `seq` already has a reminder or was posted by one, keep the original message and the list of repeats.
         let (seq, reminder) = match self.cancel(room, seq) {
             Some((original, earlier)) => (original, Reminder { every_ms: reminder.every_ms, ..earlier }),
             None => (seq, reminder),
@@ -76,7 +79,7 @@ impl Reminders {
         Ok(())
     }
 
-    /// Sets a reminder within its creator's share. It takes over an existing reminder of the same message.
+    /// Sets a reminder, subject to its creator's quota. If the message already has a reminder, `creator` takes it over.
     pub(super) fn set(
         &mut self,
         age_ms: u64,
@@ -84,7 +87,7 @@ impl Reminders {
         mut reminder: Reminder,
         creator: Creator,
     ) -> Result<(), ErrorCode> {
-        // A takeover counts too: it frees the previous creator's share.
+        // Taking over a reminder is subject to the quota too, because it frees quota for the previous creator.
         let others = || self.creators.iter().filter(|(message, _)| **message != (room, seq));
         let own = others().filter(|(_, other)| other.owner == creator.owner).count();
         if !has_share(own, others().count(), limits::REMINDERS_MAX) {
@@ -109,8 +112,8 @@ impl Reminders {
         self.due.len()
     }
 
-    /// Updates a reminder to quote the start of a new text. A reminder posts under its creator's name, so text written
-    /// by another user is attributed to that user.
+    /// Updates a message's reminder to quote the start of `text`. A reminder is posted under its creator's name, so if
+    /// a different user wrote the text, it is prefixed with that user's name.
     pub(super) fn set_text(&mut self, message: (RoomId, Seq), (user, owner): (&str, Owner), text: &str) {
         if let Some(creator) = self.creators.get(&message)
             && let Some((_, reminder)) = self.due.iter_mut().find(|((_, room, seq), _)| (*room, *seq) == message)
@@ -132,7 +135,8 @@ impl Reminders {
         self.due.remove(&key)
     }
 
-    /// Cancels the reminder that a message has or repeats. Returns it with the number of the original message.
+    /// Cancels the reminder that is set on message `seq`, or that posted message `seq`. Returns the number of the
+    /// original message and the reminder.
     pub(super) fn cancel(&mut self, room: RoomId, seq: Seq) -> Option<(Seq, Reminder)> {
         let (at_ms, _, original, _) = self.all().find(|(_, other_room, original, candidate)| {
             *other_room == room && (*original == seq || candidate.repeats.contains(&seq))

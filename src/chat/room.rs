@@ -25,7 +25,8 @@ pub struct Room {
     pub group: Option<Box<Group>>,
     /// The network from which the room was created.
     pub(super) creator_origin: Origin,
-    /// The users present, keyed by folded name. A user appears once, however many of their sessions have joined.
+    /// The users present, keyed by case-folded name. Each user appears once, even if several of their sessions have
+    /// joined.
     members: OrderedTable<Arc<str>, Member>,
 }
 
@@ -65,7 +66,7 @@ impl Room {
         roles.filter(|(_, role)| *role > RoomRole::Banned).map(|(account_id, _)| account_id)
     }
 
-    /// Returns a name that is unique to this room, such as `plans~4711`.
+    /// Returns the room's numbered name: the unique form `NAME~ID`, such as `plans~4711`.
     pub(super) fn numbered_name(&self) -> String {
         let (name, number) = (&self.name.folded, format!("~{}", self.id));
         name[..name.floor_char_boundary(limits::ROOM_NAME_BYTES_MAX - number.len())].to_string() + &number

@@ -1,4 +1,4 @@
-//! The table of rooms, and the resolution of room names.
+//! The table of rooms, and the resolution of room names. See `private_names` for the terms used here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -22,9 +22,9 @@ pub struct Rooms {
     by_member: BTreeSet<(AccountId, RoomId)>,
     /// The number of rooms created from each remote network.
     count_by_origin: BTreeMap<Origin, u32>,
-    /// Maintained from feature level 6.
+    /// The user whose quota each room counts against. Maintained from feature level 6 on.
     pub(super) owners: Ledger<RoomId>,
-    /// The log index at which each renamed room got its name. Maintained from feature level 6.
+    /// For each renamed room, the log index of its latest rename. Maintained from feature level 6 on.
     pub(super) renamed: BTreeMap<RoomId, LogIndex>,
     pub(super) private: PrivateNames,
 }
@@ -154,15 +154,16 @@ impl Rooms {
 
     /// Returns the room that a folded name refers to for an account, or for a guest if `account_id` is `None`.
     ///
-    /// A private room may share its name with other rooms, because rejecting the name would reveal the room. For each
-    /// account the name stays with the room that had it first, and the other rooms go by their numbered names.
-    /// Otherwise an invitation to another user's `ops` would divert everything that the account sends to `ops`.
+    /// A private room may share its name with other rooms, because rejecting a duplicate name would reveal that the
+    /// private room exists. For each account, the name keeps referring to the first room that had it, and later rooms
+    /// must be addressed as `NAME~ID`. Otherwise, another user could create a private room called `ops`, invite the
+    /// account, and receive everything that it sends to `ops`.
     #[must_use]
     pub fn find(&self, account_id: Option<AccountId>, folded: &str) -> Option<&Room> {
         self.resolve(account_id, folded).ok().flatten()
     }
 
-    /// Like [`Rooms::find`], but distinguishes a free name (`Ok(None)`) from one that must not be used (`Err`).
+    /// Like [`Rooms::find`], but distinguishes an unused name (`Ok(None)`) from a blocked or ambiguous name (`Err`).
     pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, ErrorCode> {
         let Some(account) = account else { return Ok(self.named(folded)) };
         let name = Arc::from(folded);
@@ -171,7 +172,8 @@ impl Rooms {
         }
         match self.holder(account, &name) {
             Some(room) if room.name.folded == name && self.is_ambiguous(account, room) => Err(ErrorCode::AmbiguousRoom),
-            // Creating a public room would publish what may be meant for the private one.
+            // The account is in a private room with this name. If the name were reported as unused, the caller could
+            // create a public room and publish messages that were meant for the private room.
             None if self.private.tracks_history && self.private.rooms(account, &name, true).next().is_some() => {
                 Err(ErrorCode::AmbiguousRoom)
             }
@@ -179,7 +181,8 @@ impl Rooms {
         }
     }
 
-    /// Like [`Rooms::resolve`], for a caller that creates nothing: a former name that no room has is simply not found.
+    /// Like [`Rooms::resolve`], but for callers that never create a room. A blocked name that no existing room has is
+    /// reported as not found rather than as an error.
     pub(crate) fn lookup(&self, principal: Principal<'_>, folded: &str) -> Result<Option<&Room>, ErrorCode> {
         if let Some(room) = self.pinned(principal, folded) {
             return Ok(Some(room));
@@ -191,18 +194,20 @@ impl Rooms {
         }
     }
 
-    /// Returns the public room with this name if the principal is a token for that room alone. Such a token keeps
-    /// working when an invitation makes the name ambiguous for its account.
+    /// Returns the public room with this name if the principal is a token that is limited to exactly that room. Such a
+    /// token keeps working even if an invitation makes the name ambiguous for its account.
     pub(super) fn pinned(&self, principal: Principal<'_>, folded: &str) -> Option<&Room> {
         let Principal::Account(_, token_scope) = principal else { return None };
         let [only] = &token_scope.rooms[..] else { return None };
         self.named(folded).filter(|room| pinned_room(only) == Some(room.id))
     }
 
-    /// Returns the existing room that has a name for an account, whether or not the name is safe to use.
+    /// Returns the room that `name` currently refers to for `account`, without checking whether the name is blocked or
+    /// ambiguous.
     pub(super) fn holder(&self, account: AccountId, name: &Arc<str>) -> Option<&Room> {
         let own = self.private.rooms(account, name, false).next_back().and_then(|id| self.get(id));
-        // A name in use stays with its room even if it happens to be the numbered name of another.
+        // A room can literally be called `v~12`, which may also be the numbered name of a different room. If the
+        // account already uses the room with the literal name, that room takes precedence.
         if self.private.tracks_history && own.is_some_and(|own| !self.private.unconfirmed.contains(&(account, own.id)))
         {
             return own;
@@ -214,7 +219,7 @@ impl Rooms {
             .or_else(|| self.named(name))
     }
 
-    /// Returns the private rooms that an account may mean, or last meant, by a name.
+    /// Returns the private rooms that the name `folded` may refer to for `account`, or last referred to.
     pub(super) fn private_meanings(&self, account: AccountId, folded: &str) -> impl Iterator<Item = RoomId> {
         let name = Arc::from(folded);
         let current = match self.holder(account, &name) {
@@ -229,7 +234,8 @@ impl Rooms {
             || account.is_some_and(|account| self.by_member.contains(&(account, room.id)))
     }
 
-    /// Returns whether a room has its name only because another user invited the account before a second room did.
+    /// Returns whether the name of `room` is ambiguous for `account`. This is the case if the account has not used the
+    /// room yet and can also see another room with the same name.
     fn is_ambiguous(&self, account: AccountId, room: &Room) -> bool {
         let name = &room.name.folded;
         self.private.unconfirmed.contains(&(account, room.id))
@@ -237,7 +243,8 @@ impl Rooms {
             && (self.named(name).is_some() || self.private.rooms(account, name, true).next().is_some())
     }
 
-    /// Prevents an ambiguous name from falling to the other room when `member`, or every member, loses the room `id`.
+    /// Keeps an ambiguous name blocked when room `id` is about to be renamed, deleted or left. Otherwise the name would
+    /// silently resolve to the remaining room. Applies to `member`, or to all members if that is `None`.
     fn keep_contested(&mut self, id: RoomId, member: Option<AccountId>) {
         let Some(room) = self.get(id) else { return };
         let name = Arc::clone(&room.name.folded);
@@ -252,8 +259,9 @@ impl Rooms {
         }
     }
 
-    /// Blocks the name of a private room that a member knows by its numbered name although no other room has the name.
-    /// Otherwise the next public room of that name would take it.
+    /// Blocks the plain name of private room `id` for members who address the room as `NAME~ID` although no other room
+    /// has that name. Otherwise the name would resolve to the next public room that is created with it. Applies to
+    /// `member`, or to all members if that is `None`.
     pub(super) fn contest_vacant_name(&mut self, id: RoomId, member: Option<AccountId>) {
         let Some(room) = self.get(id).filter(|room| self.private.tracks(room)) else { return };
         let name = Arc::clone(&room.name.folded);
@@ -268,7 +276,8 @@ impl Rooms {
         }
     }
 
-    /// Records that the account itself has used a room: later rooms of the same name do not make the name ambiguous.
+    /// Records that `account` has used room `id`, so that later rooms with the same name do not make the name
+    /// ambiguous. Does nothing if the name is already ambiguous.
     pub(super) fn confirm(&mut self, account: AccountId, id: RoomId) {
         if self.private.unconfirmed.contains(&(account, id))
             && self.get(id).is_some_and(|room| !self.is_ambiguous(account, room))
@@ -277,7 +286,8 @@ impl Rooms {
         }
     }
 
-    /// Makes a room the one that its name means to an account that asked for this explicitly.
+    /// Makes the plain name of room `id` refer to that room for `account`. Called when the account explicitly chooses
+    /// the name, by creating or renaming a room.
     pub(super) fn claim_name(&mut self, account: AccountId, id: RoomId) {
         let Some(room) = self.get(id).filter(|_| self.private.tracks_history) else { return };
         let name = Arc::clone(&room.name.folded);
@@ -286,7 +296,7 @@ impl Rooms {
         self.set_numbered(account, id, false);
     }
 
-    /// Sets whether a member knows a private room by its numbered name. Returns false if it is not a member.
+    /// Sets whether `account` must address a private room as `NAME~ID`. Returns false if the account is not a member.
     pub(super) fn set_numbered(&mut self, account: AccountId, id: RoomId, is_numbered: bool) -> bool {
         let room = self.rooms.get_mut(&id).filter(|_| self.by_member.contains(&(account, id)));
         let Some(room) = room else { return false };
@@ -297,7 +307,8 @@ impl Rooms {
         true
     }
 
-    /// Returns the existing room that can take over a former name: the public one, else the only private one.
+    /// Returns the existing room that a blocked name should refer to once it is unblocked: the public room with that
+    /// name, or else the account's only private room with that name. Fails if the choice is ambiguous.
     pub(super) fn successor(&self, account: AccountId, name: &Arc<str>) -> Result<Option<RoomId>, ErrorCode> {
         if self.private.rooms(account, name, false).next().is_some() {
             return Err(ErrorCode::AmbiguousRoom);
@@ -318,7 +329,8 @@ impl Rooms {
         if is_first { Arc::clone(&room.name.shown) } else { room.numbered_name().into() }
     }
 
-    /// Returns whether a name means, or last meant, a room other than `id` to an account.
+    /// Returns whether `name` is unavailable as the account's name for room `id`, because it refers or used to refer to
+    /// a different room.
     #[must_use]
     pub fn is_taken_for(&self, account_id: AccountId, name: &Name, id: RoomId) -> bool {
         let former = self.private.former_room(account_id, &name.folded);

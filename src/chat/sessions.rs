@@ -15,7 +15,7 @@ use crate::util::small_list::{SmallList, SmallQueue};
 pub struct Session {
     /// The index of the entry that opened the session.
     pub id: SessionId,
-    /// The user name that it holds, or last held if `named` is false.
+    /// The session's user name. If `named` is false, this is the name that the session held last.
     pub name: Name,
     /// The client key that holds the name.
     pub key: KeyId,
@@ -23,20 +23,21 @@ pub struct Session {
     pub secret: SecretHash,
     /// The sequence number of the last applied operation.
     pub last: ClientSeq,
-    /// Whether it holds its name. False after a release, until the session is active again and the name is still free.
+    /// Whether the session holds its name. An idle session's name is released, and is reacquired if the session becomes
+    /// active again while the name is still free.
     pub named: bool,
-    /// The network from which it was opened.
+    /// The network from which the session was opened.
     pub(super) origin: Origin,
-    /// The log age of its last activity, in milliseconds.
+    /// When the session was last active, in milliseconds on the log's monotonic clock.
     pub(super) last_active_ms: u64,
-    /// The outcomes of its latest operations, oldest first. The newest has sequence number `last`.
+    /// The outcomes of the session's latest operations, oldest first. The newest has sequence number `last`.
     pub(super) outcomes: SmallQueue<Outcome>,
-    /// The rooms that it has joined, in ascending order.
+    /// The rooms that the session has joined, in ascending order.
     pub(super) rooms: SmallList<RoomId>,
 }
 
 impl Session {
-    /// Returns the log age of the session's last activity, in milliseconds.
+    /// Returns when the session was last active, in milliseconds on the log's monotonic clock.
     #[must_use]
     pub fn last_active_ms(&self) -> u64 {
         self.last_active_ms
@@ -87,7 +88,7 @@ impl Session {
         self.outcomes.len()
     }
 
-    /// Discards the outcomes below `seq`, which the client has acknowledged.
+    /// Discards the outcomes with sequence numbers below `seq`. The client has acknowledged them.
     pub fn discard_outcomes_below(&mut self, seq: ClientSeq) {
         let first = (self.last.0 + 1).saturating_sub(self.outcomes.len() as u64);
         let known = seq.0.saturating_sub(first).min(self.outcomes.len() as u64);
@@ -114,9 +115,9 @@ pub struct Sessions {
     named: OrderedTable<(u64, SessionId), ()>,
     /// Sessions whose name was released, by last activity.
     nameless: OrderedTable<(u64, SessionId), ()>,
-    /// The number of sessions opened from each remote network. Never 0.
+    /// The number of sessions opened from each remote network. Networks without sessions have no entry.
     by_origin: BTreeMap<Origin, u32>,
-    /// Maintained from feature level 6.
+    /// The user whose quota each session counts against. Maintained from feature level 6 on.
     pub(super) owners: Ledger<SessionId>,
 }
 
@@ -127,8 +128,8 @@ impl Sessions {
         self.sessions.get(&id)
     }
 
-    /// Looks up a session by id, for modification. Only [`Sessions::set_activity`] may change its last activity and
-    /// `named`.
+    /// Looks up a session by id, for modification. Use [`Sessions::set_activity`] to change `last_active_ms` or
+    /// `named`, so that the indexes stay in sync.
     pub fn get_mut(&mut self, id: SessionId) -> Option<&mut Session> {
         self.sessions.get_mut(&id)
     }
@@ -223,7 +224,7 @@ impl Sessions {
         self.idle_index(named).insert((last_active_ms, id), ());
     }
 
-    /// Frees the spare outcome capacity of a session that is connected but idle.
+    /// Frees unused memory in a session's outcome queue. Called for sessions that are connected but idle.
     pub fn shrink(&mut self, id: SessionId) {
         if let Some(session) = self.sessions.get_mut(&id) {
             session.outcomes.shrink_to_fit();

@@ -1,5 +1,5 @@
-//! Per-user accounting for the bounded tables of the replicated state, so that one user cannot fill a table for
-//! everyone.
+//! Per-user quotas (shares) for the bounded tables of the replicated state, so that one user cannot fill a table and
+//! lock out everyone else.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeBounds;
@@ -9,25 +9,26 @@ use serde::{Deserialize, Serialize};
 use crate::limits;
 use crate::types::{AccountId, Origin};
 
-/// The user to whom a table entry is charged.
+/// The user whose quota a table entry counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Owner {
-    /// The entry predates feature level 6.
+    /// The entry was added before feature level 6, when owners were not recorded.
     Unknown,
     Account(AccountId),
-    /// All guests of a network, or one cluster token.
+    /// All guests from one network, or all clients that use the same cluster token.
     Network(Origin),
-    /// A guest on a server's own machine, by a prefix of its key id.
+    /// A guest that connects from the server's own machine, identified by a prefix of its key id.
     Local([u8; 8]),
 }
 
-/// Returns whether a user who holds `own` of a table's `total` entries may add another.
+/// Returns whether a user who holds `own` of a table's `total` entries may add another. The last part of the table's
+/// capacity is reserved for users who hold few entries.
 pub(crate) fn has_share(own: usize, total: usize, capacity: usize) -> bool {
     let unreserved = capacity - capacity / limits::RESERVE_DIVISOR;
     total < unreserved || (total < capacity && own < capacity / limits::SHARE_DIVISOR)
 }
 
-/// The limits of a table whose entries are also counted by the network that they came from.
+/// The limits of a table that has both per-user and per-network quotas.
 pub(super) struct Quota {
     capacity: usize,
     per_remote_user: u32,
@@ -38,8 +39,9 @@ impl Quota {
     pub const SESSIONS: Quota =
         Quota { capacity: limits::SESSIONS_MAX, per_remote_user: limits::SESSIONS_PER_ORIGIN_MAX };
 
-    /// Returns whether a user at `origin` may add an entry, given how many the user, the network and all users hold.
-    /// `own` is `None` below feature level 6, where a whole network counts as one user.
+    /// Returns whether a user connecting from `origin` may add an entry. `own`, `of_network` and `total` are the
+    /// numbers of entries held by the user, the user's network and all users. `own` is `None` below feature level 6,
+    /// where a whole network counts as one user.
     pub fn allows(&self, origin: Origin, own: Option<usize>, of_network: u32, total: usize) -> bool {
         let Some(own) = own else { return of_network < self.per_remote_user };
         has_share(own, total, self.capacity)
@@ -83,7 +85,7 @@ impl<K: Ord + Copy> Counts<K> {
     }
 }
 
-/// The owners of entries that are stored in another table.
+/// Records which user's quota each entry of another table counts against.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Ledger<K> {
     owners: BTreeMap<K, Owner>,
@@ -115,12 +117,12 @@ impl<K: Ord + Copy> Ledger<K> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Entry<V> {
     pub owner: Owner,
-    /// Entries with a lower rank expire and are evicted first. Usually a log index.
+    /// The eviction order: entries with a lower rank expire and are evicted first. Usually a log index.
     pub rank: u64,
     pub value: V,
 }
 
-/// A map that can expire its oldest entries, or evict those of the user who holds the most.
+/// A map shared by many users. It can expire its oldest entries, or evict entries from the user who has the most.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct SharedTable<K, V> {
     entries: BTreeMap<K, Entry<V>>,
@@ -180,7 +182,7 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
         self.entries.insert(key, entry);
     }
 
-    /// Inserts an entry and stays within `capacity`.
+    /// Inserts an entry, then evicts one if the table exceeds `capacity`.
     pub fn insert_evicting(&mut self, key: K, entry: Entry<V>, capacity: usize) {
         self.insert(key, entry);
         if let Some(victim) = self.victim(capacity) {
@@ -196,7 +198,8 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
         Some(value)
     }
 
-    /// Returns the entry to evict if the table exceeds `capacity`: the oldest of the owner who holds the most.
+    /// If the table exceeds `capacity`, returns the key to evict: the lowest-ranked entry of the user who has the most
+    /// entries.
     pub fn victim(&self, capacity: usize) -> Option<K> {
         let (_, owner) = self.by_count.last().filter(|_| self.len() > capacity)?;
         self.by_owner.range((*owner, 0, K::default())..).next().map(|(.., key)| key.clone())

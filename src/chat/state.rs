@@ -1,13 +1,14 @@
 //! The replicated state, which changes only through [`State::apply`].
 //!
-//! Applying is deterministic, depends only on the log, and is total: every command produces an outcome. A rejection is
-//! an outcome too, and consumes the operation's sequence number like any other.
+//! Applying a command is deterministic, depends only on the log, and never fails: every command produces an outcome. A
+//! rejection is also an outcome, and it consumes the operation's sequence number just as a success does.
 //!
 //! # Names
 //!
-//! A session holds its name until it closes, renames itself, or is idle for so long that the name is released, which
-//! also removes it from its rooms. When it becomes active again, it reacquires the name if that is still free.
-//! Otherwise its operations are rejected with `NameTaken`, except for renaming and closing the session.
+//! A session holds its name until it is closed or renamed, or until it has been idle for so long that the name is
+//! released. Releasing the name also removes the session from its rooms. When the session becomes active again, it
+//! reacquires the name if the name is still free. Otherwise all of its operations except rename and close are rejected
+//! with `NameTaken`.
 
 mod accounts;
 mod amendments;
@@ -41,7 +42,7 @@ use crate::limits;
 use crate::model::{AuthMode, Name, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
 
-// Public because this is a released path.
+// Re-exported because earlier releases of the library exposed this path.
 #[doc(hidden)]
 pub use super::applied::Applied;
 released_paths!(chat::state);
@@ -64,7 +65,7 @@ pub struct State {
     pub(super) rooms: Rooms,
     /// Deleted messages.
     pub(super) deleted: Deletions,
-    /// The position of each edited message's latest edit.
+    /// For each edited message, the position of its latest edit.
     pub(super) edited: SharedTable<(RoomId, Seq), Position>,
     pub(super) recent: RecentMessages,
     pub(super) editable: Editable,
@@ -120,7 +121,8 @@ impl State {
     /// Applies the next entry, which consists of a single command.
     ///
     /// # Panics
-    /// If `index` does not directly follow [`State::applied`], which means that the caller lost its place in the log.
+    /// If `index` does not directly follow [`State::applied`], which means that the caller skipped or repeated an
+    /// entry.
     pub fn apply(&mut self, index: LogIndex, stamp: &Stamp, command: &Command<'_>) -> Applied {
         self.begin(index);
         self.command(stamp, command)
@@ -129,7 +131,7 @@ impl State {
     /// Starts applying the next entry. Call [`State::command`] for each of its commands.
     ///
     /// # Panics
-    /// In the same case as [`State::apply`].
+    /// If `index` does not directly follow [`State::applied`].
     pub fn begin(&mut self, index: LogIndex) {
         assert_eq!(index, self.applied.next(), "log entries must be applied in order");
         self.applied = index;
@@ -139,7 +141,8 @@ impl State {
     /// Applies the next command of the current entry.
     pub fn command(&mut self, stamp: &Stamp, command: &Command<'_>) -> Applied {
         let index = self.applied;
-        // The leader's timestamps never decrease. Taking the maximum keeps expiry ordered even if one did.
+        // The leader's timestamps should never decrease. Take the maximum anyway, because expiry relies on a monotonic
+        // clock.
         self.clock.lamport = self.clock.lamport.max(stamp.lamport);
         self.clock.time_ms = self.clock.time_ms.max(stamp.time_ms);
         self.clock.age_ms = self.clock.age_ms.max(stamp.age_ms);
@@ -159,7 +162,7 @@ impl State {
     /// Skips an entry that has no commands, advancing the applied index and the digest.
     ///
     /// # Panics
-    /// In the same case as [`State::apply`].
+    /// If `index` does not directly follow [`State::applied`].
     pub fn skip(&mut self, index: LogIndex) {
         self.begin(index);
         self.digest.skip(index);
@@ -185,7 +188,7 @@ impl State {
         self.digest.value()
     }
 
-    /// Returns the highest applied value of each timestamp.
+    /// Returns the highest Lamport time, wall-clock time and log age among the applied commands.
     #[must_use]
     pub fn clock(&self) -> Stamp {
         self.clock
@@ -220,7 +223,8 @@ impl State {
         ])
     }
 
-    /// Returns the same for the tables that evict old entries, for which being full is normal.
+    /// Returns the name, size and capacity of every table that evicts old entries. It is normal for these tables to be
+    /// full.
     pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 8] {
         [
             ("editable_messages", self.editable.len(), limits::EDITABLE_MAX),
@@ -284,10 +288,12 @@ impl State {
         self.rooms.name_for(person, room)
     }
 
-    /// Returns an account's private rooms, then the public rooms in which it has a read marker, each newest first.
+    /// Returns an account's private rooms, followed by the public rooms in which it has a read marker. Each group is
+    /// ordered newest first.
     pub fn rooms_of(&self, person: AccountId) -> impl Iterator<Item = &Room> {
         let read = self.read_markers.rooms(person).rev().filter_map(|room| self.rooms.get(room));
-        // A flood of invitations must not push the account's own rooms off the list.
+        // List only a limited number of unopened invitations first and move the rest to the end, so that a flood of
+        // invitations cannot push the account's own rooms off the first page.
         let private = move |are_surplus: bool| {
             let mut unopened = 0;
             self.rooms.private_rooms_of(person).rev().filter(move |room| {
@@ -359,8 +365,9 @@ impl State {
 
     // --- Commands for the leader to propose ---
 
-    /// Returns up to `max` commands for the expiries and reminders that are due at log age `age_ms`. The result stays
-    /// the same until they are applied, so the leader waits for that before calling this again.
+    /// Returns up to `max` commands for the expiries and reminders that are due at `age_ms`, a timestamp on the log's
+    /// monotonic clock. The same commands are returned until they have been applied, so the leader waits for them to be
+    /// applied before calling this again.
     #[must_use]
     pub fn due(&self, age_ms: u64, max: usize) -> Vec<Command<'static>> {
         let release_ms = self.settings.name_release_ms;
@@ -392,8 +399,8 @@ impl State {
             .collect()
     }
 
-    /// Returns the log age in milliseconds at which [`State::due`] next has a command, or `None` if nothing is
-    /// scheduled.
+    /// Returns the earliest time at which [`State::due`] will return a command, in milliseconds on the log's monotonic
+    /// clock. Returns `None` if nothing is scheduled.
     #[must_use]
     pub fn next_due(&self) -> Option<u64> {
         let release = self.sessions.named_by_idle_time().next();
@@ -409,7 +416,8 @@ impl State {
         .min()
     }
 
-    /// Returns when to remove idempotency keys: somewhat after the oldest expires, so that one command removes many.
+    /// Returns when to remove expired idempotency keys. This is a little after the oldest key expires, so that a single
+    /// command can remove many keys.
     fn key_expiry_due(&self) -> Option<u64> {
         let expiry_ms = self.settings.session_expiry_ms;
         let slack_ms = limits::EXPIRE_KEYS_INTERVAL.as_ms();

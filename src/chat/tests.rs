@@ -28,7 +28,8 @@ fn key(n: u8) -> KeyId {
     KeyId([n; 16])
 }
 
-/// A test harness that applies each command as the next log entry, one millisecond of log age after the previous one.
+/// A test harness that applies each command as the next log entry. The log's clock advances by one millisecond per
+/// entry.
 struct TestLog {
     state: State,
     age_ms: u64,
@@ -69,8 +70,8 @@ impl TestLog {
         self.try_open(user, n, n).expect("name should be free")
     }
 
-    /// Applies the session's next command, which `build` builds from its header and name. Returns the outcome and
-    /// events.
+    /// Applies the session's next command, which `build` creates from the operation header and the user name. Returns
+    /// the outcome and the events.
     fn next(
         &mut self,
         id: SessionId,
@@ -124,7 +125,8 @@ impl TestLog {
     /// Applies due commands, as a leader would, until none are left.
     fn apply_due(&mut self) -> Vec<Applied> {
         let mut all = Vec::new();
-        // Far more rounds than any test needs, so that a command that stays due fails the test instead of hanging it.
+        // Bound the loop, far above what any test needs, so that a command that stays due fails the test instead of
+        // hanging it.
         for _ in 0..10_000 {
             let due = self.state.due(self.age_ms, 3);
             if due.is_empty() {
@@ -186,7 +188,8 @@ fn retry_returns_the_first_outcome_and_posts_nothing() {
 
 #[test]
 fn sequence_gap_is_not_skipped() {
-    // If operations up to 10 are lost with a leader and 11 reaches the next one, accepting it would acknowledge them.
+    // Suppose operations up to 10 are lost when the leader fails, and operation 11 reaches the new leader. Accepting it
+    // would implicitly acknowledge the lost operations.
     let mut log = TestLog::new();
     let ann = log.open("ann", 1);
     log.apply(&post(ann, 1, "ann"));
@@ -222,7 +225,8 @@ fn acknowledged_outcomes_are_forgotten_and_the_window_is_bounded() {
     log.apply(&Command::Server(ServerCommand::Skip { head, code: ErrorCode::BadText }));
     assert_eq!(status_of(&log.apply(&post(ann, 7, "ann"))), OperationStatus::Forgotten);
     assert!(matches!(status_of(&log.apply(&post(ann, 8, "ann"))), OperationStatus::Outcome(Outcome::Posted { .. })));
-    // An acknowledgment beyond the last operation discards all stored outcomes, but not later ones.
+    // Acknowledging a sequence number beyond the last operation discards all stored outcomes, but does not affect
+    // future ones.
     head.seq = ClientSeq(12);
     head.unacknowledged = ClientSeq(u64::MAX);
     log.apply(&Command::Server(ServerCommand::Skip { head, code: ErrorCode::BadText }));
@@ -259,7 +263,7 @@ fn an_idempotency_key_posts_once_across_sessions_of_its_key() {
     assert_eq!(events.len(), 1);
     assert_eq!(log.state.messages(), 2);
 
-    // Once the key has expired, it posts a new message.
+    // After the idempotency key has expired, reusing it posts a new message.
     log.age_ms += limits::SESSION_EXPIRY_DEFAULT.as_ms() + limits::EXPIRE_KEYS_INTERVAL.as_ms();
     log.touch(one);
     log.apply_due();

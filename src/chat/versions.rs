@@ -1,8 +1,10 @@
-//! Tracks which messages replace each other, by author id.
+//! Tracks which messages replace each other and who wrote them.
 //!
-//! Clients treat a message as a replacement if it has the same user name as an earlier message, and its key is that
-//! message's key or id. Names can pass to other users, so the server chooses the key that is stored: one that matches
-//! only messages by the same author. This also protects released clients, and reading history needs no lookup.
+//! Clients treat a message as replacing an earlier one if both have the same user name and the new message's
+//! replacement key equals the earlier message's key or id. However, a user name can pass to another user, who must not
+//! be able to replace the previous holder's messages. The server therefore rewrites the key where necessary, so that it
+//! matches only messages by the same author. This also protects clients from earlier releases, and needs no extra
+//! lookup when history is read.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,7 +18,8 @@ use crate::limits;
 use crate::model::Name;
 use crate::types::{Lamport, LogIndex, RoomId, Seq};
 
-/// A hash of a user name and a replacement key or message id. Messages of a room that share one replace each other.
+/// A hash of a user name and either a replacement key or a message id. Messages in the same room with the same slot
+/// replace each other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct Slot([u8; 16]);
 
@@ -27,24 +30,25 @@ impl Slot {
     }
 }
 
-/// A message that has a replacement key, or that was replaced by its id.
+/// A message that has a replacement key, or that a later message replaced by referring to its id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Version {
-    /// The account (see `holder_of`), or the key of a guest.
+    /// The account's pseudo key id (see `holder_of`), or the guest's key id.
     pub author: KeyId,
     pub key: Slot,
     pub id: Slot,
-    /// Whether an edit or a reminder has repeated its text. Those refer to it by number, not by slot.
+    /// Whether an edit or a reminder has repeated the message's text. Edits and reminders refer to the message by
+    /// number, so they cannot be found through its slot.
     pub is_quoted: bool,
 }
 
-/// The last author who posted under a user name.
+/// Records which author most recently posted under a user name, and since when.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Tenure {
     pub author: KeyId,
-    /// All messages under the name from this id on are this author's.
+    /// All messages posted under the name with this id or a later one are by `author`.
     pub since: Lamport,
-    /// Whether the name once belonged to a deleted account, whose keys may no longer be tracked.
+    /// Whether the name once belonged to a deleted account, whose replacement keys may no longer be tracked.
     pub is_reused: bool,
 }
 
@@ -52,7 +56,7 @@ pub(crate) struct Tenure {
 pub(super) struct Versions {
     messages: SharedTable<(RoomId, Seq), Version>,
     by_slot: BTreeSet<(RoomId, Slot, Seq)>,
-    /// By folded user name.
+    /// The latest author of each user name, keyed by case-folded name.
     pub tenures: SharedTable<Arc<str>, Tenure>,
 }
 
@@ -61,7 +65,7 @@ impl Versions {
         &self.messages
     }
 
-    /// Records that `author` posted the message `id` under a name.
+    /// Records that `author` posted message `id` under `name`.
     pub fn posted(&mut self, name: &Name, author: KeyId, owner: Owner, id: Lamport) {
         let last = self.tenures.get(&name.folded);
         if last.is_none_or(|last| last.author != author) {
@@ -79,20 +83,20 @@ impl Versions {
     fn tenure_start(&self, name: &Name, author: KeyId) -> Option<Lamport> {
         match self.tenures.get(&name.folded) {
             Some(tenure) => (tenure.author == author).then_some(tenure.since),
-            // The servers' own names are not chosen by clients.
+            // Proxy sessions use names that the server chooses, so assume that no other author has used them.
             None => (author == KeyId::PROXY).then_some(Lamport(0)),
         }
     }
 
-    /// Returns whether clients could interpret `key` as replacing another author's message. `newest` is the last
-    /// message id.
+    /// Returns whether clients could interpret `key` as replacing another author's message. `newest` is the id of the
+    /// latest message.
     pub fn is_foreign(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
         let precedes_tenure = |id| id <= newest && self.tenure_start(name, author).is_none_or(|since| id < since);
         Lamport::from_message_id(key).is_some_and(precedes_tenure)
             || self.author_of(room, name, key).is_some_and(|other| other != author)
     }
 
-    /// Returns the key to store instead of `key`, if that one is not safe for this author.
+    /// Returns an author-specific key to store instead of `key`, or `None` if `key` is safe to store as is.
     pub fn qualify(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> Option<String> {
         let with_suffix = |salt: Lamport| {
             let hash =
@@ -105,7 +109,8 @@ impl Versions {
         let is_needed = self.is_foreign(room, name, author, key, newest)
             || (is_reused && Lamport::from_message_id(key).is_none())
             || self.author_of(room, name, &qualified) == Some(author);
-        // If another author has taken that key too, the message replaces nothing rather than being rejected.
+        // If another author has used the qualified key too, fall back to a fresh key. The message then replaces
+        // nothing, but it is not rejected.
         is_needed.then(|| {
             if self.is_foreign(room, name, author, &qualified, newest) { with_suffix(newest) } else { qualified }
         })
@@ -143,7 +148,8 @@ impl Versions {
         }
     }
 
-    /// Records that the entry `index` repeats a message's text. The version is tracked as long as that entry is kept.
+    /// Records that log entry `index` repeats a message's text. The message then stays tracked until retention removes
+    /// that entry.
     pub fn mark_quoted(&mut self, message: (RoomId, Seq), index: LogIndex) {
         if let Some(version) = self.messages.get_mut(&message) {
             version.is_quoted = true;
@@ -151,7 +157,8 @@ impl Versions {
         }
     }
 
-    /// Stops tracking an old version of a key if the slot alone is enough to hide it.
+    /// Limits the number of versions tracked for a replacement key. An old version is dropped only if it can still be
+    /// hidden through its slot when the message is deleted.
     pub fn compact(&mut self, room: RoomId, key: Slot) {
         let Some(old) = self.in_slot(room, key).nth(limits::VERSIONS_PER_KEY) else { return };
         let Some(version) = self.messages.get(&(room, old)) else { return };

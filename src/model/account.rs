@@ -13,7 +13,7 @@ use crate::types::Network;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum AuthMode {
-    /// Guests may read and post. An account reserves its name.
+    /// Guests may read and post, but may not use the name of a registered account.
     #[default]
     Open,
     /// Posting requires an account. Guests may read public rooms.
@@ -59,7 +59,7 @@ impl AccountRole {
 pub enum Scope {
     Read,
     Write,
-    /// Also allows managing the account itself, and everything that its role permits.
+    /// Also allows managing the account itself, and everything that the account's role permits.
     #[default]
     All,
 }
@@ -128,7 +128,8 @@ impl KeySecret {
         bytes.try_into().ok().map(KeySecret).filter(|key| !key.is_none())
     }
 
-    /// Returns whether `text` looks like a token, even a corrupted one. Short strings may be user names.
+    /// Returns whether `text` looks like a token, even a corrupted one. Short strings do not count, because they could
+    /// be user names.
     pub(crate) fn resembles_token(text: &str) -> bool {
         text.split_once(TOKEN_PREFIX).is_some_and(|(_, rest)| rest.len() >= 24)
     }
@@ -163,8 +164,8 @@ pub enum AccountRequest {
     Password { old: SecretString, new: SecretString },
     /// Adds a key to the caller's account.
     AddKey(KeySpec),
-    /// Lists the keys of an account. An empty `name` means the caller's; other accounts require an administrator. The
-    /// response is `AccountResponse::Keys`.
+    /// Lists the keys of an account. An empty `name` means the caller's account. Only administrators may list the keys
+    /// of other accounts. The response is `AccountResponse::Keys`.
     Keys { name: String },
     /// Revokes the keys whose id or label is `which`. An empty `name` means the caller's account.
     RemoveKey { name: String, which: String },
@@ -238,7 +239,8 @@ pub enum AccountResponse {
     Bans(Vec<BanInfo>),
 }
 
-/// An account as shown to its owner and to administrators. The operator has no account and gets an empty `name`.
+/// An account as shown to its owner and to administrators. For an operator, who has the cluster secret but no account,
+/// `name` is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct AccountInfo {
     pub name: String,
@@ -259,11 +261,11 @@ pub struct KeyInfo {
     pub label: String,
     pub reach: TokenScope,
     pub since_ms: u64,
-    /// When the key last opened a session, or 0 if it never has.
+    /// When the key last opened a session, as Unix time in milliseconds, or 0 if it never has.
     pub used_ms: u64,
-    /// When the key expires, or 0 if it never does.
+    /// When the key expires, as Unix time in milliseconds, or 0 if it never does.
     pub expires_ms: u64,
-    /// Whether this is the key that sent the request.
+    /// Whether the request was authenticated with this key.
     pub is_own: bool,
 }
 
@@ -282,6 +284,6 @@ pub struct BanInfo {
     pub network: Network,
     /// When the ban started, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// When the ban expires, or 0 if it is permanent.
+    /// When the ban expires, as Unix time in milliseconds, or 0 if it is permanent.
     pub expires_ms: u64,
 }

@@ -15,7 +15,7 @@ pub enum ErrorCode {
     NoSuchRoom,
     /// A room with that name already exists.
     RoomExists,
-    /// Another key holds the name.
+    /// The user name is in use by a client with a different key.
     NameTaken,
     /// The user name is empty, too long, or contains invalid characters.
     BadName,
@@ -37,7 +37,7 @@ pub enum ErrorCode {
     RoomsFull,
     /// The cluster has the maximum number of sessions.
     SessionsFull,
-    /// The table of idempotency keys, or the caller's share of it, is full.
+    /// The table of idempotency keys is full, or the caller has used up their quota.
     KeysFull,
     /// The session has expired or never existed.
     NoSuchSession,
@@ -69,13 +69,13 @@ pub enum ErrorCode {
     NoSuchAccount,
     /// The key or invitation does not exist.
     NoSuchKey,
-    /// The table of accounts, or the share of the caller's network, is full.
+    /// The table of accounts is full, or the caller's network has used up its quota.
     AccountsFull,
     /// The caller has exceeded a rate limit.
     TooFast,
-    /// The caller or the caller's network has used up its share of sessions.
+    /// The caller or the caller's network has used up its session quota.
     TooManySessions,
-    /// The caller or the caller's network has used up its share of rooms.
+    /// The caller or the caller's network has used up its room quota.
     TooManyOwnRooms,
     /// The name belongs to an account that the client is not authenticated as.
     NameOwned,
@@ -95,15 +95,16 @@ pub enum ErrorCode {
     BansFull,
     /// The room or direct message would exceed its member limit.
     TooManyPeople,
-    /// The table of reminders, or the caller's share of it, is full.
+    /// The table of reminders is full, or the caller has used up their quota.
     RemindersFull,
-    /// The table of deleted messages, or the caller's share of it, is full.
+    /// The table of deleted messages is full, or the caller has used up their quota.
     DeletionsFull,
     /// There were too many password attempts for the name or from the network.
     TooManyTries,
-    /// The name last referred to a private room for this account, and no longer does.
+    /// The name used to refer to one of the account's private rooms, but the room was renamed or deleted, or the
+    /// account is no longer a member.
     RoomMoved,
-    /// The account can see several rooms of that name and has chosen none of them.
+    /// The name could refer to several rooms, and the account has not chosen one.
     AmbiguousRoom,
     /// The name is reserved, or looks like an existing name.
     ConfusableName,
@@ -188,7 +189,8 @@ impl ErrorCode {
         }
     }
 
-    /// Returns the closest code that the first client protocol and the first feature level know.
+    /// Returns the closest equivalent among the codes of the first release, for use with older clients and at that
+    /// release's feature level.
     #[must_use]
     pub fn to_legacy(self) -> ErrorCode {
         match self {
@@ -324,7 +326,7 @@ impl ErrorCode {
             ErrorCode::NoSuchAccount => {
                 "no such account; check the name (administrators can run `syncnetctl user list`)"
             }
-            ErrorCode::NoSuchKey => "no such key or invitation; list them to check the id",
+            ErrorCode::NoSuchKey => "no such key or invitation; list the keys or invitations to check the id",
             ErrorCode::AccountsFull => {
                 "the limit of 50000 accounts, or your network's quota, has been reached; ask an \
                      administrator to delete unused accounts"
@@ -341,7 +343,7 @@ impl ErrorCode {
             ErrorCode::Archived => "the room is archived and read-only; use another room",
             ErrorCode::NoSuchMessage => "no such message, or it was deleted; check the message number",
             ErrorCode::NotAuthor => {
-                "you can only change your own messages, within an hour of posting; ask a moderator of the room"
+                "you can only change your own messages, within an hour of posting; ask a room moderator for help"
             }
             ErrorCode::TooManyKeys => {
                 "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`"
@@ -358,10 +360,11 @@ impl ErrorCode {
                      members; list fewer users or remove some"
             }
             ErrorCode::RemindersFull => {
-                "your quota of the cluster's 1024 reminders is used up; take or resolve a message that has one"
+                "your reminder quota is used up (the cluster allows 1024 in total); stop a reminder by taking or \
+                 resolving its message"
             }
             ErrorCode::DeletionsFull => {
-                "your quota of the cluster's 262144 deleted messages is used up; wait until retention \
+                "your deletion quota is used up (the cluster allows 262144 in total); wait until retention \
                      removes old messages, or ask a moderator"
             }
             ErrorCode::TooManyTries => {

@@ -5,7 +5,8 @@ use std::borrow::Cow;
 use super::{Amendment, Notice, RoomRole};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
-/// An event at a position in a room. Live subscribers and readers of history receive identical events.
+/// An event in a room's history. Clients receive identical events whether they follow the room live or read its history
+/// later.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct RoomEvent<'a> {
     pub room: RoomId,
@@ -15,8 +16,8 @@ pub struct RoomEvent<'a> {
     pub lamport: Lamport,
     /// The leader's clock, as Unix time in milliseconds.
     pub time_ms: u64,
-    /// The session that caused the event, or 0 if none did. With `client_seq`, it lets a client recognize its own
-    /// events.
+    /// The session that caused the event, or 0 if it was not caused by a session. Together with `client_seq`, this lets
+    /// a client recognize its own events.
     pub session: SessionId,
     /// The sequence number of the operation that caused the event.
     pub client_seq: ClientSeq,
@@ -46,7 +47,8 @@ impl RoomEvent<'_> {
         RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user: to_owned(user), what: kind }
     }
 
-    /// Returns the number of the message that this event is or amends, or 0 if there is none.
+    /// Returns the event's own message number or, for an amendment, the number of the amended message. Returns 0 for
+    /// other events.
     #[must_use]
     pub fn subject(&self) -> Seq {
         if let EventKind::Amended(target, _) = self.what { target } else { self.seq }
@@ -61,7 +63,7 @@ impl RoomEvent<'_> {
                 Amendment::Text(text) | Amendment::Reminder { text, .. } => *text = DELETED,
                 Amendment::Deleted | Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => {}
             },
-            // Keep the key, so that clients still collapse all versions into one.
+            // Keep the replacement key, so that clients still collapse all versions of the message into one.
             EventKind::Notice(notice) if !notice.key.is_empty() => {
                 **notice = Notice { text: DELETED, key: std::mem::take(&mut notice.key), ..Notice::default() };
             }
@@ -70,8 +72,8 @@ impl RoomEvent<'_> {
         self
     }
 
-    /// Returns the message id for clients that do not use positions: the Lamport time, which is unique among the
-    /// cluster's messages, as twelve digits.
+    /// Returns the message id, for clients that do not use positions. The id is the Lamport time formatted as twelve
+    /// digits, and is unique among the cluster's messages.
     #[must_use]
     pub fn id(&self) -> String {
         self.lamport.message_id()
@@ -96,7 +98,7 @@ pub enum EventKind<'a> {
     /// The room was renamed.
     Titled(Cow<'a, str>),
     Archived(bool),
-    /// The message with this number was amended.
+    /// The message with this number was amended, for example edited, deleted or reacted to.
     Amended(Seq, Box<Amendment<'a>>),
 }
 

@@ -11,17 +11,18 @@ pub struct ClusterHistory {
     pub now_ms: u64,
     /// The start of the recorded history.
     pub since_ms: u64,
-    /// Oldest first. Includes, for each server, the change that was in effect at the requested start time.
+    /// Changes in server activity, oldest first. For each server, this includes the last change before the requested
+    /// start time.
     pub changes: Vec<ActivityChange>,
-    /// Oldest first.
+    /// Metric samples, oldest first.
     pub samples: Vec<Sample>,
-    /// Oldest first.
+    /// Cluster events, oldest first.
     pub events: Vec<ClusterEvent>,
     /// The number of users connected to this server.
     pub people: u64,
     /// Free and total disk space in bytes, or 0 if unknown.
     pub disk: (u64, u64),
-    /// The servers that could take over as leader now. Only the leader knows them.
+    /// The servers that could take over as leader now. This is known only to the leader.
     pub heirs: Vec<ServerId>,
     /// Whether leadership returns to the server with the highest ring position a minute after a manual transfer.
     pub goes_back: bool,
@@ -41,9 +42,9 @@ pub struct ActivityChange {
 pub enum ServerActivity {
     Leads,
     Follows,
-    /// It is fetching log entries that it missed.
+    /// The server is fetching log entries that it missed.
     CatchesUp,
-    /// It is not responding.
+    /// The server is not responding.
     Silent,
 }
 
@@ -51,7 +52,7 @@ pub enum ServerActivity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sample {
     pub at_ms: u64,
-    /// The rate at which its clients' messages were stored, per minute.
+    /// The number of messages from this server's clients that were stored, per minute.
     pub messages_a_minute: u32,
     /// The average disk write latency in microseconds, or 0 if there were no writes.
     pub write_us: u32,

@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 
 /// A user or room name, both as typed (`shown`) and case-folded for comparison (`folded`).
 ///
-/// Names are folded at admission and carried in the command, so that all servers compare them the same way whatever
-/// their Unicode tables. Clones share memory, because a name is stored in several tables.
+/// The server folds a name when it validates the request, and stores both forms in the command. All servers therefore
+/// compare names the same way, even if they were built with different Unicode versions. Clones share memory, because a
+/// name is stored in several tables.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Name {
     pub shown: Arc<str>,
@@ -24,7 +25,7 @@ impl Name {
     }
 }
 
-/// Wraps a name without folding it. The server folds it at admission.
+/// Wraps a name without case-folding it. The server folds it when it validates the request.
 impl From<&str> for Name {
     fn from(text: &str) -> Name {
         Name::new(text, text)

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Amendment, EventKind, Name, Notice, RoomChange, RoomRole};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
-/// A client-computed hash of an idempotency key and a line number.
+/// An idempotency key. The client derives it by hashing a user-supplied id and the input line number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct IdempotencyKey(pub [u8; 16]);
 
@@ -16,7 +16,8 @@ pub struct IdempotencyKey(pub [u8; 16]);
 /// After you add a variant, the compiler points out where to add its feature level, encoding, validation and effect.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Operation<'a> {
-    /// Posts a text message. Repeating a `dedup` key with the same client key does not post again.
+    /// Posts a text message. If the same client key has already posted with the idempotency key `dedup`, the message is
+    /// not posted again.
     Post {
         room: RoomId,
         text: Cow<'a, str>,
@@ -49,10 +50,11 @@ pub enum Operation<'a> {
     Rename {
         name: Name,
     },
-    /// Closes the session. It leaves all its rooms and releases its name, unless another session of the key holds it.
+    /// Closes the session. The session leaves all its rooms and releases its name. The name stays in use if another
+    /// session also holds it.
     Close,
-    /// Creates a private room for the caller and `people`. Without a `name`, it opens their direct message, which is
-    /// created only once.
+    /// Creates a private room for the caller and `people`. If `name` is `None`, opens the direct message between these
+    /// users instead, creating it if it does not exist.
     Gather {
         name: Option<Name>,
         people: Vec<Name>,
@@ -67,7 +69,7 @@ pub enum Operation<'a> {
         room: RoomId,
         change: RoomChange,
     },
-    /// Edits, deletes, reacts to, takes, settles or sets a reminder for message number `seq`.
+    /// Amends message number `seq`, for example by editing it, deleting it or reacting to it. See [`Amendment`].
     Amend {
         room: RoomId,
         seq: Seq,
@@ -129,7 +131,7 @@ impl Operation<'_> {
     }
 }
 
-/// Locates an operation in its session's sequence.
+/// Identifies an operation by its session and sequence number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct OperationHeader {
     pub session: SessionId,
@@ -141,7 +143,8 @@ pub struct OperationHeader {
     pub lamport: Lamport,
 }
 
-/// An operation with its sequence number and the sender's name, so that a log entry can be read without the state.
+/// An operation with its header and the sender's name. The name is included so that events can be rebuilt from the log
+/// entry alone.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct SequencedOperation<'a> {
     pub head: OperationHeader,

@@ -3,22 +3,23 @@
 use super::{AccountRequest, KeySecret, Search, SequencedOperation};
 use crate::types::{Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
-/// A client request. If it has an `id`, the response repeats it.
+/// A client request. If the request has an `id`, the response carries the same `id`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Request {
     /// The first request on every connection. The response is `Welcome`, or `Fatal` followed by a disconnect. `agent`
     /// is the user agent (program and version), used for logging.
     Hello { agent: String },
-    /// Opens a session. The response is `Opened` or `OpenRefused`, once the log entry is applied. Repeating the request
-    /// with the same `secret`, at any server, returns the same session. `key` holds the name. `is_guess` means that the
-    /// user did not choose `name`, so the name of the key's account may be used instead.
+    /// Opens a session. The response is `Opened` or `OpenRefused`, and is sent once the log entry is applied. Repeating
+    /// the request with the same `secret`, on any server, returns the same session. `name` is reserved for the client
+    /// key `key` while the session holds it. `is_guess` means that `name` is a default rather than the user's choice,
+    /// so the server may use the account's name instead.
     Open { name: String, key: [u8; 32], secret: [u8; 16], lamport: Lamport, is_guess: bool },
     /// Resumes a session on a new connection. The response is `Opened` or `OpenRefused`.
     Attach { session: SessionId, secret: [u8; 16] },
     /// Submits an operation. It is acknowledged in `Acks` once applied.
     Act(SequencedOperation<'static>),
-    /// Looks up a room by name. The response is `Room`. With `fresh`, it must reflect everything that was committed
-    /// when the server received the request.
+    /// Looks up a room by name. The response is `Room`. If `fresh` is true, the response must reflect everything that
+    /// was committed when the server received the request.
     Lookup { id: u64, name: String, fresh: bool },
     /// Lists the rooms with an id above `after`. The response is `Rooms`.
     Rooms { id: u64, after: RoomId },
@@ -48,11 +49,11 @@ pub enum Request {
     Past { id: u64, since_ms: u64 },
     /// Requests a leadership transfer from this server to `to`. The response is `Done` once the transfer has started.
     HandOver { id: u64, to: ServerId },
-    /// Authenticates the connection with `key`, without opening a session. The response is another `Welcome`, with
-    /// everything that the key is allowed to see.
+    /// Authenticates the connection with `key`, without opening a session. The response is another `Welcome`, which
+    /// includes the cluster details that the key is allowed to see.
     Identify { key: KeySecret },
-    /// An account request. The response is `Account`. `once` is a random idempotency key: a retry with the same value,
-    /// at any server, is executed only once and gets the same result.
+    /// An account request. The response is `Account`. `once` is a random idempotency key. A retry with the same value,
+    /// on any server, returns the original result instead of being executed again.
     Account { id: u64, once: u64, ask: Box<AccountRequest> },
 }
 
@@ -62,10 +63,10 @@ pub enum StartAt {
     Position(Position),
     /// After the message with this number. `Seq(0)` is the start of the room.
     AfterSeq(Seq),
-    /// At the last this many messages.
+    /// This many messages before the end of the room's history.
     Last(u32),
-    /// At the first event after this Lamport time. This variant and the following ones do not report events that
-    /// retention has removed.
+    /// At the first event after this Lamport time. With `After`, `Time` and `Ago`, the client is not told about events
+    /// that retention has removed.
     After(Lamport),
     /// At the first event since this Unix time in milliseconds.
     Time(u64),
@@ -78,8 +79,8 @@ pub enum StartAt {
 pub enum StopAt {
     /// Never: the subscription keeps following the room.
     Forever,
-    /// At the last event that was committed in the cluster when the server received the request. Without a quorum,
-    /// `End` follows the last event that this server has.
+    /// At the last event that was committed in the cluster when the server received the request. If there is no quorum,
+    /// the subscription ends at the last event that this server has.
     Now,
     /// At the last event that this server has.
     Here,

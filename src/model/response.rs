@@ -18,12 +18,12 @@ pub enum Response {
         quorum: bool,
         /// The maximum size of a message text in bytes.
         message_bytes_max: u32,
-        /// The authentication mode, or `None` if the server's release has no accounts. Unless it is `AuthMode::Open`,
-        /// the other fields reveal nothing until the client authenticates with `Identify`.
+        /// The authentication mode, or `None` if the server is from a release without accounts. In any mode other than
+        /// `AuthMode::Open`, the other fields omit cluster details until the client authenticates with `Identify`.
         auth: Option<AuthMode>,
     },
-    /// The session is open on this connection. `last` is the sequence number of its last operation that this server has
-    /// applied, and `name` is its user name in the replicated state.
+    /// The session is open on this connection. `last` is the sequence number of the session's last operation that this
+    /// server has applied, and `name` is the session's user name in the replicated state.
     Opened {
         session: SessionId,
         last: ClientSeq,
@@ -60,8 +60,8 @@ pub enum Response {
         rooms: Vec<RoomInfo>,
         more: bool,
     },
-    /// The response to `Who`. `users` are connected to any server, sorted by name. `away` are disconnected users whose
-    /// session can still be resumed, and all remaining members of a private room.
+    /// The response to `Who`. `users` lists the users who are connected to any server, sorted by name. `away` lists
+    /// disconnected users whose session can still be resumed and, for a private room, all other members.
     Who {
         id: u64,
         users: Vec<String>,
@@ -108,11 +108,11 @@ pub enum Response {
     /// Sent in place of requested events that are no longer retained. The subscription continues after them.
     Gap {
         room: RoomId,
-        /// The first and last missing position. The first is 0 if this server cannot know it.
+        /// The first and last missing position. The first is 0 if this server cannot determine it.
         positions: (Position, Position),
-        /// The first and last missing message number. The first is 0 if this server cannot know it. The second is
-        /// always the number of the last message before the next event, so it is less than the first if no message is
-        /// missing.
+        /// The first and last missing message number. The first is 0 if this server cannot determine it. The last is
+        /// always the number of the last message before the next delivered event, so it is less than the first if none
+        /// of the missing events is a message.
         seqs: (Seq, Seq),
     },
     Usage {
@@ -152,7 +152,8 @@ pub enum Outcome {
         lamport: Lamport,
         time_ms: u64,
     },
-    /// The room was created (`created`), found or joined. `position` is that of its latest event at the time.
+    /// The room was created, found or joined. `created` is true if it is new. `position` is the position of the room's
+    /// latest event when the operation was applied.
     Room {
         room: RoomId,
         name: Arc<str>,
@@ -169,11 +170,11 @@ pub enum Outcome {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ServerAddress {
     pub id: ServerId,
-    /// The `host:port` of its native protocol listener.
+    /// The `host:port` of the server's native protocol listener.
     pub address: String,
-    /// Its ring position.
+    /// The server's configured `ring_position`.
     pub ring: u16,
-    /// Shown in the status table.
+    /// The port that the server uses for heartbeats. Clients only display it, in the status table.
     pub heartbeat_port: u16,
 }
 
@@ -193,7 +194,7 @@ pub struct RoomInfo {
     pub is_archived: bool,
     /// The caller's role in the room.
     pub standing: Option<RoomRole>,
-    /// The caller's unread messages, and how many of them mention the caller.
+    /// The number of messages that the caller has not read, and how many of them mention the caller.
     pub unread: (u64, u64),
 }
 
@@ -207,26 +208,26 @@ pub struct StatusRow {
     pub term: u64,
     pub ring_position: u16,
     pub uptime_ms: u64,
-    /// Client connections that have sent `Hello`, excluding the caller's.
+    /// The number of client connections that have sent `Hello`, excluding the caller's.
     pub clients: u64,
     /// The total number of messages ever posted in all rooms.
     pub messages: u64,
-    /// The highest log index that it knows to be committed.
+    /// The highest log index that the server knows to be committed.
     pub commit: u64,
     pub applied: u64,
-    /// The index of its last log entry.
+    /// The index of the server's last log entry.
     pub last_log: u64,
-    /// Whether its log or state is inconsistent with the other servers' and needs repair.
+    /// Whether the server's log or state is inconsistent with the rest of the cluster and needs repair.
     pub repairing: bool,
     /// The `host:port` for clients.
     pub address: String,
     /// The cluster's feature level, as applied by this server.
     pub level: FeatureLevel,
-    /// The highest feature level that its release supports.
+    /// The highest feature level that the server's version supports.
     pub supports: FeatureLevel,
-    /// Whether it is ready to serve clients: it knows a leader and has applied the committed entries.
+    /// Whether the server is ready to serve clients: it knows the leader and has applied the committed entries.
     pub serves: bool,
-    /// The `auth` setting in this server's configuration; `None` if its release does not report it.
+    /// The `auth` setting in this server's configuration, or `None` if the server is too old to report it.
     pub configured_auth: Option<AuthMode>,
 }
 
@@ -237,7 +238,7 @@ pub enum Role {
     Leader,
     /// Replicates the leader's log, or waits for a leader.
     Follower,
-    /// Is requesting votes.
+    /// Requests votes in order to become the leader.
     Candidate,
     /// Replicates the log but does not vote.
     Learner,

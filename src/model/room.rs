@@ -13,7 +13,7 @@ pub enum Privacy {
     Everybody,
     /// Only invited members. To other users the room appears not to exist.
     Members,
-    /// A direct message: like `Members`, but with a fixed set of users, after whom it is named.
+    /// A direct message. Like `Members`, but the set of users is fixed and the room is named after them.
     Direct,
 }
 
@@ -75,7 +75,7 @@ pub enum Amendment<'a> {
     Reaction(Cow<'a, str>, bool),
     /// A user takes responsibility for the message, typically an alert.
     Taken,
-    /// The matter is resolved or needs no action.
+    /// Marks the message as resolved or as needing no action.
     Settled,
     /// Posts a reminder every `every_ms` until the message is taken or settled. `text` is the start of the message.
     Reminder { text: Cow<'a, str>, every_ms: u64 },

@@ -21,7 +21,7 @@ pub struct Search {
 /// A matching message or edit.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Hit {
-    /// The current name of its room.
+    /// The current name of the room that contains the message.
     pub room: String,
     pub item: RoomEvent<'static>,
 }

@@ -21,17 +21,17 @@ use crate::model::{ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
 use crate::util::small_list::SmallQueue;
 
-/// Rebuilds a [`State`] from rows. Its memory use is bounded by the limits of the state, whatever the input.
+/// Rebuilds a [`State`] from rows. The state's table limits bound its memory use, even for malicious input.
 #[derive(Clone, Debug)]
 pub struct SnapshotBuilder {
     state: State,
-    /// The section of the previous row, or `None` before the head.
+    /// The section of the previous row (see `SnapshotRow::section`), or `None` before the first row.
     section: Option<u8>,
     /// The first error. Once it is set, the builder rejects all further input.
     error: Option<SnapshotError>,
-    /// The session whose outcomes may still follow. It has not been added to the state yet.
+    /// The session being restored. It is not added to the state until all of its `Outcomes` rows have been read.
     pending_session: Option<Session>,
-    /// The access settings of the room in the next row.
+    /// The access settings from a `Group` row. They apply to the `Room` row that must follow.
     pending_group: Option<(RoomId, Group)>,
     /// The last member restored, for checking the order.
     last_member: Option<(RoomId, Arc<str>)>,
@@ -199,7 +199,8 @@ impl SnapshotBuilder {
         }
     }
 
-    /// Checks that `row` may follow the previous row, and completes the open session unless `row` continues it.
+    /// Checks that `row` may follow the previous row. Also adds the pending session to the state, unless `row` contains
+    /// more of its outcomes.
     fn check_order(&mut self, row: &SnapshotRow) -> Result<(), SnapshotError> {
         let section = row.section();
         let in_order = match self.section {
@@ -390,7 +391,9 @@ impl SnapshotBuilder {
         }
         let password = account.password.as_ref().map_or(0, |hash| hash.0.len());
         if account.id.0 > self.state.applied.0 || password > limits::PASSWORD_HASH_BYTES_MAX {
-            return Err(SnapshotError::Contradiction("account is ahead of the log, or its password hash is too long"));
+            return Err(SnapshotError::Contradiction(
+                "account id exceeds the applied index, or password hash is too long",
+            ));
         }
         let name = Name::new(&account.name.shown, &account.name.folded);
         accounts.add(Account { name, ..account }).map_err(|_| SnapshotError::Bounds("accounts"))
@@ -415,13 +418,13 @@ impl SnapshotBuilder {
             return Err(SnapshotError::Bounds("room topic"));
         }
         let rooms = &mut self.state.rooms;
-        // The audit log room may exceed the limit by one.
+        // The audit log room does not count against the limit, so there may be one extra room.
         if rooms.len() > limits::ROOMS_MAX {
             return Err(SnapshotError::Bounds("rooms"));
         }
         let applied = self.state.applied;
         if id == RoomId(0) || (id.0 > applied.0 && id != RoomId::LOBBY) {
-            return Err(SnapshotError::Contradiction("room id is zero or ahead of the log"));
+            return Err(SnapshotError::Contradiction("room id is zero or exceeds the applied index"));
         }
         if rooms.after(id.previous()).next().is_some() {
             return Err(SnapshotError::Order("rooms"));
@@ -457,7 +460,7 @@ impl SnapshotBuilder {
             if name.len() > limits::DIRECT_NAME_BYTES_MAX || topic.len() > limits::TOPIC_BYTES_MAX {
                 return Err(SnapshotError::Bounds("room name or topic in an outcome"));
             }
-            // Share equal strings with the room, as the original state did.
+            // If the name or topic equals the room's, share the room's allocation, as the original state did.
             if let Some(room) = self.state.rooms.get(*room) {
                 for (stored, shared) in [(name, &room.name.shown), (topic, &room.topic)] {
                     if stored == shared {
@@ -482,7 +485,7 @@ impl SnapshotBuilder {
         if state.sessions.last().is_some_and(|last| last >= session.id) {
             return Err(SnapshotError::Order("sessions"));
         }
-        // All operations of a session are in entries after the one that opened it.
+        // A session's operations come after the entry that opened it, which bounds how many it can have.
         let entries = state.applied.0.checked_sub(session.id.0);
         if entries.is_none_or(|entries| session.last.0 > commands_max(entries))
             || session.last_active_ms > state.clock.age_ms
@@ -565,14 +568,14 @@ impl SnapshotBuilder {
                 return Err(SnapshotError::Order("ages of idempotency keys"));
             }
             if age_ms > state.clock.age_ms {
-                return Err(SnapshotError::Contradiction("idempotency key is ahead of the log"));
+                return Err(SnapshotError::Contradiction("idempotency key has a future timestamp"));
             }
             let key = (client_key, idempotency_key);
             if state.idempotency_keys.get(&key).is_some() {
                 return Err(SnapshotError::Order("idempotency key"));
             }
             let room = state.rooms.get(posted.room);
-            // Keys outlive a deleted room, so the room may be missing.
+            // Idempotency keys are kept when their room is deleted, so the room may be missing.
             if room.is_some_and(|room| posted.seq > room.seq || posted.position > room.position) {
                 return Err(SnapshotError::Contradiction("idempotency key refers to an unknown message"));
             }

@@ -3,8 +3,8 @@
 //! Rows hold only what cannot be derived from other rows. Each fact appears once and in a fixed order, so equal states
 //! produce equal rows. Indexes are rebuilt when the rows are loaded.
 //!
-//! Rows come from disk or from another server, so [`SnapshotBuilder`] does not trust them. It rejects rows that no log
-//! could have produced, and a state that it builds satisfies the same invariants as one built by [`State::apply`].
+//! Rows come from disk or from another server, so [`SnapshotBuilder`] does not trust them. It rejects rows that could
+//! not result from applying a log, so the rebuilt state satisfies the same invariants as one built by [`State::apply`].
 
 mod builder;
 mod records;
@@ -48,7 +48,7 @@ pub enum SnapshotRow {
         /// The current settings.
         settings: Settings,
     },
-    /// A room, in id order. The users present in it follow in `Members` rows.
+    /// A room. These rows are ordered by room id. The users present in the room are stored in later `Members` rows.
     Room {
         /// The index of the entry that created the room.
         id: RoomId,
@@ -59,7 +59,7 @@ pub enum SnapshotRow {
         /// The number of the latest message.
         seq: Seq,
     },
-    /// A session, in id order. Its `Outcomes` rows follow immediately.
+    /// A session, directly followed by its `Outcomes` rows. Sessions are ordered by id.
     Session {
         /// The index of the entry that opened the session.
         id: SessionId,
@@ -73,9 +73,9 @@ pub enum SnapshotRow {
         last: ClientSeq,
         /// Whether the session currently holds its name.
         named: bool,
-        /// The log age of its last activity, in milliseconds.
+        /// When the session was last active, in milliseconds on the log's monotonic clock.
         heard_ms: u64,
-        /// The rooms that it has joined, in ascending order.
+        /// The rooms that the session has joined, in ascending order.
         rooms: Vec<RoomId>,
     },
     /// Outcomes of the preceding session, oldest first. At most `limits::SNAPSHOT_OUTCOMES_MAX` per row.
@@ -83,21 +83,22 @@ pub enum SnapshotRow {
     /// The display names of all users present in a room, ordered by room and folded name. At most
     /// `limits::SNAPSHOT_NAMES_MAX` per row.
     Members { room: RoomId, names: Vec<Name> },
-    /// The display forms of all held names, ordered by folded name. At most `limits::SNAPSHOT_NAMES_MAX` per row.
-    Names(Vec<Name>),
-    /// Idempotency keys, oldest first: (log age when added, client key, idempotency key, message). At most
-    /// `limits::SNAPSHOT_KEYS_MAX` per row.
-    Keys(Vec<(u64, KeyId, IdempotencyKey, PostedMessage)>),
-    /// The feature level, directly after the head. Omitted at the level of the first release, which cannot read this
+    /// The display forms of all user names in use, ordered by folded name. At most `limits::SNAPSHOT_NAMES_MAX` per
     /// row.
+    Names(Vec<Name>),
+    /// Idempotency keys, oldest first, as (time added on the log's monotonic clock, client key, idempotency key,
+    /// message). At most `limits::SNAPSHOT_KEYS_MAX` per row.
+    Keys(Vec<(u64, KeyId, IdempotencyKey, PostedMessage)>),
+    /// The feature level. Directly follows the `Head` row. Omitted while the cluster is at the first release's feature
+    /// level, because that release cannot read this row.
     Level(FeatureLevel),
     /// The authentication mode. Omitted if it is `AuthMode::Open`.
     Auth(AuthMode),
-    /// An account, in id order.
+    /// An account. These rows are ordered by account id.
     Account(Account),
-    /// A key of an account, in id order.
+    /// A key of an account. These rows are ordered by key id.
     Key(KeyId, AccountKey),
-    /// An invitation, ordered by the hash of its code.
+    /// An invitation. These rows are ordered by the hash of the invitation code.
     Invitation(KeyId, Invitation),
     /// The networks from which sessions were opened, in session order, omitting local sessions. At most
     /// `limits::SNAPSHOT_ORIGINS_MAX` per row.
@@ -105,10 +106,10 @@ pub enum SnapshotRow {
     /// The networks from which rooms were created, in room order, omitting local ones. At most
     /// `limits::SNAPSHOT_ORIGINS_MAX` per row.
     Makers(Vec<(RoomId, Origin)>),
-    /// Results of recent account changes, oldest first: (log age, ticket, error if rejected). At most
-    /// `limits::SNAPSHOT_CHANGES_MAX` per row.
+    /// Results of recent account changes, oldest first, as (time applied on the log's monotonic clock, ticket, error if
+    /// rejected). At most `limits::SNAPSHOT_CHANGES_MAX` per row.
     Changes(Vec<(u64, u64, Option<ErrorCode>)>),
-    /// A network ban, in network order.
+    /// A network ban. These rows are ordered by network.
     Ban(Network, Ban),
     /// The access settings of the room in the next row: visibility, whether it is archived, and roles in account order.
     Group(RoomId, Privacy, bool, Vec<(AccountId, RoomRole)>),
@@ -122,17 +123,18 @@ pub enum SnapshotRow {
     Seen(Vec<(AccountId, RoomId, Seq)>),
     /// The latest messages that mention an account, oldest first. Rows are in account order.
     Named(AccountId, Vec<(RoomId, Seq)>),
-    /// A reminder, ordered by due time: (due time, room, message number, creator's name, start of the message,
-    /// interval).
+    /// A reminder, as (due time, room, message number, creator's name, start of the message, interval). Both times are
+    /// in milliseconds. These rows are ordered by due time.
     Reminder(u64, RoomId, Seq, String, String, u64),
-    /// The members who address a private room by its numbered name, in account order. Rows are in room order.
+    /// The members who address a private room as `NAME~ID`, ordered by account. These rows are ordered by room.
     Numbered(RoomId, Vec<AccountId>),
     /// The latest messages posted by the reminder in the preceding row.
     Repeats(Vec<Seq>),
-    /// The position of each edited message's latest edit, ordered by room and number. At most
+    /// For each edited message, the position of its latest edit. Ordered by room and message number. At most
     /// `limits::SNAPSHOT_MESSAGES_MAX` per row.
     Edited(Vec<((RoomId, Seq), Position)>),
-    /// The tables of feature level 6. They replace `Recent`, `Deleted` and `Edited`.
+    /// Entries of the tables that were added in feature level 6. From that level on, these rows also replace the
+    /// `Recent`, `Deleted` and `Edited` rows.
     Records(Records),
 }
 

@@ -1,4 +1,4 @@
-//! The checkpoint form of the tables that feature level 6 adds.
+//! Snapshot records for the tables that were added in feature level 6.
 
 use std::sync::Arc;
 
@@ -71,10 +71,10 @@ impl Records {
     /// Adds the records to a state in which all other rows have been restored.
     pub(super) fn restore(self, state: &mut State) -> Result<(), SnapshotError> {
         if !state.is_hardened() || !(1..=limits::SNAPSHOT_RECORDS_MAX).contains(&self.0.len()) {
-            return Err(SnapshotError::Bounds("records of feature level 6"));
+            return Err(SnapshotError::Bounds("feature level 6 records per row"));
         }
         let restored = self.0.into_iter().try_for_each(|record| record.restore(state));
-        restored.ok_or(SnapshotError::Contradiction("a record that exceeds its limit or refers to nothing"))
+        restored.ok_or(SnapshotError::Contradiction("record exceeds a limit or refers to a missing entry"))
     }
 }
 

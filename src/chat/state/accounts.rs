@@ -47,7 +47,7 @@ impl State {
             }
             _ => admin_check,
         };
-        // Checks that the password that the server verified is still the current one.
+        // Checks that the password has not changed since the server verified it.
         let check_generation = |account: AccountId, generation: u32| match self
             .accounts
             .get(account)
@@ -57,7 +57,8 @@ impl State {
             Some(_) => Ok(()),
             None => Err(ErrorCode::WrongPassword),
         };
-        // A change that was checked against the old password must not undo a reset, not even for an administrator.
+        // A delayed request that was verified against the old password must not undo a password reset. From feature
+        // level 6 on, this also applies to administrators who change their own password.
         let needs_password_check = |account| {
             admin_check.is_err()
                 || (self.is_hardened() && matches!(principal, Principal::Account(own, _) if own.id == account))
@@ -193,9 +194,10 @@ impl State {
         if let Some(existing) = self.accounts.named(&name.folded) {
             let is_same = match key {
                 Some(key) => self.accounts.key(&key.id).is_some_and(|key| key.account == existing.id),
-                // A real retry never gets here: the server responds to it directly, after checking the password.
+                // A genuine retry does not reach this point, because the server verifies the password and responds
+                // without submitting a command.
                 None if self.is_hardened() => false,
-                // An administrator's request ensures that the account exists with at least this role.
+                // Below feature level 6, adding an existing account promotes it to the requested role.
                 None if existing.rank < account.rank => {
                     let id = existing.id;
                     self.accounts.get_mut(id).ok_or(ErrorCode::NoSuchAccount)?.rank = account.rank;
@@ -211,7 +213,7 @@ impl State {
         if key.is_some_and(|key| self.accounts.is_revoked(&key.id)) {
             return Err(ErrorCode::KeyRevoked);
         }
-        // A name that a guest holds cannot be registered by another client, only by an administrator.
+        // If a guest holds the name, only that guest or an administrator may register it.
         let is_free = key.is_some_and(|key| self.names.is_free_for(&name.folded, key.id));
         if !is_free {
             if actor.is_anonymous() {

@@ -13,7 +13,7 @@ use crate::limits;
 use crate::model::{Amendment, ErrorCode, Outcome, RoomEvent, TokenScope};
 use crate::types::{LogIndex, RoomId, Seq, SessionId};
 
-/// Returns the keys of a room's messages in the tables that are indexed by message.
+/// Returns the key range that covers all messages of `room`, for tables that are keyed by (room, message number).
 pub(super) fn messages_of(room: RoomId) -> RangeInclusive<(RoomId, Seq)> {
     (room, Seq(0))..=(room, Seq(u64::MAX))
 }
@@ -55,7 +55,8 @@ impl State {
             Amendment::Text(text) => {
                 let user = session.name.shown.clone();
                 let entry = self.entry(author.owner, target_room.position.next());
-                // Below level 6 all entries have one owner and rank, so the lowest key is evicted.
+                // Below feature level 6, all entries have the same owner and rank, so the entry with the lowest key is
+                // evicted.
                 self.edited.insert_evicting((room, seq), entry, limits::EDITED_MAX);
                 self.versions.mark_quoted((room, seq), self.applied);
                 self.update_reminders((room, seq), (&user, author.owner), text);
@@ -68,7 +69,8 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Allows the author of a recent message, and moderators, to edit or delete it.
+    /// Checks that a session may edit or delete a message. This is allowed for moderators, and for the author if the
+    /// message is recent.
     fn authorize_change(
         &self,
         id: SessionId,
@@ -85,7 +87,8 @@ impl State {
         {
             return Ok(());
         }
-        // Under the author's name, a moderator's edit would look like the author's own.
+        // Moderators must edit under their account's name. If they took the author's name, the edit would appear to
+        // come from the author.
         let uses_alias = self.sessions.get(id).is_some_and(|session| session.name.folded != account.name.folded);
         if self.is_hardened() && uses_alias && *amendment != Amendment::Deleted {
             return Err(ErrorCode::NotAuthor);
@@ -111,13 +114,14 @@ impl State {
         Ok(())
     }
 
-    /// Wraps a value for a shared table. Checkpoints below level 6 cannot store the owner and rank.
+    /// Creates a `SharedTable` entry that is ranked by the current log index. Below feature level 6, the owner and rank
+    /// are placeholders, because checkpoints at those levels cannot store them.
     pub(in crate::chat) fn entry<V>(&self, owner: Owner, value: V) -> Entry<V> {
         let (owner, rank) = if self.is_hardened() { (owner, self.applied.0) } else { (Owner::Unknown, 0) };
         Entry { owner, rank, value }
     }
 
-    /// Frees a batch of the entries whose messages retention has removed.
+    /// Removes a batch of deletion, version and edit records for messages that retention has removed from the log.
     pub(super) fn prune_trimmed(&mut self) {
         if self.trimmed > LogIndex(0) && self.is_hardened() {
             let rank = self.trimmed.0;
@@ -129,7 +133,7 @@ impl State {
         }
     }
 
-    /// Frees the entries of a deleted room's messages.
+    /// Removes the deletion, version and edit records of a deleted room.
     pub(super) fn forget_messages(&mut self, room: RoomId) {
         let all = || messages_of(room);
         let messages = self.deleted.table().keys(all()).chain(self.versions.table().keys(all()));
@@ -140,7 +144,7 @@ impl State {
         }
     }
 
-    /// Makes the reminders of all versions of a message repeat its new text.
+    /// Updates the reminders on all versions of a message to quote the new `text`.
     pub(super) fn update_reminders(&mut self, (room, seq): (RoomId, Seq), editor: (&str, Owner), text: &str) {
         if self.has_reminders(room) {
             self.versions
@@ -154,7 +158,7 @@ impl State {
         self.reminders.creators.range(messages_of(room)).next().is_some()
     }
 
-    /// Returns whether the creator of a reminder could still post in its room.
+    /// Returns whether the creator of a reminder is still allowed to post in the room.
     fn may_remind(&self, room: RoomId, seq: Seq) -> bool {
         let (Some(creator), Some(room)) = (self.reminders.creators.get(&(room, seq)), self.rooms.get(room)) else {
             return false;
@@ -172,10 +176,11 @@ impl State {
         principal.is_some_and(|principal| authorize(self.auth, principal, Permission::Write(room.into())).is_ok())
     }
 
-    /// Posts a reminder if it is due. `user` and `text` are what the log entry would post.
+    /// Posts a reminder if it is due. `user` and `text` are the author and text from the log entry.
     pub(super) fn remind(&mut self, (room, seq): (RoomId, Seq), user: &str, text: &str, events: &mut EventLocations) {
         if self.is_hardened() {
-            // If it changed after the leader proposed this entry, it stays due and is proposed again.
+            // If the reminder changed after the leader proposed this entry, post nothing. The reminder stays due, so
+            // the leader proposes it again.
             let is_current = |(target_room, original, pending): (_, _, &Reminder)| {
                 (target_room, original, &*pending.user, &*pending.text) == (room, seq, user, text)
             };
@@ -193,7 +198,7 @@ impl State {
             self.messages += 1;
             reminder.record_repeat(target_room.seq);
             self.versions.mark_quoted((room, seq), self.applied);
-            // Cannot fail: taking the reminder out freed its slot.
+            // Cannot fail: `take_due` just made room in the table.
             let _ = self.reminders.add(self.clock.age_ms, (room, seq), reminder);
         }
     }
@@ -204,7 +209,8 @@ impl State {
         self.deleted.contains(room, seq)
     }
 
-    /// Returns whether an event produced by `command` is a deleted message or repeats the text of one.
+    /// Returns whether an event produced by `command` must be hidden, because it is a deleted message or contains the
+    /// text of a deleted message.
     #[must_use]
     pub fn is_redacted(&self, command: &Command<'_>, event: &RoomEvent<'_>) -> bool {
         let reminds =

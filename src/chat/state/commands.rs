@@ -105,7 +105,7 @@ impl State {
         let Some(session) = self.sessions.get(id) else {
             return false;
         };
-        // Fast path: the session was already active at this log age.
+        // Fast path: the session's last-activity time is already up to date.
         if session.named && session.last_active_ms == self.clock.age_ms {
             return true;
         }
@@ -117,7 +117,8 @@ impl State {
         named
     }
 
-    /// Releases an idle session's name. Ignored if the session has been active or renamed since this was proposed.
+    /// Releases an idle session's name. Does nothing if the session has been active or renamed since the leader
+    /// proposed the release.
     fn release_idle_session(&mut self, id: SessionId, user: &str, events: &mut EventLocations) {
         let Some(session) = self.sessions.get(id) else {
             return;
@@ -130,8 +131,9 @@ impl State {
         self.release_name(id);
     }
 
-    /// Removes an expired session, but only after its name was released. The release must remove it from its rooms,
-    /// because only that command carries the name that the leave events need.
+    /// Removes an expired session, but only if its name has already been released. The release has to come first
+    /// because it removes the session from its rooms, and only the `Release` command carries the user name that the
+    /// leave events need.
     fn expire(&mut self, id: SessionId) {
         let Some(session) = self.sessions.get(id) else {
             return;

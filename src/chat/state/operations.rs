@@ -159,14 +159,16 @@ impl State {
         if or_find {
             self.check_former_key(session, name)?;
         }
-        // A private room with this name matters only to its members. Other users must not learn that it exists.
+        // Private rooms with this name are considered only if the caller is a member. Other users must not learn that
+        // they exist.
         let pinned = self.rooms.pinned(self.principal_of(session)?, &name.folded);
         match (pinned.map_or_else(|| self.rooms.resolve(owner, &name.folded), |room| Ok(Some(room))), owner) {
             (Ok(Some(room)), _) => {
                 return if or_find { self.find_readable(session, room.id) } else { Err(ErrorCode::RoomExists) };
             }
             (Ok(None), _) => {}
-            // Only an explicit create reuses the name of a private room; a sender's find-or-create does not.
+            // Only an explicit create may reuse a blocked name. The find-or-create that precedes sending a message may
+            // not.
             (Err(_), Some(account)) if !or_find => {
                 if let Some(successor) = self.rooms.successor(account, &name.folded)? {
                     let outcome = self.find_readable(session, successor)?;
@@ -191,7 +193,8 @@ impl State {
         if self.may_mean_private_room(key, &room.folded) { Err(ErrorCode::LoginNeeded) } else { Ok(()) }
     }
 
-    /// Describes an existing room. The outcome includes the topic, which a banned account may not read.
+    /// Returns the outcome for an existing room. This requires read permission, because the outcome includes the topic,
+    /// which a banned account may not see.
     fn find_readable(&self, session: SessionId, room: RoomId) -> Result<Outcome, ErrorCode> {
         let room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         if self.is_hardened() {
@@ -297,7 +300,7 @@ fn authorize_operation<'a>(
         | Operation::Notify { room, .. }
         | Operation::Topic { room, .. }
         | Operation::Amend { room, .. } => Permission::Write(room_ref(*room)?),
-        // A pinned token may find its room, but not create another of the same name.
+        // A token that is pinned to a room may look that room up, but may not create another room with the same name.
         Operation::Create { room, .. } if rooms.private.tracks_history => Permission::Create(named(room)),
         Operation::Create { room, .. } => Permission::Create(RoomRef::named(&room.folded)),
         Operation::Gather { name, .. } => {
@@ -317,7 +320,8 @@ fn authorize_operation<'a>(
             Permission::Resign(room_ref(*room)?)
         }
         Operation::Place { room, .. } => Permission::Moderate(room_ref(*room)?),
-        // A name affects the whole account, so a token limited to certain rooms may neither take nor probe one.
+        // Renaming a room affects name resolution for the whole account. A token that is limited to certain rooms may
+        // therefore not rename one, which also keeps it from probing for names that are in use.
         Operation::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {
             authorize(auth, principal, Permission::Govern(room_ref(*room)?))?;
             Permission::ManageOwnAccount

@@ -12,10 +12,10 @@ use super::{EventLocations, State};
 use crate::model::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome};
 use crate::types::{Lamport, RoomId, SessionId};
 
-/// The identity behind a session, whatever name it uses.
+/// The identity behind a session, independent of the user name that the session uses.
 #[derive(Clone, Copy)]
 pub(super) struct Author {
-    /// The account (see `holder_of`), or the key of a guest.
+    /// The account's pseudo key id (see `holder_of`), or the guest's key id.
     pub id: KeyId,
     pub owner: Owner,
 }
@@ -33,7 +33,8 @@ impl State {
         Ok((session, Author::of(self.accounts.principal(&session.key, self.clock.time_ms), session)))
     }
 
-    /// Returns the replacement key to store for a session's message, if `key` could match another author's message.
+    /// Returns an author-specific replacement key to store instead of `key`, if `key` could match another author's
+    /// message. Returns `None` if `key` can be stored as is.
     pub(crate) fn qualified_key(&self, session: SessionId, room: RoomId, key: &str) -> Option<String> {
         if key.is_empty() || !self.is_hardened() {
             return None;
@@ -66,7 +67,8 @@ impl State {
             Operation::Notify { notice, .. } if is_hardened && !notice.key.is_empty() => Some(notice),
             _ => None,
         };
-        // Admission qualifies such a key, unless the name passed to another user while the message was in flight.
+        // Admission rewrites keys that could match another author's message (see `qualified_key`). Such a key can still
+        // get here if the name passed to another user while the message was in flight.
         let is_foreign = |key| self.versions.is_foreign(room, &session.name, author.id, key, self.clock.lamport);
         if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
             return Err(ErrorCode::NotAuthor);
@@ -100,7 +102,8 @@ impl State {
         if !self.accounts.is_unused()
             && let Some(text) = operation.message_text().filter(|text| text.contains('@'))
         {
-            // A hidden mention would evict one that the account can see, and so reveal itself.
+            // Record mentions only for accounts that can see the room. Otherwise a hidden mention could evict a visible
+            // one, which would reveal activity in the private room.
             let can_see = |account| {
                 !is_hardened || self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(Some(account), room))
             };
@@ -112,12 +115,13 @@ impl State {
         Ok(posted.outcome())
     }
 
-    /// Links a message to those that it replaces, and updates their reminders.
+    /// Links a message to the earlier messages that it replaces, and updates their reminders.
     fn add_version(&mut self, user: &str, author: Author, posted: &PostedMessage, notice: &Notice<'_>) {
         let (room, key, rank) = (posted.room, Slot::of(user, &notice.key), self.applied.0);
         let entry =
             |id| Entry { owner: author.owner, rank, value: Version { author: author.id, key, id, is_quoted: false } };
-        // A message without a key is tracked only once it is replaced by its id.
+        // A message without a replacement key is not tracked until another message replaces it by id. Start tracking it
+        // now.
         if let (Owner::Account(account), Some(id)) = (author.owner, Lamport::from_message_id(&notice.key))
             && let Some(target) = self.editable.find(account, id).filter(|target| target.room == room)
             && self.versions.table().get(&(room, target.seq)).is_none()

@@ -30,7 +30,7 @@ impl State {
         }
     }
 
-    /// Creates a room within the share of the session's user.
+    /// Creates a room, subject to the room quota of the session's user.
     pub(super) fn create_room_in_quota(
         &mut self,
         session: SessionId,
@@ -46,7 +46,8 @@ impl State {
         if !Quota::ROOMS.allows(origin, own, self.rooms.count_from(origin), self.rooms.len()) {
             return Err(ErrorCode::TooManyOwnRooms);
         }
-        // Entry 1 is never a command, so no room can get the lobby's id. This check protects the lobby regardless.
+        // A room's id is the index of the entry that created it. Entry 1 is never a command, so no new room can get the
+        // lobby's id, but check anyway.
         if self.rooms.get(id).is_some() {
             return Err(ErrorCode::RoomExists);
         }
@@ -105,13 +106,13 @@ impl State {
         Ok(room_outcome(room, true))
     }
 
-    /// Rejects a name like `plans~4711`, which could take the numbered name of another room from its members.
+    /// Rejects a name like `plans~4711`, which could shadow the `NAME~ID` form of another room.
     fn check_private_name(&self, name: &Name) -> Result<(), ErrorCode> {
         let is_numbered = name.folded.rsplit_once('~').is_some_and(|(_, id)| id.parse::<u64>().is_ok());
         if is_numbered && self.is_hardened() { Err(ErrorCode::ConfusableName) } else { Ok(()) }
     }
 
-    /// Finds the direct message between exactly these accounts, and adds back those who have left it.
+    /// Finds the direct message between exactly these accounts, and adds back any participants who have left it.
     fn reopen_direct(&mut self, name: &Name, group: &Group) -> Option<&Room> {
         let members = |group: &Group| group.roles().map(|(account, _)| account).collect::<Vec<_>>();
         let indexed = members(group).into_iter().flat_map(|account| {
@@ -129,17 +130,18 @@ impl State {
         self.rooms.get(id)
     }
 
-    /// Makes a name ambiguous for a new member if the private room had it before a public room did. Otherwise an
-    /// outsider's public room would receive what new members send. A name in use stays.
+    /// Marks the name of private room `id` as ambiguous for a new `member` if a public room took the same name later.
+    /// Otherwise a non-member could create that public room and receive the messages that new members send. The name is
+    /// left alone if the member already posts in the public room.
     fn contest_public_name(&mut self, inviter: AccountId, member: AccountId, id: RoomId) {
         let Some(room) = self.rooms.get(id).filter(|room| room.privacy() == Privacy::Members) else { return };
         let name = room.name.folded.clone();
         let public = self.rooms.find(Some(member), &name).filter(|other| other.privacy() == Privacy::Everybody);
         let Some(public) = public.filter(|_| self.is_hardened()) else { return };
         let named_at = |room: RoomId| self.rooms.renamed.get(&room).map_or(room.0, |index| index.0);
-        // For renames before feature level 6, the inviter's view is the only evidence.
+        // Renames before feature level 6 were not recorded, so also check whether the inviter uses the plain name.
         let was_first = named_at(id) < named_at(public.id) || !room.is_numbered_for(inviter);
-        // A renamed room may have been in use under another name.
+        // Posts in a renamed room do not count, because the member may have posted them under its old name.
         let is_in_use = self.editable.has_posted_in(member, public.id) && !self.rooms.renamed.contains_key(&public.id);
         if was_first && !is_in_use {
             self.rooms.private.retire(member, name, CONTESTED, false);
@@ -177,7 +179,8 @@ impl State {
         }
         // In a public room, the member role is the same as having no role.
         let role = role.filter(|role| privacy != Privacy::Everybody || *role != RoomRole::Member);
-        // A direct message remembers who has left, so that the next one between its members continues it.
+        // Record a participant who leaves a direct message as banned instead of removing them, so that the conversation
+        // can be found and resumed later.
         let role = if privacy == Privacy::Direct { Some(RoomRole::Banned) } else { role };
         if !self.rooms.set_role(room, user, role)? {
             return Ok(Outcome::Done);
@@ -192,13 +195,14 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Restores the room's invariants after a role change: a user who may no longer read it is removed, and a private
-    /// room is deleted with its last member or otherwise always has an owner.
+    /// Restores a room's invariants after a role change. If `user` may no longer read the room, their sessions are
+    /// removed from it. A private room is deleted if it has no members left, and gets a new owner if it has lost its
+    /// owner.
     fn after_role_change(&mut self, id: RoomId, user: AccountId) {
         let Some(room) = self.rooms.get(id) else { return };
         let group = room.group.as_deref();
         let is_private = room.privacy() != Privacy::Everybody;
-        // An owner could edit the other members' direct messages.
+        // Direct messages must not get an owner, because an owner could edit the other participants' messages.
         let needs_owner = room.privacy() == Privacy::Members || !self.is_hardened();
         let role = group.and_then(|group| group.role(user));
         let next_owner =
@@ -207,7 +211,7 @@ impl State {
         if loses_access {
             self.evict_sessions(id, |state, key| match state.accounts.principal(key, state.clock.time_ms) {
                 Principal::Account(account, _) => account.id == user,
-                // An expired token.
+                // An expired token no longer authenticates as the account, but its sessions must be removed too.
                 _ => state.is_hardened() && state.accounts.key(key).is_some_and(|key| key.account == user),
             });
         }
@@ -272,7 +276,7 @@ impl State {
         let own = self.account_of(id)?;
         let target_room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         let privacy = target_room.privacy();
-        // The lobby cannot be changed, and no member of a direct message has authority over the others.
+        // The lobby cannot be changed. Neither can a direct message, because all of its participants are equal.
         if room == RoomId::LOBBY || privacy == Privacy::Direct {
             return Err(ErrorCode::NotPermitted);
         }
@@ -298,7 +302,7 @@ impl State {
             RoomChange::Archived(is_archived) => {
                 self.rooms.archive(room, *is_archived);
                 if *is_archived {
-                    // Messages cannot be taken in an archived room, so its reminders would never stop.
+                    // Users cannot take or resolve messages in an archived room, so its reminders would never stop.
                     self.reminders.cancel_all(room);
                 }
             }
@@ -313,7 +317,8 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Remembers the name of a public room that `account` is about to rename or delete.
+    /// Records the current name of a public room that `account` is about to rename or delete, so that a private room
+    /// cannot take the name over.
     fn vacate_name(&mut self, account: AccountId, id: RoomId) {
         if let Some(room) = self.rooms.get(id).filter(|room| self.is_hardened() && room.privacy() == Privacy::Everybody)
         {

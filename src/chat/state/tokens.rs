@@ -10,7 +10,7 @@ use crate::model::{ErrorCode, TokenScope};
 use crate::types::{AccountId, RoomId};
 
 impl State {
-    /// Adds a key to an account. Returns whether there is anything to audit.
+    /// Adds a key to an account. Returns whether the change should be written to the audit log.
     pub(super) fn add_key(
         &mut self,
         account: AccountId,
@@ -29,7 +29,8 @@ impl State {
             if self.accounts.is_revoked(&key.id) {
                 return Err(ErrorCode::KeyRevoked);
             }
-            // Others may hold a copy of the key, so its rights never change, not even with the password.
+            // The permissions of an existing key never change, even if the caller knows the password, because other
+            // people may have a copy of the key.
             if let Some(old) = self.accounts.key(&key.id) {
                 return match (old.account, &old.reach, old.expires_ms) == (account, &key.reach, key.expires_ms) {
                     true if issuer.is_some() => Ok(false),
@@ -57,7 +58,8 @@ impl State {
         Ok(is_changed)
     }
 
-    /// Removes keys of an account, and the tokens derived from them. Returns false if it has none of them.
+    /// Removes `keys` from an account, along with the tokens derived from them. Returns false if none of the keys
+    /// belongs to the account.
     pub(super) fn remove_keys(
         &mut self,
         account: AccountId,
@@ -74,7 +76,7 @@ impl State {
         Ok(!revoked.is_empty())
     }
 
-    /// Revokes all keys of an account, including those that have logged out, and ends the reminders that they set.
+    /// Revokes all keys of an account, including logged-out keys, and cancels the account's reminders.
     pub(super) fn revoke_all(&mut self, account: AccountId, events: &mut EventLocations) -> Result<(), ErrorCode> {
         let own = self.reminders.creators.iter().filter(|(_, creator)| creator.owner == Owner::Account(account));
         for (room, seq) in own.map(|(message, _)| *message).collect::<Vec<_>>() {
@@ -89,8 +91,8 @@ impl State {
         self.remove_keys(account, &keys.collect::<Vec<_>>(), FormerKey::RevokedLogin, events).map(drop)
     }
 
-    /// Records tokens as revoked and login keys as `login_kind`, and closes any sessions that they still have under
-    /// names other than the account's.
+    /// Records removed keys in `former_keys`: tokens as revoked, and login keys as `login_kind`. Also closes the keys'
+    /// remaining sessions, which use a name other than the account's.
     pub(super) fn retire_keys(&mut self, account: AccountId, keys: &[KeyId], login_kind: FormerKey) {
         if !self.is_hardened() {
             return;
@@ -102,7 +104,7 @@ impl State {
         }
         let aliases = self.sessions.all().filter(|session| keys.contains(&session.key));
         for session in aliases.cloned().collect::<Vec<_>>() {
-            // No event announces this, because the log entry has only the account's name.
+            // No leave event is emitted, because the log entry contains the account's name but not this session's name.
             for room in session.rooms() {
                 if let Some(room) = self.rooms.get_mut(*room) {
                     room.exit(&session.name.folded);
@@ -113,26 +115,29 @@ impl State {
         }
     }
 
-    /// Returns whether a room name sent by a guest may refer to a private room of the account that its key belonged to.
-    /// A script does not notice that it has become a guest.
+    /// Returns whether `key` used to belong to an account and the room name `folded` may refer to one of that account's
+    /// private rooms. A script whose key was removed may keep running as a guest, and must not post private messages to
+    /// a public room with the same name.
     pub(crate) fn may_mean_private_room(&self, key: &KeyId, folded: &str) -> bool {
         match self.accounts.former_keys.entry(key) {
             None => false,
             Some(&Entry { owner: Owner::Account(account), rank, .. }) if self.accounts.get(account).is_some() => {
-                // The response must not reveal rooms that were created later.
+                // Ignore rooms created after the key was removed, so that the response does not reveal them.
                 self.rooms.private_meanings(account, folded).any(|room| room.0 <= rank)
             }
             Some(_) => self.rooms.named(folded).is_none(),
         }
     }
 
-    /// Records a key as a token, unless it is an unrestricted login key, and pins it to those of its rooms that exist.
+    /// Records a key as a token, unless it is an unrestricted login key. Also pins the room names in its scope to the
+    /// matching rooms, if they exist.
     pub(super) fn restrict_key(&mut self, id: KeyId, issuer: Option<KeyId>) {
         let Some(key) = self.accounts.key(&id).filter(|_| self.is_hardened()).cloned() else { return };
         if issuer.is_none() && key.expires_ms == 0 && key.reach == TokenScope::default() {
             return;
         }
-        // Scripts must keep working after their author logs out.
+        // Record the issuer only if it is a token. Tokens issued with a login key must keep working after the user logs
+        // out.
         let issuer = issuer.filter(|issuer| self.accounts.is_token(issuer));
         self.accounts.grants.insert(id, Grant { issuer, scope: key.reach.clone() });
         for name in &key.reach.rooms {
@@ -143,7 +148,8 @@ impl State {
         }
     }
 
-    /// Pins the tokens that were waiting for a room, after it was created or renamed or gained a member.
+    /// Pins tokens to `room` if their scope contains its name and is not pinned yet. Called after a room is created, is
+    /// renamed or gains a member.
     pub(super) fn pin_tokens(&mut self, room: RoomId) {
         let Some(name) = self.rooms.get(room).map(|room| room.name.folded.clone()) else { return };
         for id in self.accounts.grants.waiting_for(&name) {

@@ -1,4 +1,5 @@
-//! Migrates the state when the feature level is raised. Entries before that point keep their results.
+//! Migrates the state when the feature level is raised. Earlier log entries are still applied under the old rules, so
+//! their results do not change.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,8 @@ impl State {
         }
     }
 
-    /// Binds everything that was identified by name to the account or room that has the name now.
+    /// Migrates the state to feature level 6. References by name are replaced with the id of the account or room that
+    /// currently has the name.
     fn harden(&mut self) {
         self.rooms.private.tracks_history = true;
         for key in self.accounts.all_keys().map(|(id, _)| *id).collect::<Vec<_>>() {
@@ -40,7 +42,8 @@ impl State {
             self.rooms.owners.charge(room, Owner::Network(origin));
         }
 
-        // A reminder stores only the display name, and `apply` must not depend on Unicode case tables.
+        // A reminder stores only its creator's display name. Match it with ASCII case folding, because `apply` must not
+        // depend on the Unicode version.
         let by_name: BTreeMap<_, _> =
             self.accounts.all().map(|account| (account.name.shown.to_ascii_lowercase(), account.id)).collect();
         let creators = self.reminders.all().map(|(_, room, seq, reminder)| {
@@ -50,7 +53,8 @@ impl State {
         self.reminders.creators = creators.collect();
     }
 
-    /// Removes a session from the private rooms in which it stayed, under an alias, after its key was revoked.
+    /// Removes a session from any private rooms that it may no longer see. Below feature level 6, a session that used a
+    /// name other than its account's stayed in its rooms when its key was revoked.
     fn leave_hidden_rooms(&mut self, id: SessionId) {
         let account = self.account_of(id).ok();
         let Some(session) = self.sessions.get_mut(id) else { return };

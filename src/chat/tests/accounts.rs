@@ -44,7 +44,7 @@ fn account_reserves_its_name_without_a_session() {
     assert_eq!(
         log.register(Actor::Anonymous, "ann", 2),
         Err(ErrorCode::NameTaken),
-        "a guest keeps the name that it holds"
+        "a name that a guest holds should not be available"
     );
     assert_eq!(log.register(Actor::Anonymous, "ann", 1), Ok(()));
     assert_eq!(log.register(Actor::Anonymous, "ann", 1), Ok(()), "a retry should succeed");

@@ -1,4 +1,5 @@
-//! Feature level 6: permissions are bound to ids instead of names, and end when the key or role behind them does.
+//! Tests of feature level 6, where permissions are tied to ids instead of names and are lost when the underlying key or
+//! role is removed.
 
 use super::accounts::new_key;
 use super::rooms::{is_posted, three_users};
@@ -29,7 +30,7 @@ impl TestLog {
         }
     }
 
-    /// Returns the room to which a send by name would go.
+    /// Returns the room that a message sent to the name `room` would be posted in.
     pub(super) fn target(&mut self, session: SessionId, room: &str) -> Result<RoomId, ErrorCode> {
         self.create_room(session, room, true)
     }
@@ -91,7 +92,7 @@ impl TestLog {
         due.into_iter().find(|command| matches!(command, Command::Leader(LeaderCommand::Remind { .. })))
     }
 
-    /// Returns the text that the next reminder posts, if it does.
+    /// Fires the next reminder. Returns its text, or `None` if nothing was posted.
     fn fire_reminder(&mut self) -> Option<String> {
         let command = self.due_reminder()?;
         let Command::Leader(LeaderCommand::Remind { text, .. }) = &command else { unreachable!() };
@@ -150,10 +151,10 @@ fn former_name_of_a_private_room_is_rejected() {
         assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved));
         assert_eq!(log.target(bob, &format!("pay~{pay}")), Err(ErrorCode::RoomMoved));
         log.open_private_room(cy, Some("pay"), &["bob"]).unwrap();
-        assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved), "an invitation does not take the name");
+        assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved), "an invitation must not unblock it");
         let guest = log.open("guest", 9);
         let public = log.target(guest, "pay").unwrap();
-        assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved), "nor does a public room");
+        assert_eq!(log.target(bob, "pay"), Err(ErrorCode::RoomMoved), "a public room must not unblock it");
         assert_eq!(log.join(bob, "pay").0, rejected(ErrorCode::RoomMoved));
         assert_eq!(log.create_room(bob, "pay", false), Ok(public));
         assert_eq!(log.target(bob, "pay"), Ok(public));
@@ -209,9 +210,9 @@ fn a_derived_token_does_not_outlive_its_issuer() {
     log.issue(10, new_key(11)).unwrap();
     log.issue(11, new_key(12)).unwrap();
     assert_eq!(log.state.accounts().key(&key(12)).unwrap().expires_ms, 5_000_000);
-    assert_eq!(log.issue(10, new_key(20)), Err(ErrorCode::HasAccount), "it cannot widen another token");
+    assert_eq!(log.issue(10, new_key(20)), Err(ErrorCode::HasAccount), "a token must not widen another token");
     log.revoke(1);
-    assert!(log.state.accounts().key(&key(12)).is_some(), "logging out revokes no token");
+    assert!(log.state.accounts().key(&key(12)).is_some(), "tokens should survive removal of a login key");
     log.revoke(10);
     let left: Vec<KeyId> = log.state.accounts().keys_of(log.account("ann").id).map(|(id, _)| *id).collect();
     assert_eq!(left, [key(20)]);
@@ -258,9 +259,9 @@ fn the_next_holder_of_a_name_replaces_none_of_its_messages() {
         let next = log.open(user, 9);
         for key in keys {
             assert_eq!(log.perform(next, keyed(key, "I approve")), rejected(ErrorCode::NotAuthor));
-            let own = log.state.qualified_key(next, LOBBY, key).expect("a key of its own");
+            let own = log.state.qualified_key(next, LOBBY, key).expect("key should be rewritten for the new author");
             assert!(is_posted(&log.perform(next, keyed(&own, "I approve"))));
-            assert_eq!(log.state.qualified_key(next, LOBBY, key), Some(own), "it replaces its own message");
+            assert_eq!(log.state.qualified_key(next, LOBBY, key), Some(own), "rewritten key should be stable");
         }
     }
 }
@@ -326,14 +327,14 @@ fn a_reminder_follows_edits_and_replacements() {
     log.set_reminder(ann, LOBBY);
     let proposed = log.due_reminder().unwrap();
     log.amend(ann, LOBBY, 1, Amendment::Text("edited".into()));
-    assert!(log.apply(&proposed).items.is_empty(), "it was proposed before the edit");
+    assert!(log.apply(&proposed).items.is_empty(), "a reminder proposed before the edit should post nothing");
     assert_eq!(log.fire_reminder().as_deref(), Some("edited"));
     log.store(ann, keyed("k", "replaced"));
     assert_eq!(log.fire_reminder().as_deref(), Some("replaced"));
     let guest = log.open("guest", 9);
     log.set_reminder(guest, LOBBY);
     log.store(ann, keyed("k", "I approve"));
-    assert_eq!(log.fire_reminder().as_deref(), Some("ann: I approve"), "not the guest's words");
+    assert_eq!(log.fire_reminder().as_deref(), Some("ann: I approve"), "text should be attributed to its author");
 }
 
 #[test]
@@ -384,7 +385,7 @@ fn a_member_can_leave_a_direct_message_and_no_other_takes_it_over() {
     assert_eq!(log.set_role(bob, room, "bob", None), Outcome::Done);
     assert_eq!(log.amend(ann, room, 1, Amendment::Text("yes".into())), rejected(ErrorCode::NotAuthor));
     assert_eq!(log.post_text(bob, room, "gone"), rejected(ErrorCode::NoSuchRoom));
-    assert_eq!(log.open_private_room(bob, None, &["ann"]), Ok(room), "the next direct message continues it");
+    assert_eq!(log.open_private_room(bob, None, &["ann"]), Ok(room), "reopening should return the same room");
     assert_eq!(log.set_role(bob, room, "bob", None), Outcome::Done);
     assert_eq!(log.set_role(ann, room, "ann", None), Outcome::Done);
     assert!(log.state.room(room).is_none());
@@ -439,7 +440,7 @@ fn a_former_login_key_keeps_no_session_and_publishes_nothing_meant_for_a_private
     log.rename_room(ann, pay, "pay2");
     log.target(bob, "pay").unwrap();
     for session in [guest, logged_out] {
-        assert_eq!(log.target(session, "pay"), Err(ErrorCode::LoginNeeded), "a public namesake");
+        assert_eq!(log.target(session, "pay"), Err(ErrorCode::LoginNeeded), "a public room has the same name");
         assert!(["later", "other"].iter().all(|name| log.target(session, name).is_ok()));
     }
 }
@@ -526,12 +527,12 @@ fn a_password_neither_widens_a_token_nor_revives_a_revoked_one() {
     };
     log.room_token(10, "lobby");
     assert_eq!(log_in(&mut log, "ann", 10), Err(ErrorCode::HasAccount));
-    // The second time, the key is no longer known as a token.
+    // Revoke twice. The second time, the key is no longer recorded as a token.
     (0..2).for_each(|_| log.revoke(10));
     assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 10)), [Err(ErrorCode::KeyRevoked); 2]);
     assert_eq!(log.issue(1, new_key(10)), Err(ErrorCode::KeyRevoked));
     log.log_out(1);
-    assert_eq!(log_in(&mut log, "ann", 1), Ok(()), "released clients keep their key after a logout");
+    assert_eq!(log_in(&mut log, "ann", 1), Ok(()), "older clients reuse their key after a logout");
     log.revoke(1);
     log.log_out(1);
     assert_eq!(["ann", "bob"].map(|user| log_in(&mut log, user, 1)), [Err(ErrorCode::KeyRevoked); 2]);

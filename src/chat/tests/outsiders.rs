@@ -1,4 +1,4 @@
-//! Users outside a private room neither receive nor notice what happens in it.
+//! Tests that non-members can neither receive a private room's messages nor detect activity in it.
 
 use super::accounts::new_key;
 use super::identities::hardened;
@@ -16,7 +16,7 @@ fn a_later_public_room_does_not_capture_the_name_when_a_new_member_invites() {
     log.set_role(bob, private, "ann", Some(RoomRole::Member));
     assert_eq!([ann, bob].map(|session| log.target(session, "plans")), [Err(ErrorCode::AmbiguousRoom); 2]);
     log.state.rooms.private.former = Default::default();
-    assert_eq!(log.target(ann, "plans"), Err(ErrorCode::AmbiguousRoom), "after a flood has evicted all former names");
+    assert_eq!(log.target(ann, "plans"), Err(ErrorCode::AmbiguousRoom), "name should stay blocked after eviction");
     let public = log.create_room(ann, "plans", false);
     assert!(public.is_ok() && log.target(ann, "plans") == public);
 }

@@ -41,7 +41,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     let room = room.unwrap_or(RoomId(rng.draw()));
     let room_name = name(rng.pick(&["lobby", "Lobby", "ops", "dev", "x"]).copied().unwrap_or("ops"));
     match rng.below(52) {
-        // Most histories cross the upgrade at some point; some never do.
+        // Most runs upgrade to feature level 6 at some point, but some never do.
         48 if rng.chance(25) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }),
         0..=3 => Command::Open(OpenCommand {
             name: any_name,
@@ -82,7 +82,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     }
 }
 
-/// Generates the operation that `choice` selects. A choice without an arm of its own posts a message.
+/// Generates the operation that `choice` selects. Any value without its own match arm generates a post.
 fn random_operation(
     rng: &mut Rng,
     state: &State,
@@ -206,7 +206,7 @@ pub(super) fn check_invariants(state: &State) {
             assert!(session.rooms().is_empty(), "a session without a name must not be in a room");
         }
     }
-    assert_eq!(state.sizes().1, holders.len(), "a name in use has no session");
+    assert_eq!(state.sizes().1, holders.len(), "a name is held but has no session");
     for room in state.rooms_after(RoomId(0)) {
         let mut present: Vec<String> = state
             .sessions()
@@ -219,7 +219,7 @@ pub(super) fn check_invariants(state: &State) {
         present.dedup();
         let mut users: Vec<String> = state.users_in(room.id).iter().map(|u| u.to_lowercase()).collect();
         users.sort();
-        assert_eq!(users, present, "the room's list and the sessions' lists differ");
+        assert_eq!(users, present, "room's user list does not match the sessions in the room");
         assert_eq!(room.members(), present.len());
     }
 }

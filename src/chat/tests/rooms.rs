@@ -79,7 +79,7 @@ fn private_room_is_invisible_to_non_members() {
     assert_eq!(log.leave(cy, room).0, not_found);
     let guest = log.open("guest", 9);
     assert_eq!(log.perform(guest, Operation::Change { room, change: RoomChange::Deleted }), not_found);
-    // Creating a room with the same name does not reveal it either.
+    // Creating a room with the same name must not reveal the private room either.
     let own = log.perform(cy, Operation::Create { room: name("plans"), or_find: false });
     assert!(matches!(own, Outcome::Room { created: true, .. }), "{own:?}");
     assert_eq!(log.state.room_named(Some(log.account_named("bob").id), "plans").map(|room| room.id), Some(room));

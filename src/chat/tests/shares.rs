@@ -1,4 +1,4 @@
-//! A user who fills a bounded table is rejected without affecting other users.
+//! Tests of per-user quotas: a user who tries to fill a bounded table is rejected, and other users are not affected.
 
 use super::accounts::new_key;
 use super::identities::hardened;
@@ -40,7 +40,7 @@ impl TestLog {
     }
 }
 
-/// Repeats an operation until it fails. Returns how often it succeeded, and the error.
+/// Repeats an operation until it fails. Returns the number of successes and the error.
 fn exhaust<T>(mut operation: impl FnMut(u64) -> Result<T, ErrorCode>) -> (u64, ErrorCode) {
     (0..).find_map(|n| Some((n, operation(n).err()?))).unwrap()
 }
@@ -79,7 +79,7 @@ fn reminders_are_shared() {
     let guests = [8, 9].map(|n| log.open_from_office(&format!("guest{n}"), n).unwrap());
     let mut remind = |session| log.post_and_amend(session, Amendment::Reminder { text: "x".into(), every_ms: 60_000 });
     assert_eq!(exhaust(|_| remind(guests[0])), (768, ErrorCode::RemindersFull));
-    assert_eq!(remind(guests[1]), Err(ErrorCode::RemindersFull), "a new key gives a guest no new share");
+    assert_eq!(remind(guests[1]), Err(ErrorCode::RemindersFull), "guests on one network should share a quota");
     assert_eq!(remind(ann), Ok(()));
     assert!(log.state.table_usage().any(|usage| usage == ("reminders", 769, 1024)));
     let takeover = Amendment::Reminder { text: "x".into(), every_ms: 60_000 };
@@ -108,7 +108,7 @@ fn idempotency_keys_are_shared() {
         log.attempt(id, Operation::Post { room: LOBBY, text: "x".into(), dedup: Some(IdempotencyKey(unique(n))) })
     };
     assert_eq!(exhaust(|n| post(bulk, n)), (750_000, ErrorCode::KeysFull));
-    assert_eq!([bulk, ann, guest, webhooks].map(|session| post(session, 0)), [Ok(()); 4], "a retry, and other users");
+    assert_eq!([bulk, ann, guest, webhooks].map(|session| post(session, 0)), [Ok(()); 4], "should not be rejected");
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn guests_do_not_use_up_the_rooms_or_sessions_of_accounts_on_their_network() {
 fn one_network_does_not_use_up_the_accounts() {
     let (mut log, _) = hardened();
     let mut register = |origin, n| {
-        // Keeps the table of recent changes short.
+        // Advance the clock so that the results of earlier changes expire and their table stays small.
         log.age_ms += 60_000;
         let (user, key) = (format!("user{n}"), Some(NewKey { id: KeyId(unique(n)), ..new_key(0) }));
         let change =

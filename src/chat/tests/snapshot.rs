@@ -122,7 +122,7 @@ fn large_sessions_and_rooms_are_split_across_rows() {
     assert_eq!(build(rows), Ok(log.state));
 }
 
-/// Corrupts the rows in one place, possibly harmlessly.
+/// Applies one random mutation to the rows. The result may still be valid.
 fn corrupt(rng: &mut Rng, rows: &mut Vec<SnapshotRow>) {
     let at = rng.below(rows.len() as u64) as usize;
     let other = rng.below(rows.len() as u64) as usize;
@@ -165,7 +165,7 @@ fn corrupt_names(rng: &mut Rng, names: &mut Vec<Name>) {
 
 fn corrupt_row(rng: &mut Rng, row: &mut SnapshotRow) {
     match row {
-        // Opaque here; the decoder tests corrupt its bytes.
+        // Records are opaque to this test. The decoder tests corrupt their bytes instead.
         SnapshotRow::Records(_) => {}
         SnapshotRow::Level(level) => level.0 = rng.draw() as u16,
         SnapshotRow::Origins(origins) => origins[0].1 = Origin(rng.below(3)),
@@ -259,7 +259,7 @@ fn corrupt_rows_are_rejected_or_produce_a_valid_state() {
             built += 1;
             check_invariants(&state);
             assert_eq!(build(state.rows()).as_ref(), Ok(&state));
-            // Skip states that are close to running out of indexes or log ages.
+            // Skip states whose log index or clock is close to overflowing.
             if state.applied().0 < u64::MAX / 2 && state.clock().age_ms < u64::MAX / 2 {
                 extend_history(&mut rng, &mut state, &mut age_ms, 30);
                 check_invariants(&state);
