@@ -3,21 +3,25 @@
 use super::{KEYS_PER_ACCOUNT_MAX, PROXY_SESSIONS_MAX, SESSION_RESULTS_MAX};
 use crate::types::tick::Span;
 
-/// Default for `read_without_quorum`. Outlasts most outages, and bounds how long a revocation can go unnoticed.
+/// Default for `read_without_quorum`. It is longer than most outages, but still bounds how long a server can miss a
+/// revocation.
 pub(crate) const READ_WITHOUT_QUORUM_DEFAULT: Span = Span::from_ms(24 * 3_600_000);
-/// Timestamps that an idle cluster logs per `read_without_quorum` period: one an hour by default. A restarted server
-/// underestimates its remaining time by at most one such interval.
+/// Number of timestamps that an idle cluster writes to its log per `read_without_quorum` period (one per hour by
+/// default). After a restart, a server may therefore stop serving reads up to one interval early.
 pub(crate) const CONTACT_STAMPS_PER_PERIOD: u64 = 24;
-/// Minimum interval between those timestamps, because each costs a disk sync on every server.
+/// Minimum interval between the timestamps that an idle cluster writes, because each costs a disk sync on every server.
 pub(crate) const CONTACT_STAMP_INTERVAL_MIN: Span = Span::from_ms(10_000);
-/// Interval between log lines about rejected credentials of one kind from one network.
+/// Minimum interval between log lines about rejected credentials, per credential kind and network.
 pub(crate) const REJECTION_LOG_INTERVAL: Span = Span::from_ms(10_000);
-/// Maximum networks that get such a line per interval, so that many addresses cannot flood the log either.
+/// Maximum log lines about rejected credentials per `REJECTION_LOG_INTERVAL`, across all networks. Keeps a client with
+/// many addresses from flooding the log.
 pub(crate) const REJECTION_LOG_LINES: u64 = 20;
 /// Maximum proxy sessions per account or cluster token on one server. Lets all keys of an account post at once.
 pub(crate) const PROXY_SESSIONS_PER_OWNER_MAX: usize = KEYS_PER_ACCOUNT_MAX;
 const _: () = assert!(4 * PROXY_SESSIONS_PER_OWNER_MAX <= PROXY_SESSIONS_MAX);
-/// Maximum queued messages across all of an owner's proxy sessions, so that more keys do not yield a longer queue.
+/// Maximum queued messages across all proxy sessions of one account or cluster token. The limit is shared so that
+/// creating more keys does not allow a longer queue.
 pub(crate) const PROXY_QUEUE_PER_OWNER_MAX: usize = SESSION_RESULTS_MAX;
-/// Maximum bytes of those messages: a quarter of what a server accepts from all clients before it stops reading.
+/// Maximum total size of those queued messages, in bytes. This is a quarter of what a server accepts from all clients
+/// before it stops reading.
 pub(crate) const PROXY_QUEUE_BYTES_PER_OWNER_MAX: usize = super::UNAPPLIED_BYTES_MAX / 4;

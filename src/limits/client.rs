@@ -12,8 +12,8 @@ pub const CLIENT_WAITING_BYTES_MAX: usize = 8 * 1024 * 1024;
 pub const CLIENT_INFLIGHT_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// Maximum outstanding queries per client. Further queries are rejected.
 pub const CLIENT_QUERIES_MAX: usize = 64;
-/// Maximum events queued for the application. Beyond this, the client stops reading, and the server later resumes from
-/// its log.
+/// Maximum events queued for the application. Beyond this, the client stops reading from the connection. The server
+/// later resumes delivery from its log.
 pub const CLIENT_EVENTS_MAX: usize = 4096;
 /// Maximum application calls queued for the client thread.
 pub const CLIENT_CALLS_MAX: usize = 64;
@@ -27,36 +27,39 @@ pub const CLIENT_HELLO_TIMEOUT: Span = Span::from_ms(1_000);
 pub const CLIENT_BACKOFF_MIN: Span = Span::from_ms(50);
 /// Upper bound for the backoff between rounds of connection attempts.
 pub const CLIENT_BACKOFF_MAX: Span = Span::from_ms(1_000);
-/// The client pings a server that has been silent this long while a response is due. A server responds to pings
+/// How long the client waits for an expected response before it pings a silent server. A server responds to pings
 /// immediately, even while it waits for its disk or for a leader.
 pub const CLIENT_SILENCE: Span = Span::from_ms(500);
-/// Replaces that threshold while more than `CLIENT_LARGE_BYTES` are in flight, because a ping would queue behind them.
+/// Replaces `CLIENT_SILENCE` while more than `CLIENT_LARGE_BYTES` are in flight, because a ping would queue behind that
+/// data.
 pub const CLIENT_SILENCE_LARGE: Span = Span::from_ms(1_500);
-/// Bytes of text in flight that take longer on a slow link than a ping should wait.
+/// Bytes of text in flight above which `CLIENT_SILENCE_LARGE` applies. On a slow link, this much data would delay a
+/// ping too long.
 pub const CLIENT_LARGE_BYTES: usize = 32 * 1024;
-/// Slowest supported link, in bytes per second. The server's silence only counts after the time that a message needs at
-/// this rate, so a client that has just sent a long message detects a hung server that much later.
+/// Speed of the slowest supported link, in bytes per second. The client extends its silence threshold by the time
+/// needed to send a message at this speed. It therefore takes longer to detect a hung server after sending a long
+/// message.
 pub const CLIENT_LINK_BYTES_PER_S: u64 = 8 * 1024;
 /// Idle time after which a connection that only has subscriptions is pinged.
 pub const CLIENT_IDLE_PING: Span = Span::from_ms(2_000);
 /// A server that does not respond to a ping within this time counts as hung, and the client tries the next one.
 pub const CLIENT_PONG_TIMEOUT: Span = Span::from_ms(1_000);
-/// How long a client stays with a server that has no quorum before trying the others. Must exceed that server's read
-/// timeout, or the client would always leave before the response.
+/// How long a client stays connected to a server without a quorum before it tries other servers. Must exceed
+/// `READ_TIMEOUT`, or the client would always disconnect before the response arrives.
 pub const CLIENT_QUORUM_RETRY: Span = Span::from_ms(2_000);
 /// How long a client batches read markers before sending them.
 pub const CLIENT_READ_MARKER_DELAY: Span = Span::from_ms(1_000);
 /// Delay before retrying a query, subscription or session open that the server rejected as busy.
 pub const CLIENT_BUSY_RETRY_DELAY: Span = Span::from_ms(200);
-/// Minimum delay between server-requested resends with no acknowledgment in between. Doubles up to
-/// `CLIENT_BACKOFF_MAX`. The first resend is immediate.
+/// Initial backoff when the server repeatedly requests a resend without acknowledging anything. The first resend is
+/// immediate, and the backoff doubles up to `CLIENT_BACKOFF_MAX`.
 pub const CLIENT_RESEND_BACKOFF_MIN: Span = Span::from_ms(20);
-/// Commands unacknowledged for this long are resent on the same connection, because a forwarding server may have lost
-/// them with its own link. This is safe because duplicates are detected.
+/// Commands that are unacknowledged for this long are resent on the same connection, because the server may have lost
+/// them when its link to the leader failed. This is safe because duplicates are detected.
 pub const CLIENT_RESEND_AFTER: Span = Span::from_ms(2_500);
 /// How long a client waits for its session to close before exiting anyway.
 pub const CLIENT_CLOSE_TIMEOUT: Span = Span::from_ms(2_000);
-/// Maximum lines of standard input read ahead of sending.
+/// Maximum lines that are read from standard input but not yet sent.
 pub const CLIENT_LINES_AHEAD_MAX: usize = 256;
 /// Maximum lines that the interactive client buffers for a room that it is still joining. All are sent at once after
 /// the join.

@@ -23,17 +23,17 @@ pub const SERVER_ID_BYTES_MAX: usize = 23;
 pub const CLUSTER_NAME_BYTES_MAX: usize = 64;
 /// Minimum `heartbeat_interval`. Below this, the overhead outweighs the faster failure detection.
 pub const HEARTBEAT_INTERVAL_MIN: Span = Span::from_ms(10);
-/// Minimum `failure_timeout` and `election_timeout`, in heartbeats. With less, one late heartbeat looks like a server
-/// failure.
+/// Minimum `failure_timeout` and `election_timeout`, in heartbeat intervals. With a shorter timeout, one late heartbeat
+/// would look like a server failure.
 pub const TIMEOUT_HEARTBEATS_MIN: u64 = 2;
-/// Timeouts of fewer heartbeats than this cause a warning, because one lost and one late heartbeat then look like a
-/// server failure.
+/// Timeouts shorter than this many heartbeat intervals cause a warning, because one lost heartbeat followed by a late
+/// one would look like a server failure.
 pub const TIMEOUT_HEARTBEATS_RECOMMENDED: u64 = 3;
-/// Maximum configurable interval or timeout. Anything longer is most likely a wrong unit.
+/// Maximum configurable interval or timeout. A longer value most likely has the wrong unit.
 pub const TIMING_MAX: Span = Span::from_ms(3_600_000);
 /// Maximum size of a secret file, in bytes. Far larger than any real secret.
 pub const SECRET_FILE_BYTES_MAX: u64 = 64 * 1024;
-/// Minimum length of a cluster secret, in bytes. Matches the output size of the hash that it keys.
+/// Minimum length of a cluster secret, in bytes. Matches the output size of the hash function that uses it as a key.
 pub const SECRET_BYTES_MIN: usize = 32;
 /// Maximum secrets active at once: the old and the new one during a rotation. Each costs one datagram per heartbeat and
 /// one message per link handshake.
@@ -53,8 +53,8 @@ pub const NAME_BYTES_MAX: usize = 32;
 pub const ROOM_NAME_BYTES_MAX: usize = 64;
 /// Maximum length of a topic, in UTF-8 bytes.
 pub const TOPIC_BYTES_MAX: usize = 1024;
-/// Maximum length of a notice's single-line fields (title and tags), in bytes. All fields and the text together must
-/// fit the message size limit, so no other limit grows.
+/// Maximum length of a notice's single-line fields (title and tags), in bytes. The fields and the text together must
+/// still fit the message size limit, so notices do not require larger frames or entries.
 pub const NOTICE_LINE_BYTES_MAX: usize = 1024;
 /// Maximum length of a notice's link, in bytes. Dashboard URLs are long.
 pub const NOTICE_LINK_BYTES_MAX: usize = 4096;
@@ -72,8 +72,8 @@ pub const ROOMS_MAX: usize = 65_536;
 pub const ROOMS_PER_SESSION_MAX: usize = 256;
 /// Maximum sessions per cluster, active or idle, at about 300 bytes each.
 pub const SESSIONS_MAX: usize = 100_000;
-/// Maximum outcomes retained per session until the client acknowledges them, and thus the maximum unacknowledged
-/// commands per client. 1,024 cover a 100 ms round trip at 10,000 messages per second.
+/// Maximum outcomes retained per session until the client acknowledges them. This also limits a client's unacknowledged
+/// commands. The value is enough for 10,000 messages per second with a 100 ms round trip.
 pub const SESSION_RESULTS_MAX: usize = 1024;
 /// Maximum idempotency keys per cluster, at about 100 bytes each.
 pub const IDEMPOTENCY_KEYS_MAX: usize = 1_000_000;
@@ -81,24 +81,26 @@ pub const IDEMPOTENCY_KEYS_MAX: usize = 1_000_000;
 pub const LAMPORT_STEP_MAX: u64 = 1 << 20;
 /// Maximum sessions per Touch entry. A server with more sessions proposes several entries.
 pub const TOUCH_SESSIONS_MAX: usize = 1024;
-/// Inactivity, in log age, after which other users can take a session's name.
+/// How long a session must be inactive before other users can take its name. Measured on the log's monotonic clock.
 pub const NAME_RELEASE: Span = Span::from_ms(60_000);
-/// Default expiry of idle sessions and idempotency keys, in log age.
+/// Default time after which idle sessions and idempotency keys expire. Measured on the log's monotonic clock.
 pub const SESSION_EXPIRY_DEFAULT: Span = Span::from_ms(24 * 3_600_000);
-/// How long expired idempotency keys may accumulate, so that one entry removes many.
+/// How long expired idempotency keys may accumulate, so that a single log entry can remove many at once.
 pub const EXPIRE_KEYS_INTERVAL: Span = Span::from_ms(60_000);
-/// Maximum idempotency keys removed per entry (about 5 ms). Any remainder is due again immediately.
+/// Maximum idempotency keys removed per log entry (about 5 ms of work). If more have expired, another entry follows
+/// immediately.
 pub const EXPIRE_KEYS_MAX: usize = 8192;
 /// How often a server reports its active sessions. Several intervals fit in `NAME_RELEASE`.
 pub const TOUCH_INTERVAL: Span = Span::from_ms(20_000);
-/// Maximum advance of the log age per step, so that a leader resuming from suspend does not expire sessions.
+/// Maximum amount by which the log's monotonic clock (the log age) advances in one step. Keeps a leader that resumes
+/// from suspend from expiring sessions.
 pub const AGE_STEP_MAX: Span = Span::from_ms(1_000);
 
 /// Maximum size of a snapshot row, in bytes. A checkpoint reader buffers one row at a time.
 pub const SNAPSHOT_ROW_BYTES_MAX: usize = 64 * 1024;
 /// Maximum size of a checkpoint header, in bytes: the membership entry and a few integers.
 pub const CHECKPOINT_HEADER_BYTES_MAX: usize = PAYLOAD_BYTES_MAX + 1024;
-/// Maximum networks per snapshot row.
+/// Maximum source networks (of sessions or room creators) per snapshot row.
 pub const SNAPSHOT_ORIGINS_MAX: usize = 256;
 /// Maximum account change results per snapshot row.
 pub const SNAPSHOT_CHANGES_MAX: usize = 1024;
@@ -124,26 +126,28 @@ pub const PAYLOAD_BYTES_MAX: usize = MESSAGE_BYTES_CEILING + 2048;
 /// Rate-limit cost of each room event caused by a rename. A rename creates one event in every room that the user is in.
 /// A server accepts renames from its clients at this rate, with a burst of [`RENAME_BURST`].
 pub const RENAME_EVENT_COST: Span = Span::from_ms(4);
-/// Rename burst for all clients of a server: sixteen users who are each in the maximum number of rooms.
+/// Rename burst for all clients of a server. Allows sixteen renames by users who are each in the maximum number of
+/// rooms.
 pub const RENAME_BURST: Span = Span::from_ms(16_000);
 /// Rename burst for one client, so that it cannot use up the server's burst.
 pub const RENAME_BURST_PER_CLIENT: Span = Span::from_ms(2_000);
-/// Maximum commands per entry. They share the entry's overhead (header and checksums on disk, on links and in memory).
-/// More would save little, and the message index has 6 bits for a command's position in its entry.
-pub const ENTRY_COMMANDS_MAX: usize = 64;
-/// Payload size, in bytes, beyond which no more commands are added to an entry. Reading one command reads the whole
+/// Maximum commands per entry. The commands share the entry's overhead (its header and checksums) on disk, on links and
+/// in memory. A higher limit would save little, and the message index has only 6 bits for a command's position in its
 /// entry.
+pub const ENTRY_COMMANDS_MAX: usize = 64;
+/// Payload size, in bytes, beyond which no more commands are added to an entry. It is small because reading one command
+/// requires reading the whole entry.
 pub const ENTRY_COMMANDS_BYTES_MAX: usize = 32 * 1024;
 
 // --- Replication --------------------------------------------------------------------------------
 
 /// Maximum bytes of unacknowledged entries that a leader has in flight to a follower.
 pub const INFLIGHT_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Maximum bytes of entries per append. A follower responds only to a complete append, and a leader steps down without
-/// responses. This much crosses a 10 Mbit/s link within the shortest default timeout.
+/// Maximum bytes of entries per append. A follower responds only to a complete append, and a leader steps down if it
+/// gets no responses. An append of this size crosses a 10 Mbit/s link within the shortest default timeout.
 pub const APPEND_BYTES_MAX: usize = 256 * 1024;
-/// Maximum bytes of entries that a follower with unreadable entries buffers until it can tell whether they match its
-/// log.
+/// Maximum bytes of new entries that a follower buffers while corruption in its own log keeps it from checking whether
+/// they match.
 pub const UNDECIDED_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Overhead of an entry in a frame or in memory, in bytes, excluding its payload.
 pub const ENTRY_OVERHEAD_BYTES: usize = 48;
@@ -151,8 +155,9 @@ pub const ENTRY_OVERHEAD_BYTES: usize = 48;
 pub const APPEND_ENTRIES_MAX: usize = 8192;
 /// Maximum bytes of recent entries cached for replication and apply.
 pub const ENTRY_CACHE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Maximum bytes of cached entries that no server still needs. A server that reconnects quickly catches up from these;
-/// others are served from disk. Kept small so that the reused memory stays in the CPU cache.
+/// Maximum bytes of entries that stay cached although no server needs them. A server that reconnects quickly catches up
+/// from these entries; otherwise it is served from disk. The limit is small so that the reused memory stays in the CPU
+/// cache.
 pub const ENTRY_CACHE_SPARE_BYTES_MAX: usize = 64 * 1024;
 const _: () = assert!(ENTRY_CACHE_SPARE_BYTES_MAX < ENTRY_CACHE_BYTES_MAX);
 /// Maximum bytes that a leader has proposed but not committed. Beyond this, it accepts no more commands.
@@ -161,14 +166,14 @@ pub const UNCOMMITTED_BYTES_MAX: usize = 16 * 1024 * 1024;
 pub const HELD_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Maximum bytes of client commands that a server has accepted but not applied. Beyond this, it stops reading commands.
 pub const UNAPPLIED_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// One connection's share of that limit, so that a single writer cannot starve the others.
+/// One connection's share of `UNAPPLIED_BYTES_MAX`, so that a single writer cannot starve other clients.
 pub const UNAPPLIED_BYTES_PER_CONNECTION_MAX: usize = 1024 * 1024;
 /// Maximum appends queued for the log writer. Beyond this, nothing is proposed, but votes can still be persisted.
 pub const UNPERSISTED_APPENDS_MAX: usize = 1024;
 /// Replicas compare state digests at every index that is a multiple of this.
 pub const DIGEST_INTERVAL: u64 = 1024;
-/// After this many failed elections, a server no longer becomes a candidate immediately or in place of a worse
-/// candidate, and its backoff stops growing.
+/// Number of failed elections after which a server's backoff stops growing. From then on, it also waits for its
+/// election timeout instead of campaigning immediately or preempting a lower-ranked candidate.
 pub const ELECTION_BACKOFF_MAX: u32 = 3;
 /// Number of its own digests that a server retains, so that it can compare with replicas that are slightly ahead or
 /// behind.
@@ -195,7 +200,7 @@ pub const FETCH_ENTRIES_MAX: usize = 1024;
 pub const FETCH_BYTES_MAX: usize = 256 * 1024;
 /// Fetch timeout, after which the next peer is tried.
 pub const FETCH_TIMEOUT: Span = Span::from_ms(1_000);
-/// Retry delay when no peer had the entries. A new link ends the delay.
+/// Retry delay when no peer had the requested entries. The retry happens sooner if a new link comes up.
 pub const FETCH_RETRY_DELAY: Span = Span::from_ms(1_000);
 /// Maximum size of a checkpoint chunk, in bytes. Only one chunk per peer is in flight, so appends never wait long.
 pub const CHECKPOINT_CHUNK_BYTES_MAX: usize = 256 * 1024;
@@ -204,7 +209,8 @@ pub const CHECKPOINT_TIMEOUT: Span = Span::from_ms(2_000);
 /// Delay before a leader without a checkpoint checks for one again.
 pub const CHECKPOINT_RETRY_DELAY: Span = Span::from_ms(1_000);
 
-/// Buffer capacity, in bytes, that `BlobBuilder` retains for the next iteration, which needs about as much.
+/// Buffer capacity, in bytes, that `BlobBuilder` retains between iterations, since the next iteration is likely to need
+/// a similar amount.
 pub const PIECES_RETAINED_BYTES: usize = 256 * 1024;
 
 /// Maximum commands applied per iteration (about 10 ms). The rest is applied in the next one.
@@ -220,9 +226,10 @@ pub const SEGMENT_BYTES_MIN: u64 = 1024 * 1024;
 pub const SEGMENT_BYTES_MAX: u64 = 1 << 30;
 /// Default `segment_size`, in bytes.
 pub const SEGMENT_BYTES_DEFAULT: u64 = 16 * 1024 * 1024;
-/// A new segment starts early if the current one has more than one room event per this many bytes. The maintenance
-/// worker holds a segment's events in memory at 40 bytes each, and one short entry can create hundreds (a rename, in
-/// each of the user's rooms). Messages alone never reach this density.
+/// Limits the number of room events in a segment to one per this many bytes. A new segment is started early if the
+/// limit is exceeded. The maintenance worker holds a segment's events in memory at 40 bytes each, and one short entry
+/// can create hundreds of events (a rename creates one in each of the user's rooms). Messages alone never reach this
+/// limit.
 pub const SEGMENT_BYTES_PER_EVENT: u64 = 16;
 /// Minimum size-based `retention`, in segments, because only whole segments are deleted.
 pub const RETENTION_SEGMENTS_MIN: u64 = 4;
@@ -245,36 +252,36 @@ pub const READ_FILES_MAX: usize = 16;
 pub const READ_INDEXES_MAX: usize = 16;
 /// Cached 4 KiB blocks per open index file: 2 MiB in total.
 pub const INDEX_BLOCKS_CACHED: usize = 32;
-/// Log bytes that a search reads before it yields, followed by the bytes charged for visiting another segment.
+/// Log bytes that a search reads before it yields. Visiting another segment counts as `SEARCH_SEGMENT_BYTES`.
 pub const SEARCH_BYTES: usize = 2 * 1024 * 1024;
 pub const SEARCH_SEGMENT_BYTES: usize = 32 * 1024;
-/// Entries that a search reads at once where there is no search index.
+/// Entries that a search reads at once from a part of the log that has no search index.
 pub const SEARCH_ENTRIES: usize = 256;
-/// Hits after which a search yields, which is also the maximum per response. Followed by the maximum response size,
-/// which only a single hit may exceed.
+/// Maximum hits per response. A search also yields after this many hits. `SEARCH_RESPONSE_BYTES` limits the size of a
+/// response, unless it contains only one hit.
 pub const SEARCH_HITS: usize = 50;
 pub const SEARCH_RESPONSE_BYTES: usize = 128 * 1024;
 /// Maximum concurrent searches per server.
 pub const SEARCHES_MAX: usize = 8;
-/// Maximum terms per search, followed by their maximum total length in bytes.
+/// Maximum terms per search. `SEARCH_WORDS_BYTES_MAX` limits their total length in bytes.
 pub const SEARCH_WORDS_MAX: usize = 32;
 pub const SEARCH_WORDS_BYTES_MAX: usize = 1024;
 /// Delay between steps of building a search index, so that indexing does not slow a busy server. Each step reads
 /// `READ_BYTES_MAX` and takes 1 to 2 ms, so a 16 MiB segment takes a few seconds.
 pub const SEARCH_INDEX_STEP_DELAY: Span = Span::from_ms(100);
-/// Granularity of the search index, in log bytes, followed by the maximum postings per index file (8 bytes each while
-/// it is built). With more postings, the granularity becomes coarser.
+/// Granularity of the search index, in log bytes. The granularity becomes coarser if an index file would exceed
+/// `SEARCH_INDEX_POSTINGS_MAX` postings, which take 8 bytes of memory each while the file is built.
 pub const SEARCH_INDEX_RANGE_BYTES: u64 = 16 * 1024;
 pub const SEARCH_INDEX_POSTINGS_MAX: usize = 2 * 1024 * 1024;
-/// Maximum segments with events that one response spans. Finding the next one costs up to a dozen blocks in each of a
-/// dozen index files.
+/// Maximum segments that one response reads events from. Finding the next such segment can require reading a dozen
+/// blocks from each of a dozen index files.
 pub const READ_SEGMENTS_MAX: usize = 16;
 /// Records checked after an unreadable one, so that all corrupt records nearby are fetched in one request.
 pub const CORRUPTION_LOOKAHEAD: usize = 256;
 /// Block size of a checkpoint file, in bytes.
 pub const CHECKPOINT_BLOCK_BYTES: usize = 64 * 1024;
-/// Maximum client queries outstanding at the reader thread. Their responses total about 10 MiB, at most 50 ms of work
-/// in one iteration.
+/// Maximum client queries outstanding at the reader thread. Their responses total about 10 MiB, which is at most 50 ms
+/// of work in one iteration.
 pub const READER_QUERIES_MAX: usize = 32;
 /// Maximum responses from the log threads queued for the event loop. Each is at most `READ_BYTES_MAX`, so 64 cost 16
 /// MiB. Also the maximum read results handled per iteration.
@@ -284,8 +291,8 @@ pub const LOG_RESPONSES_MAX: usize = 64;
 pub const APPEND_SLOTS_FOR_VOTES: usize = 64;
 /// Maximum bytes that the log writer batches per write and sync. Larger batches would delay the earliest entries.
 pub const LOG_BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Disk space, in bytes, that segments leave free. A server whose log has filled the disk can then still record
-/// restarts, save its metadata and finish a checkpoint in progress.
+/// Disk space, in bytes, that the log leaves free when it allocates segments. Even if the log has filled the disk, a
+/// server can then still record restarts, save its metadata and finish a checkpoint in progress.
 pub const DISK_RESERVED_BYTES: u64 = 1024 * 1024;
 /// Free disk space, in bytes, that a leader needs in addition to two segments. Other processes also use the disk, and a
 /// leader that runs out of space forces an election. To avoid flapping, a server needs twice this margin to lead again.
@@ -315,8 +322,8 @@ pub const SEAL_AFTER: Span = Span::from_ms(50);
 pub const BLOCK_BYTES: usize = 4096;
 /// Bytes of the next segment preallocated per step. A log write may have to wait for one step.
 pub const PREWRITE_STEP_BYTES: usize = 256 * 1024;
-/// Preallocated bytes between syncs of the next segment. Bounds what a log sync may have to wait for if the disk has
-/// its own cache or the file system buffers direct writes.
+/// Bytes preallocated between syncs of the next segment. If the disk has its own cache or the file system buffers
+/// direct writes, a log sync may have to wait for this much data to be flushed.
 pub const PREWRITE_SYNC_BYTES: usize = 4 * 1024 * 1024;
 /// Delay between preallocation steps, unless the current segment is filling faster.
 pub const PREWRITE_PAUSE: Span = Span::from_ms(5);
@@ -325,18 +332,19 @@ pub const PREWRITE_RETRY: Span = Span::from_ms(1_000);
 
 // --- Maintenance ----------------------------------------------------------------------------------
 
-/// While proposals arrive at least this often, the commit index is piggybacked on the next append. If none follows, it
-/// is sent after this delay.
+/// How long the leader holds back a new commit index in order to piggyback it on the next append. It does so only while
+/// proposals arrive at least this often.
 pub const COMMIT_HOLD: Span = Span::from_ms(1);
 /// Maximum events buffered until the next query to the reader thread.
 pub const INDEX_EVENTS_BUFFERED: usize = 1024;
-/// Checkpoints retained regardless of size, unless retention removes them first. Each can be as large as the state.
+/// Number of checkpoints that are kept regardless of their size, unless retention removes them first. Each can be as
+/// large as the state.
 pub const CHECKPOINTS_RETAINED_MIN: usize = 8;
-/// Checkpoints retained while their total size is small relative to the log. Retention trims from one checkpoint to the
-/// next, so with this many at most a twentieth of the log is retained needlessly, compared with half for the minimum
-/// number.
+/// Number of checkpoints that are kept while their total size is small relative to the log. The log can be trimmed only
+/// at a checkpoint, so more checkpoints make retention more precise. With this many, at most a twentieth of the log is
+/// retained needlessly, compared with half for `CHECKPOINTS_RETAINED_MIN`.
 pub const CHECKPOINTS_RETAINED_MAX: usize = 64;
-/// Checkpoints count as small up to the log size divided by this.
+/// Checkpoints count as small while their total size is at most the log size divided by this value.
 pub const CHECKPOINTS_LOG_DIVISOR: u64 = 16;
 /// Maximum jobs queued for the maintenance worker.
 pub const MAINTENANCE_JOBS_MAX: usize = 64;
@@ -352,7 +360,7 @@ pub const SCRUB_STEP_BYTES: usize = 64 * 1024;
 
 // --- Fan-out ------------------------------------------------------------------------------------
 
-/// Maximum size of the live tail per room and encoding, in bytes.
+/// Maximum size of the in-memory buffer of recent events (the tail), in bytes, per room and encoding.
 pub const TAIL_BYTES_MAX: usize = 256 * 1024;
 /// Overhead per event in a tail or block, in bytes: its offset and its timestamp.
 pub const EVENT_OVERHEAD_BYTES: usize = 16;
@@ -371,18 +379,19 @@ pub const READ_BYTES_PER_ITERATION: usize = 64 * 1024;
 pub const PEER_READ_BYTES_PER_ITERATION: usize = 2 * 1024 * 1024;
 /// Maximum bytes of room events sent to one connection per iteration.
 pub const SEND_BYTES_PER_ITERATION: usize = 256 * 1024;
-/// Maximum bytes sent to all clients per iteration (about 30 ms), before heartbeats and peers are served again. Exceeds
-/// a burst of short messages to ten thousand readers.
+/// Maximum bytes sent to all clients per iteration (about 30 ms of work), before heartbeats and peers are served again.
+/// This is enough to send a burst of short messages to ten thousand readers.
 pub const CLIENT_SEND_BYTES_PER_ITERATION: usize = 64 * 1024 * 1024;
-/// Maximum client connections written to per iteration (about 0.7 ms). Sending a message to a thousand readers takes
-/// the kernel 10 ms, during which new messages would wait unread, and then another full iteration for their commit.
+/// Maximum client connections written to per iteration (about 0.7 ms of work). Sending a message to a thousand readers
+/// takes the kernel 10 ms. Without this limit, new messages would sit unread for that long, and then wait another long
+/// iteration to be committed.
 pub const CLIENTS_FLUSHED_PER_ITERATION: usize = 64;
 /// Listen backlog. When a server fails, all its clients connect to the others at once. The kernel drops connections
 /// that do not fit, and a client gives up after [`CLIENT_CONNECT_TIMEOUT`]. The kernel caps this at
 /// `net.core.somaxconn`, which is also 4096.
 pub const ACCEPT_QUEUE: i32 = 4096;
-/// Rate-limit cost of a remote connection, followed by the burst per network. The burst equals the network's connection
-/// limit, so that all its clients can fail over at once.
+/// Rate-limit cost of a remote connection. `CONNECT_BURST` is the burst per network. It equals the network's connection
+/// limit, so that all clients in a network can fail over at once.
 pub const CONNECT_COST: Span = Span::from_ms(5);
 pub const CONNECT_BURST: u64 = CONNECTIONS_PER_NETWORK_MAX as u64;
 /// Maximum connections accepted per iteration.
@@ -396,7 +405,8 @@ pub const DATAGRAMS_PER_ITERATION: usize = 256;
 /// this, reads are limited to `INPUT_BYTES_GUARANTEED`, and connections that buffer more than that are closed if they
 /// hold a large share.
 pub const CLIENTS_INPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Bytes of an incomplete frame that every client may always have buffered. Costs 80 MiB at the connection limit.
+/// Bytes of an incomplete frame that the server always buffers for a client, even above `CLIENTS_INPUT_BYTES_MAX`.
+/// Costs 80 MiB at the connection limit.
 pub const INPUT_BYTES_GUARANTEED: usize = 4 * 1024;
 /// Maximum bytes of responses queued for one client. Above this, the server stops reading from the client until it
 /// catches up.
@@ -405,18 +415,20 @@ pub const OUTPUT_BYTES_MAX: usize = 512 * 1024;
 /// `OUTPUT_BYTES_GUARANTEED` of output, one query per iteration and `COMMANDS_GUARANTEED` commands in flight. If the
 /// maximum number of clients all stop reading, they then cost about 320 MiB plus one response each, instead of 10 GiB.
 pub const CLIENTS_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Bytes of responses that every client may always have queued.
+/// Bytes of responses that the server always queues for a client, even above `CLIENTS_OUTPUT_BYTES_MAX`.
 pub const OUTPUT_BYTES_GUARANTEED: usize = 16 * 1024;
-/// Maximum bytes of a client's output held by the TLS layer but not yet written to the socket: one maximum-size record.
-/// Not counted toward the other limits; costs 320 MiB if the maximum number of clients all stop reading. `rustls` also
-/// buffers input that it cannot decrypt yet: at most one record, and 64 KiB of a handshake until [`HELLO_TIMEOUT`].
+/// Maximum bytes of a client's output that the TLS layer holds before writing them to the socket. This is one
+/// maximum-size record. It does not count toward the other limits, and costs 320 MiB if the maximum number of clients
+/// all stop reading. `rustls` also buffers input that it cannot decrypt yet: at most one record, plus up to 64 KiB of
+/// handshake data until [`HELLO_TIMEOUT`] expires.
 pub const TLS_HELD_BYTES_MAX: usize = 16 * 1024;
 /// Maximum reads per iteration from clients that are still in the TLS handshake. A handshake takes two or three reads
 /// and costs the server 0.4 ms with an ECDSA P-256 key, 1.4 ms with RSA-2048 and 7 ms with RSA-4096.
 pub const CLIENT_HANDSHAKE_READS_PER_ITERATION: usize = 8;
 /// Minimum bytes charged per client read, because a read may yield only TLS overhead and no data.
 pub const READ_BYTES_CHARGED_MIN: usize = 1024;
-/// Commands that every client may always have in flight. Each response may include a topic.
+/// Commands that a client may have in flight even above `CLIENTS_OUTPUT_BYTES_MAX`. The number is small because each
+/// response may include a room topic.
 pub const COMMANDS_GUARANTEED: usize = 16;
 /// Send and receive buffer size of client sockets; Linux doubles it for overhead. Auto-tuned buffers grow to 4 MiB or
 /// more, so a thousand clients that stop reading would exhaust socket memory (`tcp_mem`, an eleventh of RAM) and slow
@@ -428,9 +440,9 @@ pub const CLIENT_SOCKET_BYTES: usize = 64 * 1024;
 pub const PEER_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Capacity that an empty link buffer retains, in bytes. Each link has two buffers.
 pub const LINK_BYTES_RETAINED: u32 = 1024 * 1024;
-/// Maximum size of an encrypted record between servers, in bytes, excluding the length prefix. This is the Noise
-/// protocol's maximum, because each record costs a write. A link holds only one in addition to what
-/// `PEER_OUTPUT_BYTES_MAX` counts.
+/// Maximum size of an encrypted record between servers, in bytes, excluding the length prefix. Each record costs a
+/// write, so this is the largest size that the Noise protocol allows. A link buffers at most one record on top of
+/// `PEER_OUTPUT_BYTES_MAX`.
 pub const RECORD_BYTES_MAX: usize = 65_535;
 /// Maximum client connections, if the file descriptor limit allows.
 pub const CONNECTIONS_MAX: usize = 20_000;
@@ -440,8 +452,8 @@ pub const CONNECTIONS_WARNING_THRESHOLD: usize = 256;
 pub const CONNECTIONS_PER_ADDRESS_MAX: usize = 1_000;
 /// Maximum client connections per IPv6 /64 network, which may be a single machine or many.
 pub const CONNECTIONS_PER_NETWORK_MAX: usize = 5_000;
-/// File descriptors reserved for peers, the log and process basics. Clients never get them, so a server at its
-/// connection limit can still replicate and write.
+/// File descriptors reserved for peers, the log and the process's own needs. They are never used for clients, so a
+/// server at its connection limit can still replicate and write.
 pub const DESCRIPTORS_RESERVED: usize = 192;
 /// The reserved descriptors not used by links or the two readers: standard streams, listeners, poll, wakers, signals,
 /// the lock file, the current and next segment, the maintenance worker's output, and clients being rejected.
@@ -452,14 +464,15 @@ pub const DESCRIPTORS_TIMEOUT: Span = Span::from_ms(10_000);
 pub const DESCRIPTORS_RETRY: Span = Span::from_ms(20);
 /// Maximum size of a client's first frame, in bytes, excluding the length prefix: a hello with a long user agent.
 pub const HELLO_BYTES_MAX: usize = 1024;
-/// Maximum size of an HTTP request head, in bytes, followed by the maximum number of headers. Fits browsers with many
-/// cookies.
+/// Maximum size of an HTTP request head, in bytes. Large enough for browsers with many cookies. `HTTP_HEADERS_MAX`
+/// limits the number of headers.
 pub const HTTP_HEAD_BYTES_MAX: usize = 16 * 1024;
 pub const HTTP_HEADERS_MAX: usize = 64;
 /// Maximum size of an HTTP request body, in bytes. Fits an Alertmanager payload with a thousand alerts. An incomplete
 /// body counts toward `CLIENTS_INPUT_BYTES_MAX`.
 pub const HTTP_BODY_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Maximum chunks in a chunked body (16 bytes of overhead each), followed by the maximum length of a chunk-size line.
+/// Maximum chunks in a chunked body, at 16 bytes of overhead each. `HTTP_CHUNK_HEAD_BYTES_MAX` limits the length of a
+/// chunk-size line.
 pub const HTTP_CHUNKS_MAX: usize = 4096;
 pub const HTTP_CHUNK_HEAD_BYTES_MAX: usize = 1024;
 /// Maximum size of a frame from a WebSocket client, in bytes.
@@ -467,14 +480,14 @@ pub const WEBSOCKET_FRAME_BYTES_MAX: usize = 64 * 1024;
 /// Idle timeout of an HTTP connection, and the time allowed for the rest of a request. Longer than most clients keep
 /// idle connections.
 pub const HTTP_TIMEOUT: Span = Span::from_ms(75_000);
-/// Timer interval for HTTP subscriptions. A subscribed room that did not exist is found within this time of its
-/// creation.
+/// Timer interval for HTTP subscriptions. If a client subscribes to a room that does not exist yet, delivery starts
+/// within this time after the room is created.
 pub const KEEPALIVE_TICK: Span = Span::from_ms(5_000);
 /// Maximum rooms per HTTP subscription.
 pub const HTTP_ROOMS_MAX: usize = 64;
 const _: () = assert!(HTTP_ROOMS_MAX <= SUBSCRIPTIONS_PER_CONNECTION_MAX);
-/// How long a message posted over HTTP may wait to be committed. Longer than a failover, shorter than the timeouts of
-/// alert senders.
+/// How long a message posted over HTTP may wait to be committed. This is longer than a failover, but shorter than the
+/// timeouts of typical alerting systems.
 pub const PROXY_TIMEOUT: Span = Span::from_ms(8_000);
 /// Maximum proxy sessions per server: one per account that posts over HTTP, plus a few for the server itself. Idle ones
 /// are evicted.
@@ -494,9 +507,9 @@ pub const STOP_DRAIN_TIMEOUT: Span = Span::from_ms(300);
 pub const NO_QUORUM_NOTICE: Span = Span::from_ms(1_000);
 /// Maximum frames processed per client and iteration: one full window of commands.
 pub const FRAMES_PER_ITERATION: usize = 1024;
-/// Maximum users in a `who` response. With the longest names, they fill half a frame.
+/// Maximum users in a `who` response. Even with the longest names, the list fills only half a frame.
 pub const WHO_USERS_MAX: usize = CLIENT_FRAME_BYTES_MAX / (2 * NAME_BYTES_MAX);
-/// Number of queries that a `who` request counts as in the iteration budget.
+/// Cost of a `who` request, counted in queries, for the per-iteration query budget.
 pub const WHO_QUERY_COST: usize = QUERIES_PER_ITERATION;
 /// Maximum queries (requests other than commands) per client and iteration. Each response can be as large as a frame.
 pub const QUERIES_PER_ITERATION: usize = 8;
@@ -514,7 +527,8 @@ pub const HANDSHAKE_BYTES_MAX: usize = 4096;
 pub const DIAL_BACKOFF_MAX: Span = Span::from_ms(1_000);
 /// How long a client has to read the final error before its connection is closed.
 pub const LINGER_TIMEOUT: Span = Span::from_ms(2_000);
-/// How long a server batches presence changes before it notifies its peers again. The first change is sent immediately.
+/// Minimum interval between presence updates to peers. The first change is sent immediately, and later changes are
+/// batched.
 pub const PRESENCE_BATCH_DELAY: Span = Span::from_ms(50);
 /// Time span of the leadership history, which is held in memory.
 pub const CLUSTER_HISTORY_SPAN: Span = Span::from_ms(15 * 60_000);
@@ -533,10 +547,11 @@ pub const TRANSFER_COOLDOWN: Span = Span::from_ms(5_000);
 pub const WARNING_INTERVAL: Span = Span::from_ms(60_000);
 /// Window for iteration duration statistics. Each sample also remains counted during the following window.
 pub const ITERATION_STATS_WINDOW: Span = Span::from_ms(60_000);
-/// An iteration that starts this long after its deadline counts as stalled. Pending input is then read before any peer
-/// is suspected.
+/// If an iteration starts this long after its deadline, the process is assumed to have stalled. It then reads all
+/// pending input before it considers any peer to have failed.
 pub const LATE_WAKE: Span = Span::from_ms(20);
-/// Read rounds after a late wakeup. 16 full rounds exceed what socket buffers hold.
+/// Maximum rounds of reading pending input after a late wakeup. Sixteen full rounds read more than the socket buffers
+/// can hold.
 pub const CATCH_UP_ROUNDS: usize = 16;
 /// Maximum log lines queued for the log file. Further lines are counted and dropped.
 pub const LOG_LINES_MAX: usize = 8192;

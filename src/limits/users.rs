@@ -32,12 +32,12 @@ pub const RECENT_MAX: usize = 16_384;
 /// Maximum tracked deletions, at about 250 bytes each. They hide deleted messages that are still in the log.
 pub const DELETED_MAX: usize = 262_144;
 /// Maximum edited messages whose earlier versions are excluded from search, at about 250 bytes each. Beyond this limit,
-/// some messages also match on their earlier versions.
+/// a search can also match the earlier versions of some messages.
 pub const EDITED_MAX: usize = 65_536;
 /// Maximum length of a reaction, in bytes. Fits the longest family emoji.
 pub const REACTION_BYTES_MAX: usize = 32;
 /// Maximum outcomes retained across all sessions, at 40 bytes each. Beyond this limit, a session with more than
-/// [`OUTCOMES_GUARANTEED`] must acknowledge some before it can continue.
+/// [`OUTCOMES_GUARANTEED`] outcomes must acknowledge some of them before it can continue.
 pub const OUTCOMES_MAX: usize = 524_288;
 pub const OUTCOMES_GUARANTEED: usize = 16;
 /// Maximum read markers (one per user and room) across all users, at about 80 bytes each.
@@ -49,11 +49,12 @@ pub const READ_MARKERS_PER_COMMAND: usize = 1024;
 /// Interval at which a server batches its users' read markers into a command, so that a thousand readers of a message
 /// cost one command.
 pub const READ_MARKERS_INTERVAL: Span = Span::from_ms(2_000);
-/// Shorter batching delay that applies when a user disconnects.
+/// Replaces `READ_MARKERS_INTERVAL` when a user disconnects, because the user may reconnect to another server soon.
 pub const READ_MARKERS_DISCONNECT_DELAY: Span = Span::from_ms(50);
 /// Maximum messages with an active reminder.
 pub const REMINDERS_MAX: usize = 1024;
-/// Number of a reminder's most recent repetitions through which it can be taken, in addition to the original message.
+/// Number of recent repetitions that are tracked per reminder. A user can take the alert by referring to any of them or
+/// to the original message.
 pub const REMINDER_REPEATS_MAX: usize = 64;
 /// Minimum and maximum reminder interval.
 pub const REMINDER_INTERVAL_RANGE: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(24 * 3_600_000));
@@ -63,21 +64,21 @@ pub const REMINDER_BYTES_MAX: usize = 512;
 pub const BANS_MAX: usize = 1024;
 /// Maximum accounts per response.
 pub const ACCOUNTS_PER_PAGE: usize = 256;
-/// Rate limit for login attempts: the cost of one attempt, followed by the burst allowance. Per username and network,
-/// this allows ten attempts at once and then one every six seconds. Each server enforces its share, so trying several
-/// servers gains nothing.
+/// Rate-limit cost of one login attempt. With `LOGIN_ATTEMPT_BURST`, this allows ten attempts at once and then one
+/// every six seconds, per username and network. Each server enforces its share of the limit, so trying several servers
+/// gains nothing.
 pub const LOGIN_ATTEMPT_COST: Span = Span::from_ms(6_000);
 pub const LOGIN_ATTEMPT_BURST: Span = Span::from_ms(54_000);
-/// Multiplier for the login rate limits per username (across networks) and per network (across usernames). Large enough
-/// for an office, and for one client not to lock out the others.
+/// The login rate limits per username (across networks) and per network (across usernames) are this many times higher.
+/// That is enough for an office, and keeps a single client from locking out other clients.
 pub const LOGIN_SHARED_MULTIPLIER: u64 = 20;
-/// How long (in log age) the results of account changes are retained, followed by their maximum number. Exceeds the
-/// time for which clients and servers retry.
+/// How long the results of account changes are retained, measured on the log's monotonic clock. This is longer than
+/// clients and servers keep retrying. `CHANGE_RESULTS_MAX` limits the number of results.
 pub const CHANGE_RESULT_TTL: Span = Span::from_ms(120_000);
 pub const CHANGE_RESULTS_MAX: usize = 4096;
 const _: () = assert!(CHANGE_RESULT_TTL.0 > 2 * PROXY_TIMEOUT.0);
-/// Rate limit for account changes per user: the cost of one change, followed by the burst allowance. Each change scans
-/// all sessions and connections.
+/// Rate-limit cost of one account change, charged per user with a burst of `ACCOUNT_CHANGE_BURST`. Changes are limited
+/// because each one scans all sessions and connections.
 pub const ACCOUNT_CHANGE_COST: Span = Span::from_ms(1_000);
 pub const ACCOUNT_CHANGE_BURST: Span = Span::from_ms(100_000);
 /// Rate-limit cost of registering an account from a remote machine, so that one client cannot fill the account table.
@@ -90,38 +91,43 @@ pub const ACCOUNT_CHANGES_MAX: usize = 1024;
 pub const PASSWORD_HASH_BYTES_MAX: usize = 256;
 /// Maximum length of a key label, in bytes.
 pub const KEY_LABEL_BYTES_MAX: usize = 64;
-/// Minimum and maximum password length, in bytes. The minimum is memorable but slow to guess; the maximum bounds the
-/// hash input.
+/// Minimum and maximum password length, in bytes. A password of the minimum length is easy to remember but slow to
+/// guess. The maximum bounds the hash input.
 pub const PASSWORD_BYTES: (usize, usize) = (8, 256);
 
-/// The last quarter of a shared table is reserved for users who hold less than 1/64 of it. One user can therefore run a
-/// bulk job, and it takes 16 more to fill the table.
+/// The last quarter of a shared table is reserved for users who hold less than 1/64 of the table (`SHARE_DIVISOR`). One
+/// user can therefore run a bulk job, but it takes 16 more users to fill the table.
 pub(crate) const RESERVE_DIVISOR: usize = 4;
 pub(crate) const SHARE_DIVISOR: usize = 64;
-/// All users of one remote network hold at most half of the rooms and sessions, however many accounts they register.
+/// The users of one remote network can together hold at most half of the rooms and sessions, no matter how many
+/// accounts they register.
 pub(crate) const NETWORK_DIVISOR: usize = 2;
-/// Keys of an account that its tokens cannot fill, so that a leaked token does not lock out the password.
+/// Number of an account's key slots that cannot be filled using a token, so that a leaked token cannot block password
+/// logins.
 pub(crate) const KEYS_RESERVED: usize = 8;
 /// Maximum revoked keys that are tracked to distinguish them from guest keys, at about 200 bytes each.
 pub(crate) const REVOKED_KEYS_MAX: usize = 16_384;
 /// Maximum tracked former names of public rooms, at about 300 bytes each.
 pub(crate) const VACATED_NAMES_MAX: usize = 16_384;
-/// Unopened invitations that may precede other rooms in an account's list, of which a client gets one page.
+/// Maximum unopened invitations that are listed before an account's other rooms. A client gets only one page of the
+/// list, so any further invitations go to the end.
 pub(crate) const INVITATIONS_LISTED_FIRST: usize = 32;
-/// Entries of each table that retention frees per log entry, so that a large trim does not stall the event loop.
+/// Maximum rows that retention frees from each table per log entry, so that a large trim does not stall the event loop.
 pub(crate) const PRUNED_PER_ENTRY: usize = 256;
 /// Maximum editable messages across all accounts, at 40 bytes each.
 pub(crate) const EDITABLE_MAX: usize = 262_144;
 /// Maximum tracked former names of private rooms, counted per member, at about 300 bytes each.
 pub(crate) const FORMER_NAMES_MAX: usize = 131_072;
-/// Maximum usernames whose last author is tracked, at about 300 bytes each. Exceeds the number of accounts.
+/// Maximum usernames for which the state tracks who last posted under that name, at about 300 bytes each. Exceeds
+/// `ACCOUNTS_MAX`.
 pub(crate) const AUTHOR_NAMES_MAX: usize = 65_536;
-/// Maximum messages with a replacement key whose author is tracked, at about 400 bytes each.
+/// Maximum messages with a replacement key for which the state tracks the author, at about 400 bytes each.
 pub(crate) const VERSIONS_MAX: usize = 32_768;
-/// Tracked versions per replacement key, so that a progress bar does not evict its author's other keys.
+/// Message versions tracked per replacement key, so that a frequently updated message such as a progress bar does not
+/// evict its author's other keys.
 pub(crate) const VERSIONS_PER_KEY: usize = 16;
-/// Maximum tracked versions that one deletion follows. Only a chain in which each version refers to the previous one by
-/// ID gets this long.
+/// Maximum linked versions of a message that one deletion covers. This limit is reached only by a chain in which each
+/// version refers to the previous one by ID.
 pub(crate) const LINKED_VERSIONS_MAX: usize = 256;
 /// Maximum feature level 6 records per snapshot row. The largest record is a token with all its rooms.
 pub(crate) const SNAPSHOT_RECORDS_MAX: usize = 48;

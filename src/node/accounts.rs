@@ -1,6 +1,6 @@
-//! Account requests. A worker thread hashes passwords, and the change is then proposed to the log. It is retried until
-//! it is applied or the client stops waiting, which is safe because changes are idempotent. `handlers` has the handler
-//! for each request.
+//! Handles account requests. A worker thread hashes any passwords, and the resulting change is then proposed to the
+//! log. The proposal is retried until it is applied or the client stops waiting. This is safe because changes are
+//! idempotent. The handlers for the individual requests are in `handlers`.
 
 mod handlers;
 mod passwords;
@@ -27,10 +27,12 @@ use rate_limits::{Budget, RateLimits};
 /// How long to wait for a change to be applied before proposing it again.
 const RETRY_INTERVAL: Span = Span::from_ms(1_000);
 
-/// A job for the hashing thread. Each part takes the same time regardless of its result.
+/// A job for the hashing thread: verify a password, hash a new one, or both. Each step takes the same time regardless
+/// of its result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct HashJob {
-    /// A password to verify, and the stored hash. Without a hash it is compared with a dummy that matches no password.
+    /// A password to verify, and the stored hash. If there is no stored hash, the password is checked against a dummy
+    /// hash that never matches.
     pub check: Option<(SecretString, Option<PasswordHash>)>,
     /// A new password to hash.
     pub make: Option<SecretString>,
@@ -48,9 +50,10 @@ pub struct HashResult {
 struct AccountCaller {
     conn: ConnId,
     id: u64,
-    /// Stored here because the connection may be closed by the time a rate limit is charged.
+    /// The client's network. It is copied here because the connection may already be closed when the request is counted
+    /// against a rate limit.
     origin: Origin,
-    /// See [`tickets::ticket`].
+    /// Identifies the change in the log, so that retries are recognized. See [`tickets::ticket`].
     ticket: u64,
 }
 
@@ -61,8 +64,8 @@ impl AccountCaller {
     }
 }
 
-/// A request that waits until this server has applied all committed entries. A lagging server would not know about a
-/// new password, key, invitation or account.
+/// A request that is deferred until this server has applied all committed entries. Otherwise a lagging server could
+/// miss a new password, key, invitation or account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct DeferredRequest {
     requester: AccountCaller,
@@ -103,7 +106,7 @@ impl PendingAuth {
         }
     }
 
-    /// Returns the name, size and capacity of each queue.
+    /// Returns the name, length and capacity of each queue.
     pub fn usage(&self) -> [(&'static str, usize, usize); 2] {
         [
             ("password_hashes", self.hash_jobs.len(), limits::HASHES_MAX),
@@ -115,7 +118,8 @@ impl PendingAuth {
         self.pending_changes.values().map(|pending| pending.retry_at.min(pending.expires_at)).min()
     }
 
-    /// Drops the pending changes of a closed connection. Its hash jobs keep their slots until they finish.
+    /// Drops the pending changes of a closed connection. The connection's hash jobs stay in the queue until they
+    /// finish.
     pub fn forget(&mut self, conn: ConnId) {
         self.pending_changes.retain(|_, pending| pending.requester.conn != conn);
     }
@@ -173,9 +177,11 @@ impl Node {
         DeferredRequest { requester, request, sender }: DeferredRequest,
         fresh: bool,
     ) {
-        // A leaked token must not delay its revocation by using up its account's share of waiting reads.
+        // Revoke a key even if the up-to-date read failed. Otherwise the holder of a leaked token could delay its
+        // revocation by using up the account's share of read slots.
         let is_urgent = matches!(request, AccountRequest::RemoveKey { .. }) && self.is_serving();
-        // A request must not run with the permissions of an identity that the connection assumed while it waited.
+        // The connection may have switched identity while the request was waiting. The request must not run with the
+        // permissions of the new identity.
         let is_same_sender = sender == self.credential_of(requester.conn)
             || matches!(request, AccountRequest::Login { .. } | AccountRequest::Register { .. });
         if (fresh || is_urgent) && is_same_sender {
@@ -186,7 +192,8 @@ impl Node {
     }
 
     fn handle_account_request(&mut self, requester: AccountCaller, request: AccountRequest) {
-        // A ticket does not cover the password, so these are never answered from an earlier result.
+        // The password is not part of the ticket, so a request that checks a password is never answered from a stored
+        // result.
         let checks_password =
             matches!(request, AccountRequest::Login { .. } | AccountRequest::Administer(AdminRequest::Add { .. }));
         let response = match self.state.accounts().outcome_of(requester.ticket).filter(|_| !checks_password) {
@@ -203,7 +210,8 @@ impl Node {
         }
     }
 
-    /// Returns whether the connection's key may be too new for this server, which has no quorum.
+    /// Returns whether the connection's key could be valid but unknown here, because it may have been issued while this
+    /// server was without a quorum.
     fn may_have_missed_key(&self, conn: ConnId) -> bool {
         let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
         !self.is_serving() && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
@@ -258,7 +266,8 @@ impl Node {
             }
         };
         if result == Err(ErrorCode::WrongPassword) && self.connections.get(requester.conn).is_none() {
-            // Disconnecting early must not keep the address out of the log.
+            // The client has already disconnected. Log its address anyway, so that it cannot hide failed attempts by
+            // disconnecting early.
             self.record_rejection(super::CredentialKind::Password, Some(requester.origin));
         } else if let Err(code) = result {
             self.reject(requester.conn, requester.id, code);
@@ -325,7 +334,7 @@ impl Node {
         }
     }
 
-    /// Proposes changes again that may have been lost, and fails those that have timed out.
+    /// Retries pending changes whose proposal may have been lost, and fails changes that have timed out.
     pub(super) fn retry_account_changes(&mut self) {
         let now = self.now.tick;
         let due = self

@@ -30,20 +30,20 @@ pub(super) struct ApplyProgress {
     not_before: Tick,
     /// Whether this iteration's budget ran out with entries left to apply.
     has_backlog: bool,
-    /// The commit index in the first append received since startup. A server with an empty or outdated disk may know
-    /// only a lower one for a long time.
+    /// The commit index in the first append received since startup. It comes from the leader because a server with an
+    /// empty or outdated disk may lag behind it for a long time.
     catch_up_index: Option<LogIndex>,
     /// Whether everything up to `catch_up_index` has been applied.
     caught_up: bool,
-    /// Since when committed entries have been waiting without any progress.
+    /// The time at which applying last made progress, if committed entries are still waiting.
     stalled_since: Option<Tick>,
     /// See [`Node::rooms_changed`].
     rooms_changed: LogIndex,
     access_changes: AccessChanges,
 }
 
-/// The effects of a batch of commands on open connections. They are handled once after the batch, before anything is
-/// delivered, so that the cost is not the product of commands and connections.
+/// Access changes made by a batch of commands. Open connections are rechecked once after the batch, before anything is
+/// delivered. Rechecking after each command would visit every connection once per command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct AccessChanges {
     /// An account, key or ban may have changed, which can affect any connection.
@@ -66,7 +66,7 @@ impl ApplyProgress {
         self.has_backlog
     }
 
-    /// Notes the commit index of the first append from a leader.
+    /// Records the commit index of the first append received from a leader.
     pub fn on_cluster_message(&mut self, message: &ClusterMessage) {
         if let ClusterMessage::Append { commit, .. } = message {
             self.catch_up_index.get_or_insert(*commit);
@@ -83,14 +83,15 @@ impl ApplyProgress {
         self.caught_up
     }
 
-    /// Returns since when committed entries have been waiting without any progress.
+    /// Returns the time at which applying last made progress, if committed entries are still waiting.
     pub fn stuck_since(&self) -> Option<Tick> {
         self.stalled_since
     }
 }
 
 impl Node {
-    /// Returns the index of the last entry that may have changed which room a name resolves to for a key.
+    /// Returns the index of the last entry that may have changed how room names resolve for any key. Name lookups
+    /// cached before this index are stale.
     #[must_use]
     pub fn rooms_changed(&self) -> LogIndex {
         self.apply_progress.rooms_changed
@@ -240,7 +241,8 @@ impl Node {
             Reply::None => {}
             Reply::Account { ticket, result } => {
                 if result.is_ok() {
-                    // A key may now belong to another account, for which names resolve to other rooms.
+                    // A key may now belong to a different account, and the same name can refer to different rooms for
+                    // different accounts.
                     self.apply_progress.rooms_changed = index;
                 }
                 self.apply_progress.access_changes.accounts = true;
@@ -319,10 +321,10 @@ impl Node {
         }
     }
 
-    /// Notifies accounts of the rooms to which they were invited, if they can still read them.
+    /// Notifies users of the rooms that they were invited to. Rooms that they can no longer read are skipped.
     fn announce_rooms(&mut self, invitations: &BTreeMap<AccountId, BTreeSet<RoomId>>) {
         for conn in self.connections.ids() {
-            // Other clients would mistake the notification for a response to one of their queries.
+            // Only these codecs support notifications. Other clients would mistake one for the response to a query.
             let codec = self.connections.get(conn).and_then(|connection| connection.codec);
             let accepts_notifications = matches!(codec, Some(Codec::Native(2..) | Codec::WebUi));
             let rooms =
@@ -336,7 +338,7 @@ impl Node {
         }
     }
 
-    /// Starts a log read for the fan-out's request with the token `fanout_token`.
+    /// Starts a log read on behalf of the fan-out. `fanout_token` is the fan-out's id for the read.
     pub(super) fn read_events(&mut self, fanout_token: u64, channel: Channel, from: ReadFrom) {
         let (token, bytes_max) =
             (self.register_read(PendingRead::Items(fanout_token, channel, from)), limits::READ_BYTES_MAX);
@@ -350,7 +352,8 @@ impl Node {
         (start, before): (Position, Seq),
         found: &[FoundEvent],
     ) {
-        // Retention overtook this read, and the state may have forgotten which of the messages were deleted.
+        // The log was trimmed while this read was in flight, so the state may no longer record which of these messages
+        // were deleted. Read again.
         if found.first().is_some_and(|event| event.entry.index <= self.state.trimmed()) {
             return self.read_events(token, channel, from);
         }

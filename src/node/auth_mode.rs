@@ -1,4 +1,5 @@
-//! The effective `auth` mode: the strictest of the replicated value and of the configuration of every server.
+//! Determines the effective `auth` mode. This is the strictest mode among the replicated value and the settings of all
+//! servers.
 
 use std::collections::BTreeMap;
 
@@ -11,20 +12,22 @@ use crate::types::ServerId;
 /// What this server knows about the `auth` settings in the cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AuthPolicy {
-    /// The last setting that each peer reported. It outlives the link, so that an outage never relaxes the mode.
+    /// The last setting that each peer reported. It is kept when the link goes down, so that an outage never relaxes
+    /// the mode.
     peers: BTreeMap<ServerId, AuthMode>,
     /// The effective mode that open connections were last checked against; `None` before the first check.
     enforced: Option<AuthMode>,
 }
 
 impl Node {
-    /// Returns the effective mode: the strictest of the replicated value and all known configurations.
+    /// Returns the effective mode, which is the strictest among the replicated value and all known server settings.
     ///
-    /// The exception is a cluster with a server whose release has no accounts. It stays open, because no user could log
+    /// If any server runs a release without account support, the cluster stays open instead, because no user could log
     /// in.
     #[must_use]
     pub fn auth(&self) -> AuthMode {
-        // A low level alone proves nothing: the disk may be new, or the log not yet replayed.
+        // A low feature level is not sufficient evidence, because the disk may be new or the log may not be replayed
+        // yet.
         let predates_accounts = self.state.level() < ACCOUNTS_LEVEL
             && self.apply_progress.is_caught_up()
             && self.peer_levels.values().any(|level| *level < ACCOUNTS_LEVEL);
@@ -35,13 +38,14 @@ impl Node {
         self.access.mode.peers.values().copied().fold(self.config.chat.auth, AuthMode::max)
     }
 
-    /// Returns the mode that a leader replicates. It is lowered only if the setting of every server is known.
+    /// Returns the mode that this server should replicate as the leader. The mode is relaxed only if the settings of
+    /// all servers are known.
     pub(super) fn auth_to_replicate(&self) -> AuthMode {
         let knows_all = self.access.mode.peers.len() + 1 >= self.config.servers.len();
         if knows_all { self.strictest_configured() } else { self.strictest_configured().max(self.state.auth()) }
     }
 
-    /// Sends this server's setting over a new link, if the peer's version has the message.
+    /// Sends this server's setting over a new link, if the peer's protocol version supports that message.
     pub(super) fn announce_auth(&mut self, server: ServerId, version: u16) {
         if version >= ANNOUNCES_AUTH {
             self.effects.push_back(Effect::Peer(server, PeerMessage::ConfiguredAuth(self.config.chat.auth)));
@@ -55,14 +59,14 @@ impl Node {
         if self.access.mode.peers.insert(server, auth) != Some(auth) && auth != own {
             let (theirs, own) = (auth.name(), own.name());
             let text = format!(
-                "{server} has auth = \"{theirs}\", but this server has \"{own}\": the stricter applies; \
+                "{server} has auth = \"{theirs}\", but this server has \"{own}\": the stricter setting applies; \
                  set the same value on all servers"
             );
             self.log_event(LogLevel::Warn, text);
         }
     }
 
-    /// Logs a change of the effective mode, and applies a stricter one to open connections.
+    /// Logs any change of the effective mode. If the mode became stricter, rechecks the open connections.
     pub(super) fn enforce_auth(&mut self) {
         let auth = self.auth();
         let before = self.access.mode.enforced.replace(auth).unwrap_or(self.config.chat.auth);

@@ -1,7 +1,8 @@
 //! Tracks whether this server is in contact with a quorum, and reports that to clients.
 //!
-//! A server without a quorum does not learn of revocations, so it serves reads only for `read_without_quorum`. After
-//! a restart that time counts from the last timestamp in its log, which an idle cluster therefore keeps current.
+//! A server without a quorum does not learn of revocations, so it stops serving reads after `read_without_quorum`.
+//! After a restart, this period is measured from the last timestamp in the log. An idle cluster therefore writes an
+//! entry periodically to keep that timestamp recent.
 
 use super::{APPLY_STALL_TIMEOUT, LogLevel, Node};
 use crate::chat::authorization::Permission;
@@ -18,11 +19,11 @@ const STALE: &str =
 pub(super) struct QuorumContact {
     /// The commit index recovered from the log when this process started.
     recovered: LogIndex,
-    /// When this process last served with a quorum.
+    /// The last time that this process was in contact with a quorum and serving clients.
     last: Option<Tick>,
-    /// No timestamp is requested before this.
+    /// The earliest time at which to propose another entry to refresh the log's timestamp.
     next_stamp: Tick,
-    /// Whether the streams were already ended in this outage.
+    /// Whether the current outage has exceeded `read_without_quorum`, in which case all streams have been closed.
     is_stale: bool,
 }
 
@@ -33,9 +34,9 @@ impl QuorumContact {
 }
 
 impl Node {
-    /// Returns whether the state is being rebuilt after a restart or the loss of the disk. During replay it temporarily
-    /// contains permissions that were revoked long ago. A server that cannot finish is treated like one without a
-    /// quorum.
+    /// Returns whether the state is being rebuilt after a restart or a disk loss. During replay, the state temporarily
+    /// contains permissions that were revoked long ago. If replay is stuck, this returns false and the server is
+    /// treated as having no quorum.
     pub(super) fn is_replaying(&self) -> bool {
         let recovered = self.access.contact.recovered;
         let is_refilling =
@@ -54,7 +55,7 @@ impl Node {
         (time_ms > 0).then(|| self.now.wall_ms.saturating_sub(time_ms))
     }
 
-    /// Returns `read_without_quorum`, unless this is the only server and so cannot miss anything.
+    /// Returns `read_without_quorum`, or `None` in a single-server cluster, whose server cannot miss any updates.
     fn read_limit(&self) -> Option<Span> {
         self.config.chat.read_without_quorum.filter(|_| self.config.servers.len() > 1)
     }
@@ -68,9 +69,10 @@ impl Node {
         cut_off_ms >= limit.as_ms()
     }
 
-    /// Rejects a read if this server is replaying its log or has been cut off for too long. Returns whether it did.
+    /// Rejects a read if this server is replaying its log or has been without a quorum for too long. Returns true if
+    /// the read was rejected.
     pub(super) fn reject_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
-        // A proxy session looks rooms up only to post in them.
+        // Proxy sessions are exempt, because they look up rooms only to post messages.
         let is_client = self.connections.get(conn).is_some_and(|connection| connection.codec.is_some());
         let text = match is_client {
             true if self.is_replaying() => REPLAYING,
@@ -78,14 +80,14 @@ impl Node {
             _ => return false,
         };
         self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text: text.to_string() });
-        // Clients retry `busy` at the same server, but fail over when the connection closes.
+        // Close the connection to make the client fail over. After a `busy` error alone, it would retry on this server.
         if self.is_quorum_lost() {
             self.end_streams(conn, text);
         }
         true
     }
 
-    /// Records contact with the quorum, or ends all streams if there has been none for too long.
+    /// Records contact with the quorum, or ends all streams if the quorum has been unreachable for too long.
     pub(super) fn track_quorum_contact(&mut self) {
         let Some(limit) = self.read_limit() else { return };
         if self.is_serving() {
@@ -120,7 +122,7 @@ impl Node {
     }
 
     /// Notifies clients when the leader changes, or when this server has been unavailable for so long that they should
-    /// try another.
+    /// try another server.
     pub(super) fn announce_leader(&mut self) {
         if self.is_serving() {
             self.unavailable_since = None;

@@ -1,4 +1,4 @@
-//! Admits commands from this server's clients, and routes each iteration's commands to the leader.
+//! Validates and queues commands from this server's clients, and routes them to the leader once per iteration.
 
 use super::connections::SequenceCheck;
 use super::proposer::CommandMetadata;
@@ -13,7 +13,7 @@ use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ClientSeq, ConnId, FeatureLevel, GroupId, Lamport, SessionId};
 
 impl Node {
-    /// Encodes and queues a command that the server generated, or that admission modified.
+    /// Encodes and queues a command that this server generated, or a client command that `admit` modified.
     pub(super) fn push_command(&mut self, command: &Command<'_>) {
         self.queue_command(CommandMetadata::of(command), |out| command::encode_into(command, out));
     }
@@ -62,8 +62,8 @@ impl Node {
         self.state.outcome(session, seq).cloned()
     }
 
-    /// Runs the checks that are possible before apply, and normalizes names. Returns whether the operation was
-    /// modified.
+    /// Runs the checks that can be done before the operation is proposed, and normalizes names. Returns whether the
+    /// operation was modified.
     fn admit(
         &mut self,
         conn: ConnId,

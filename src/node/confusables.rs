@@ -1,5 +1,5 @@
-//! Rejects new names that look like existing ones (UTS #39). This happens at admission, against a local index, because
-//! apply must not depend on the Unicode tables of one program version.
+//! Rejects new names that look like existing ones (UTS #39). Names are checked against a local index before they are
+//! proposed. The replicated state machine cannot do this check, because the Unicode tables differ between releases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use crate::model::{ErrorCode, Name, Operation, Privacy, RoomChange, SequencedOpe
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::{AccountId, RoomId};
 
-/// Returns the skeletons under which a name is compared: of its display form and of its case-folded form.
+/// Returns the UTS #39 skeletons of a name's display form and case-folded form. Names that look alike share a skeleton.
 fn skeletons(name: &Name) -> BTreeSet<String> {
     let skeleton = |text: &str| {
         let skeleton = unicode_security::skeleton(text).collect::<String>().to_lowercase();
@@ -19,7 +19,7 @@ fn skeletons(name: &Name) -> BTreeSet<String> {
     BTreeSet::from([skeleton(&name.shown), skeleton(&name.folded)])
 }
 
-/// Names by their skeletons. Ids are log indexes, so new entries are those above `newest`.
+/// An index of names by skeleton. Ids are log indexes, so any id above `newest` has not been indexed yet.
 #[derive(Clone, Debug, Default)]
 struct SkeletonIndex {
     names: BTreeMap<u64, Name>,
@@ -48,7 +48,7 @@ impl SkeletonIndex {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Confusables {
     accounts: SkeletonIndex,
-    /// Public rooms only: a rejection must not reveal a private one.
+    /// Contains only public rooms, because a rejection must not reveal that a private room exists.
     rooms: SkeletonIndex,
 }
 
@@ -87,7 +87,8 @@ impl Confusables {
         }
     }
 
-    /// Checks a name for a session or an account. An account's exact name is left to apply, which knows who may use it.
+    /// Checks a name for a session or an account. The exact name of an existing account passes, because the state
+    /// machine decides who may use it.
     pub fn check_user(&self, state: &State, name: &Name) -> Result<(), ErrorCode> {
         let is_allowed = self.accounts.names.is_empty()
             || state.accounts().named(&name.folded).is_some_and(|account| account.name.shown == name.shown)
@@ -101,7 +102,7 @@ impl Confusables {
         let mut reserved =
             WebhookSender::ALL.map(WebhookSender::name).into_iter().chain([crate::protocol::http::AUTHOR]);
         let is_reserved = reserved.any(|reserved| !skeletons(&reserved.into()).is_disjoint(&own));
-        // Clients start event lines with `*`, and put a colon after a name.
+        // Clients start event lines with `*` and print a colon after a name, so a name must not imitate either.
         let is_misleading = own.contains("") || name.folded.ends_with(':');
         if state.accounts().named(&name.folded).is_none() && (is_misleading || (is_reserved && !by_administrator)) {
             return Err(ErrorCode::ConfusableName);
@@ -127,7 +128,8 @@ impl Confusables {
         }
     }
 
-    /// Checks a new name for a room. Scripts create rooms such as `db1` and `dbl`, so two ASCII names never conflict.
+    /// Checks a new name for a room. Two ASCII names never conflict, because scripts legitimately create similar names
+    /// such as `db1` and `dbl`.
     fn check_room(&self, name: &Name, renamed: Option<RoomId>) -> Result<(), ErrorCode> {
         let mut others = self.rooms.similar(name).filter(|(id, _)| Some(RoomId(*id)) != renamed);
         let conflicts =

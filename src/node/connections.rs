@@ -1,9 +1,9 @@
-//! Per-connection state of this server's clients: the bound session, the commands that were accepted but are not
-//! applied yet, and when the client must be asked to resend them.
+//! Per-connection state for this server's clients. It tracks the bound session, the commands that are accepted but not
+//! yet applied, and the deadline for asking the client to resend them.
 //!
-//! A server keeps no copy of a command that it forwarded, because the client keeps it in its outbox until it is
-//! acknowledged. If a command may have been lost (leader change, broken link, gap in the log), the server responds with
-//! *resend from n*. Duplicates are detected at apply time.
+//! A server does not keep a copy of the commands that it forwards, because the client keeps each command in its outbox
+//! until it is acknowledged. If a command may have been lost (after a leader change, a broken link or a sequence gap in
+//! the log), the server asks the client to resend from a given sequence number. Duplicates are detected at apply time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,17 +18,19 @@ use crate::util::small_list::SmallQueue;
 
 /// How long commands may be pending without progress before the client is asked to resend them.
 const STALL_TIMEOUT: Span = Span::from_ms(2_000);
-/// The delay of a resend request after a gap in the log or a rejected forward, so that one request covers a burst.
+/// How long to wait before requesting a resend after a sequence gap in the log or a rejected forward. The delay lets
+/// one request cover a burst of failures.
 pub(super) const RESEND_DELAY: Span = Span::from_ms(20);
 
-/// A connection that has sent its hello. Thousands may be idle, so state that only busy connections need is boxed.
+/// A connection that has sent its hello. Thousands of connections may be idle, so the state that only busy connections
+/// need is boxed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Connection {
-    /// The encoding of its room events. `None` for this server's proxy sessions, which do not subscribe.
+    /// The encoding for room events on this connection. `None` for proxy sessions, which do not subscribe.
     pub codec: Option<Codec>,
     /// The session bound to this connection.
     pub bound: Option<BoundSession>,
-    /// The identity that authenticated without a session, if any.
+    /// The connection's identity, if it authenticated without opening a session.
     pub caller: Option<Box<Caller>>,
     /// The client's network.
     pub origin: Origin,
@@ -48,7 +50,7 @@ pub(super) enum Caller {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct BoundSession {
     pub session: SessionId,
-    /// The sequence number that the next command must have. Zero accepts any.
+    /// The expected sequence number of the next command. Zero means that any number is accepted.
     next: ClientSeq,
     /// Whether out-of-order commands arrived, in which case the client may have missed a resend request.
     saw_out_of_order: bool,
@@ -91,9 +93,9 @@ impl Connection {
 /// The result of checking an operation's sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SequenceCheck {
-    /// It is the next in sequence, and was accepted.
+    /// The operation is the next in sequence and was accepted.
     Next,
-    /// It is a duplicate, or arrived ahead of the one that was requested.
+    /// The operation is a duplicate, or its sequence number is higher than expected.
     Ignored,
     /// The connection has no session, or the operation belongs to another session.
     NotOpen,
@@ -129,10 +131,10 @@ impl Default for Connections {
 }
 
 impl Connections {
-    /// Charges a rename by a session in `rooms` rooms to the rate limits. Returns false if it exceeds them. A rename is
-    /// a small command, but creates an event in every room of the session.
+    /// Charges a rename to the rate limits, and returns false if a limit is exceeded. The cost depends on `rooms`, the
+    /// number of rooms that the session has joined, because a rename creates an event in each of them.
     pub fn try_charge_rename(&mut self, now: Tick, conn: ConnId, rooms: usize) -> bool {
-        // Pending commands before it may be joins.
+        // Any pending command that precedes the rename could be a join, so count each one as an extra room.
         let pending = self.conns.get(&conn).and_then(|conn| conn.pending.as_ref());
         let pending_joins = pending.map_or(0, |pending| pending.commands.len().saturating_sub(1));
         let rooms = (rooms + pending_joins).min(limits::ROOMS_PER_SESSION_MAX) as u64;
@@ -196,7 +198,8 @@ impl Connections {
         self.by_secret.get(secret).copied()
     }
 
-    /// Returns whether a command from this connection can be accepted now, if at most `max_pending` may be pending.
+    /// Returns whether another command from this connection can be accepted. `max_pending` limits the number of
+    /// commands that the connection may have pending.
     pub fn has_capacity(&self, conn: ConnId, max_pending: usize) -> bool {
         let pending = self.conns.get(&conn).and_then(|conn| conn.pending.as_ref());
         let full = pending.is_some_and(|pending| {
@@ -214,7 +217,7 @@ impl Connections {
         self.conns.remove(&conn);
     }
 
-    /// Binds the session to this connection. Returns the connection on this server that it was bound to before, if any.
+    /// Binds the session to this connection. Returns the session's previous connection on this server, if any.
     pub fn bind(&mut self, conn: ConnId, session: SessionId) -> Option<ConnId> {
         let old = self.conn_of_session(session).filter(|&old| old != conn);
         if let Some(old) = old {
@@ -279,9 +282,9 @@ impl Connections {
         let Some(bound) = entry.bound.as_mut().filter(|bound| bound.session == session) else {
             return SequenceCheck::NotOpen;
         };
-        // A lagging server asks for commands that another server has already acknowledged. The client then starts at
-        // its lowest unacknowledged number. Commands that were in flight when the resend was requested have higher
-        // numbers.
+        // A lagging server may request commands that another server has already acknowledged. The client then resends
+        // from its lowest unacknowledged number, so accept that number too. Commands that were already in flight when
+        // the resend was requested have higher numbers and are ignored.
         let next = bound.next;
         let expected = next == ClientSeq(0) || seq == next || (seq > next && seq == unacknowledged);
         if !expected {
@@ -304,7 +307,8 @@ impl Connections {
     pub fn applied(&mut self, now: Tick, conn: ConnId, seq: ClientSeq) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let Some(bound) = entry.bound.as_mut() else { return };
-        // A command that was requested again may have reached the log after all. The client then continues after it.
+        // A command may reach the log even though a resend was requested. The client then continues with the next
+        // command.
         if bound.next != ClientSeq(0) {
             bound.next = bound.next.max(seq.next());
         }
@@ -324,7 +328,8 @@ impl Connections {
         }
     }
 
-    /// Schedules a resend request for `at`, because the connection's commands may be lost. Progress postpones it.
+    /// Schedules a resend request for `at`, because the connection's commands may have been lost. The request is
+    /// postponed if one of the commands is applied first.
     pub fn schedule_resend(&mut self, conn: ConnId, at: Tick) {
         let Some(entry) = self.conns.get(&conn) else { return };
         let pending = entry.awaits_outcome() || entry.opening().is_some();
@@ -371,7 +376,8 @@ impl Connections {
     pub fn set_timer(&mut self, conn: ConnId, at: Option<Tick>) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let old = entry.timer();
-        // All commands that are applied in one iteration set the same deadline.
+        // Skip the update if the deadline is unchanged, which is common: all commands applied in one iteration set the
+        // same deadline.
         if old != at {
             if let Some(old) = old {
                 self.timers.remove(&(old, conn));
@@ -433,7 +439,7 @@ mod tests {
     fn lagging_server_accepts_the_oldest_unacknowledged_command() {
         let mut connections = bound();
         connections.restart(NOW, CONN, ClientSeq(3));
-        // The client knows the outcomes up to 6 from another server.
+        // Another server has already acknowledged the client's commands up to 6.
         assert_eq!(take(&mut connections, 8, 7), SequenceCheck::Ignored);
         assert_eq!(take(&mut connections, 7, 7), SequenceCheck::Next);
     }

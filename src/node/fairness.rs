@@ -1,4 +1,4 @@
-//! Divides this server's searches, waiting reads and loop time among its users.
+//! Shares this server's search slots, read slots and event loop time fairly among its users.
 
 use std::collections::BTreeMap;
 
@@ -14,17 +14,18 @@ pub(super) enum User {
     Network(Origin),
 }
 
-/// Checks that a user holds fewer slots than are free. One user can thus take half of all slots, the next a quarter,
-/// and the last slot is for a user who has none.
+/// Returns whether a user who holds `own` slots may take another. A user must hold fewer slots than are free. The first
+/// user can therefore take half of all slots and the second a quarter, and the last slot goes only to a user who holds
+/// none.
 pub(super) fn has_share(own: usize, used: usize, capacity: usize) -> bool {
     own + used < capacity
 }
 
-/// The users who hold waiting reads, keyed by the read's token.
+/// Tracks which user holds the slot of each waiting read, keyed by the read's token.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct ReadSlots {
     holders: BTreeMap<u64, User>,
-    /// No count is zero.
+    /// The number of slots that each user holds. Users without slots have no entry.
     counts: BTreeMap<User, usize>,
 }
 
@@ -56,7 +57,8 @@ impl Node {
         self.account_on(conn).map_or_else(|| User::Network(self.origin_of(conn)), User::Account)
     }
 
-    /// Estimates the part of an operation's cost that grows with the state, in messages.
+    /// Estimates the part of an operation's cost that grows with the size of the state. The unit is the cost of
+    /// applying one message.
     pub(super) fn extra_cost(&self, operation: &Operation<'_>) -> usize {
         let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
         let Some(room) = self.state.room(*room) else { return 0 };
@@ -72,17 +74,18 @@ impl Node {
         updated * limits::MESSAGES_PER_MEMBER + scanned / limits::SCANNED_PER_MESSAGE
     }
 
-    /// Returns the extra cost for the rate limit. A delay must not reveal a room that the sender cannot read.
+    /// Returns the extra cost to charge to the rate limit. It is zero if the sender cannot read the room, because the
+    /// resulting delay would reveal that the room exists.
     pub(crate) fn extra_weight(&self, conn: ConnId, operation: &Operation<'_>) -> u64 {
         let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
         if matches!(self.room_for(conn, *room), Ok(Some(_))) { self.extra_cost(operation) as u64 } else { 0 }
     }
 
-    /// Returns how many queries a request counts as in the budget of a loop iteration.
+    /// Returns the cost of a request, counted in queries, for the per-iteration query budget.
     pub(crate) fn query_cost(&self, request: &Request) -> usize {
         match request {
             Request::Who { .. } => limits::WHO_QUERY_COST,
-            // To fill one page, these may have to skip every room.
+            // In the worst case, these requests scan every room to fill one page.
             Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + self.state.room_count() / limits::ROOMS_PER_QUERY,
             Request::Account { ask, .. } => match **ask {
                 AccountRequest::Administer(

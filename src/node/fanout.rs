@@ -1,14 +1,14 @@
-//! Fan-out of room events to subscribers. Each event is encoded once, into the room's tail of recent bytes. A
-//! subscriber is a cursor into that stream and receives slices of the shared bytes. A cursor that falls behind the tail
-//! reads blocks from the log, which are shared by all cursors at the same position. A slow subscriber therefore costs a
-//! cursor, not a queue.
+//! Fan-out of room events to subscribers. Each event is encoded once and appended to the room's *tail*, a buffer of
+//! recent events. A subscriber is a cursor into the room's events and receives slices of the shared bytes. A cursor
+//! that falls behind the tail reads *blocks* of older events from the log. All cursors at the same position share these
+//! blocks, so a slow subscriber needs only a cursor and no queue of its own.
 //!
 //! Events that retention has removed form a gap. If a log read starts after the cursor's position, the cursor jumps
 //! there, and its client receives a gap frame before the events.
 //!
-//! A cursor is always between two events. If a connection accepts only part of an event, [`Fanout::consume`] hands over
-//! the remainder, at most one event, for the connection's own output buffer. So a tail can be trimmed, and other
-//! responses sent, at any time.
+//! A cursor always sits between two events. If a connection accepts only part of an event, [`Fanout::consume`] copies
+//! the rest of that event to the connection's own output buffer. This allows the server to trim a tail or send other
+//! responses at any time.
 
 mod block;
 mod cursor;
@@ -66,7 +66,7 @@ pub struct Fanout {
     offer: Option<Offer>,
     /// The total size of all tails and blocks.
     bytes: usize,
-    /// A counter for block use times and read tokens.
+    /// A logical clock that provides read tokens and the `last_used` values of blocks.
     clock: u64,
     /// Reads that are queued until the log reader has capacity.
     queued_reads: VecDeque<FanoutRead>,
@@ -104,7 +104,7 @@ impl Fanout {
     }
 
     /// Subscribes a connection to a room's events from `from` up to `end`, replacing any earlier subscription to that
-    /// room. `name` and `last` are the room's name and current last position.
+    /// room. `name` is the room's name, and `last` is the position of its latest event.
     pub fn subscribe(
         &mut self,
         conn: ConnId,
@@ -217,7 +217,7 @@ impl Fanout {
                 stream.tail.trim(max_bytes / 2);
             }
             self.bytes = self.bytes + stream.tail.weight() - before;
-            // Once per iteration, not once per event.
+            // Queue the channel once per iteration rather than once per event.
             if !std::mem::replace(&mut stream.has_new_events, true) {
                 self.updated.push(channel);
             }
@@ -233,8 +233,8 @@ impl Fanout {
         self.reset(rooms);
     }
 
-    /// Restarts the rooms' tails after the given last positions, which may be later than the current ones. Cursors keep
-    /// their positions and continue through the log reader.
+    /// Drops the cached events of the given rooms. Each room's new tail starts after the given position, which may be
+    /// beyond the end of the old tail. Cursors keep their positions and read any missing events from the log.
     pub fn reset(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position)>) {
         self.offer = None;
         for (room, last) in rooms {
@@ -249,8 +249,8 @@ impl Fanout {
         }
     }
 
-    /// Marks a read as blocked: it failed, and the caller will retry it until it succeeds. Waiting connections may read
-    /// other rooms in the meantime. Returns false if no cursor is waiting for it any more.
+    /// Marks a failed read as blocked. The caller retries the read until it succeeds, and waiting connections may read
+    /// other rooms in the meantime. Returns false if no cursor is waiting for the read anymore.
     pub fn mark_blocked(&mut self, token: u64, channel: Channel) -> bool {
         self.reads_in_flight.remove(&token);
         if !self.is_awaited(channel, token) {
@@ -265,8 +265,8 @@ impl Fanout {
         true
     }
 
-    /// Handles the result of a read: zero or more consecutive events from `start`. `before` is the number of messages
-    /// in the room before them.
+    /// Handles the result of a read: zero or more consecutive events, beginning at `start`. `before` is the number of
+    /// messages in the room that precede `start`.
     pub fn complete_read(
         &mut self,
         token: u64,
@@ -312,8 +312,8 @@ impl Fanout {
         self.evict(Some((channel, start)));
     }
 
-    /// Evicts the least recently used blocks until the rest fit. The block that was just read stays, to guarantee
-    /// progress.
+    /// Evicts the least recently used blocks until the total size is within the limit. `protected` is the block that
+    /// was just read. It is never evicted, which guarantees progress.
     fn evict(&mut self, protected: Option<(Channel, Position)>) {
         while self.bytes > limits::BLOCKS_BYTES_MAX {
             let oldest = self
@@ -330,7 +330,7 @@ impl Fanout {
         }
     }
 
-    /// Also trims the tails of inactive rooms. Their events can be read from the log.
+    /// Trims all tails, including those of inactive rooms. The dropped events can still be read from the log.
     fn trim_tails(&mut self) {
         let max_bytes = limits::BLOCKS_BYTES_MAX / 2 / self.streams.len().max(1);
         for stream in self.streams.values_mut() {
@@ -340,8 +340,8 @@ impl Fanout {
         }
     }
 
-    /// Finds the next whole events for a connection, which [`Fanout::offered`] then returns. If there are none, the
-    /// connection is reported as ready when there are.
+    /// Finds the next complete events to send on a connection. Call [`Fanout::offered`] to get them. If there are none,
+    /// the connection is reported as ready as soon as events become available.
     pub fn offer(&mut self, conn: ConnId) {
         let is_merged =
             self.cursors.get(&conn).is_some_and(|cursors| cursors.len() > 1 && cursors[0].channel.1.is_merged());
@@ -351,7 +351,7 @@ impl Fanout {
             self.offer_round_robin(conn);
         }
         if self.queued_reads.len() > 2 * self.cursors.len() {
-            // Most of these belong to subscriptions that have ended or been replaced.
+            // Prune the queue. Most of these reads belong to subscriptions that have ended or been replaced.
             let queued = std::mem::take(&mut self.queued_reads);
             self.queued_reads = queued.into_iter().filter(|it| self.is_awaited(it.channel, it.token)).collect();
         }
@@ -374,7 +374,8 @@ impl Fanout {
             })?;
             Some(Offer { conn, channel, cursor: index, source, from, to })
         });
-        // Read one room at a time. Blocks read for all rooms at once would be evicted long before they are sent.
+        // Read one room at a time. If all rooms were read at once, the blocks would be evicted long before they could
+        // be sent.
         if let Some((index, from)) = missing
             && (cursors.iter())
                 .all(|cursor| cursor.awaited_read == 0 || self.blocked_reads.contains(&cursor.awaited_read))
@@ -479,7 +480,8 @@ impl Fanout {
         cursors.rotate_left(offer.cursor + 1);
     }
 
-    /// Like [`Fanout::consume`], for a gap frame. The cursor stays first, so the events after the gap come next.
+    /// Like [`Fanout::consume`], but for a gap frame. The cursors are not rotated, so the events after the gap are sent
+    /// next.
     fn consume_gap(&mut self, offer: &Offer, n: usize, rest: &mut Vec<u8>) {
         let cursor = self.cursors.get_mut(&offer.conn).and_then(|cursors| cursors.get_mut(offer.cursor));
         if let Some(cursor) = cursor.filter(|_| n > 0)
@@ -514,7 +516,7 @@ impl Fanout {
         std::mem::take(&mut self.ready)
     }
 
-    /// Returns whether any cursor is still waiting for a read. If none is, the read is forgotten.
+    /// Returns whether any cursor is still waiting for a read. If not, the read is dropped.
     fn is_awaited(&mut self, channel: Channel, token: u64) -> bool {
         let awaits = self.streams.get_mut(&channel).is_some_and(|stream| {
             stream.pending_reads.retain(|pending| pending.token != token || !pending.waiting.is_empty());
@@ -530,8 +532,9 @@ impl Fanout {
         !self.queued_reads.is_empty() && self.reads_in_flight.len() < limits::READER_QUERIES_MAX
     }
 
-    /// Returns the next read to start. Only a few are in flight at a time, because reads for replication and apply
-    /// queue behind them, and because blocks read for everyone at once would be evicted before they are sent.
+    /// Returns the next read to start. Only a few reads are in flight at a time, for two reasons. Reads for replication
+    /// and apply have to queue behind them, and blocks read for all subscribers at once would be evicted before they
+    /// could be sent.
     pub fn next_read(&mut self) -> Option<FanoutRead> {
         while self.can_start_read() {
             let read = self.queued_reads.pop_front()?;

@@ -1,6 +1,6 @@
-//! Feature levels, which track what the binaries of all servers support. A binary supports every level up to its
-//! highest peer protocol version, so the link handshake reveals it. The leader raises the cluster's level once all
-//! servers have been seen to support a higher one.
+//! Feature levels, which track the features that all servers support. A binary's feature level equals its highest peer
+//! protocol version, so peers learn it from the link handshake. The leader raises the cluster's level once it has seen
+//! that every server supports a higher level.
 
 use super::Node;
 use crate::protocol::wire::peer::VERSIONS;
@@ -12,7 +12,8 @@ pub(super) const SUPPORTED_LEVEL: FeatureLevel = FeatureLevel(VERSIONS.1);
 pub(super) const ACCOUNTS_LEVEL: FeatureLevel = FeatureLevel(5);
 
 impl Node {
-    /// Returns the level that each server supports, or `None` if it has not been seen since this server started.
+    /// Returns the level that each server supports. The level is `None` for a peer that has not connected since this
+    /// server started.
     fn server_levels(&self) -> impl Iterator<Item = (ServerId, Option<FeatureLevel>)> + '_ {
         let level = |server: ServerId| {
             if server == self.me { Some(SUPPORTED_LEVEL) } else { self.peer_levels.get(&server).copied() }
@@ -26,8 +27,8 @@ impl Node {
         levels.min().unwrap_or(SUPPORTED_LEVEL)
     }
 
-    /// Returns the servers that do not support this level. The list is empty if all do, and this server has just not
-    /// applied the raise yet.
+    /// Returns the servers that do not support the level `needed`. The list can be empty even though the level is not
+    /// in effect yet, because this server may not have applied the entry that raises it.
     pub(super) fn servers_below(&self, needed: FeatureLevel) -> Vec<ServerId> {
         let is_behind = |(_, level): &(ServerId, Option<FeatureLevel>)| level.is_none_or(|level| level < needed);
         self.server_levels().filter(is_behind).map(|(server, _)| server).collect()

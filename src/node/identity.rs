@@ -26,7 +26,8 @@ pub(super) struct AccessControl {
 }
 
 impl Node {
-    /// Applies changes that no request triggered to open connections. Runs before anything is delivered.
+    /// Enforces access changes that no request triggered, such as a key expiring, on open connections. Runs before
+    /// anything is delivered.
     pub(super) fn enforce_access(&mut self) {
         self.enforce_auth();
         self.track_quorum_contact();
@@ -40,8 +41,8 @@ impl Node {
         self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, None | Some(Codec::Web(_))))
     }
 
-    /// Returns the mode for a connection. An invalid token grants nothing in any mode, and over HTTP every key is a
-    /// token.
+    /// Returns the `auth` mode that applies to a connection. An invalid token never falls back to guest access, even on
+    /// an open cluster. Over HTTP, every key is treated as a token.
     fn auth_on(&self, conn: ConnId, principal: Principal<'_>) -> AuthMode {
         let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
         if principal == Principal::Guest && (self.is_http(conn) || self.key_of(conn).is_some_and(is_invalid_token)) {
@@ -51,7 +52,8 @@ impl Node {
         }
     }
 
-    /// Checks an operation against the rules that apply cannot enforce, because it knows only the replicated mode.
+    /// Checks an operation against this server's effective `auth` mode. The state machine cannot do this, because it
+    /// knows only the replicated mode.
     pub(super) fn check_local_auth(
         &self,
         conn: ConnId,
@@ -93,13 +95,14 @@ impl Node {
         self.connections.get(conn).map_or(Origin(0), |connection| connection.origin)
     }
 
-    /// Returns whether the origin is banned.
+    /// Returns whether the client's network is banned.
     #[must_use]
     pub fn is_banned(&self, origin: Origin) -> bool {
         !origin.is_cluster_token() && self.state.bans().is_banned(origin, self.now.wall_ms)
     }
 
-    /// Returns the account that a connection authenticates as. Most clusters have no accounts.
+    /// Returns the account that a connection authenticates as. Returns early if the cluster has no accounts, which is
+    /// the common case.
     #[must_use]
     pub fn account_on(&self, conn: ConnId) -> Option<AccountId> {
         if self.state.accounts().is_unused() {
@@ -131,8 +134,8 @@ impl Node {
         }
         match (self.key_of(conn), connection.map(|connection| connection.codec)) {
             (Some(key), _) => self.state.accounts().principal(&key, self.now.wall_ms),
-            // A proxy session, or a client that the HTTP API has authenticated. Only these send requests without a
-            // hello.
+            // This is a proxy session or a client that the HTTP API has already authenticated. No other connection can
+            // send requests without a hello.
             (None, None | Some(None | Some(Codec::Web(_)))) => Principal::Proxy,
             (None, Some(Some(Codec::Native(_) | Codec::WebUi))) => Principal::Guest,
         }
@@ -143,8 +146,8 @@ impl Node {
         authorize(self.auth_on(conn, principal), principal, permission)
     }
 
-    /// Returns a room if the connection may read it. A room that is hidden from the caller is reported as missing
-    /// (`None`), and a missing room is not an error for a caller who may read any room.
+    /// Returns a room if the connection may read it. Returns `None` if the room does not exist or is hidden from the
+    /// caller, provided that the caller has some read access.
     ///
     /// # Errors
     /// Returns the reason why the caller may not read the room.
@@ -157,7 +160,7 @@ impl Node {
         }
     }
 
-    /// Like [`Node::room_for`], for the room that a name resolves to for this caller.
+    /// Like [`Node::room_for`], but looks the room up by its case-folded name, as resolved for this caller.
     pub(super) fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, ErrorCode> {
         let resolved = self.state.rooms().lookup(self.principal_of(conn), folded);
         let found = resolved.ok().flatten();
@@ -194,8 +197,8 @@ impl Node {
         }
     }
 
-    /// Handles a change of the `auth` mode. Clients that may no longer see the cluster information they were sent are
-    /// disconnected, so that they reconnect and present a key if they have one.
+    /// Handles a change of the `auth` mode. Disconnects clients that are no longer allowed to view cluster information,
+    /// so that they reconnect and present a key if they have one.
     pub(super) fn recheck_auth_mode(&mut self) {
         for conn in self.connections.ids() {
             if self.authorize(conn, Permission::ViewCluster).is_err() {
@@ -213,13 +216,13 @@ impl Node {
         }
     }
 
-    /// Changes who a connection authenticates as.
+    /// Changes the identity that a connection authenticates as.
     pub(super) fn set_caller(&mut self, conn: ConnId, caller: Caller) {
         self.connections.identify(conn, caller);
         self.recheck_identity(conn);
     }
 
-    /// Makes the subscriptions of a connection depend on its new identity.
+    /// Rechecks a connection's subscriptions after its identity has changed, and ties them to its new key.
     pub(super) fn recheck_identity(&mut self, conn: ConnId) {
         let rooms = self.fanout.rooms_of(conn);
         if !rooms.is_empty() {

@@ -28,7 +28,7 @@ pub struct Setup {
     pub recovered: Recovered,
     /// The state from the latest checkpoint, or [`State::new`] if there is none.
     pub state: State,
-    /// Whether the directory replaces one that was lost or cannot be trusted.
+    /// Whether this directory replaces an earlier one that was lost or can no longer be trusted.
     pub replaced: bool,
     /// The seed for all random decisions.
     pub seed: u64,
@@ -92,10 +92,10 @@ pub enum Effect {
     Index(Vec<EventRef>),
     /// Send this request to the log reader.
     Read(ReadRequest),
-    /// A checkpoint was installed: rooms restart at these last positions and message numbers, and nothing earlier is
-    /// retained. Must precede any later read.
+    /// A checkpoint was installed. Each room continues from the given last position and message number, and no earlier
+    /// events are retained. Must be performed before any later read.
     Seed(Vec<(RoomId, Position, Seq)>),
-    /// Hide the contents of entries up to this index. Must precede any later read.
+    /// Hide the contents of entries up to this index. Must be performed before any later read.
     Trim(LogIndex),
     /// Pass this job to the maintenance worker.
     Keep(MaintenanceJob),
@@ -108,10 +108,11 @@ pub enum Effect {
     Datagram(Datagram),
     /// Send a response to a client.
     Reply(ConnId, Response),
-    /// Respond to the query with this id with the resource usage of the process, which only the operating system knows.
+    /// Send the process's resource usage in response to the query with this id. The node cannot do this itself, because
+    /// the data comes from the operating system.
     Usage(ConnId, u64),
-    /// These connections may have events to send: call [`Node::next_delivery`](crate::node). There is one such effect
-    /// per iteration, because a message in a large room concerns thousands of connections.
+    /// These connections may have events to send: call [`Node::next_delivery`](crate::node) for each. They are batched
+    /// into one effect per iteration, because a message in a large room can go to thousands of connections.
     Deliver(Vec<ConnId>),
     /// Close the connection after its responses are sent.
     Close(ConnId),
@@ -119,7 +120,7 @@ pub enum Effect {
     Event(LogEvent),
     /// The node has finished shutting down.
     Stopped,
-    /// The cluster's first entry differs from the configuration. The process must exit with this message.
+    /// The first entry of the cluster's log does not match the configuration. The process must exit with this message.
     Misconfigured(String),
     /// This data directory can no longer be trusted. The process must restart with a new one, and fetch the data from
     /// the other servers. Carries the reason.

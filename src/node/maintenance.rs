@@ -23,14 +23,14 @@ pub(super) struct MaintenanceState {
     commands: u64,
     /// The checkpoint that is due: its entry, and the digest of the state at that entry.
     due: Option<(LogIndex, u64)>,
-    /// Whether there is only one checkpoint and the log no longer starts at entry 1. A second is then created at the
-    /// next entry, in case the first gets corrupted.
+    /// Set when only one checkpoint exists and the log no longer starts at entry 1. A second checkpoint is then created
+    /// at the next entry, in case the first one gets corrupted.
     needs_spare_checkpoint: bool,
     /// Whether a checkpoint is being created.
     is_checkpointing: bool,
-    /// The last removable entry, as last reported to the worker.
+    /// The trim index most recently sent to the worker. Entries up to this index may be removed.
     requested_trim: LogIndex,
-    /// The follower that each checkpoint chunk is being read for, by token.
+    /// Checkpoint chunk reads in flight. Maps each read's token to the follower that needs the chunk.
     chunk_reads: BTreeMap<u64, ServerId>,
     /// The last token in `chunk_reads`.
     last_chunk_token: u64,
@@ -38,7 +38,7 @@ pub(super) struct MaintenanceState {
     failed_reads: Vec<ReadRequest>,
     /// When to retry them.
     retry_at: Option<Tick>,
-    /// The last corruption message, so that repeats do not flood the server log.
+    /// The last corruption message that was logged. Used to keep duplicates out of the server log.
     reported: Option<String>,
     /// Whether there is too little disk space to be the leader.
     is_low_on_space: bool,
@@ -68,15 +68,16 @@ impl MaintenanceState {
         is_time | std::mem::take(&mut self.needs_spare_checkpoint)
     }
 
-    /// Schedules a checkpoint at an entry where the state has this digest. While one is being created, only the latest
-    /// request is kept.
+    /// Schedules a checkpoint at `index`, where the state's digest is `digest`. While a checkpoint is being created,
+    /// only the latest request is kept.
     pub fn checkpoint_due(&mut self, index: LogIndex, digest: u64) {
         self.due = Some((index, digest));
     }
 
     /// Handles a change of the retained log and checkpoints.
     fn on_holdings_changed(&mut self, before: &RetentionStatus, now: &RetentionStatus) {
-        // Only if the oldest checkpoint changed, so that a failed attempt does not trigger another.
+        // Update the flag only when the oldest checkpoint changes, so that a failed attempt does not trigger another
+        // attempt.
         if before.marks.first().map(|mark| mark.index) != now.marks.first().map(|mark| mark.index) {
             self.needs_spare_checkpoint = now.marks.len() == 1 && now.first > LogIndex(1);
         }
@@ -112,10 +113,13 @@ impl Node {
         }
     }
 
-    /// Tells the consensus module which entries this server still offers. That excludes entries that are no longer on
-    /// disk. It also excludes those covered by the oldest checkpoint once retention hides all of them, even if their
-    /// segment remains: other servers may have removed them and could not repair them. A checkpoint that covers visible
-    /// entries cannot be the starting point, because its recipient would lack those entries.
+    /// Tells the consensus module the first entry that this server can send to other servers. Entries that are no
+    /// longer on disk are excluded.
+    ///
+    /// The entries covered by the oldest checkpoint are also excluded once retention hides all of them, even if their
+    /// segment still exists. Other servers may have removed them, so they could not be repaired. As long as the
+    /// checkpoint covers visible entries, it cannot replace them, because a server that received it would lack those
+    /// entries.
     fn update_first_offered_entry(&mut self) {
         let trimmed = self.state.trimmed();
         let oldest = self.holdings.marks.first().map(|mark| mark.index);
@@ -178,8 +182,8 @@ impl Node {
         }
     }
 
-    /// Handles a disk space report. A server whose disk is almost full must not be the leader: the cluster can continue
-    /// without it, but not with it as the leader.
+    /// Handles a disk space report. A server whose disk is almost full must not be the leader, because a full disk on
+    /// the leader stalls the cluster, whereas a full disk on a follower does not.
     fn on_disk_space(&mut self, space: Space) {
         self.maintenance.space = Some(space);
         let free = space.free;
@@ -221,7 +225,7 @@ impl Node {
             }
             PendingRead::Apply => self.apply_progress.on_entries_read(now.tick, Vec::new()),
             PendingRead::Search(conn) => self.search_failed(conn),
-            // The waiting subscribers may have left, and the entries may stay unreadable forever.
+            // Stop retrying once no subscriber is waiting, because the entries may stay unreadable forever.
             PendingRead::Items(fanout_token, channel, _) if !self.fanout.mark_blocked(fanout_token, channel) => {}
             PendingRead::Items(_, (room, _), from) => {
                 let token = self.register_read(reading);
@@ -232,7 +236,7 @@ impl Node {
         }
     }
 
-    /// Reports corruption in the log. Entries that other servers have are fetched from them.
+    /// Logs corruption in the log, and has the unreadable entries fetched from other servers.
     pub(super) fn report_corruption(&mut self, holes: &[Hole], description: String) {
         let description = if description.starts_with(CORRUPTION_PREFIX) {
             description
@@ -269,14 +273,14 @@ impl Node {
         self.fanout.reset(rooms.iter().map(|&(room, position, _)| (room, position)));
         let (index, taken) = (id.at.index, true);
         self.effects.push_back(Effect::Keep(MaintenanceJob::Begun { index, taken }));
-        // Restart the count as the leader did. With checkpoints at the same entries everywhere, another server can
-        // resume a transfer.
+        // Reset the command count, as the leader did at this checkpoint. All servers then create checkpoints at the
+        // same entries, so a different server can resume an interrupted checkpoint transfer.
         (self.maintenance.due, self.maintenance.commands) = (None, 0);
         self.effects.push_back(Effect::Seed(rooms));
         self.effects.push_back(Effect::Trim(self.state.trimmed()));
         // The new state contains the outcomes of the skipped commands.
         self.connections.schedule_resend_all(self.now.tick);
-        // It may also have revoked subscribers' permissions.
+        // The new state may also have revoked subscribers' permissions.
         self.recheck_connections();
     }
 }

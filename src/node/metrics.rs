@@ -16,7 +16,8 @@ pub(super) struct NodeCounters {
     acknowledged: u64,
     rejected: BTreeMap<&'static str, u64>,
     pub leader_changes: u64,
-    /// Unreadable entries: currently (`holes`), in total (`lost`), and those that were repaired (`repaired`).
+    /// The number of log entries that are currently unreadable. `lost` and `repaired` count all entries that have
+    /// become unreadable and that have been repaired, respectively.
     holes: u64,
     lost: u64,
     repaired: u64,
@@ -42,7 +43,7 @@ impl NodeCounters {
             Response::Refused { code, .. } | Response::OpenRefused { code, .. } => *code,
             _ => return,
         };
-        // This rejection is reported again as the command's outcome, and is counted then.
+        // A `NotYet` rejection is reported again as the command's outcome, so do not count it twice.
         if code != ErrorCode::NotYet {
             self.count_rejection(code);
         }
@@ -139,7 +140,7 @@ impl Node {
         self.access.rejections.write_metrics(metrics);
     }
 
-    /// Returns the fill level of each bounded queue and table, from 0 to 1.
+    /// Returns the utilization of each bounded queue and table, from 0 to 1.
     pub fn fill_levels(&self) -> impl Iterator<Item = (&'static str, f64)> {
         let queues = [
             ("unapplied_bytes", self.connections.unapplied_bytes(), limits::UNAPPLIED_BYTES_MAX),

@@ -1,10 +1,10 @@
 //! The server's sans-IO core: consensus, chat state and client sessions in one state machine. [`Node::step`] takes an
 //! input, [`Node::poll`] returns the resulting effects, and [`Node::deadline`] returns when it needs a timer input.
 //!
-//! After feeding inputs, drain all effects before feeding more. Effects are gathered when draining begins, which
-//! batches the entries of an iteration and the acknowledgements of a connection. The node opens no sockets or files,
-//! reads no clock, and derives all randomness from its seed. It may use `consensus`, `chat`, `protocol::wire` and the
-//! data types of `storage::log`.
+//! After feeding inputs, drain all effects before feeding more. The node gathers its effects when draining begins, so
+//! that log entries and each connection's acknowledgments are batched per iteration. It does not open sockets or files
+//! or read a clock, and it derives all randomness from its seed. This module may depend on `consensus`, `chat`,
+//! `protocol::wire` and the data types of `storage::log`.
 //!
 //! Suggested reading order:
 //!
@@ -69,20 +69,21 @@ use crate::types::{
 
 released_paths!(node);
 
-/// How long a new commit index waits for records to be written with, before it is written alone.
+/// A new commit index is normally written together with log records. If no records arrive within this delay, it is
+/// written on its own.
 const COMMIT_WRITE_DELAY: Span = Span::from_ms(30);
-/// A server that has committed entries but applies none for this long, for example because its disk hangs, stops
-/// serving clients.
+/// A server stops serving clients if it has committed entries to apply but makes no progress for this long, for example
+/// because its disk hangs.
 const APPLY_STALL_TIMEOUT: Span = Span::from_ms(500);
 
 /// The purpose of a pending log read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum PendingRead {
-    /// Entries for another server, either for the next append or because its own copy is unreadable.
+    /// Entries for another server, either to replicate them or to repair that server's unreadable copy.
     Follower(ServerId, ReadPurpose, LogIndex),
     /// Committed entries to apply after a restart.
     Apply,
-    /// Room events for cursors, with the fan-out's token.
+    /// Room events for subscribers. The first field is the fan-out's token for the read.
     Items(u64, fanout::Channel, ReadFrom),
     /// A search by the client of this connection.
     Search(ConnId),
@@ -110,7 +111,7 @@ pub struct Node {
     confusables: confusables::Confusables,
     /// Commands from this server's clients to send to the leader in this iteration.
     commands: BlobBuilder,
-    /// The stamping metadata of each entry of `commands`.
+    /// The metadata that the leader needs to stamp each command in `commands`, in the same order.
     facts: Vec<proposer::CommandMetadata>,
     acks: BTreeMap<ConnId, Vec<Ack>>,
     pending_reads: BTreeMap<u64, PendingRead>,
@@ -127,15 +128,17 @@ pub struct Node {
     dirty: bool,
     /// The feature level that each other server supported when it was last connected.
     peer_levels: BTreeMap<ServerId, FeatureLevel>,
-    /// The leader and quorum status last announced to clients. A quorum is assumed until it can be determined.
+    /// The leader and quorum status last announced to clients. At startup, a quorum is assumed until the actual status
+    /// is known.
     announced: (Option<ServerId>, bool),
-    /// Since when this server has been unable to serve clients.
+    /// The time at which this server became unable to serve clients, or `None` if it is serving.
     unavailable_since: Option<Tick>,
     touch_at: Tick,
     /// Read markers from this server's clients that are not applied yet.
     read_markers: BTreeMap<(AccountId, RoomId), Seq>,
     read_markers_due: Option<Tick>,
-    /// Why this server has stopped applying entries, for example one that this binary cannot decode.
+    /// The reason why this server has stopped applying entries, if it has. For example, it may be unable to decode an
+    /// entry.
     halted: Option<String>,
     stopping: bool,
     stopped: bool,
@@ -296,8 +299,8 @@ impl Node {
         all.into_iter().flatten().min()
     }
 
-    /// Returns the next whole encoded events for a connection. The connection sends what it can and reports that with
-    /// [`Node::consume_delivery`]. After `None`, [`Effect::Deliver`] signals when there is more.
+    /// Returns the next complete encoded events for a connection. The caller sends as much as it can, and then calls
+    /// [`Node::consume_delivery`]. If this returns `None`, wait for [`Effect::Deliver`] before calling it again.
     pub fn next_delivery(&mut self, conn: ConnId) -> Option<&[u8]> {
         self.fanout.offer(conn);
         // This may have queued a log read.
@@ -388,8 +391,8 @@ impl Node {
         }
     }
 
-    /// Runs until nothing changes, then gathers the effects in a deterministic order: appends first, then those that
-    /// depend on nothing.
+    /// Runs the state machines until they make no more progress, then gathers the effects in a deterministic order. Log
+    /// appends come before the effects in `Iteration::deferred`.
     fn run_iteration(&mut self) {
         let mut records = Vec::new();
         let mut iteration = Iteration::default();
@@ -477,7 +480,7 @@ impl Node {
             if self.now.tick < due {
                 return;
             }
-            // These appends would pile up if the disk hangs.
+            // Wait while an earlier append is in flight. Otherwise commit-only appends would pile up if the disk hangs.
             if self.persisted < self.appended {
                 self.commit_due = Some(self.now.tick.after(COMMIT_WRITE_DELAY));
                 return;
@@ -559,7 +562,8 @@ impl Node {
             self.proposer.close();
         }
         if self.cluster.leader().is_some() {
-            // Commands that were sent to another leader, or dropped for lack of one, may be lost.
+            // Commands may have been lost if they were sent to the previous leader, or dropped while there was no
+            // leader.
             self.connections.schedule_resend_all(self.now.tick);
             self.retry_due();
         }
@@ -582,7 +586,7 @@ struct Iteration {
     deferred: VecDeque<Effect>,
     /// The number of commands applied.
     applied: usize,
-    /// The sum of their [`Node::extra_cost`].
+    /// The total [`Node::extra_cost`] of those commands.
     extra_cost: usize,
 }
 

@@ -1,5 +1,6 @@
-//! Tracks which users are connected to any server. Servers send each other changes, and the full set when a link comes
-//! up. Presence is not in the log: the users of an unreachable server count as offline.
+//! Tracks which users are connected to any server. Servers exchange their full set of users when a link comes up, and
+//! incremental changes after that. Presence is not stored in the log, so the users of an unreachable server count as
+//! offline.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,16 +13,16 @@ use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ConnId, ServerId, SessionId, Tick};
 
-/// Case-folded names.
+/// A set of case-folded usernames.
 type Names = BTreeSet<Arc<str>>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Presence {
-    /// The name under which each local session was counted.
+    /// The username under which each local session is counted in `local_counts`.
     counted: BTreeMap<SessionId, Arc<str>>,
-    /// The number of local sessions with each name. Never 0.
+    /// The number of local sessions per username. Names without sessions have no entry.
     local_counts: BTreeMap<Arc<str>, u32>,
-    /// The names at each other server that is connected.
+    /// The online users of each connected peer.
     remote: BTreeMap<ServerId, Names>,
     /// The earliest time for the next update.
     next_update: Tick,
@@ -85,7 +86,7 @@ impl Node {
         self.peer_levels.get(&server).is_some_and(|level| *level >= ACCOUNTS_LEVEL)
     }
 
-    /// Sends the full set of names over a new link.
+    /// Sends the names of all local users over a new link.
     pub(super) fn send_full_presence(&mut self, server: ServerId) {
         self.presence.remote.remove(&server);
         if self.supports_presence(server) {
@@ -114,7 +115,7 @@ impl Node {
         self.presence.remote.remove(&server);
     }
 
-    /// Returns a room's members: those who are online, and those who are offline but may return.
+    /// Returns a room's members as two lists: online and offline.
     pub(super) fn members_by_presence(&self, conn: ConnId, room: &Room) -> (Vec<String>, Vec<String>) {
         // Protocol version 1 has a single list of everyone who has joined.
         if self.connections.get(conn).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {

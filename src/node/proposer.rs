@@ -1,6 +1,7 @@
-//! The leader's handling of commands. It queues them until it can propose, and stamps them with Lamport time,
-//! wall-clock time and log age. It also proposes the leader-only commands: due name releases and session expiries,
-//! settings, retention and the feature level. On other servers the queue is empty.
+//! The leader's handling of commands. The proposer queues commands until they can be proposed, and stamps each with the
+//! Lamport time, the wall-clock time and the log age (the log's monotonic clock). It also proposes the commands that
+//! only the leader issues: name releases, session expiries, settings changes, retention trims and feature level
+//! increases. On other servers the queue is empty.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -23,17 +24,17 @@ const DUE_MAX: usize = 256;
 /// Commands that are waiting to be proposed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Proposer {
-    /// Set while this server is the leader and has applied the first entry of its term. Only then does it know the
-    /// clock values that it must not fall behind.
+    /// Set while this server is the leader and has applied the first entry of its term. Before that, it does not know
+    /// the latest clock values in the log, which it needs to keep timestamps monotonic.
     stamper: Option<Stamper>,
     /// Commands that cannot be proposed yet, in arrival order.
     queue: VecDeque<(Blob, CommandMetadata)>,
     queued_bytes: usize,
-    /// Payloads between stamping and proposing. Otherwise empty.
+    /// A scratch buffer for payloads that are stamped but not yet proposed. It is empty outside `propose_pending`.
     stamped: BlobBuilder,
 }
 
-/// The most recently stamped entry, while more commands can be added to it.
+/// The size of the most recently stamped entry, to which more commands can still be added.
 #[derive(Clone, Copy, Debug, Default)]
 struct OpenEntry {
     commands: usize,
@@ -43,11 +44,11 @@ struct OpenEntry {
 /// The metadata needed to stamp a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct CommandMetadata {
-    /// Its session and sequence number, if it belongs to a session.
+    /// The command's session and sequence number, if it belongs to a session.
     number: Option<(SessionId, ClientSeq)>,
-    /// The highest Lamport time that its client had seen.
+    /// The highest Lamport time that the client had seen when it sent the command.
     seen: Lamport,
-    /// Whether it can share an entry with other commands.
+    /// Whether the command can share a log entry with other commands.
     is_batchable: bool,
 }
 
@@ -75,7 +76,7 @@ impl CommandMetadata {
 struct Stamper {
     /// The last stamp.
     stamp: Stamp,
-    /// When the log's age was last advanced.
+    /// When the log age in `stamp` was last advanced.
     aged_at: Tick,
     /// The index of the last leader-only command. No more are proposed until it is applied.
     proposed: LogIndex,
@@ -87,8 +88,8 @@ impl Proposer {
         self.queued_bytes + bytes <= limits::HELD_BYTES_MAX
     }
 
-    /// Queues a command until [`propose_pending`](Proposer::propose_pending). `metadata` comes from decoding it, which
-    /// ensures that only commands that every replica can decode enter the log.
+    /// Queues a command for [`propose_pending`](Proposer::propose_pending). The caller has to decode the command to
+    /// obtain `metadata`, which keeps undecodable commands out of the log.
     pub fn enqueue(&mut self, command: Blob, metadata: CommandMetadata) {
         self.queued_bytes += command.len();
         self.queue.push_back((command, metadata));
@@ -138,7 +139,8 @@ impl Proposer {
             && let Some((bytes, metadata)) = self.queue.pop_front()
         {
             self.queued_bytes -= bytes.len();
-            // Skip duplicates. The client's server finds the outcome in its own state.
+            // Skip commands that were already applied. The server that the client is connected to finds the outcome in
+            // its own state.
             let is_applied = |(session, seq)| state.session(session).is_some_and(|session| seq <= session.last);
             if metadata.number.is_some_and(is_applied) {
                 continue;
@@ -196,7 +198,7 @@ impl Proposer {
         let trim = next_trim(config.log.retention, holdings, state);
         let due_ms = state.next_due().into_iter().chain(trim).min()?;
         let wait = Span::from_ms(due_ms.saturating_sub(stamper.stamp.age_ms));
-        // The log age advances by a bounded step, so the clock must be read at least that often.
+        // The log age advances by at most `AGE_STEP_MAX` at a time, so wake up at least that often.
         Some(stamper.aged_at.after(wait.min(limits::AGE_STEP_MAX).max(Span::from_ms(10))))
     }
 }
@@ -216,8 +218,9 @@ impl Stamper {
         self.aged_at = if step == limits::AGE_STEP_MAX { now } else { self.aged_at.after(Span::from_ms(step.as_ms())) };
     }
 
-    /// Advances the stamp for a command whose client had seen the Lamport time `seen`. Returns whether the result
-    /// equals the implicit stamp that the command would get in the previous command's entry.
+    /// Advances the stamp for a command whose client had seen the Lamport time `seen`. Returns true if the only change
+    /// is that the Lamport time increased by one. The command can then share the previous command's entry, where its
+    /// stamp is implicit.
     fn stamp(&mut self, now: Now, seen: Lamport) -> bool {
         let before = self.stamp;
         self.advance_age(now.tick);
@@ -244,8 +247,8 @@ fn settings(config: &Config) -> Settings {
     }
 }
 
-/// Returns the checkpoints that retention could advance to, in ascending order. Those beyond the applied index are
-/// excluded: such a command would trim less than requested, and be proposed again.
+/// Returns the checkpoints that the log could be trimmed to, in ascending order. Checkpoints beyond the applied index
+/// are excluded, because such a trim would remove less than requested and then be proposed again.
 fn trim_candidates<'a>(
     holdings: &'a RetentionStatus,
     state: &State,
@@ -255,8 +258,8 @@ fn trim_candidates<'a>(
     holdings.marks.iter().filter(fits)
 }
 
-/// Returns the index to trim to at this log age, if it is beyond the last trim. Only entries covered by a checkpoint
-/// can be trimmed.
+/// Returns the index to trim to when the log's monotonic clock reads `age_ms`, or `None` if no further trim is due.
+/// Only entries covered by a checkpoint can be trimmed.
 fn trim_due(retention: Retention, holdings: &RetentionStatus, age_ms: u64, state: &State) -> Option<LogIndex> {
     let mut newest_first = trim_candidates(holdings, state).rev();
     let mark = match retention {
@@ -267,8 +270,8 @@ fn trim_due(retention: Retention, holdings: &RetentionStatus, age_ms: u64, state
     mark.map(|mark| mark.index)
 }
 
-/// Returns the log age at which age-based retention is next due in [`trim_due`]. Size-based retention becomes due only
-/// when the retained log changes, which wakes the node anyway.
+/// Returns the time on the log's monotonic clock at which [`trim_due`] next reports an age-based trim. Size-based
+/// retention needs no timer: it becomes due only when the retained log changes, which wakes the node anyway.
 fn next_trim(retention: Retention, holdings: &RetentionStatus, state: &State) -> Option<u64> {
     let Retention::Age(span) = retention else { return None };
     let ages = trim_candidates(holdings, state).map(|mark| mark.age_ms.saturating_add(span.as_ms()));

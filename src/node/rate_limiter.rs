@@ -1,4 +1,5 @@
-//! A keyed rate limiter (GCRA). Each action costs time, and a key may run ahead of the clock by at most the burst.
+//! A keyed rate limiter based on the generic cell rate algorithm (GCRA). Each key has a timestamp, which every action
+//! advances by its cost. A key must wait while its timestamp is ahead of the clock by more than the burst.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ const PRUNE_THRESHOLD: usize = 64;
 /// A rate limiter with a separate budget for each key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct RateLimiter<K> {
-    /// How far ahead of the clock a key may run.
+    /// How far a key's timestamp may be ahead of the clock.
     burst: Span,
     /// The time up to which each key has spent its budget.
     until: BTreeMap<K, Tick>,

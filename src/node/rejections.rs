@@ -1,5 +1,5 @@
-//! Counts and logs rejected credentials. Only the kind and the source are recorded: even a user name may be a
-//! mistyped password.
+//! Counts and logs rejected credentials. Only the kind of credential and the source network are recorded. The username
+//! is left out because it could be a password typed into the wrong field.
 
 use super::rate_limiter::RateLimiter;
 use super::{LogLevel, Node};
@@ -18,16 +18,17 @@ pub(crate) enum CredentialKind {
     SessionSecret,
 }
 
-/// The labels of the kinds, in their order.
+/// The metric label of each `CredentialKind`, in declaration order.
 const LABELS: [&str; 5] = ["password", "invitation", "token", "cluster_token", "session_secret"];
 
 #[derive(Clone, Debug)]
 pub(super) struct Rejections {
     counts: [u64; LABELS.len()],
-    /// Gains an entry only with a log line, so `all_lines` bounds its size.
+    /// Limits the log lines per credential kind and source. An entry is added only when a line is logged, so
+    /// `all_lines` bounds the number of entries.
     lines_by_source: RateLimiter<(CredentialKind, Option<Origin>)>,
     all_lines: RateLimiter<()>,
-    /// Rejections since the last log line.
+    /// The number of rejections that were not logged since the last log line.
     suppressed: u64,
 }
 
@@ -66,14 +67,15 @@ impl Node {
     }
 
     fn has_bad_key(&self, conn: ConnId) -> bool {
-        // On an open cluster an unknown key is an ordinary guest's, except over HTTP.
+        // On an open cluster, a client with an unknown key is an ordinary guest, except over HTTP.
         let is_guest = |key| {
             self.auth() == AuthMode::Open && !self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms)
         };
         self.is_http(conn) || self.key_of(conn).is_some_and(|key| !self.is_valid_key(&key) && !is_guest(key))
     }
 
-    /// Counts a rejection, and logs it within the rate limit. `origin` is `None` if the client has disconnected.
+    /// Counts a rejection, and logs it unless the rate limit is exceeded. `origin` is `None` if the client has
+    /// disconnected.
     pub(crate) fn record_rejection(&mut self, kind: CredentialKind, origin: Option<Origin>) {
         let (now, interval) = (self.now.tick, limits::REJECTION_LOG_INTERVAL);
         let Rejections { counts, lines_by_source, all_lines, suppressed } = &mut self.access.rejections;

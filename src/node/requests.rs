@@ -29,7 +29,7 @@ use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, ServerId, Ses
 /// How long to wait before retrying a query for which no leader could be confirmed.
 const QUERY_RETRY_INTERVAL: Span = Span::from_ms(250);
 
-/// The number of rooms per response. With the longest names and topics they fill half a frame.
+/// The maximum number of rooms per response. Even with the longest names and topics, a page fills only half a frame.
 const ROOMS_PER_PAGE: usize =
     limits::CLIENT_FRAME_BYTES_MAX / 2 / (limits::TOPIC_BYTES_MAX + limits::DIRECT_NAME_BYTES_MAX + 64);
 
@@ -38,7 +38,7 @@ const ROOMS_PER_PAGE: usize =
 pub(super) enum FreshQuery {
     Lookup {
         id: u64,
-        /// Case-folded.
+        /// The case-folded room name.
         name: Arc<str>,
     },
     Subscribe {
@@ -51,24 +51,25 @@ pub(super) enum FreshQuery {
         session: SessionId,
         secret: [u8; 16],
     },
-    /// An open that this server's possibly stale state does not authorize.
+    /// A request to open a session that the local state does not authorize. The state may be stale, so the request is
+    /// checked again.
     Open(Box<OpenCommand>),
     Identify(KeyId),
     Account(Box<DeferredRequest>),
 }
 
-/// The queries that are waiting.
+/// The queries that are waiting for a read index to be confirmed or applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct PendingQueries {
-    /// Waiting for the leader to be confirmed, keyed by the token of the read index request.
+    /// Queries waiting for the leader to be confirmed, keyed by the token of the read index request.
     unconfirmed: BTreeMap<u64, (ConnId, FreshQuery)>,
-    /// Waiting for this index to be applied.
+    /// Queries waiting for their read index to be applied, keyed by that index and the token.
     confirmed: BTreeMap<(LogIndex, u64), (ConnId, FreshQuery)>,
     /// Attach requests to retry because no leader could be confirmed. Only a connection's latest request is kept.
     attach_retries: BTreeMap<ConnId, (SessionId, [u8; 16])>,
     /// When to retry them.
     retry_at: Option<Tick>,
-    /// Includes canceled reads that the consensus module is still waiting for.
+    /// The read slots in use. A canceled read keeps its slot while the consensus module is still waiting for it.
     slots: ReadSlots,
 }
 
@@ -100,8 +101,8 @@ impl PendingQueries {
     }
 }
 
-/// Returns the id of a request that reads replicated data immediately. Lookups and subscriptions may wait for an
-/// election first, and are checked when they complete.
+/// Returns the request's id if it reads replicated data without waiting, so that staleness must be checked on arrival.
+/// Lookups and subscriptions may wait for an election first, and are checked when they complete.
 fn immediate_read(request: &Request) -> Option<u64> {
     match request {
         Request::Rooms { id, .. } | Request::OwnRooms { id } | Request::Who { id, .. } | Request::Search { id, .. } => {
@@ -207,7 +208,7 @@ impl Node {
                 let secret = auth::secret_hash(&secret);
                 let mut open = OpenCommand { name, key, secret, lamport, is_guess: false, origin: Origin(0) };
                 if knows_accounts {
-                    // Under a stricter local mode, too, an account uses its own name.
+                    // Make an account use its own name even if only this server's local `auth` mode requires it.
                     open.is_guess = is_guess || self.auth() > self.state.auth();
                     open.origin = origin;
                 }
@@ -224,12 +225,13 @@ impl Node {
     fn handle_lookup(&mut self, conn: ConnId, id: u64, name: &str, fresh: bool) {
         // The existence of the audit log is public.
         let is_audit_log = name == AUDIT_ROOM;
-        // A waiting query stores only a valid name, however long the requested one was.
+        // Validate the name first, so that a waiting query never stores an oversized name.
         let folded = if is_audit_log { Ok(Name::from(AUDIT_ROOM)) } else { admission::fold_room(name) };
         if let Err(code) = self.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
             return self.reject(conn, id, code);
         }
-        // An HTTP stream is open from here on, even if it has to wait for its room.
+        // An HTTP stream counts as open from this point, even if its room does not exist yet, so revoking its key must
+        // close it.
         if fresh && self.is_http(conn) {
             self.watch_key(conn);
         }
@@ -266,8 +268,8 @@ impl Node {
         if let Err(code) = self.authorize_any_read(conn) {
             return self.reject(conn, id, code);
         }
-        // A lagging server does not know the newest rooms, so only an up-to-date one may report a room as missing. A
-        // private room takes the same path, or the response time would reveal it.
+        // A lagging server may not know the newest rooms, so catch up before reporting a room as missing. Do the same
+        // for a hidden private room, because a faster response would reveal that it exists.
         if until == StopAt::Now || (!ends && matches!(self.room_for(conn, room), Ok(None))) {
             self.start_fresh_query(conn, FreshQuery::Subscribe { id, room, from, ends });
         } else {
@@ -292,7 +294,7 @@ impl Node {
         self.welcome(conn);
     }
 
-    /// Sends the cluster information. An unauthorized client learns only that there is a cluster.
+    /// Sends the cluster information. For an unauthorized client, the cluster name, servers and leader are left out.
     fn welcome(&mut self, conn: ConnId) {
         let is_known = self.authorize(conn, Permission::ViewCluster).is_ok();
         let known = |is_known: bool, text: &str| if is_known { text.to_string() } else { String::new() };
@@ -310,7 +312,8 @@ impl Node {
 
     /// Authenticates a connection with a key, without opening a session.
     fn identify(&mut self, conn: ConnId, key: &KeySecret) {
-        // Without a secret anyone can compute the operator key, so only a direct local connection may use it.
+        // If no cluster secret is configured, anyone can compute the operator key, so accept it only on a direct local
+        // connection.
         let is_trusted = !self.config.secrets.is_empty() || self.origin_of(conn) == Origin(0);
         if is_trusted && auth::is_operator(&self.config.name, &self.config.secrets, &key.0) {
             self.set_caller(conn, Caller::Operator);
@@ -422,7 +425,8 @@ impl Node {
             self.connections.end_opening(conn);
             return self.reject_session(conn, code);
         }
-        // Allow one session at a time, so that a connection cannot fill the table of long-lived sessions.
+        // Allow only one session per connection at a time. Sessions are long-lived, so a single connection could
+        // otherwise fill the session table.
         let connection = self.connections.get(conn);
         let bound = connection.and_then(|connection| connection.bound.as_ref()).map(|bound| bound.session);
         let has_one = bound.is_some_and(|bound| self.state.session(bound).is_some());
@@ -445,7 +449,7 @@ impl Node {
 
     /// Attaches the connection to an existing session. Returns false if this server cannot decide yet.
     fn attach(&mut self, conn: ConnId, session: SessionId, secret: [u8; 16], fresh: bool) -> bool {
-        // Clients start reading as soon as they have their session.
+        // Do not attach during log replay, because clients start reading as soon as they have their session.
         if !fresh && self.is_replaying() {
             return false;
         }
@@ -454,7 +458,8 @@ impl Node {
         };
         if known.secret == auth::secret_hash(&secret) {
             if let Err(code) = self.authorize_session(conn, &known.key) {
-                // A lagging server may not know yet that the key has logged in.
+                // A lagging server may not have applied the login for this key yet, so reject only if the state is up
+                // to date.
                 if fresh {
                     self.reject_session(conn, code);
                 }
@@ -466,7 +471,7 @@ impl Node {
         } else {
             let is_known = self.authorize(conn, Permission::ViewCluster).is_ok();
             if !is_known {
-                // The code that this client gets hides the cause.
+                // This client gets `NoSuchSession`, which hides the real cause, so record the rejection explicitly.
                 self.record_rejection(CredentialKind::SessionSecret, Some(self.origin_of(conn)));
             }
             self.reject_session(conn, if is_known { ErrorCode::WrongSecret } else { ErrorCode::NoSuchSession });
@@ -489,7 +494,7 @@ impl Node {
         self.recheck_identity(conn);
     }
 
-    /// Asks the client to resend, because its commands may be lost.
+    /// Asks the client to resend its commands, because they may have been lost.
     pub(super) fn request_resend(&mut self, conn: ConnId) {
         let Some(connection) = self.connections.get(conn) else { return };
         if let Some(opening) = connection.opening().cloned() {
@@ -632,8 +637,8 @@ impl Node {
                 } else if fresh {
                     self.reject_session(conn, ErrorCode::NoSuchSession);
                 } else {
-                    // It is unknown whether the session exists, so retry. If there is no quorum, the client has been
-                    // notified and tries other servers in the meantime.
+                    // This server cannot tell whether the session exists, so retry later. If there is no quorum, the
+                    // client has already been notified and tries other servers in the meantime.
                     self.queries.attach_retries.insert(conn, (session, secret));
                     self.queries.retry_at.get_or_insert(self.now.tick.after(QUERY_RETRY_INTERVAL));
                 }

@@ -14,7 +14,7 @@ use crate::types::{ConnId, Now, Span, Tick};
 /// The account keys that streams depend on.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StreamKeys {
-    /// A connection has several keys only if it changed its identity between subscriptions.
+    /// The keys of each connection. A connection has several only if it changed its identity between subscriptions.
     by_connection: BTreeMap<ConnId, Vec<KeyId>>,
     /// The earliest expiry of any of the keys, in Unix milliseconds.
     next_expiry_ms: Option<u64>,
@@ -26,7 +26,7 @@ impl StreamKeys {
     }
 
     pub fn deadline(&self, now: Now) -> Option<Tick> {
-        // Clients choose the expiry, so the wait is capped before it is converted to microseconds.
+        // The expiry is chosen by a client, so cap the wait to avoid an overflow when it is converted to microseconds.
         let wait_ms = self.next_expiry_ms?.saturating_sub(now.wall_ms).min(u32::MAX.into());
         Some(now.tick.after(Span::from_ms(wait_ms)))
     }
@@ -46,7 +46,8 @@ impl Node {
         self.state.accounts().key(key).map(|key| key.expires_ms).filter(|expiry_ms| *expiry_ms != 0)
     }
 
-    /// Ties the lifetime of a connection to its current account key, if it has one.
+    /// Watches the connection's current account key, if it has one, so that the connection is closed when the key is
+    /// revoked or expires.
     pub(super) fn watch_key(&mut self, conn: ConnId) {
         let Some(key) = self.key_of(conn).filter(|key| self.is_valid_key(key)) else { return };
         let expiry_ms = self.expiry_ms(&key);

@@ -34,7 +34,7 @@ impl Node {
         }
     }
 
-    /// Returns the members of a private room who have no session in it.
+    /// Returns the members of a private room who have not joined it with any session.
     pub(super) fn absent_members(&self, room: &Room) -> Vec<String> {
         let joined: BTreeSet<&str> = room.users().collect();
         let names = room
@@ -55,7 +55,7 @@ impl Node {
         self.read_markers_due.get_or_insert(self.now.tick.after(limits::READ_MARKERS_INTERVAL));
     }
 
-    /// Proposes the pending read markers, and repeats that until they are applied.
+    /// Proposes the pending read markers. They are proposed again at intervals until they are applied.
     pub(super) fn propose_read_markers(&mut self) {
         if self.read_markers_due.is_none_or(|at| self.now.tick < at) {
             return;
@@ -64,7 +64,7 @@ impl Node {
         // Clamp markers to the room's last message.
         self.read_markers.retain(|(account_id, room), seq| {
             *seq = (*seq).min(state.room(*room).map_or(Seq(0), |room| room.seq));
-            // A marker that apply would drop must not be proposed forever.
+            // Drop markers that the state machine would ignore. Otherwise they would be proposed forever.
             let is_storable =
                 state.accounts().get(*account_id).is_some() && state.read_markers().has_share(*account_id, *room);
             is_storable && state.read_markers().of(*account_id, *room).unwrap_or_default() < *seq

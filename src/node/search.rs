@@ -62,8 +62,8 @@ impl Node {
         self.effects.push_back(Effect::Read(ReadRequest::Search { token, sought: query, end }));
     }
 
-    /// Handles a batch of results from the log reader. A page ends only at a readable hit or at the end of the log, so
-    /// the client cannot learn how many matches it may not read.
+    /// Handles a batch of results from the log reader. A page ends only at a hit that the client may read, or at the
+    /// end of the log. The client therefore cannot infer the number of matches in rooms that it may not read.
     pub(super) fn on_search_results(&mut self, conn: ConnId, found: &[(RoomId, FoundEvent)], next: Option<LogIndex>) {
         let Some(mut active) = self.searches.remove(&conn) else { return };
         if self.connections.get(conn).is_none() {

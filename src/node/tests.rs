@@ -1,4 +1,4 @@
-//! Tests of a single node, mainly of the leader's decisions about its log: from retention to subscribers.
+//! Tests of a single node. Most cover how the leader manages its log, including retention and delivery to subscribers.
 
 mod fairness;
 mod logins;
@@ -81,7 +81,7 @@ fn config_of_two(retention: Retention) -> Config {
     config
 }
 
-/// A node whose appends are durable immediately, and its other effects.
+/// A node under test. Its appends become durable immediately, and all other effects are collected in `effects`.
 struct TestNode {
     node: Node,
     ms: u64,
@@ -214,7 +214,7 @@ fn only_checkpoint_of_a_trimmed_log_triggers_another_at_the_next_entry() {
         let is_checkpoint_job = |effect: &&Effect| matches!(effect, Effect::Keep(MaintenanceJob::Make { .. }));
         effects.iter().filter(is_checkpoint_job).count()
     };
-    // Each of these makes the node propose an entry, because the checkpoint qualifies for a trim.
+    // Each of these reports makes the node propose an entry, because the checkpoint qualifies for a trim.
     let report = |first: u64, index: u64| {
         let (first, marks) = (LogIndex(first), vec![mark(index, 0, 5 << 20)]);
         Input::Kept(MaintenanceReport::Holdings(RetentionStatus { first, marks }))
@@ -247,7 +247,8 @@ fn subscriber_receives_a_gap_for_trimmed_events() {
         ANN,
         Request::Subscribe { id: 1, room, from: StartAt::AfterSeq(Seq(0)), until: StopAt::Forever },
     ));
-    // This log's lobby is empty. The log reader simulates a longer one whose start was trimmed.
+    // The lobby is actually empty. The test acts as the log reader and simulates a longer history whose start was
+    // trimmed.
     assert!(server.receive().is_empty());
     server.node.fanout.reset([(room, Position(80))]);
     assert!(server.receive().is_empty());
@@ -411,7 +412,7 @@ fn commands_are_batched_but_creations_get_their_own_entry() {
     });
     let join = Command::Act(SequencedOperation { head: head(0), user: user.into(), act: Operation::Join { room } });
     let mut commands = vec![post(0); limits::ENTRY_COMMANDS_MAX + 6];
-    // The second to last comes from a client that has seen a later Lamport time than this server.
+    // The second-to-last command comes from a client that has seen a later Lamport time than this server.
     commands.extend([create, post(0), join, post(5_000), post(0)]);
     let forward = PeerMessage::Forward {
         group: GroupId::ROOT,
@@ -447,7 +448,7 @@ fn failed_read_is_retried_only_while_its_subscriber_is_connected() {
     server.node.fanout.reset([(room, Position(80))]);
     assert!(server.receive().is_empty());
     server.step(Input::Timer);
-    // Fails every read for `ms`, and returns the number of reads.
+    // Runs for `ms` milliseconds, failing every read, and returns the number of reads.
     let fail_reads = |server: &mut TestNode, ms: u64| {
         let mut reads = 0;
         for _ in 0..ms / 10 {

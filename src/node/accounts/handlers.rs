@@ -61,8 +61,8 @@ impl Node {
                     return Err(ErrorCode::LoginNeeded);
                 };
                 let (has_password, name) = (account.password.is_some(), account.name.clone());
-                // Without an old password the key is the only proof of identity, and a token must not be upgradable to
-                // a login.
+                // If the account has no password, the key is the only proof of identity. A token is not enough, because
+                // its holder could set a password and then log in with it.
                 if !has_password && self.uses_token(conn) {
                     return Err(ErrorCode::NotPermitted);
                 }
@@ -84,7 +84,7 @@ impl Node {
                 let own = self.key_of(conn);
                 let infos = accounts.keys_of(account.id).map(|(id, key)| {
                     let mut info = key_info(id, key, own);
-                    // A room's current name is shown only to a caller who may read the room.
+                    // Show a room's current name only if the caller may read that room.
                     for (name, pin) in info.reach.rooms.iter_mut().zip(accounts.pins(id)) {
                         if let Some(Ok(Some(room))) = pin.map(|room| self.room_for(conn, room)) {
                             *name = room.name.folded.clone();
@@ -189,11 +189,13 @@ impl Node {
             AccountChange::Suspended(is_suspended) => (Change::Suspend { account, is_suspended }, None),
             AccountChange::Deleted => (Change::Delete { account }, None),
             AccountChange::Password(new) => (Change::Password { account, generation, hash }, Some(new)),
-            // The check on arrival misses a caller who became an administrator while the request waited.
+            // The feature level is checked when the request arrives, but only for administrators. Check again in case
+            // the caller became an administrator while the request was waiting.
             AccountChange::PasswordAndRevoke(_) if !self.state.is_hardened() => return Err(ErrorCode::NotYet),
             AccountChange::PasswordAndRevoke(new) => (Change::PasswordAndRevoke { account, hash }, Some(new)),
         };
-        // A reset needs no old password, so it would upgrade a token to a login.
+        // A reset does not require the old password, so a token must not reset the password of its own account. Its
+        // holder could then log in with the new password.
         if password.is_some() && self.uses_token(requester.conn) && self.account_on(requester.conn) == Some(account) {
             return Err(ErrorCode::NotPermitted);
         }
@@ -221,7 +223,8 @@ impl Node {
         self.count_attempt(requester, None)?;
         let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
         let invitation = invitation.filter(|code| self.state.accounts().is_valid_invitation(code, self.now.wall_ms));
-        // Apply checks this too, but only against the replicated setting. This server's setting may be stricter.
+        // The state machine checks this too, but only against the replicated `auth` mode. This server's own setting may
+        // be stricter.
         if invitation.is_none() && self.auth() != AuthMode::Open {
             return Err(ErrorCode::BadInvitation);
         }
@@ -229,7 +232,8 @@ impl Node {
         let is_counted = self.state.is_hardened() && requester.origin != Origin(0);
         let by = if is_counted { Actor::Network(requester.origin) } else { Actor::Anonymous };
         let (key, accounts) = (new_key(key)?, self.state.accounts());
-        // A repeated registration changes nothing, so it must not report success for a different password.
+        // Repeating a registration does not change the account. Verify the password in that case, so that the request
+        // does not report success for a password that was never set.
         let owner = accounts.key(&key.id).and_then(|key| accounts.get(key.account));
         let check = owner.filter(|owner| owner.name.folded == name.folded).map(|_| (&name, password.clone()));
         if check.is_some() {
@@ -250,8 +254,9 @@ impl Node {
         )
     }
 
-    /// Creates an account on behalf of an administrator. An existing account may belong to another user, so it is never
-    /// changed: the request then succeeds only if the account already has this password and at least this role.
+    /// Creates an account on behalf of an administrator. If the account already exists, it is left unchanged because it
+    /// may belong to another user. In that case the request succeeds only if the account already has the given password
+    /// and at least the given role.
     fn add_account(
         &mut self,
         requester: AccountCaller,
@@ -288,7 +293,7 @@ impl Node {
         Ok(None)
     }
 
-    /// Returns the authority and the author name to record for a change requested on this connection.
+    /// Returns the actor and the author name to record for a change requested on this connection.
     fn author(&self, conn: ConnId) -> (Actor, String) {
         match (self.principal_of(conn), self.key_of(conn)) {
             (Principal::Operator, _) => (Actor::Operator, format!("operator of {}", self.me)),
@@ -354,8 +359,8 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
     }
 }
 
-/// Returns whether a request that names an account, key or invitation is small enough to defer. Larger ones cannot
-/// match anything.
+/// Returns whether a request that refers to an account, key or invitation is small enough to defer. An oversized
+/// request cannot match anything, so it does not need to wait.
 pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
     let bytes = match request {
         AccountRequest::RemoveKey { name, which } => name.len().max(which.len()),

@@ -1,4 +1,4 @@
-//! Password hash jobs in flight, and the proof that a password was verified.
+//! Tracks password hash jobs in flight, and defines `VerifiedPassword`, the proof that a password was correct.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::model::{ErrorCode, Name, SecretString};
 use crate::node::Effect;
 use crate::types::AccountId;
 
-/// The account and password generation that a job verifies against.
+/// The account whose password a job verifies, and the generation of that password.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct PasswordOwner {
     account: AccountId,
@@ -60,7 +60,8 @@ struct PendingHashJob {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct HashJobs {
-    /// The number of the last job. The server assigns it, so that no request can receive another's result.
+    /// The id of the most recent job. Ids are assigned by the server, so a request can never receive the result of a
+    /// different request.
     last: u64,
     pending: BTreeMap<u64, PendingHashJob>,
 }
@@ -70,8 +71,8 @@ impl HashJobs {
         self.pending.len()
     }
 
-    /// Starts a job that verifies a password, hashes a new one, or both. Verification without an account fails, but
-    /// takes the same time as any other.
+    /// Starts a job that verifies a password, hashes a new one, or both. If the account does not exist, verification
+    /// fails but takes as long as it would for an existing account.
     pub fn start(
         &mut self,
         requester: AccountCaller,

@@ -15,7 +15,8 @@ enum AttemptKey {
     RegistrationsFrom(Origin),
 }
 
-/// The budgets for account changes. They are separate so that, for example, a leaked token cannot delay its revocation.
+/// The rate limit budgets for account changes. They are kept separate so that, for example, the holder of a leaked
+/// token cannot use up the budget needed to revoke it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Budget {
     Logins(AccountId),
@@ -38,11 +39,11 @@ impl RateLimits {
         }
     }
 
-    /// Counts a password attempt for the named account or, without a name, a registration attempt.
+    /// Counts a password attempt for the account `name`, or a registration attempt if `name` is `None`.
     pub fn attempt(&mut self, now: Tick, servers: usize, name: Option<&Name>, origin: Origin) -> Result<(), ErrorCode> {
         let cost = limits::LOGIN_ATTEMPT_COST.times(servers as u64);
-        // The per-name and per-network limits are looser, so other clients block this one only if they make many
-        // attempts.
+        // The per-name and per-network limits are shared with other clients. They are more generous, so that other
+        // clients need many attempts to lock this client out.
         let shared = Span(cost.0 / limits::LOGIN_SHARED_MULTIPLIER);
         let costs = match name {
             Some(Name { folded, .. }) => vec![
@@ -55,7 +56,8 @@ impl RateLimits {
         self.spend(now, costs)
     }
 
-    /// Counts a password check of `user add`. Only failures add up, because a script may repeat it for many accounts.
+    /// Counts the password check that `user add` performs for an existing account. Only failed checks accumulate,
+    /// because a script may run the command again for many accounts.
     pub fn repeated_add(&mut self, now: Tick, servers: usize, name: &Name, origin: Origin) -> Result<(), ErrorCode> {
         let cost = limits::LOGIN_ATTEMPT_COST.times(servers as u64);
         self.spend(now, vec![(AttemptKey::NameFrom(name.folded.clone(), origin), cost)])
@@ -69,7 +71,7 @@ impl RateLimits {
         Ok(())
     }
 
-    /// Resets the attempts of a client that knows the password.
+    /// Resets a client's attempt count after it has supplied the correct password.
     pub fn reset(&mut self, verified: &super::passwords::VerifiedPassword, origin: Origin) {
         self.attempts.reset(&AttemptKey::NameFrom(verified.name().folded.clone(), origin));
     }

@@ -1,4 +1,4 @@
-//! Derives the ticket that identifies a retried account change in the log.
+//! Derives tickets. A ticket identifies an account change in the log, so that retries of the change are recognized.
 
 use sha2::{Digest, Sha256};
 
@@ -6,11 +6,12 @@ use crate::chat::command::KeyId;
 use crate::model::{AccountChange, AccountRequest, AdminRequest};
 use crate::protocol::wire::auth;
 
-/// Scopes a client's retry key to its principal, the operation and the operation's target, so that no other request
-/// can be mistaken for a retry. Tickets are stored in the log, so no password goes into one.
+/// Hashes a client's retry key together with the principal, the operation and its target, so that an unrelated request
+/// cannot be mistaken for a retry. Passwords are left out because tickets are stored in the log.
 pub(super) fn ticket(retry_key: u64, key: Option<KeyId>, is_operator: bool, request: &AccountRequest) -> u64 {
     let principal = match request {
-        // These authenticate the connection, so a retry may arrive as another principal.
+        // These requests authenticate the connection, so its principal may differ on a retry. Use the key in the
+        // request instead.
         AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } => {
             (Some(auth::key_id(&key.secret.0)), false)
         }

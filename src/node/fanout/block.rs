@@ -15,7 +15,7 @@ pub(super) struct Block {
     /// The Lamport time of each event.
     lamports: Vec<Lamport>,
     pub bytes: Vec<u8>,
-    /// When it was last used, for eviction.
+    /// The value of the fan-out's logical clock when the block was last used. Determines the eviction order.
     pub last_used: u64,
 }
 
@@ -24,8 +24,8 @@ impl Block {
         Block { start, starts: Vec::new(), lamports: Vec::new(), bytes: Vec::new(), last_used: 0 }
     }
 
-    /// Returns the memory charged for this block. Some codecs write nothing for most events, but each event still has
-    /// an index entry.
+    /// Returns the size of this block for memory accounting. It includes a per-event overhead, because an event takes
+    /// space in `starts` and `lamports` even if the codec writes no bytes for it.
     pub fn weight(&self) -> usize {
         self.bytes.len() + self.starts.len() * limits::EVENT_OVERHEAD_BYTES
     }

@@ -20,14 +20,14 @@ pub(super) enum CursorPosition {
 pub(super) struct Cursor {
     pub channel: Channel,
     pub at: CursorPosition,
-    /// The last event to deliver, or the maximum position for an endless subscription.
+    /// The position of the last event to deliver, or the maximum position if the subscription is open-ended.
     pub end: Position,
-    /// The token of the read that it is waiting for, or 0.
+    /// The token of the read that the cursor is waiting for, or 0 if it is not waiting.
     pub awaited_read: u64,
     /// A gap frame to send before anything else. Boxed because it is rare.
     pub gap: Option<Box<GapFrame>>,
-    /// Events up to this Lamport time are skipped here, because the log reader cannot see events that are not written
-    /// yet. Reset to 0 at the first later event.
+    /// The cursor skips events up to this Lamport time. The log reader cannot always do that itself, because it does
+    /// not see events that are not on disk yet. Reset to 0 once the cursor reaches a later event.
     pub skip_until: Lamport,
     /// The Lamport time of the event at the cursor, if known.
     pub next_lamport: Option<Lamport>,
@@ -57,8 +57,8 @@ impl Cursor {
         self.gap.is_none() && matches!(self.at, CursorPosition::Position(at) if at > self.end)
     }
 
-    /// Handles a read result that starts at `start`, after `before` messages. If that is beyond the cursor, the cursor
-    /// jumps there.
+    /// Handles a read result that begins at `start`. `before` is the number of messages that precede `start`. If
+    /// `start` is ahead of the cursor, the cursor jumps there.
     pub fn resolve(&mut self, start: Position, before: Seq) {
         let (first, first_seq) = match self.at {
             CursorPosition::Position(at) if start <= at => return,
@@ -70,8 +70,8 @@ impl Cursor {
                 return;
             }
             CursorPosition::AfterSeq(seq) if before <= seq => {
-                // Only events other than messages can be missing before the first retained one, and the client did not
-                // request those.
+                // No requested message is missing, so there is no gap to report. Other kinds of events may have been
+                // trimmed, but the client did not request those.
                 self.seek(start);
                 return;
             }

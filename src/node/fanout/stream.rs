@@ -11,7 +11,7 @@ use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, Position};
 use crate::util::ordered_table::OrderedTable;
 
-/// A channel that has subscribers.
+/// The buffered events and the subscribers of one channel. It exists only while the channel has subscribers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct RoomStream {
     /// The room's name.
@@ -23,7 +23,7 @@ pub(super) struct RoomStream {
     pub subscribers: OrderedTable<ConnId, ()>,
     /// Log reads that have not completed.
     pub pending_reads: Vec<SharedRead>,
-    /// Whether it has new events since its subscribers were last marked as ready.
+    /// Whether events were added since the subscribers were last marked as ready.
     pub has_new_events: bool,
 }
 
@@ -42,7 +42,7 @@ impl RoomStream {
         self.tail.weight() + self.blocks.values().map(Block::weight).sum::<usize>()
     }
 
-    /// Returns where the event at a position is in memory, if it is.
+    /// Returns the buffer that holds the event at `at`, or `None` if the event is not in memory.
     fn source(&self, at: Position) -> Option<SliceSource> {
         if self.tail.contains(at) {
             return Some(SliceSource::Tail);
@@ -60,7 +60,7 @@ impl RoomStream {
         }
     }
 
-    /// Advances a cursor past the events that it must skip, as far as they are in memory.
+    /// Advances a cursor past the events up to its `skip_until` time. Stops early at an event that is not in memory.
     fn skip_old_events(&self, cursor: &mut Cursor) {
         while cursor.skip_until > Lamport(0)
             && let CursorPosition::Position(at) = cursor.at
@@ -75,8 +75,8 @@ impl RoomStream {
         }
     }
 
-    /// Returns the Lamport time of the cursor's next event, or `None` if there is none now. An error means that the log
-    /// must be read from there.
+    /// Returns the Lamport time of the cursor's next event, or `None` if there is no next event yet. `Err(from)` means
+    /// that the log must first be read starting at `from`.
     pub fn next_lamport(&self, cursor: &mut Cursor) -> Result<Option<Lamport>, ReadFrom> {
         self.skip_old_events(cursor);
         let CursorPosition::Position(at) = cursor.at else { return Err(cursor.read_from()) };
@@ -87,8 +87,9 @@ impl RoomStream {
         cursor.next_lamport.map(Some).ok_or_else(|| cursor.read_from())
     }
 
-    /// Returns the source and byte range to send next for a cursor. An error means that the log must be read from
-    /// there. With `before`, only earlier events are offered, and `None` can also mean that the cursor has advanced.
+    /// Returns the buffer and byte range to send next for a cursor. `Err(from)` means that the log must first be read
+    /// starting at `from`. If `before` is set, only events before that Lamport time are offered, and `None` can also
+    /// mean that the cursor skipped events that this codec omits.
     pub fn offer(
         &mut self,
         cursor: &mut Cursor,
@@ -135,7 +136,7 @@ impl RoomStream {
         Err(cursor.read_from())
     }
 
-    /// Makes a cursor wait for a log read, which is queued unless the same one is already pending.
+    /// Makes a cursor wait for a log read. The read is queued unless an identical read is already pending.
     pub fn request_read(
         &mut self,
         conn: ConnId,

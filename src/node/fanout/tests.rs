@@ -1,4 +1,4 @@
-//! Tests that cursors deliver a room's history without gaps, duplicates or queues.
+//! Tests that cursors deliver a room's history without gaps or duplicates, and without per-subscriber queues.
 
 use super::*;
 use crate::model::{EventKind, Response};
@@ -45,7 +45,7 @@ fn positions(mut bytes: &[u8]) -> Vec<u64> {
     found
 }
 
-/// Does what a connection does whenever it is writable.
+/// Fetches the next slice to send, as a connection does when it becomes writable.
 fn pump(fanout: &mut Fanout, conn: ConnId) -> Option<&[u8]> {
     fanout.offer(conn);
     fanout.offered()
@@ -142,7 +142,7 @@ fn slow_subscriber_uses_bounded_memory() {
     assert_eq!(fanout.bytes, 0);
 }
 
-/// HTTP subscribers receive only messages, so joins and topic changes are index entries without bytes.
+/// HTTP subscribers receive only messages. Joins and topic changes encode to zero bytes, but still use memory.
 #[test]
 fn events_without_bytes_count_toward_the_memory_limit() {
     let mut fanout = Fanout::default();
@@ -223,8 +223,8 @@ fn event_frames(positions: impl Iterator<Item = u64>) -> Vec<ClientFrame> {
     positions.map(ClientFrame::Item).collect()
 }
 
-/// A room with `last` messages, whose positions are ten higher than their numbers because ten users joined first. Those
-/// before `first` are no longer retained.
+/// A simulated room whose events are retained from position `first` to position `last`. A message's position is its
+/// sequence number plus ten, because ten users joined before the first message.
 #[derive(Clone, Copy)]
 struct RetainedRoom {
     first: u64,
@@ -502,8 +502,8 @@ fn message_only_subscriber_skips_other_events_and_reaches_the_end() {
     }
 }
 
-/// A client that resumes all its rooms from one id receives them in one order, regardless of its write size and of what
-/// is in memory.
+/// A client that resumes several rooms from a single id always receives their events in the same order, regardless of
+/// the write size and of which events are in memory.
 #[test]
 fn merged_rooms_are_delivered_in_lamport_order() {
     let codec = Codec::Web(StreamFormat::Raw);
@@ -557,7 +557,8 @@ fn merged_rooms_are_delivered_in_lamport_order() {
     }
 }
 
-/// A leader may apply entries that only followers have on disk, so its log reader cannot find their times.
+/// A leader may apply entries that are on the followers' disks but not yet on its own. Its log reader cannot find those
+/// entries by time.
 #[test]
 fn skips_events_before_the_start_time_wherever_the_read_starts() {
     let make_event = |at: u64| RoomEvent { lamport: Lamport(at), ..event(at, "x") };

@@ -15,9 +15,9 @@ use crate::types::{AppendId, ConnId, LogIndex, Now, RingPosition, ServerId, Span
 
 /// How often peer status is polled while the leader stays the same.
 const POLL_INTERVAL: Span = Span::from_ms(100);
-/// An absence shorter than this is just a reconnect of the link, and is not recorded.
+/// A peer that is unreachable for less than this is assumed to have merely reconnected, and no outage is recorded.
 const MIN_OUTAGE: Span = Span::from_ms(300);
-/// A leader may be replaced before its failure is detected, but by no more than this.
+/// The maximum time between a leader being replaced and this server detecting that the old leader has failed.
 const DETECTION_DELAY_MAX: Span = Span::from_ms(5_000);
 
 /// This server's current view of the cluster.
@@ -39,7 +39,7 @@ pub(super) struct HistoryRecorder {
     since_ms: u64,
     polled_at: Option<Tick>,
     leader: Option<ServerId>,
-    /// The most recent leader. Unlike `leader`, it stays set while there is none.
+    /// The most recent leader. Unlike `leader`, this stays set while the cluster has no leader.
     last_leader: Option<ServerId>,
     /// When the leader last changed or was lost.
     leader_changed_at: Tick,
@@ -62,9 +62,9 @@ pub(super) struct HistoryRecorder {
 #[derive(Clone, Copy, Debug)]
 struct ObservedServer {
     activity: ServerActivity,
-    /// Since when the server has been unreachable.
+    /// The time at which the server became unreachable, or `None` if it is reachable.
     unreachable_since: Option<Tick>,
-    /// The index that it must reach to have caught up.
+    /// The log index that the server must reach to count as caught up.
     catch_up_index: Option<LogIndex>,
 }
 
@@ -79,12 +79,12 @@ struct RecordedEvent {
 enum ClusterEventKind {
     Started,
     Down {
-        /// Whether it announced its shutdown.
+        /// Whether the server announced its shutdown.
         was_stopped: bool,
         was_leader: bool,
-        /// Its successor as leader, and how long there was no leader.
+        /// The new leader, and how long the cluster was without a leader.
         successor: Option<(ServerId, Span)>,
-        /// How many more servers were reachable than a majority needs.
+        /// The number of reachable servers minus the size of a majority. Negative if the quorum is lost.
         spare_servers: i64,
     },
     Recovered {
@@ -92,7 +92,7 @@ enum ClusterEventKind {
         missed: u64,
         is_caught_up: bool,
     },
-    /// Another server became the leader while this one was still reachable.
+    /// Another server became the leader while the old leader was still reachable.
     LeadershipMoved {
         to: ServerId,
         /// Set if leadership was transferred. Contains the reason, if that is known.
@@ -228,7 +228,8 @@ impl HistoryRecorder {
         let last_event = self.events.iter_mut().rev().find(|event| event.server == old);
         if let Some(RecordedEvent { kind: ClusterEventKind::Down { was_leader: true, successor, .. }, .. }) = last_event
         {
-            // Keep the first successor. If that one fails too, its own event names the next.
+            // Keep the first successor. If the successor also fails, the next leader is recorded in the event for that
+            // failure.
             successor.get_or_insert((leader, pause));
             return;
         }
@@ -272,7 +273,8 @@ impl HistoryRecorder {
         }
     }
 
-    /// Returns the changes since a time, preceded by the last earlier change of each server.
+    /// Returns the activity changes after `since_ms`. The result also includes each server's last change up to that
+    /// time, so that the caller knows what the server was doing at the start of the period.
     fn changes_since(&self, since_ms: u64) -> VecDeque<ActivityChange> {
         let mut older = BTreeSet::new();
         let mut changes = VecDeque::new();
@@ -326,7 +328,7 @@ impl Node {
         self.history.sample(self.now, self.counters.acknowledged());
     }
 
-    /// Returns the cluster history since a time.
+    /// Returns the cluster history since `from_ms`, a Unix timestamp in milliseconds.
     #[must_use]
     pub fn cluster_history(&self, from_ms: u64) -> ClusterHistory {
         let HistoryRecorder { since_ms, samples, events, .. } = &self.history;

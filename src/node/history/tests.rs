@@ -184,7 +184,7 @@ fn history_is_bounded_and_keeps_the_initial_activities() {
     }
     assert_eq!(cluster.history.events.len(), limits::CLUSTER_HISTORY_EVENTS_MAX);
     let begin = cluster.ms - limits::CLUSTER_HISTORY_SPAN.as_ms();
-    // One change per server may be older.
+    // Each server keeps one change from before the start of the period.
     assert_eq!(cluster.history.changes.iter().filter(|change| change.at_ms <= begin).count(), 3);
     assert!(cluster.history.changes.len() <= limits::CLUSTER_HISTORY_SPAN.as_ms() as usize / 1_000 + 3);
 }

@@ -1,4 +1,4 @@
-//! Tests of what the leader proposes for retention, and when.
+//! Tests of which retention trims the leader proposes, and when.
 
 use super::super::tests::config;
 use super::*;
@@ -93,7 +93,7 @@ fn idle_leader_wakes_to_advance_the_log_age() {
         proposer.deadline(&config(retention), &state(40, trimmed), holdings)
     };
     assert_eq!(wakes(age, &holdings(), 0), Some(Tick::from_ms(5_100)));
-    // The log age advances by a bounded step, so the leader wakes before the next trim is due.
+    // The log age advances by at most `AGE_STEP_MAX` at a time, so the leader wakes before the next trim is due.
     assert_eq!(wakes(age, &holdings(), 10), Some(Tick::from_ms(6_000)));
     assert_eq!(wakes(age, &holdings(), 30), None);
     assert_eq!(wakes(Retention::Size(0), &holdings(), 0), None);

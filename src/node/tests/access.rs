@@ -1,4 +1,4 @@
-//! Access control outside the replicated state.
+//! Tests of the access control that each server enforces locally, outside the replicated state machine.
 
 use super::*;
 use crate::chat::command::PasswordHash;
@@ -77,7 +77,7 @@ fn change_account(server: &mut TestNode, request: AccountRequest) {
     server.step(Input::Client(ANN, Request::Account { id: 1, once: 0, ask: request.into() }));
 }
 
-/// Returns an open server with an account, which is logged in on `ANN` and has `TOKEN`.
+/// Returns a server in open mode with one account. The account is logged in on connection `ANN` and owns `TOKEN`.
 fn with_token(expires_ms: u64) -> TestNode {
     let mut server = TestNode::new(Retention::Forever);
     server.hello(ANN);
@@ -274,7 +274,7 @@ fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
     server.step(Input::Client(ANN, open(LOGIN)));
     let Some(Response::Opened { session, .. }) = replies(&mut server, ANN).pop() else { panic!("no session") };
     for n in 0..200 {
-        // Here the cause is hidden from the client.
+        // From here on the cluster is closed, so the error code hides the cause from the client.
         if n == 100 {
             Arc::make_mut(&mut server.node.config).chat.auth = AuthMode::Closed;
         }

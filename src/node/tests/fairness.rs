@@ -1,4 +1,4 @@
-//! One user cannot take all searches, waiting reads or loop time of a server.
+//! Tests that a single user cannot monopolize a server's search slots, read slots or event loop time.
 
 use super::*;
 use crate::model::{
@@ -8,8 +8,9 @@ use crate::model::{
 const KEY: KeySecret = KeySecret([1; 32]);
 const OTHER: ConnId = ConnId(99);
 
-/// Returns a server with many connections of one user, and `OTHER` of another. The user is an account that connects
-/// from many networks, including that of `OTHER`, or else the guests of one network.
+/// Returns a server and a list of connections that all count as the same user. The connection `OTHER` belongs to a
+/// different user. If `is_account` is true, the listed connections share one account and come from different networks,
+/// including the network of `OTHER`. Otherwise they are guests from a single network.
 fn crowded(is_account: bool) -> (TestNode, Vec<ConnId>) {
     let mut server = TestNode::new(Retention::Forever);
     server.hello(ANN);
@@ -69,7 +70,7 @@ fn a_search_covers_only_readable_rooms() {
 #[test]
 fn one_user_cannot_occupy_all_waiting_reads() {
     let lookup = Request::Lookup { id: 1, name: "nothing".into(), fresh: true };
-    // Each of these cancels the previous one, for which the consensus module keeps waiting.
+    // Each of these requests cancels the previous one, but the consensus module keeps waiting for the canceled read.
     let subscribe = Request::Subscribe { id: 1, room: RoomId(999), from: StartAt::Last(0), until: StopAt::Now };
     for (is_account, request) in [(false, &lookup), (true, &lookup), (true, &subscribe)] {
         let (mut server, conns) = crowded(is_account);

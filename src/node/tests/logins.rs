@@ -1,4 +1,4 @@
-//! Logins, registrations and tokens on a single server, with password hashing under the test's control.
+//! Tests of logins, registrations and tokens on a single server. The tests complete the password hash jobs themselves.
 
 use super::*;
 use crate::chat::command::PasswordHash;
