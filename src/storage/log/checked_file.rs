@@ -34,7 +34,8 @@ impl FileError {
         FileError::Damaged { file: file.to_owned(), offset, text: text.into() }
     }
 
-    /// Returns a converter from read errors to [`FileError`]. Truncated and unreadable files count as corrupt.
+    /// Returns a function that converts a read error into a [`FileError`]. Truncated and unreadable files are reported
+    /// as corrupt.
     pub(super) fn io(file: &str, offset: u64) -> impl FnOnce(io::Error) -> FileError + use<> {
         let file = file.to_owned();
         move |error| match error.kind() {
@@ -64,8 +65,8 @@ impl fmt::Display for FileError {
 
 impl std::error::Error for FileError {}
 
-/// Computes a block's checksum from the directory id, the LSN or log index that the file is named after, the block
-/// number and the block's bytes.
+/// Computes a block's checksum from the directory id, `of`, the block number and the block's bytes. `of` is the LSN or
+/// log index in the file's name.
 pub(super) fn checksum(directory: DirectoryId, of: u64, number: u64, bytes: &[u8]) -> u32 {
     let seed = [directory.0, of, number];
     let seed = seed.iter().fold(0, |check, part| crc32c::crc32c_append(check, &part.to_le_bytes()));

@@ -1,5 +1,15 @@
-//! A server's append-only log. Entry payloads are opaque to it. It depends on `protocol::wire` (to encode its own
-//! records), on the utility modules, and on `consensus` only for entries and their running checksum.
+//! A server's append-only log. This module treats entry payloads as opaque bytes. It depends on `protocol::wire` (to
+//! encode its own records) and on the utility modules. From `consensus` it uses only the entry types and their running
+//! checksum.
+//!
+//! Terms used throughout this module:
+//!
+//! - A *log position* (LSN) is a byte offset into the sequence of all segment files.
+//! - A *head record* is the first record of a segment. It repeats the state of every Raft group.
+//! - A *seal* is a record that is written after a sync and proves that all earlier records are durable.
+//! - A *hole* is an entry whose record is corrupt or unreadable on this server.
+//! - A *fill* is a record that repairs a hole with a copy of the entry from another server.
+//! - The *running checksum* (`chain`) of an entry covers that entry and all entries before it.
 //!
 //! All file operations go through [`disk::Disk`], so the simulator can run this code on simulated disks. The
 //! [`threads`] are thin wrappers around [`Log`](writer::Log) and [`LogReader`](reader::LogReader).
@@ -45,17 +55,17 @@ use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId,
 
 /// The code that starts every message about corrupt data on disk, followed by a space and the details.
 ///
-/// Storage errors cross threads as plain strings, so the server picks its exit code by this prefix. Operators also
-/// search logs for it. The value must not change.
+/// Storage errors are passed between threads as plain strings, so the server uses this prefix to choose its exit code.
+/// Operators also search logs for it. The value must not change.
 pub(crate) const CORRUPTION_PREFIX: &str = "damaged:";
 
 /// The records that the node passes to the log writer in one iteration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Append {
-    /// The id by which the writer acknowledges this append. Ids are consecutive.
+    /// Identifies this append in the writer's acknowledgment. Ids are consecutive.
     pub id: AppendId,
     pub records: Vec<Record>,
-    /// Each group's commit index. It is written with the records or in the next seal.
+    /// Each group's commit index. It is written with the next batch of records, or in the next seal record.
     pub commits: Vec<(GroupId, LogIndex)>,
     /// Whether a response is waiting for this append to become durable.
     pub sync: bool,
@@ -71,14 +81,16 @@ pub enum ReadFrom {
     Position(Position),
     /// At the event after the message with this number. 0 starts at the first event.
     AfterSeq(Seq),
-    /// At the first event after this Lamport time and not before this Unix time in milliseconds.
+    /// At the first event whose Lamport time is greater than the first field and whose Unix time, in milliseconds, is
+    /// at least the second field.
     Since(Lamport, u64),
 }
 
 /// A request to the log reader.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ReadRequest {
-    /// Reads entries in `from..=to`, up to about `bytes_max` of payload but at least one entry.
+    /// Reads the entries in `from..=to`. The response is limited to about `bytes_max` bytes of payload, but includes at
+    /// least one entry.
     Entries {
         /// Echoed in the response.
         token: u64,
@@ -87,7 +99,8 @@ pub enum ReadRequest {
         to: LogIndex,
         bytes_max: usize,
     },
-    /// Reads a room's events, up to about `bytes_max` of payload but at least one event if there is any.
+    /// Reads a room's events. The response is limited to about `bytes_max` bytes of payload, but includes at least one
+    /// event if any exists.
     Items {
         /// Echoed in the response.
         token: u64,
@@ -107,22 +120,24 @@ pub enum ReadRequest {
 /// The log reader's response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ReadResponse {
-    /// Consecutive entries. Empty if the first is not in the log.
+    /// Consecutive entries starting at `from`. Empty if entry `from` is not in the log.
     Entries { token: u64, group: GroupId, from: LogIndex, entries: Vec<Entry> },
     /// Consecutive events of a room. Empty if the room has no event at that position yet.
     Items {
         token: u64,
         room: RoomId,
-        /// The position of the first event, or of the next event if there is none. This is later than requested if
-        /// older events were trimmed.
+        /// The position of the first event in `items`. If `items` is empty, this is the position that the room's next
+        /// event will have. It is later than the requested position if older events were trimmed.
         start: Position,
         /// The number of messages in the room before `start`.
         before: Seq,
         items: Vec<FoundEvent>,
     },
-    /// A batch of search results with their rooms, newest first. There may be more before `next`.
+    /// A batch of search results with their rooms, newest first. If `next` is set, the search is incomplete and can be
+    /// continued with the entries before that index.
     Found { token: u64, found: Vec<(RoomId, FoundEvent)>, next: Option<LogIndex> },
-    /// The first entry or event is unreadable. Retry once the holes are filled.
+    /// The first requested entry or event is unreadable. Retry after the entries in `holes` have been restored from
+    /// other servers.
     Damaged {
         token: u64,
         group: GroupId,
@@ -150,7 +165,7 @@ pub struct FoundEvent {
     pub position: Position,
     /// The message number, or 0 if the event is not a message.
     pub seq: Seq,
-    /// Adjacent events may share an entry.
+    /// The entry that produced the event. Consecutive events may come from the same entry.
     pub entry: Entry,
     /// The command within the entry that produced the event.
     pub part: Part,

@@ -1,4 +1,5 @@
-//! Incrementally verifies old segments, so that corruption is found while other servers still have the same entries.
+//! Incrementally verifies old segments, so that corruption is found while other servers still have copies of the
+//! affected entries.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -36,7 +37,8 @@ struct ScrubbedSegment<F> {
     segment: Segment,
     file: F,
     offset: u64,
-    /// The end of the records according to the next segment's head record, or `None` if that is unreadable.
+    /// The offset where the records end, as stored in the next segment's head record. `None` if that head record is
+    /// missing or unreadable.
     end: Option<u64>,
     /// Each group's last entry and its running checksum.
     chains: BTreeMap<GroupId, (LogIndex, u32)>,
@@ -136,7 +138,8 @@ impl<F: DiskFile> ScrubbedSegment<F> {
                     let next = next_header(directory, self.segment, &self.file, self.offset + ALIGNMENT)?;
                     let end = next.or(self.end).unwrap_or(self.segment.size);
                     if next.is_none() && self.end.is_none() && parsed == ParsedRecord::Nothing {
-                        // The end of the records is unknown, so these zeros may be legitimate. Recovery decides that.
+                        // The end of the records is unknown, so these zeros may just be unused space. Leave the
+                        // decision to recovery.
                         self.offset = self.segment.size;
                         return Ok(ScrubStep::More);
                     }
@@ -166,7 +169,7 @@ impl<F: DiskFile> ScrubbedSegment<F> {
     /// Checks that a valid record is correctly placed and, for an entry, that its running checksum matches.
     fn validate(&mut self, header: &Header, payload: &[u8]) -> Option<&'static str> {
         if (self.offset == 0) != (header.kind == RecordKind::Head) {
-            return Some("missing or misplaced segment head record");
+            return Some("a segment's head record is missing or misplaced");
         }
         if header.kind != RecordKind::Entry {
             return None;
@@ -175,7 +178,7 @@ impl<F: DiskFile> ScrubbedSegment<F> {
         let (index, before) = before?;
         let follows = index.next() == header.index && before != 0 && header.chain != 0;
         let mismatch = follows && chain(before, header.term, header.index, header.entry_kind, payload) != header.chain;
-        mismatch.then_some("running checksum does not chain from the previous entry")
+        mismatch.then_some("running checksum mismatch between this entry and the previous one")
     }
 }
 

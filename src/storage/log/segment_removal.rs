@@ -11,9 +11,9 @@ use crate::types::Lsn;
 /// Removes the segments that end at or before `before`, with their index files, but never the active segment. Returns
 /// how many were removed.
 ///
-/// Segments are removed oldest first, each durably before the next, so the remaining ones never have a gap. A segment
-/// is removed before its index file, because startup would have to scan a segment that lacks one. An orphaned index
-/// file is removed by the next call.
+/// Segments are removed oldest first, and each removal is made durable before the next one starts, so a crash never
+/// leaves a gap. A segment is removed before its index file, because startup would have to scan a segment that has no
+/// index file. If a crash leaves an orphaned index file, the next call removes it.
 ///
 /// # Errors
 /// Returns any disk error. The call can be retried.
@@ -34,7 +34,7 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
         if base >= current || end > before {
             break;
         }
-        // Update the index first, so that no lookup leads to the segment.
+        // Update the entry index first, so that lookups stop returning positions in this segment.
         index.write().remove_before(end);
         disk.remove(&name)?;
         disk.sync_dir(DIR_NAME)?;
@@ -118,7 +118,7 @@ mod tests {
         assert_eq!(remove_segments(&fixture.disk, &opened.log.index(), Lsn(u64::MAX)).unwrap(), 2);
         let opened = Log::open(fixture.disk.clone(), DIRECTORY, &options(last)).unwrap();
         assert_eq!(opened.groups[0].1.last, found.last);
-        // With a checkpoint past its end, the log is reported as behind.
+        // If the checkpoint is past the end of the log, `behind` is set.
         let opened = Log::open(fixture.disk, DIRECTORY, &options(last + 1)).unwrap();
         assert!(opened.behind);
     }

@@ -46,11 +46,13 @@ pub enum LogResponse {
 /// The log's threads and their channels.
 #[derive(Debug)]
 pub struct LogThreads {
-    /// To the writer thread. Holds [`UNPERSISTED_APPENDS_MAX`] appends, plus spare slots for votes. Never block on it.
+    /// The channel to the writer thread. Its capacity is [`UNPERSISTED_APPENDS_MAX`] appends, plus spare slots for
+    /// votes. The poll loop must never block on it.
     pub appends: mailbox::Sender<Append>,
-    /// To the reader thread. Holds [`READ_JOBS_MAX`] jobs.
+    /// The channel to the reader thread. Its capacity is [`READ_JOBS_MAX`] jobs.
     pub reads: mailbox::Sender<ReaderJob>,
-    /// From both threads. They block while it is full, so drain it every iteration.
+    /// The responses from both threads. The threads block while this channel is full, so drain it on every iteration of
+    /// the poll loop.
     pub answers: channel::Receiver<LogResponse>,
     /// Dropping this stops a writer that is waiting for space.
     pub quit: channel::Sender<()>,
@@ -156,7 +158,7 @@ impl<D: Disk> WriterThread<D> {
     fn run(mut self, appends: &mailbox::Receiver<Append>) {
         let _guard = PrewriterGuard(self.log.prewriter());
         loop {
-            // A new append interrupts the wait before sealing.
+            // If a seal is due, wait briefly for another append first, and write the seal only if none arrives.
             let next = if self.log.wants_seal() {
                 appends.recv_timeout(duration(SEAL_AFTER))
             } else {
@@ -205,7 +207,8 @@ impl<D: Disk> WriterThread<D> {
         Ok(())
     }
 
-    /// Writes a seal, or skips it if the disk is full: the next seal covers it, and recovery does not require one.
+    /// Writes a seal record, or skips it if the disk is full. Skipping is safe, because the next seal also covers these
+    /// records and recovery does not require a seal.
     fn seal(&mut self) -> io::Result<WriteOutcome> {
         match self.log.seal() {
             Err(error) if !is_full(&error) => Err(error),
@@ -213,8 +216,8 @@ impl<D: Disk> WriterThread<D> {
         }
     }
 
-    /// Retries `operation` until there is space for it. To the poll loop this looks like a stalled disk, but earlier
-    /// appends are still acknowledged.
+    /// Retries `operation` until the disk has enough space for it. To the poll loop this looks like a stalled disk,
+    /// except that earlier appends are still acknowledged.
     fn retry_while_full(
         &mut self,
         mut operation: impl FnMut(&mut Log<D>) -> io::Result<()>,
@@ -281,7 +284,8 @@ fn prewrite<D: Disk>(prewriter: &Prewriter<D>) {
         match prewriter.step() {
             Ok(PrewriteStep::Idle | PrewriteStep::More { behind: true }) => {}
             Ok(PrewriteStep::More { behind: false }) => prewriter.sleep(duration(PREWRITE_PAUSE)),
-            // Leave reporting to the writer, which hits the same error if it persists until the segment is needed.
+            // Do not report the error here. If it persists until the segment is needed, the writer hits it too and
+            // reports it.
             Err(_) => prewriter.sleep(duration(PREWRITE_RETRY)),
         }
     }

@@ -1,8 +1,8 @@
 //! A server's checkpoint files, `checkpoint/<index of the last included entry>.ckpt`.
 //!
-//! A file holds a snapshot of the state, which is byte-identical on every server, followed by the pending events: room
-//! events from segments that had no index file yet. Both are stored in blocks whose checksums are seeded with the
-//! directory id. This module treats the snapshot as opaque bytes.
+//! A file holds a snapshot of the state, which is byte-identical on every server. The snapshot is followed by the
+//! *pending events*, which are the room events from segments that did not have an index file yet. Both are stored in
+//! blocks whose checksums are seeded with the directory id. This module treats the snapshot as opaque bytes.
 //!
 //! ```text
 //! header, 128 bytes:
@@ -15,8 +15,8 @@
 //! then blocks: u32 checksum, u32 length, up to 64 KiB of data; first the snapshot, then the pending events
 //! ```
 //!
-//! A pending event is six LEB128 varints: room, position, message number (or 0), group, entry index, and command number
-//! within the entry. A file gets its final name only once it is fully durable.
+//! A pending event is encoded as six LEB128 varints: room, position, message number (or 0), group, entry index, and
+//! command number within the entry. A file is renamed to its final name only after it is fully durable.
 
 mod partial;
 mod writer;
@@ -39,7 +39,8 @@ use crate::types::{DirectoryId, GroupId, LogIndex, Part, Position, RoomId, Seq, 
 pub const DIR_NAME: &str = "checkpoint";
 /// The current file format version.
 pub const VERSION: u32 = 2;
-/// Version 1 is still readable. All its pending events come from the first command of their entry.
+/// The previous format version, which can still be read. It stores no command numbers, so each pending event belongs to
+/// the first command of its entry.
 const VERSION_1: u32 = 1;
 
 const MAGIC: &[u8; 8] = b"SYNCCKP\n";
@@ -53,7 +54,7 @@ const BLOCK: u64 = CHECKPOINT_BLOCK_BYTES as u64;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct CheckpointInfo {
     pub id: CheckpointId,
-    /// The log age at the checkpoint's last entry, in milliseconds.
+    /// The timestamp of the checkpoint's last entry on the log's monotonic clock (the log age), in milliseconds.
     pub age_ms: u64,
     /// The last entry covered by an index file. Events from later entries are pending.
     pub indexed: LogIndex,
@@ -68,7 +69,7 @@ pub struct Checkpoints<D> {
     directory: DirectoryId,
     list: Vec<CheckpointInfo>,
     invalid: Vec<(String, u64, String)>,
-    /// A file written by a newer version of this program, if any.
+    /// The path of a checkpoint file that was written by a newer version of this program, if there is one.
     newer: Option<String>,
 }
 
@@ -78,7 +79,8 @@ pub fn file_name(index: LogIndex) -> String {
     format!("{DIR_NAME}/{:020}{SUFFIX}", index.0)
 }
 
-/// Parses the last entry index from a bare file name. Returns `None` if it is not a checkpoint file name.
+/// Parses the index of the checkpoint's last entry from a file name without its directory. Returns `None` if it is not
+/// a checkpoint file name.
 #[must_use]
 pub fn index_of(name: &str) -> Option<LogIndex> {
     let digits = name.strip_suffix(SUFFIX)?;
@@ -227,13 +229,14 @@ impl<D: Disk> Checkpoints<D> {
         &self.invalid
     }
 
-    /// Returns one of the invalid files that a newer version of this program wrote, if any.
+    /// Returns the path of a checkpoint file that cannot be read because a newer version of this program wrote it, if
+    /// there is one.
     #[must_use]
     pub fn newer(&self) -> Option<&str> {
         self.newer.as_deref()
     }
 
-    /// Starts writing a checkpoint. It exists only after [`Checkpoints::finish`] returns.
+    /// Starts writing a checkpoint. The checkpoint does not exist until [`Checkpoints::finish`] returns.
     ///
     /// # Errors
     /// Returns any disk error.
@@ -260,8 +263,8 @@ impl<D: Disk> Checkpoints<D> {
         Ok(info.id)
     }
 
-    /// Reads and verifies a chunk of the snapshot starting at `offset`, limited to `bytes_max` and to 1 MiB. The chunk
-    /// is empty past the end.
+    /// Reads and verifies a chunk of the snapshot starting at `offset`. The chunk is at most `bytes_max` bytes and at
+    /// most 1 MiB. It is empty if `offset` is past the end.
     ///
     /// # Errors
     /// [`FileError`]; `NotFound` if there is no such checkpoint.

@@ -1,5 +1,6 @@
-//! Receives a checkpoint from another server in chunks. The bytes are collected in a file that survives a restart, and
-//! are accepted only if the checksum of the whole matches the one in the file name. Only one download exists at a time.
+//! Receives a checkpoint from another server in chunks. The chunks are collected in a file that survives a restart. The
+//! download is accepted only if its checksum matches the checksum in the file name. There is at most one download at a
+//! time.
 
 use std::io;
 
@@ -18,8 +19,9 @@ fn partial_name(id: &CheckpointId) -> String {
 }
 
 impl<D: Disk> Checkpoints<D> {
-    /// Appends a chunk if it starts at the next missing offset, and returns the next missing offset. An empty chunk
-    /// only queries that offset. Chunks stored for any other checkpoint are discarded.
+    /// Appends a chunk if `offset` equals the number of bytes received so far, and ignores it otherwise. Returns the
+    /// offset of the next chunk that is needed. Pass an empty chunk to query that offset. Chunks stored for any other
+    /// checkpoint are discarded.
     ///
     /// # Errors
     /// Returns any disk error.

@@ -18,7 +18,7 @@ pub struct CheckpointSummary {
     /// The running checksum of the log up to and including `at`.
     pub chain: u32,
     pub digest: u64,
-    /// The log age at the checkpoint's last entry, in milliseconds.
+    /// The timestamp of the checkpoint's last entry on the log's monotonic clock (the log age), in milliseconds.
     pub age_ms: u64,
     /// The last entry covered by an index file.
     pub indexed: LogIndex,

@@ -15,7 +15,7 @@ pub struct DirectoryIdentity {
     pub directory: DirectoryId,
     /// How many times the server has started.
     pub boot: Boot,
-    /// The end of the log when it was last opened, or 0 before the first segment exists.
+    /// The position where the log ended when it was last opened, or 0 if no segment has been created yet.
     pub log_end: Lsn,
     /// Whether this directory replaces a quarantined one.
     pub replaced: bool,

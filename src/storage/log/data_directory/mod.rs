@@ -1,6 +1,6 @@
-//! A server's data directory. It is locked while the server runs and has a random id, generated once: a server that
-//! lost its directory counts as a different voter, and records from one directory are invalid in another. The
-//! `quarantine` module moves the contents of an untrusted directory aside.
+//! A server's data directory. It is locked while the server runs. Each directory gets a random id when it is created.
+//! As a result, a server that has lost its directory counts as a different voter, and records copied from one directory
+//! are invalid in another. The `quarantine` module moves the contents of an untrusted directory out of the way.
 
 mod identity;
 pub(crate) mod quarantine;
@@ -29,9 +29,11 @@ pub struct DataDir {
     pub directory: DirectoryId,
     /// How many times the server has started, including this time.
     pub boot: Boot,
-    /// The end of the log when it was last opened, or 0 if it never was. The log must not end before this.
+    /// The position where the log ended when it was last opened, or 0 if it has never been opened. If the log now ends
+    /// earlier, records were lost.
     pub log_end: Lsn,
-    /// Whether this directory replaces a quarantined one, whose votes and acknowledgments are unknown here.
+    /// Whether this directory replaces a quarantined one. If so, the server no longer knows which votes it cast or
+    /// which entries it acknowledged before.
     pub replaced: bool,
     path: PathBuf,
     identity: DirectoryIdentity,
@@ -112,7 +114,7 @@ impl DataDir {
     /// Opens or creates a server's data directory, locks it, and increments the boot counter.
     ///
     /// # Errors
-    /// [`DirError`]. Unless it is `Io`, only the lock file was modified.
+    /// [`DirError`]. For any error other than `Io`, nothing but the lock file has been modified.
     ///
     /// After `Damaged` or `Unreadable`, the caller can recover with [`quarantine`](DataDir::quarantine).
     pub fn open(path: &Path, server: ServerId) -> Result<DataDir, DirError> {
@@ -146,8 +148,8 @@ impl DataDir {
         replace_file(&self.disk, IDENTITY, self.identity.to_text().as_bytes()).map_err(with_path(&name))
     }
 
-    /// Moves the contents of an untrusted directory to `quarantine/N`, together with the reason, and gives the
-    /// directory a new identity and no log. Returns the quarantine path.
+    /// Moves the contents of an untrusted directory to `quarantine/N` and stores the reason `why` there. The directory
+    /// is left with a new identity and no log. Returns the quarantine path.
     ///
     /// The directory must not be open. If the process dies midway, the next [`open`](DataDir::open) completes the move.
     ///
@@ -168,8 +170,9 @@ impl DataDir {
     }
 }
 
-/// Syncs every ancestor directory up to the root of the file system, because losing one of their entries would lose the
-/// new directory. Existing ancestors are synced too: an earlier run may have created them and died before syncing.
+/// Syncs every ancestor directory up to the root of the file system, because the new directory would be lost if any
+/// directory entry on its path were lost. Ancestors that already existed are synced too, because an earlier run may
+/// have created them and died before syncing.
 fn sync_ancestors(path: &Path) -> io::Result<()> {
     let path = path.canonicalize()?;
     let device = path.metadata()?.dev();
@@ -178,7 +181,7 @@ fn sync_ancestors(path: &Path) -> io::Result<()> {
             break;
         }
         match File::open(folder).and_then(|folder| folder.sync_all()) {
-            // We have no access to this directory, so we created nothing in it.
+            // This process has no access to the directory, so it cannot have created anything there.
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {}
             synced => synced?,
         }
@@ -203,8 +206,8 @@ fn take_lock(path: &Path) -> Result<File, DirError> {
     Ok(file)
 }
 
-/// Returns whether a server has the data directory open. Writes nothing, but briefly takes a shared lock, so a server
-/// that starts at that moment fails with [`DirError::Taken`].
+/// Returns whether a server has the data directory open. This does not write anything, but it briefly takes a shared
+/// lock, so a server that starts at the same moment fails with [`DirError::Taken`].
 ///
 /// # Errors
 /// [`DirError::Io`] or [`DirError::NotPermitted`].
@@ -257,7 +260,8 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
             identity.ok_or_else(|| damaged("invalid identity file"))?
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            // With a new id, all records would look torn and recovery would truncate them.
+            // Do not generate a new id for an existing log. All its records would look torn, and recovery would
+            // truncate them.
             let files = disk.list(DIR_NAME).unwrap_or_default();
             if files.iter().any(|file| segment::base_of(file).is_some()) {
                 return Err(damaged("the identity file is missing, but a log exists"));
@@ -270,7 +274,7 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
                 replaced: false,
             }
         }
-        // If the log is unreadable too, the whole disk is unavailable and nothing may be quarantined.
+        // If the log is unreadable too, the whole disk is unavailable, and the directory must not be quarantined.
         Err(error) if is_unreadable(&error) && is_log_readable(disk) => {
             return Err(DirError::Unreadable { path: name });
         }

@@ -13,11 +13,12 @@ use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 const CHECKPOINTS: &str = "checkpoint";
 /// The quarantine directory, with one numbered subdirectory per incident.
 const QUARANTINE: &str = "quarantine";
-/// The file that describes a move in progress.
+/// The name of the plan file, which describes a move in progress so that it can be resumed after a crash.
 const PLAN: &str = "setting-aside";
 /// The number of lines in an identity file.
 const IDENTITY_LINES: usize = 7;
-/// Longer reasons are truncated so that the plan stays within the read limit for small files.
+/// The maximum length of the reason, in characters. Longer reasons are truncated so that the plan file stays within the
+/// size that `read_file` reads.
 const REASON_CHARS_MAX: usize = 500;
 
 /// Implements [`DataDir::quarantine`](super::DataDir::quarantine) for any disk and returns the quarantine path.
@@ -82,7 +83,8 @@ pub(super) fn resume_quarantine<D: Disk>(disk: &D) -> io::Result<()> {
             replace_file(disk, IDENTITY, new.as_bytes())?;
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => replace_file(disk, IDENTITY, new.as_bytes())?,
-        // An unreadable file cannot be copied, but it can be renamed. The disk itself works: it just read the plan.
+        // An unreadable file cannot be copied, but it can be renamed. The disk itself is working, because the plan file
+        // was just read from it.
         Err(error) if is_unreadable(&error) => {
             disk.rename(IDENTITY, &format!("{dir}/{IDENTITY}"))?;
             replace_file(disk, IDENTITY, new.as_bytes())?;
@@ -149,7 +151,7 @@ mod tests {
                 assert_eq!(preserved[..50], old[..50], "seed {seed}");
                 assert!(disk.list(DIR_NAME).is_err());
             } else {
-                // Nothing changed, because not even the plan was durable.
+                // Nothing changed, because the crash happened before the plan file was durable.
                 assert!(!done && !identity.replaced, "seed {seed}");
                 assert_eq!(disk.contents(&segment::file_name(Lsn(0))).unwrap(), b"records");
             }

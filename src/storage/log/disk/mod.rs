@@ -1,5 +1,6 @@
-//! The file system abstraction used by the log, which lets the simulator run it on [simulated] disks and offline tools
-//! on a [read-only](read_only) one. File and directory names are relative to the data directory, which itself is `""`.
+//! The file system abstraction used by the log. It lets the simulator run the log on [simulated] disks, and lets
+//! offline tools use a [read-only](read_only) disk. File and directory names are relative to the data directory, and
+//! `""` names the data directory itself.
 
 pub mod read_only;
 pub mod simulated;
@@ -47,14 +48,14 @@ pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     /// `NotFound` if there is no such file.
     fn open(&self, name: &str) -> io::Result<Self::File>;
 
-    /// Removes a file. Durable after `sync_dir`.
+    /// Removes a file. The removal is durable only after `sync_dir`.
     ///
     /// # Errors
     /// `NotFound` if there is no such file.
     fn remove(&self, name: &str) -> io::Result<()>;
 
-    /// Renames a file, possibly into another directory, replacing any existing file. Durable after `sync_dir` of the
-    /// target directory.
+    /// Renames a file, possibly into another directory, replacing any existing file. The rename is durable only after
+    /// `sync_dir` is called on the target directory.
     ///
     /// # Errors
     /// `NotFound` if there is no such file.
@@ -69,7 +70,7 @@ pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     /// Makes a directory's entries durable.
     ///
     /// # Errors
-    /// Returns any I/O error, after which it is unknown what is durable.
+    /// Returns any I/O error. After an error, it is unknown which entries are durable.
     fn sync_dir(&self, dir: &str) -> io::Result<()>;
 
     /// Returns the free and total disk space.
@@ -88,15 +89,15 @@ pub struct Space {
     pub all: u64,
 }
 
-/// Returns whether an operation failed only for lack of space or quota, so that it can be retried. A failed sync must
-/// never be retried, because it is unknown what it wrote.
+/// Returns whether an operation failed only because of insufficient space or quota, which means that it can be retried.
+/// This does not apply to syncs. A failed sync must never be retried, because there is no way to know what it wrote.
 #[must_use]
 pub fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
-/// Returns whether a read failed with `EIO`. This counts as corruption, which other servers can repair. Use it only for
-/// reads: after `EIO` from a write or sync, the file's contents are unknown.
+/// Returns whether a read failed with `EIO`. Such a failure is treated as corruption, which can be repaired from other
+/// servers. Use this only for reads, because after `EIO` from a write or sync the file's contents are unknown.
 #[must_use]
 pub fn is_unreadable(error: &io::Error) -> bool {
     Errno::from_io_error(error) == Some(Errno::IO)
@@ -166,14 +167,14 @@ pub trait DiskFile: std::fmt::Debug + Send + Sync + 'static {
     /// Writes all of `bytes` at `offset`.
     ///
     /// # Errors
-    /// Returns any I/O error, after which it is unknown how much was written.
+    /// Returns any I/O error. After an error, the data may have been partially written.
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
 
-    /// Zero-fills a new range of the file, bypassing the page cache if possible, so that the required `sync_data`
-    /// afterwards is cheap.
+    /// Zero-fills a new range of the file. The caller must still call `sync_data` afterwards. The page cache is
+    /// bypassed if possible, which makes that sync cheap.
     ///
     /// # Errors
-    /// Returns any I/O error, after which it is unknown how much was written.
+    /// Returns any I/O error. After an error, the range may have been partially written.
     fn prewrite(&self, from: u64, to: u64) -> io::Result<()>
     where
         Self: Sized,
@@ -184,7 +185,7 @@ pub trait DiskFile: std::fmt::Debug + Send + Sync + 'static {
     /// Makes the file's bytes durable (`fdatasync`).
     ///
     /// # Errors
-    /// Returns any I/O error. It is then unknown what is durable, and a successful retry proves nothing.
+    /// Returns any I/O error. After an error, it is unknown which bytes are durable, even if a later sync succeeds.
     fn sync_data(&self) -> io::Result<()>;
 
     /// Returns the file size in bytes.
@@ -262,7 +263,7 @@ impl Disk for RealDisk {
     }
 
     fn create_folder(&self, dir: &str) -> io::Result<()> {
-        // Messages are private: only the server's own user may read them.
+        // Chat messages are private, so only the OS user that runs the server may access the directory.
         match std::fs::DirBuilder::new().mode(0o700).create(self.path(dir)) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             other => other?,
@@ -324,8 +325,9 @@ impl DiskFile for File {
         self.write_all_at(bytes, offset)
     }
 
-    /// Uses direct I/O, because writing zeros through the page cache costs a tenth of a fully loaded server's work. If
-    /// the file system does not support it, each chunk is synced instead, so that no single sync is large.
+    /// Uses direct I/O, because writing zeros through the page cache accounts for about 10% of a fully loaded server's
+    /// work. If the file system does not support direct I/O, each chunk is synced instead, so that no single sync is
+    /// large.
     fn prewrite(&self, from: u64, to: u64) -> io::Result<()> {
         let flags = fcntl_getfl(self)?;
         let is_direct = fcntl_setfl(self, flags | OFlags::DIRECT).is_ok();

@@ -1,6 +1,7 @@
-//! Locates entries and room events in the log. Recent ones are indexed in memory by [`entries`] and [`rooms`], both
-//! built on [`packed`] numbers. Once a segment is full and applied, its part moves to an index [`file`](mod@file), so
-//! memory does not grow with history. [`search`] is the per-segment search index.
+//! Locates entries and room events in the log. Recent entries and events are indexed in memory by [`entries`] and
+//! [`rooms`], which both store [`packed`] numbers. Once a segment is full and its entries are applied, its index data
+//! moves to an index [`file`](mod@file), so memory usage does not grow with history. [`search`] is the per-segment
+//! search index.
 //!
 //! Depends on [segments](super::segment), the [disk](super::disk) and [checked files](super::checked_file).
 

@@ -1,8 +1,9 @@
 //! A compressed ascending sequence that takes about two bytes per number, so the positions of a million entries fit in
 //! two megabytes.
 //!
-//! Numbers are stored in chunks of 128: the first in full, the rest as varint deltas. Numbers are appended and
-//! truncated at the end, and a lookup decodes at most one chunk. Each chunk can carry a note (caller metadata).
+//! Numbers are stored in chunks of 128. The first number of a chunk is stored in full, and the rest are stored as
+//! varint deltas. Numbers are appended and truncated at the end, and a lookup decodes at most one chunk. The caller can
+//! attach a piece of metadata, called a note, to each chunk.
 
 /// The number of values per chunk. Larger chunks save memory; smaller ones decode faster.
 pub const CHUNK: usize = 128;
@@ -127,7 +128,8 @@ impl<N: Default> PackedNumbers<N> {
         Some(&mut self.chunks.last_mut()?.note)
     }
 
-    /// Returns the number of leading chunks whose notes satisfy `predicate`. The chunks must be partitioned by it.
+    /// Returns the number of leading chunks whose notes satisfy `predicate`. As with `slice::partition_point`, all
+    /// matching chunks must come before all other chunks.
     #[must_use]
     pub fn chunks_with(&self, predicate: impl Fn(&N) -> bool) -> usize {
         self.chunks.partition_point(|chunk| predicate(&chunk.note))

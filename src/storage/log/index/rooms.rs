@@ -1,6 +1,6 @@
-//! The in-memory index of recent room events, which maps a position in a room to its entry, command and message number.
-//! Events are added when applied and looked up by the reader. Each takes about 2.5 bytes. Older events are in index
-//! files, and only their count is kept here.
+//! The in-memory index of recent room events. It maps a position in a room to the entry and command that produced the
+//! event, and to its message number. Events are added when they are applied and are looked up by the reader. Each event
+//! takes about 2.5 bytes. Older events are in index files, and only their count is kept here.
 
 use std::collections::HashMap;
 
@@ -46,9 +46,9 @@ pub struct IndexedEvent {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct RoomEventIndex {
     group: GroupId,
-    /// The number of events before those in memory.
+    /// The number of older events that are no longer in memory.
     base: u64,
-    /// Encoded by [`pack`].
+    /// The entry index and command number of each event, encoded by [`pack`].
     commands: PackedNumbers<MessageBitmap>,
     count: u64,
 }
@@ -102,7 +102,8 @@ impl RoomIndex {
         }
     }
 
-    /// Evicts the events of entries up to `last`, which are now in index files. The most recent of them may remain.
+    /// Evicts the events of entries up to `last`, which are now in index files. Eviction works in whole chunks, so the
+    /// newest of these events may stay in memory.
     pub fn evict(&mut self, group: GroupId, last: LogIndex) {
         for room in self.rooms.values_mut().filter(|room| room.group == group) {
             room.evict(room.commands.lower_bound(after(last)));
@@ -114,7 +115,8 @@ impl RoomIndex {
         self.rooms.get(&room).map_or(GroupId::ROOT, |room| room.group)
     }
 
-    /// Returns the position of the first in-memory event (or of the next event) and the number of messages before it.
+    /// Returns the position of the room's first in-memory event and the number of messages before it. If no events are
+    /// in memory, the position is that of the next event to be added.
     #[must_use]
     pub fn first(&self, room: RoomId) -> (Position, Seq) {
         let Some(room) = self.rooms.get(&room) else {
@@ -132,7 +134,8 @@ impl RoomIndex {
         (Position(room.base + room.commands.len() as u64 + 1), Seq(room.count))
     }
 
-    /// Returns the position of the first in-memory event from an entry after `index`, or of the next event.
+    /// Returns the position of the first in-memory event that comes from an entry after `index`. If there is no such
+    /// event, returns the position of the next event to be added.
     #[must_use]
     pub fn first_after(&self, room: RoomId, index: LogIndex) -> Position {
         let Some(room) = self.rooms.get(&room) else {
@@ -194,7 +197,8 @@ impl RoomEventIndex {
         RoomEventIndex { group, base: last.0, commands: PackedNumbers::new(), count: messages.0 }
     }
 
-    /// Evicts the oldest events, in whole chunks unless all are evicted.
+    /// Evicts up to `events` of the oldest events. The count is rounded down to whole chunks, unless it covers all
+    /// events.
     fn evict(&mut self, events: usize) {
         if events >= self.commands.len() {
             *self = RoomEventIndex::new(self.group, Position(self.base + self.commands.len() as u64), Seq(self.count));
@@ -311,7 +315,7 @@ mod tests {
                 assert_eq!(rooms.position_of(ROOM, Seq(seq + 1)), None);
                 assert_eq!(rooms.messages_before(ROOM, Position(next)), Seq(seq));
                 assert!(rooms.range(ROOM, Position(next), 9).is_empty());
-                // Events covered by index files are evicted, except for less than one chunk.
+                // Events covered by index files are evicted. Less than one chunk of them may remain.
                 let evicted = (events.len() / 2 + known / 2).max(known);
                 rooms.evict(GroupId::ROOT, LogIndex(events[evicted].index.0 - 1));
                 let left = rooms.range(ROOM, rooms.first(ROOM).0, usize::MAX).len();

@@ -1,9 +1,10 @@
-//! The search index of a full segment, `log/<LSN>.wrd`. It maps each term to the buckets (runs of entries) that contain
-//! it, so a search reads little of the log. It is built after the index file and rebuilt from the log if lost. Without
-//! it, a search reads the whole segment.
+//! The search index of a full segment, `log/<LSN>.wrd`. It maps each search term to the buckets (ranges of consecutive
+//! entries) that contain it, so that a search reads only a small part of the log. It is built after the segment's index
+//! file, and is rebuilt from the log if it is lost. Without it, a search reads the whole segment.
 //!
-//! Public rooms share the first section of terms, and every other room has its own. A search skips the sections of
-//! rooms that the user may not read, because its timing would otherwise leak their words.
+//! Terms are grouped into sections. All public rooms share the first section, and every other room has its own. A
+//! search skips the sections of rooms that the user is not allowed to read, because the response time could otherwise
+//! reveal which words occur in those rooms.
 //!
 //! ```text
 //! block 0, 4096 bytes:
@@ -46,7 +47,8 @@ pub fn file_name(base: Lsn) -> String {
     format!("{DIR_NAME}/{:020}{SUFFIX}", base.0)
 }
 
-/// Parses the segment base from a bare file name. Returns `None` if it is not a search index name.
+/// Parses the segment's base position from a file name without its directory. Returns `None` if it is not a search
+/// index name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     name.strip_suffix(SUFFIX).filter(|digits| digits.len() == 20)?.parse().ok().map(Lsn)
@@ -60,7 +62,7 @@ struct SearchIndexHeader {
     postings: u64,
     /// The number of entries per bucket.
     bucket_size: u64,
-    /// 0 if the segment has too many terms to be indexed.
+    /// The number of sections, or 0 if the segment has too many terms to be indexed.
     sections: u64,
 }
 
@@ -113,7 +115,8 @@ impl<F: DiskFile> SearchIndexFile<F> {
         self.buckets_in(terms, |_| true)
     }
 
-    /// Like [`SearchIndexFile::buckets`], but limited to public rooms and those that `is_searched` accepts.
+    /// Like [`SearchIndexFile::buckets`], but searches only public rooms and rooms for which `is_searched` returns
+    /// true.
     pub(crate) fn buckets_in(
         &mut self,
         terms: &[SearchTerm],
@@ -148,7 +151,7 @@ impl<F: DiskFile> SearchIndexFile<F> {
         Ok(found.into_iter().map(u64::from).map(range).collect())
     }
 
-    /// Returns the room of a section and the end of its terms.
+    /// Returns the room that a section belongs to, and the index just past the section's last term.
     fn section(&mut self, number: u64) -> Result<(RoomId, u64), FileError> {
         let start = 1 + self.header.terms.div_ceil(TERMS_PER_BLOCK) + self.header.postings.div_ceil(POSTINGS_PER_BLOCK);
         let block = self.blocks.get(start + number / SECTIONS_PER_BLOCK)?;
@@ -225,7 +228,7 @@ impl SearchIndexWriter {
         self.add(index, payload, |_| false);
     }
 
-    /// Like [`SearchIndexWriter::entry`], but puts rooms known to be public into one section.
+    /// Like [`SearchIndexWriter::entry`], but all rooms for which `is_public` returns true share one section.
     pub(crate) fn add(&mut self, index: LogIndex, payload: &[u8], is_public: impl Fn(RoomId) -> bool) {
         if self.sections.is_empty() {
             return;
@@ -244,7 +247,8 @@ impl SearchIndexWriter {
         }
     }
 
-    /// Widens the buckets until the postings fit in memory. Returns false if even one posting per term is too many.
+    /// Doubles the bucket size until the postings fit within the memory limit. Returns false if the limit would be
+    /// exceeded even with only one posting per term.
     fn compact(&mut self) -> bool {
         if self.postings.len() > (2 * self.sorted).max(SEARCH_INDEX_POSTINGS_MAX / 4) {
             self.sort();

@@ -13,7 +13,8 @@ use crate::storage::log::segment::Segment;
 use crate::storage::log::segment::record::{self, Header, ParsedRecord, RecordKind};
 use crate::types::{Blob, GroupId, LogIndex, Lsn, Term};
 
-/// How many bytes to read for the last requested record. Most records are shorter.
+/// How many bytes to read for the last requested record, whose length is not known in advance. Most records are shorter
+/// than this.
 const RECORD_BYTES_ESTIMATE: u64 = 2048;
 
 /// The entries collected for a response so far.
@@ -50,7 +51,8 @@ impl EntryBatch {
         });
     }
 
-    /// Returns the entries collected before corruption was hit, or the error if there are none.
+    /// Handles a read error. If it reports corruption and some entries were already collected, returns those entries.
+    /// Otherwise returns the error.
     pub fn or_error(self, error: ReadError) -> Result<EntryBatch, ReadError> {
         match error {
             ReadError::Corrupt { .. } if !self.entries.is_empty() => Ok(self),
@@ -63,14 +65,16 @@ impl EntryBatch {
 enum FoundRecord {
     /// The entry, and the range of its payload in the buffer.
     Entry(Header, Range<usize>),
-    /// The entry is not there. Holds the segment it should be in, and its term if the header is valid.
+    /// No valid record for the entry was found. Holds the segment that should contain it and, if the record header is
+    /// valid, the entry's term.
     Bad(Option<Segment>, Option<Term>),
 }
 
 impl<D: Disk> LogReader<D> {
-    /// Returns whether an entry chains from the running checksum `before`, which validates all entries up to it.
-    /// Returns false if a checksum is unknown and `None` if the entry is unreadable. The entry is read at `at` if
-    /// given, and is otherwise looked up in the index.
+    /// Checks whether entry `index` follows the entry whose running checksum is `before`. A match confirms that all
+    /// earlier entries are correct. Returns `Some(false)` if the checksums do not match or one of them is unknown, and
+    /// `None` if the entry is unreadable. The entry is read from position `at` if given, and is otherwise looked up in
+    /// the entry index.
     ///
     /// # Errors
     /// Returns any disk error.
@@ -101,8 +105,8 @@ impl<D: Disk> LogReader<D> {
         }
     }
 
-    /// Collects at least one entry, up to about the byte limit. Returns false if it stopped early at the limit or at an
-    /// unreadable entry. An unreadable first entry is an error.
+    /// Reads the `wanted` entries into `batch`. Returns false if it stopped early, at the batch's byte limit or at an
+    /// unreadable entry. An empty batch always accepts one entry, and an error is returned if that entry is unreadable.
     pub(super) fn fetch(&mut self, wanted: &[WantedEntry], batch: &mut EntryBatch) -> Result<bool, ReadError> {
         let mut buffer = ReadBuffer::default();
         for at in 0..wanted.len() {
@@ -128,7 +132,8 @@ impl<D: Disk> LogReader<D> {
         Ok(true)
     }
 
-    /// Builds the error for an unreadable entry. Looks ahead for nearby holes, so that one request can fill them all.
+    /// Builds the error for an unreadable entry. The error also lists unreadable entries shortly after it, so that a
+    /// single request to another server can fetch them all.
     fn corruption_error(
         &mut self,
         buffer: &mut ReadBuffer,
@@ -163,7 +168,7 @@ impl<D: Disk> LogReader<D> {
         ReadError::Corrupt { holes, description }
     }
 
-    /// Reads the first of these entries, with about `left` bytes of read-ahead for the others.
+    /// Reads the first entry in `wanted`, and reads ahead by up to about `left` bytes to buffer the entries after it.
     fn find(&mut self, buffer: &mut ReadBuffer, wanted: &[WantedEntry], left: usize) -> Result<FoundRecord, ReadError> {
         let Some(entry) = wanted.first() else {
             return Err(ReadError::SegmentRemoved);
@@ -240,7 +245,8 @@ impl ReadBuffer {
     }
 }
 
-/// Returns the length of a single read that covers the first record and the requested records close after it.
+/// Returns how many bytes to read so that one read covers the first record in `wanted` and any requested records that
+/// follow it closely.
 fn read_length(wanted: &[WantedEntry], segment: Segment, bytes: u64) -> u64 {
     let mut positions = wanted.iter().map_while(|entry| match entry.location {
         EntryLocation::At(lsn) => Some(lsn),

@@ -40,9 +40,10 @@ pub struct LogReader<D: Disk> {
     directory: DirectoryId,
     entries: SharedIndex,
     rooms: RoomIndex,
-    /// Events from entries up to this index are trimmed.
+    /// Events from entries up to this index have been trimmed and are no longer returned.
     trimmed: LogIndex,
-    /// The index [generation](super::index::entries::EntryIndex::generation) at which `indexed` was copied.
+    /// The [generation](super::index::entries::EntryIndex::generation) of the entry index when `indexed` was last
+    /// copied from it.
     generation: u64,
     /// A copy of the indexed segments, in ascending order.
     indexed: BTreeMap<GroupId, Vec<IndexedSegment>>,
@@ -50,8 +51,8 @@ pub struct LogReader<D: Disk> {
     files: Vec<(Segment, D::File)>,
     /// Open index files, most recently used last.
     indexes: Vec<(Segment, IndexFile<D::File>)>,
-    /// Segments where a read failed despite retries. Later reads there are not retried, since that would delay other
-    /// requests.
+    /// Segments in which a read failed despite retries. Later reads of these segments are not retried, because that
+    /// would delay other requests.
     retries_exhausted: Vec<Segment>,
 }
 
@@ -66,7 +67,7 @@ struct WantedEntry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum EntryLocation {
     At(Lsn),
-    /// Unreadable. The entry should be at or after this position.
+    /// The entry is unreadable. Its record was expected at or after this position.
     Hole(Lsn),
 }
 
@@ -105,7 +106,7 @@ impl<D: Disk> LogReader<D> {
         }
     }
 
-    /// Returns another reader of the same log with an empty room index, for a thread that reads only entries.
+    /// Returns a second reader for the same log. Its room index is empty, so it is only suitable for reading entries.
     #[must_use]
     pub fn fork(&self) -> LogReader<D> {
         LogReader::new(self.disk.clone(), self.directory, self.entries.clone())
@@ -166,11 +167,13 @@ impl<D: Disk> LogReader<D> {
         self.rooms.memory_usage() + indexed.sum::<usize>()
     }
 
-    /// Serves a request. The work is bounded:
-    /// - Records: `READ_BYTES_MAX` plus one record, the gaps between records (at most `READ_GAP_BYTES` each), and 2 KiB
-    ///   after each isolated record.
-    /// - Index files: at most `READ_SEGMENTS_MAX` segments. Each is found by binary search (14 files out of 10,000,
-    ///   reading about ten 4 KiB blocks per file), and then costs one block per thousand entries or events.
+    /// Serves a request. The amount of data read per request is bounded:
+    /// - Records: at most `READ_BYTES_MAX` plus one record. The reader also reads the gaps between nearby records (at
+    ///   most `READ_GAP_BYTES` each), and 2 KiB of read-ahead for each record that has no requested record close after
+    ///   it.
+    /// - Index files: at most `READ_SEGMENTS_MAX` segments. Finding each segment takes a binary search, which for
+    ///   10,000 segments opens 14 files and reads about ten 4 KiB blocks from each. Reading the segment's index then
+    ///   takes one block per thousand entries or events.
     /// - Search: `SEARCH_BYTES`, plus the results.
     ///
     /// # Errors
@@ -298,14 +301,16 @@ impl<D: Disk> LogReader<D> {
         let open = self.files.iter().map(|&(segment, _)| segment);
         let removed: Vec<Segment> = open.filter(|segment| !index.has_segment(*segment)).collect();
         self.retries_exhausted.retain(|segment| index.has_segment(*segment));
-        // Release the lock, which blocks the writer. The rest can be slow with many rooms or large files to close.
+        // Release the lock now, because it blocks the writer. The remaining work can be slow if there are many rooms or
+        // large files to close.
         drop(index);
         for (&group, indexed) in &self.indexed {
             if let Some(last) = indexed.last() {
                 self.rooms.evict(group, last.last);
             }
         }
-        // Close the files of removed segments to free their space, and all index files, which may have been rewritten.
+        // Close the files of removed segments to free their disk space. Also close all index files, because they may
+        // have been rewritten.
         self.files.retain(|(segment, _)| !removed.contains(segment));
         self.indexes.clear();
     }
@@ -376,7 +381,8 @@ impl<D: Disk> LogReader<D> {
         ReadError::Io(io::Error::new(error.kind(), format!("{}: {error}", segment.file())))
     }
 
-    /// Fills the buffer starting at `from`. Records in unreadable blocks will fail their checksums.
+    /// Reads into `bytes` starting at position `from`. An unreadable block is not an error here, but the records in it
+    /// will fail checksum verification.
     fn read_at(&mut self, segment: Segment, bytes: &mut [u8], from: Lsn) -> Result<(), ReadError> {
         let retry = !self.retries_exhausted.contains(&segment);
         let read = segment::read(self.file(segment)?, bytes, from.0 - segment.base.0, retry);

@@ -1,5 +1,6 @@
-//! The job queue for the reader thread. Indexing new events is not urgent, and waking the thread every iteration would
-//! cost more than the indexing itself, so events are sent with the next request or once many have accumulated.
+//! The job queue for the reader thread. Indexing new events is not urgent, and waking the thread on every iteration of
+//! the poll loop would cost more than the indexing itself. Events are therefore held back until the next job is queued
+//! or until many have accumulated.
 
 use std::collections::VecDeque;
 

@@ -11,11 +11,11 @@ use crate::storage::log::reader::entries::EntryBatch;
 use crate::storage::log::{FoundEvent, ReadFrom};
 use crate::types::{GroupId, Lamport, LogIndex, Position, RoomId, Seq};
 
-/// The first position, the number of messages before it, and the events.
+/// The position of the first event, the number of messages before that position, and the events.
 type RoomPage = (Position, Seq, Vec<FoundEvent>);
 
-/// The untrimmed part of a room's history: its first position with the number of messages before it, and the indexed
-/// segments that may hold some of it.
+/// The part of a room's history that has not been trimmed. `first` holds the position of its first event and the number
+/// of messages before that event. `indexed` lists the indexed segments that may contain its events.
 pub(super) struct VisibleHistory {
     pub first: (Position, Seq),
     pub indexed: Vec<IndexedSegment>,
@@ -44,7 +44,8 @@ impl<D: Disk> LogReader<D> {
                 }
             };
             let (at, before, found) = batch;
-            // Events are missing in between. Stop here and let the next request discover that.
+            // There is a gap between the events read so far and this batch. Stop here, and let the next request handle
+            // the gap.
             if begin.is_some() && at != next {
                 break;
             }
@@ -102,7 +103,8 @@ impl<D: Disk> LogReader<D> {
         Ok(VisibleHistory { first, indexed })
     }
 
-    /// Returns the position to start reading at, which is at most that of the next event.
+    /// Returns the position to start reading at. It is never later than the position that the room's next event will
+    /// have.
     fn start(
         &mut self,
         visible: &VisibleHistory,
@@ -145,7 +147,7 @@ impl<D: Disk> LogReader<D> {
             }
             let timestamp = locations.first().zip(entry_batch.entries().pop());
             let timestamp = timestamp.and_then(|(location, entry)| timestamps(&entry.payload, location.part));
-            // An entry that is not written locally yet counts as newest.
+            // An entry that has not been written to this server's log yet is treated as newer than the requested time.
             if timestamp.is_some_and(|(timestamp, at_ms)| timestamp <= lamport || at_ms < time_ms) {
                 low = middle.next();
             } else {
@@ -155,7 +157,7 @@ impl<D: Disk> LogReader<D> {
         Ok(low)
     }
 
-    /// Returns the position after a message that is only in index files.
+    /// Returns the position after message `seq`, which is no longer in memory and must be looked up in the index files.
     fn after_message(&mut self, visible: &VisibleHistory, room: RoomId, seq: Seq) -> Result<Position, ReadError> {
         let found = self.last_row(&visible.indexed, room, |row| row.messages < seq)?;
         let position = match found {
@@ -170,8 +172,9 @@ impl<D: Disk> LogReader<D> {
         Ok(position.unwrap_or(self.rooms.first(room).0))
     }
 
-    /// Locates events starting at `from`, using one index file or memory. Returns the position of the first event
-    /// (later than `from` if older ones were removed), the number of messages before it, and the events.
+    /// Locates up to `count` events starting at `from`, either in memory or in a single index file. Returns the
+    /// position of the first event, the number of messages before it, and the events. That position is later than
+    /// `from` if older events were removed.
     pub(super) fn event_locations(
         &mut self,
         visible: &VisibleHistory,
@@ -207,8 +210,8 @@ impl<D: Disk> LogReader<D> {
         Ok((from, self.rooms.messages_before(room, from), locations))
     }
 
-    /// Binary searches for the last segment whose row for the room satisfies `predicate`. Segments from before the room
-    /// existed count as satisfying it.
+    /// Uses binary search to find the last segment whose row for `room` satisfies `predicate`. Segments from before the
+    /// room existed have no row and are treated as satisfying the predicate.
     fn last_row(
         &mut self,
         indexed: &[IndexedSegment],
@@ -234,8 +237,9 @@ impl<D: Disk> LogReader<D> {
         self.index_file(indexed.segment, |file| file.room(room))
     }
 
-    /// Locates the entries of these events, stopping at the first that is not written locally: a leader may apply
-    /// entries that only other servers have on disk. Corruption after the first event just ends the list.
+    /// Locates the entries that produced these events. Stops at the first entry that has not been written to this
+    /// server's log, which can happen because a leader may apply entries that so far are only on other servers' disks.
+    /// Corruption is an error only if it affects the first event. Otherwise the result is cut short.
     fn locate(&mut self, locations: &[&IndexedEvent]) -> Result<Vec<WantedEntry>, ReadError> {
         let lookups: Vec<Lookup> = {
             let index = self.entries.read();

@@ -14,7 +14,8 @@ use crate::storage::log::index::entries::IndexedSegment;
 use crate::storage::log::index::search::{SearchIndexFile, file_name};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 
-/// The matches, newest first, and the index before which to continue if the search is incomplete.
+/// The matches, newest first, and a continuation index. If the index is set, the entries before it have not been
+/// searched yet.
 type SearchResults = (Vec<(RoomId, FoundEvent)>, Option<LogIndex>);
 
 const GROUP: GroupId = GroupId::ROOT;
@@ -48,7 +49,8 @@ impl<D: Disk> LogReader<D> {
                     }
                     left = left.saturating_sub(entry.payload.len());
                     for (part, room) in query.find(&entry.payload).into_iter().rev() {
-                        // A command that produced no event was rejected.
+                        // A command that produced no event was rejected when it was applied, so it is left out of the
+                        // results.
                         found.extend(self.event_of(segment, room, entry, part)?.map(|event| (room, event)));
                     }
                     if found.len() >= SEARCH_HITS {
@@ -62,8 +64,8 @@ impl<D: Disk> LogReader<D> {
         Ok((found, (end > first).then_some(end)))
     }
 
-    /// Returns the indexed segment, if any, that holds the entry before `end`, and the first entry of that segment or
-    /// unindexed range.
+    /// Returns the indexed segment that holds the entry just before `end`, and the index of that segment's first entry.
+    /// If the entry is not in an indexed segment, returns `None` and the index where the unindexed entries start.
     fn segment_before(&self, end: LogIndex) -> (Option<IndexedSegment>, LogIndex) {
         let all = self.indexed.get(&GROUP).map_or(&[][..], Vec::as_slice);
         let last = all.partition_point(|indexed| indexed.first < end).checked_sub(1).and_then(|at| all.get(at));
@@ -86,7 +88,7 @@ impl<D: Disk> LogReader<D> {
         buckets.ok()
     }
 
-    /// Reads the entries `from..=to`, skipping unreadable ones. Those are fetched from other servers when needed.
+    /// Reads the entries in `from..=to`, skipping unreadable entries. They are fetched from other servers when needed.
     fn read_range(&mut self, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, ReadError> {
         let (mut next, mut all) = (from, Vec::new());
         while next <= to {
@@ -95,7 +97,7 @@ impl<D: Disk> LogReader<D> {
                     all.extend(batch.entries());
                     match all.last() {
                         Some(last) if last.index >= next => next = last.index.next(),
-                        // The rest is not written locally yet.
+                        // The remaining entries have not been written to this server's log yet.
                         _ => break,
                     }
                 }
@@ -106,11 +108,11 @@ impl<D: Disk> LogReader<D> {
         Ok(all)
     }
 
-    /// Returns the index from which all entries are too new for the query. Time is monotonic, which allows binary
-    /// search.
+    /// Returns the index of the first entry that is too new for the query, or `end` if there is none. Timestamps never
+    /// decrease, so a binary search works.
     fn narrow(&mut self, query: &PreparedQuery, first: LogIndex, end: LogIndex) -> Result<LogIndex, ReadError> {
         let is_later = |reader: &mut Self, index: LogIndex| -> Result<bool, ReadError> {
-            // Eight consecutive entries are enough to include a command.
+            // Only command entries have timestamps. Reading eight consecutive entries is enough to find one.
             let near = reader.read_range(index, LogIndex(index.0 + 7).min(end.previous()))?;
             let command = near.iter().find(|entry| entry.kind == EntryKind::Command);
             Ok(command.is_some_and(|entry| query.is_too_new(&entry.payload)))

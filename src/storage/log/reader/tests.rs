@@ -135,7 +135,7 @@ fn reads_room_by_position_and_message_number() {
 #[test]
 fn reads_room_since_any_time() {
     let mut fixture = TestLog::new();
-    // Mimic the leader's timestamps before each command, which are little-endian.
+    // Mimic the little-endian timestamps that the leader puts before each command.
     let number = |n: u64| format!("{n:08}").chars().rev().collect::<String>();
     let value = |n: u64| u64::from_le_bytes(number(n).as_bytes().try_into().unwrap());
     for n in 1..=200 {
@@ -217,8 +217,8 @@ struct Rooms {
 }
 
 impl Rooms {
-    /// Builds about `count` entries, indexed in memory. Each has events in some of five rooms, and a fifth of them have
-    /// several commands.
+    /// Builds a log of about `count` entries that are indexed in memory. Each entry has events in a random subset of
+    /// five rooms, and a fifth of the entries have several commands.
     fn new(seed: u64, count: usize) -> Rooms {
         let (mut fixture, mut rng) = (TestLog::new(), Rng::new(seed));
         let (mut events, mut ends) = (Vec::new(), [(0, 0); 5]);
@@ -331,7 +331,8 @@ fn history_is_identical_from_memory_and_index_files() {
             rooms.write_index(segment);
             rooms.check(LogIndex(0));
         }
-        // Seed the reader as a restart does: with the room ends and the events not in any index file.
+        // Seed the reader as after a restart, with each room's last indexed position and the events that are not in any
+        // index file.
         let indexed = rooms.fixture.reader.entries.read().last_indexed(ROOT).unwrap();
         let rest: Vec<EventRef> = rooms.events.iter().filter(|event| event.index > indexed).copied().collect();
         let ends = rooms.ends(indexed.next());
@@ -356,7 +357,7 @@ fn reads_of_trimmed_history_start_at_the_first_retained_event() {
         rooms.fixture.reader.trim(hidden);
         rooms.check(hidden);
     }
-    // Remove more than was trimmed. The files of removed segments must be closed.
+    // Remove segments beyond the trim point. The reader must close the files of the removed segments.
     rooms.fixture.reader.entries.write().remove_before(full[2].base);
     for segment in &full[..2] {
         rooms.fixture.disk.remove(&segment.file()).unwrap();

@@ -1,21 +1,23 @@
-//! Tracks what a corrupt record may hide, and which later records resolve the doubt.
+//! Tracks what information a corrupt record may have held, and whether later records make up for its loss.
 //!
-//! If only the payload is corrupt, the header still identifies the record. If the header is corrupt, it could have been
-//! anything: new entries, entries that overwrote others, or a vote. Two things about the group are then in doubt.
+//! If only the payload is corrupt, the header still identifies the record. If the header is corrupt, the corrupt bytes
+//! could have held anything: new entries, entries that overwrote earlier ones, or a vote. Two parts of the group's
+//! state are then uncertain:
 //!
-//! - **The hard state.** Every state, seal and head record repeats it, so the next of those resolves it. If none
-//!   follows, a vote may be lost and the log cannot be trusted.
-//! - **The entries after the commit index.** Committed entries are safe, since they are never overwritten, but a hidden
-//!   entry may have overwritten uncommitted ones. The next record that reveals the end of the group's log resolves
-//!   this:
-//!   - An entry whose running checksum chains from the previous entry validates all entries before it.
-//!   - A state, seal or head record that names the last known entry proves that none is missing, because an index and
-//!     term identify an entry and all its predecessors.
-//!   - If the record proves neither, every entry between the commit index and the record's own index becomes a hole.
-//!     Some of those may have been valid, but no wrong entry is kept and every lost one is reported.
+//! - **The hard state.** Every state, seal and head record contains a copy of the hard state, so the next such record
+//!   restores it. If there is no such record, a vote may have been lost and the log cannot be trusted.
+//! - **The entries after the commit index.** Committed entries are safe because they are never overwritten, but an
+//!   entry in the corrupt range may have overwritten uncommitted entries. The uncertainty is resolved by the next
+//!   record that shows where the group's log ends:
+//!   - If that record is an entry whose running checksum follows from the previous entry, all earlier entries are
+//!     valid.
+//!   - If it is a state, seal or head record that refers to the last known entry, no entry is missing. An index and a
+//!     term together identify an entry and all its predecessors.
+//!   - Otherwise, every entry between the commit index and the index in that record is marked as a hole. This may
+//!     discard some valid entries, but it guarantees that no wrong entry is kept and every lost entry is reported.
 //!
-//! A fill resolves nothing, because it describes one entry and not its neighbors. If no resolving record follows, the
-//! end of the log is unknown and the log cannot be trusted.
+//! A fill record does not resolve the uncertainty, because it describes only one entry and says nothing about its
+//! neighbors. If no later record resolves it, the end of the log is unknown and the log cannot be trusted.
 
 use super::report::{OpenError, untrusted};
 use super::walk::{GroupCorruption, LogWalk};
@@ -27,7 +29,7 @@ use crate::storage::log::segment::{DIR_NAME, Segment};
 use crate::types::{GroupId, LogIndex, Term};
 
 impl<D: Disk> LogWalk<'_, D> {
-    /// Handles an unreadable range `from..to`, which may hide records of any group.
+    /// Handles the unreadable byte range `from..to`, which may have held records of any group.
     pub(super) fn lost_range(&mut self, segment: Segment, from: u64, to: u64, text: &str) {
         self.report.add_corruption(segment, from, text);
         let groups: Vec<GroupId> = self.tails.keys().copied().collect();
@@ -50,7 +52,8 @@ impl<D: Disk> LogWalk<'_, D> {
     ) -> Result<(), OpenError> {
         let text = "record payload checksum mismatch";
         match header.kind {
-            // A head record says where groups start and repeats their state, so treat it as entirely hidden.
+            // A head record's payload holds the starting point and state of every group. Losing the payload is
+            // therefore as bad as losing the whole record.
             RecordKind::Head => self.lost_range(segment, offset, offset + size as u64, text),
             RecordKind::State => {
                 self.report.add_corruption(segment, offset, text);
@@ -65,7 +68,7 @@ impl<D: Disk> LogWalk<'_, D> {
                 self.report.add_corruption(segment, offset, text);
                 self.fill(segment, offset, header, None)?;
             }
-            // A seal only repeats what earlier records say.
+            // A seal only repeats information from earlier records, so nothing is lost.
             RecordKind::Seal => self.report.add_corruption(segment, offset, text),
         }
         self.batch = self.batch.max(header.batch);
@@ -88,13 +91,13 @@ impl<D: Disk> LogWalk<'_, D> {
             text: text.to_owned(),
         });
         if !corruption.hides_entries {
-            // Only the hard state was in doubt so far, so the entries up to here are valid.
+            // Until now only the hard state was uncertain, so the entries read so far are valid.
             (corruption.commit, corruption.bytes) = (commit, 0);
         }
         corruption
     }
 
-    /// Handles a state, seal or head record that names the group's last entry.
+    /// Handles a state, seal or head record that reports `last` as the group's last entry.
     pub(super) fn last_entry(
         &mut self,
         segment: Segment,
@@ -115,7 +118,7 @@ impl<D: Disk> LogWalk<'_, D> {
             return Ok(());
         }
         if tail.last == last || !in_doubt {
-            return fail("the recorded last entry does not match the preceding records");
+            return fail("this record disagrees with earlier records about which entry is last");
         }
         self.lose_up_to(segment, offset, group, last.index)?;
         let tail = self.tails.entry(group).or_default();
@@ -123,13 +126,14 @@ impl<D: Disk> LogWalk<'_, D> {
         match tail.holes.get(&last.index) {
             Some(None) if last.term >= placed => tail.unreadable(last, chain),
             _ if last.term == placed => (tail.last, tail.chain) = (last, chain),
-            _ => return fail("the recorded term of the last entry does not match the preceding records"),
+            _ => return fail("this record disagrees with earlier records about the last entry's term"),
         }
         self.resolve_entries(group);
         Ok(())
     }
 
-    /// Handles an entry, which overwrites the group's entries from its index on. `payload` is `None` if corrupt.
+    /// Handles an entry record, which overwrites any of the group's entries at or after its index. `payload` is `None`
+    /// if the payload is corrupt.
     pub(super) fn entry(
         &mut self,
         segment: Segment,
@@ -171,11 +175,12 @@ impl<D: Disk> LogWalk<'_, D> {
                 _ => {}
             }
             if header.chain != 0 && computed.is_some_and(|computed| computed != header.chain) {
-                return fail("running checksum does not chain from the previous entry");
+                return fail("running checksum mismatch between this entry and the previous one");
             }
         }
-        // A node that truncated its log to an index it no longer has in memory writes entries with checksum 0 until a
-        // leader supplies the real one. Recompute it from the preceding records.
+        // If a node truncates its log back to an entry that it no longer has in memory, it does not know the running
+        // checksum. It then writes entries with checksum 0 until a leader supplies the real value. Recompute the
+        // checksum from the preceding records.
         let checksum = match header.chain {
             0 => computed.unwrap_or(0),
             checksum => checksum,
@@ -199,7 +204,7 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    /// Handles a fill. `payload` is `None` if corrupt.
+    /// Handles a fill record, which restores an unreadable entry. `payload` is `None` if the payload is corrupt.
     pub(super) fn fill(
         &mut self,
         segment: Segment,
@@ -212,28 +217,29 @@ impl<D: Disk> LogWalk<'_, D> {
         let at = header.position();
         let tail = self.tails.entry(group).or_default();
         if at.index <= tail.base.index {
-            // The filled entry has since been trimmed along with its segment.
+            // The entry that this record restored has since been removed along with its segment.
             return Ok(());
         }
         let last = tail.last.index;
         if at.index > last && !in_doubt {
-            return fail("the entry that this fill replaces is not in the log");
+            return fail("this record repairs an entry that is not in the log");
         }
         if self
             .corruption
             .get(&group)
             .is_some_and(|corruption| corruption.hides_entries && at.index > corruption.commit)
         {
-            // The fill is valid but proves nothing about earlier entries. If the doubtful ones were kept, the next
-            // record that names the filled entry as last would appear to validate them all.
+            // The fill record is valid, but it proves nothing about earlier entries, so mark the uncertain entries as
+            // holes. Otherwise, the next record that lists the restored entry as the group's last would appear to
+            // validate all of them.
             self.lose_up_to(segment, offset, group, at.index.max(last))?;
         }
         let before = self.previous_entry(group, at.index)?;
         let computed = self.running_checksum(before, header, payload);
         if !in_doubt && header.chain != 0 && computed.is_some_and(|computed| computed != header.chain) {
-            return fail("running checksum does not chain from the previous entry");
+            return fail("running checksum mismatch between this entry and the previous one");
         }
-        // For entries before the start of the walk, only their positions are known.
+        // If the entry is in a segment that recovery skipped, only its position is tracked, so `tail` is not updated.
         let walked = at.index > self.starts.get(&group).map_or(LogIndex(0), |(last, _)| last.index);
         let tail = self.tails.entry(group).or_default();
         match payload {
@@ -252,7 +258,7 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    /// Turns the entries after the commit index up to `to` into holes, and drops all later entries.
+    /// Marks the entries after the commit index, up to and including `to`, as holes, and drops all later entries.
     fn lose_up_to(&mut self, segment: Segment, offset: u64, group: GroupId, to: LogIndex) -> Result<(), OpenError> {
         let (Some(corruption), Some(tail)) = (self.corruption.get(&group), self.tails.get_mut(&group)) else {
             return Ok(());
@@ -260,13 +266,13 @@ impl<D: Disk> LogWalk<'_, D> {
         if to < corruption.commit {
             return Err(untrusted(segment, offset, "the record overwrites committed entries"));
         }
-        // The corrupt range is too small to hold that many entries. A corrupt head record must have restarted the
-        // group, and only that record knew at which index.
+        // Fail if the corrupt range is too small to have held all the missing entries. In that case a corrupt head
+        // record must have restarted the group's log, and the index at which it restarted is lost.
         if to.0.saturating_sub(tail.last.index.0) > corruption.bytes / record::size(0) as u64 {
             return Err(untrusted(
                 segment,
                 offset,
-                "more entries are missing than the preceding corruption can account for",
+                "more entries are missing than could fit in the preceding corrupt range",
             ));
         }
         let from = corruption.commit.next();
@@ -283,7 +289,7 @@ impl<D: Disk> LogWalk<'_, D> {
         Ok(())
     }
 
-    /// Fails if a vote, the end of the log or the membership is still in doubt after the walk.
+    /// Returns an error if a vote, the end of the log or the membership is still uncertain after all records were read.
     pub(super) fn check_resolved(&self) -> Result<(), OpenError> {
         let corruption = self.corruption.values().find_map(|corruption| {
             let reason = match corruption {
@@ -297,8 +303,8 @@ impl<D: Disk> LogWalk<'_, D> {
             let text = format!("{}, and {reason}", corruption.text);
             return Err(untrusted(corruption.segment, corruption.offset, text));
         }
-        // An uncommitted membership entry may still be overwritten, so it does not help if the previous membership is
-        // unreadable.
+        // An uncommitted membership entry can still be overwritten, in which case the previous membership applies
+        // again. It therefore cannot make up for an unreadable earlier membership entry.
         let lacks_members = |group: &&GroupId| {
             self.tails.get(group).is_none_or(|tail| match tail.members.first() {
                 Some(first) => first.index > tail.state.commit && tail.holes.keys().any(|&hole| hole < first.index),
@@ -306,10 +312,10 @@ impl<D: Disk> LogWalk<'_, D> {
             })
         };
         if let Some(group) = self.members_lost.iter().find(lacks_members) {
-            // Without the membership, it is not even known which cluster the log belongs to.
+            // Without the membership, the server cannot even tell which cluster the log belongs to.
             let first = self.report.damaged.first().cloned();
             let (file, offset, text) = first.unwrap_or_else(|| (DIR_NAME.to_owned(), 0, String::new()));
-            let text = format!("{text}, and no other reliable copy of the membership of group {group} exists");
+            let text = format!("{text}, and the log has no other reliable record of group {group}'s members");
             return Err(OpenError::Untrusted { file, offset, text });
         }
         Ok(())
@@ -348,7 +354,7 @@ impl<D: Disk> LogWalk<'_, D> {
             return Ok((before == LogIndex(0)).then_some((Term(0), 0)));
         };
         if before == tail.last.index {
-            // These are known even for an unreadable entry, as long as its header is valid.
+            // The term and checksum are known even for an unreadable entry, as long as its record header is valid.
             let unknown = tail.holes.get(&before) == Some(&None);
             return Ok((!unknown).then_some((tail.last.term, tail.chain)));
         }

@@ -1,5 +1,5 @@
-//! Reports what recovery would find without modifying anything. Runs the same scan over the whole log and skips the
-//! repair.
+//! Reports what recovery would find, without modifying anything. A dry run performs the same scan as recovery, but
+//! reads the whole log and repairs nothing.
 
 use super::report::{OpenError, RecoveryReport, in_file, missing};
 use super::scan::{is_behind, scan, segments_of};
@@ -17,7 +17,7 @@ pub struct DryRun {
     pub end: Lsn,
     pub groups: Vec<(GroupId, Recovered)>,
     pub report: RecoveryReport,
-    /// Whether the log ends before the checkpoint and would have to restart after it.
+    /// Whether the log ends before the checkpoint. If so, recovery would restart the log from the checkpoint.
     pub behind: bool,
 }
 

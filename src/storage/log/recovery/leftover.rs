@@ -1,5 +1,5 @@
-//! Examines the data after the point where the walk stopped. Valid records there can prove that earlier data was
-//! synced, in which case the walk must continue.
+//! Examines the data after the point where recovery stopped reading records. A valid record in that data can prove that
+//! the log was synced past the stopping point, in which case recovery must keep reading.
 
 use super::report::{LogEnd, OpenError, in_file, open};
 use crate::limits::RECORD_HEADER_BYTES;
@@ -11,12 +11,13 @@ use crate::types::{DirectoryId, Lsn};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Leftover {
-    /// The highest position that a valid record proves was synced, or that an unreadable one might have proved.
+    /// The highest position up to which the log must be treated as synced. It comes from valid records, and from
+    /// unreadable bytes that may have held a valid record.
     pub synced: Lsn,
     pub batch: u64,
     /// The offset in the log's last segment after which every byte is readable and zero.
     pub used: u64,
-    /// The number of bytes up to the last non-zero one, summed over all segments.
+    /// The number of bytes that recovery will truncate, summed over all segments. Trailing zeros are not counted.
     pub cut_bytes: u64,
 }
 
@@ -51,7 +52,8 @@ pub(super) fn find_leftover<D: Disk>(
             if let ParsedHeader::Good(header, length) = record::parse_header(bytes, lsn, directory) {
                 leftover.synced = leftover.synced.max(header.synced);
                 leftover.batch = leftover.batch.max(header.batch);
-                // The length is valid, so skip the payload: a message could contain bytes that look like a record.
+                // The header is valid, so its length can be trusted. Skip the payload, because a message could contain
+                // bytes that look like a record.
                 step = record::size(length) as u64;
                 (used, cut) = (offset + step, offset + step);
             } else if !blank {
@@ -60,9 +62,9 @@ pub(super) fn find_leftover<D: Disk>(
                 if window.is_readable(offset, ALIGNMENT as usize) {
                     cut = used;
                 } else if !stop_is_blank || offset == 0 {
-                    // The log may have continued here, which would prove that everything earlier was synced. That is
-                    // impossible if nothing was ever written at `stop`, unless these bytes start a later segment, since
-                    // `stop` may be the end of a full one.
+                    // These unreadable bytes may have held a record that proves the earlier data was synced, so assume
+                    // that they did. This cannot be the case if nothing was ever written at `stop`. The exception is
+                    // the start of a later segment, because `stop` may simply be the end of a full segment.
                     leftover.synced = leftover.synced.max(Lsn(lsn.0 + 1));
                 }
             }

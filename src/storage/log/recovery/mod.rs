@@ -1,28 +1,29 @@
-//! Opens the log after a clean shutdown, a crash or a power cut. Recovery walks all records, distinguishes torn writes
-//! from corruption, truncates a torn tail, and rewrites anything that may not be durable yet. Only then is the log
-//! used.
+//! Opens the log after a clean shutdown, a crash or a power cut. Before the log is used, recovery reads the records in
+//! order (this pass is called the *walk*), distinguishes torn writes from corruption, truncates any torn write at the
+//! end, and rewrites anything that may not be durable yet.
 //!
-//! **Torn or corrupt.** The writer starts a batch only after the previous one is synced, and every record stores the
-//! position up to which the log was synced when it was written. Let S be the highest such position in any valid record.
+//! **Torn writes versus corruption.** The writer starts a batch only after the previous batch is synced, and every
+//! record stores the position up to which the log was synced when the record was written. Let S be the highest such
+//! position in any valid record.
 //! - An invalid record before S was once complete, so it is *corrupt*.
 //! - An invalid record at or after S may never have been complete, so it is *torn*.
 //! - Unreadable bytes count as corrupt at any position. A power cut during a write can leave an unreadable sector, but
 //!   the same block may hold records that were synced earlier.
 //!
-//! Truncating at a corrupt record would revoke an acknowledgment, so recovery continues past it. Unreadable entries
-//! become *holes*, which other servers fill. If corruption may hide a vote or the end of the log, the whole log is
-//! untrusted.
+//! Truncating the log at a corrupt record would discard acknowledged writes, so recovery continues past it. Unreadable
+//! entries are marked as *holes* and later restored from other servers. If the corruption may have destroyed a vote or
+//! made the end of the log unknown, the whole log is rejected as untrusted.
 //!
 //! The submodules, in execution order:
 //!
-//! - `starting_point` decides which segments still matter.
-//! - `skipped_segments` handles full segments whose index files make a walk unnecessary.
+//! - `starting_point` decides which segments are still needed.
+//! - `skipped_segments` handles full segments that do not have to be read because they have index files.
 //! - `walk` applies each record and checks it against the earlier ones.
-//! - `corruption` tracks what an invalid record may hide.
+//! - `corruption` tracks what information an invalid record may have held.
 //! - `leftover` examines the data after the end of the log.
 //! - `scan` combines these steps, and [`dry_run`] exposes the scan to offline tools.
 //!
-//! Depends on the writer, the reader and the index. Only maintenance and server startup use it.
+//! This module depends on the writer, the reader and the index. It is used only by maintenance and server startup.
 
 mod corruption;
 pub mod dry_run;
@@ -82,9 +83,9 @@ pub struct OpenedLog<D: Disk> {
     pub groups: Vec<(GroupId, Recovered)>,
     /// What recovery did.
     pub report: RecoveryReport,
-    /// Whether the log ends before the checkpoint, because the process died between installing the checkpoint and
-    /// restarting the log. If so, call [`restart_after_checkpoint`](OpenedLog::restart_after_checkpoint) first; until
-    /// then, `groups` describes the old log.
+    /// Whether the log ends before the checkpoint. This happens if the process died after installing the checkpoint but
+    /// before restarting the log. If true, call [`restart_after_checkpoint`](OpenedLog::restart_after_checkpoint)
+    /// before using the log. Until that call, `groups` describes the old log.
     pub behind: bool,
 }
 
@@ -117,7 +118,8 @@ impl<D: Disk> Log<D> {
     pub fn open(disk: D, directory: DirectoryId, options: &LogOptions) -> Result<OpenedLog<D>, OpenError> {
         let mut segments = find_segments(&disk)?;
         if segments.is_empty() && (options.reached > Lsn(0) || options.checkpoint.is_some()) {
-            // A file system may not be mounted. Creating a new log would forget every vote and entry.
+            // The log is missing, perhaps because a file system is not mounted. Creating a new log would lose every
+            // vote and entry.
             return Err(missing(Lsn(0)));
         }
         if segments.is_empty() {
@@ -149,8 +151,9 @@ impl<D: Disk> Log<D> {
                 tail.terms = join_terms(base, &skipped, last.index, &tail.terms);
             }
         }
-        // The active segment may have a stale index file, if it was briefly full before a power cut. Segments with a
-        // lost index file also stay indexed in memory, because entries after the checkpoint are needed immediately.
+        // Use the index files of the full segments that were just read, with two exceptions. The active segment's index
+        // file may be stale, if the segment was briefly full before a power cut. And a segment whose index file is lost
+        // stays indexed in memory, because the entries after the checkpoint are needed immediately.
         let full = |known: &&SkippedSegment| !known.lost && known.indexed.segment.base < segments[stop.at].base;
         for known in walked.iter().take_while(full) {
             index.put_indexed(known.indexed, 0);
@@ -166,7 +169,8 @@ impl<D: Disk> Log<D> {
         let mut log =
             assemble(disk.clone(), directory, options.segment_size, tails, index, (segments[stop.at], file), end);
         log.batch = batch.max(rest.batch) + 1;
-        // A trailing seal already proves that everything before it is durable. Another would only grow the log.
+        // If the last record is a seal, it already proves that everything before it is durable. A second seal would
+        // only make the log longer.
         log.unsealed = last_kind != RecordKind::Seal;
         if log.unsealed {
             log.close().map_err(in_file(DIR_NAME))?;
@@ -177,7 +181,7 @@ impl<D: Disk> Log<D> {
     }
 }
 
-/// Lists all segments in ascending order, and removes the temporary files of unfinished ones.
+/// Lists all segments in ascending order, and removes temporary files left by unfinished segments.
 fn find_segments<D: Disk>(disk: &D) -> Result<Vec<Segment>, OpenError> {
     let names = match disk.list(DIR_NAME) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -193,9 +197,10 @@ fn find_segments<D: Disk>(disk: &D) -> Result<Vec<Segment>, OpenError> {
     segments_of(disk, &names)
 }
 
-/// Makes the log durable up to its end: rewrites all bytes not proven to be synced, zeroes the bytes after the end,
-/// removes later segments, and syncs. Reading is not enough, because after a failed sync the page cache shows bytes
-/// that are not on disk. Returns the last segment's file and the number of bytes rewritten.
+/// Makes the log durable up to its end: rewrites all bytes that are not known to be synced, zeroes the bytes after the
+/// end, removes later segments, and syncs. Being able to read the bytes does not prove that they are durable, because
+/// after a failed sync the page cache can hold data that is not on disk. Returns the last segment's file and the number
+/// of bytes rewritten.
 fn make_durable<D: Disk>(
     disk: &D,
     segments: &mut Vec<Segment>,
@@ -216,13 +221,14 @@ fn make_durable<D: Disk>(
         file.write_at(&bytes, offset).map_err(in_file(&name))?;
         offset += bytes.len() as u64;
     }
-    // Bytes that read as zeros may still be old records on disk, if an earlier recovery zeroed a torn batch and was
-    // killed before syncing. New records could line up with them.
+    // A range that reads as zeros may still hold old records on disk, if an earlier recovery zeroed a torn batch and
+    // was killed before syncing. Zero it again, because otherwise an old record could reappear directly after a new one
+    // and be accepted as valid.
     let wiped = (stop.offset + LOG_UNSYNCED_BYTES_MAX as u64).max(used);
     write_zeros(&file, stop.offset, wiped.min(segment.size)).map_err(in_file(&name))?;
     file.sync_data().map_err(in_file(&name))?;
-    // The segment may have been filled and indexed before the next segment's head record was durable. It is active
-    // again now, so its index file is stale.
+    // The segment may have become full and been indexed before the next segment's head record was durable. It is now
+    // the active segment again, so its index file is stale.
     remove_index(disk, segment)?;
     for later in segments.drain(stop.at + 1..) {
         remove_index(disk, later)?;

@@ -14,7 +14,7 @@ use crate::types::Lsn;
 pub struct RecoveryReport {
     pub segments: usize,
     pub records: u64,
-    /// Includes entries that were later overwritten.
+    /// The number of entries read, including those that were later overwritten.
     pub entries: u64,
     /// The number of bytes truncated as a torn write.
     pub cut_bytes: u64,
@@ -40,8 +40,9 @@ impl RecoveryReport {
 /// An error opening a log.
 #[derive(Debug)]
 pub enum OpenError {
-    /// Corruption may hide a vote or the end of the log, so the data directory must be quarantined. Corruption that
-    /// hides only known entries is not an error: those entries become holes.
+    /// Corruption may have destroyed a vote or made the end of the log unknown, so the data directory must be
+    /// quarantined. Corruption that affects only identifiable entries is not an error. Those entries are marked as
+    /// holes and restored from other servers.
     Untrusted {
         /// The file, relative to the data directory.
         file: String,

@@ -20,11 +20,11 @@ use crate::types::{DirectoryId, GroupId, LogIndex, Lsn};
 /// The result of a scan.
 #[derive(Debug)]
 pub(super) struct ScannedLog {
-    /// The index of the log's first segment.
+    /// The index of the log's first segment in the list of segments.
     pub first: usize,
-    /// Segments that the walk skipped thanks to their index files.
+    /// The segments that were not read, because their index files already list their entries.
     pub skipped: Vec<SkippedSegment>,
-    /// Segments that have index files but were walked anyway.
+    /// The segments that have index files but had to be read anyway.
     pub walked: Vec<SkippedSegment>,
     pub stop: LogEnd,
     /// `stop` as a position in the log.
@@ -32,18 +32,18 @@ pub(super) struct ScannedLog {
     /// The data after `stop`.
     pub leftover: Leftover,
     pub tails: BTreeMap<GroupId, GroupTail>,
-    /// Each group's last entry before the start of the walk, and its running checksum.
+    /// For each group, the last entry before the first segment that was read, and that entry's running checksum.
     pub starts: BTreeMap<GroupId, (LogPosition, u32)>,
     pub index: EntryIndex,
-    /// The highest position that any record proves was synced.
+    /// The highest position up to which the records prove that the log was synced.
     pub synced: Lsn,
     pub batch: u64,
     pub last_kind: RecordKind,
     pub report: RecoveryReport,
 }
 
-/// Returns the segments among these file names, in the same order. No file is left open, because a log may have more
-/// segments than the process has descriptors.
+/// Returns the segments named in `names`, in the same order, ignoring other files. No file is left open, because a log
+/// may have more segments than the file descriptor limit allows.
 ///
 /// # Errors
 /// Returns any disk error, or `Untrusted` if segments overlap.
@@ -63,7 +63,8 @@ pub(super) fn segments_of<D: Disk>(disk: &D, names: &[String]) -> Result<Vec<Seg
 }
 
 /// Scans the log in `segments`, which must not be empty. `reached` and `checkpoint` are as in
-/// [`LogOptions`](super::LogOptions). `indexed` returns the segments that the walk may skip, starting at the given one.
+/// [`LogOptions`](super::LogOptions). `indexed` takes an index into `segments` and returns the segments from that index
+/// on that do not have to be read.
 ///
 /// # Errors
 /// The same errors as opening the log.
@@ -96,8 +97,8 @@ pub(super) fn scan<D: Disk>(
     };
     let segment = segments[stop.at];
     if stop == (LogEnd { at: from.1, offset: 0 }) {
-        // A segment is renamed only after its head record is durable, so this is not a torn write. Truncating here
-        // would wipe the whole log, for example when the directory id is wrong.
+        // A segment gets its final name only after its head record is durable, so this is not a torn write. Treating it
+        // as one would wipe the whole log, for example if the directory id is wrong.
         return Err(untrusted(segment, 0, "the log's first record is unreadable"));
     }
     let leftover = walk.take_leftover(&stop)?;
@@ -128,7 +129,8 @@ pub(super) fn scan<D: Disk>(
     })
 }
 
-/// Returns whether the log lacks a checkpoint's last entry, because it ends earlier or has a different entry there.
+/// Returns whether the log lacks the checkpoint's last entry `at`, either because the log ends earlier or because it
+/// has a different entry at that index.
 pub(super) fn is_behind(tails: &BTreeMap<GroupId, GroupTail>, at: LogPosition) -> bool {
     let Some(tail) = tails.get(&GroupId::ROOT) else {
         return at.index > LogIndex(0);
@@ -137,7 +139,7 @@ pub(super) fn is_behind(tails: &BTreeMap<GroupId, GroupTail>, at: LogPosition) -
     at.index > tail.last.index || (at.index >= tail.base.index && !same)
 }
 
-/// Builds the index to start the walk with: the start of the log and the entries of skipped segments.
+/// Builds the initial entry index, which contains the start of the log and the entries of the `skipped` segments.
 fn initial_index(heads: &[Option<SegmentHead>], first: usize, skipped: &[SkippedSegment]) -> EntryIndex {
     let mut index = EntryIndex::default();
     if let Some(Some(head)) = heads.get(first) {

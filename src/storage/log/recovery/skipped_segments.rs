@@ -1,5 +1,6 @@
-//! Handles the full segments that the walk skips. Their index files list their entries, and a few record headers show
-//! where each term starts. If an index file is lost, the segment is scanned instead.
+//! Handles the full segments that recovery does not replay. Their entries are listed in their index files, and the
+//! start of each term is found by reading a few record headers. If an index file is lost, the segment itself is scanned
+//! instead.
 
 use super::report::{OpenError, in_file};
 use crate::limits::RECORD_HEADER_BYTES;
@@ -14,7 +15,7 @@ use crate::storage::log::segment::{DIR_NAME, Segment};
 use crate::storage::log::writer::group_tail::GroupTail;
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Term};
 
-/// A full segment whose entries are known without a walk.
+/// A full segment whose entries are known without replaying its records.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct SkippedSegment {
     pub indexed: IndexedSegment,
@@ -27,9 +28,9 @@ pub(super) struct SkippedSegment {
     pub chain: u32,
 }
 
-/// Returns the contiguous segments from index `first` that the walk may skip, up to the last one with a valid index
-/// file and never including the active segment. A segment in between that lost its index file is scanned, which is
-/// cheaper than walking everything after it.
+/// Returns the contiguous segments, starting at `segments[first]`, that recovery does not have to replay. The result
+/// ends at the last segment with a valid index file and never includes the active segment. If an earlier segment has
+/// lost its index file, that segment is scanned, which is cheaper than replaying everything after it.
 ///
 /// # Errors
 /// Returns any disk error, or `Newer` for an index file written by a newer version of this program.
@@ -82,9 +83,9 @@ pub(super) fn skippable<D: Disk>(
     Ok(all)
 }
 
-/// Returns whether the first entry of `next` chains from the preceding entry by running checksum. This is checked only
-/// if that entry comes from a scanned segment: the record that overwrote it may have been corrupt, in which case it is
-/// now a fill in a later segment.
+/// Returns whether the running checksum of the first entry in `next` follows from the preceding entry. The check is
+/// needed only if the preceding entry was found by scanning a segment, because that entry may be outdated: the record
+/// that overwrote it may have been corrupted and then replaced by a fill record in a later segment.
 fn is_chained<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -124,8 +125,8 @@ impl SkippedSegment {
     }
 }
 
-/// Finds a segment's entries by scanning it. Returns `None` if any record is corrupt, because its fills are in later
-/// segments, which the walk must then read.
+/// Finds a segment's entries by scanning it. Returns `None` if any record is corrupt. The records that repair it would
+/// be in later segments, so recovery must not skip those segments.
 fn scan_segment<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -174,8 +175,8 @@ fn scan_segment<D: Disk>(
     }))
 }
 
-/// Finds the first index of each term by binary search, since terms never decrease. Returns `None` if a header is
-/// unreadable.
+/// Finds the index of the first entry of each term. Terms never decrease, so a binary search works. Returns `None` if a
+/// record header is unreadable.
 fn terms_of(
     indexed: IndexedSegment,
     term_at_index: &mut dyn FnMut(LogIndex) -> Option<Term>,
@@ -228,7 +229,9 @@ fn term_at<D: Disk>(
     }
 }
 
-/// Joins the terms of the skipped entries with those of the walked entries after `last`.
+/// Builds a group's complete list of terms, as (first index, term) pairs. The list starts with `base`, followed by the
+/// terms in the `skipped` segments. It ends with the terms in `walked` (those found by reading the remaining segments)
+/// that start after `last`, the last skipped entry. Consecutive pairs with the same term are merged.
 pub(super) fn join_terms(
     base: Option<(LogIndex, Term)>,
     skipped: &[SkippedSegment],

@@ -1,4 +1,5 @@
-//! Chooses the segments in which the log and the walk start, based on the head records of all segments.
+//! Uses the head records of all segments to choose the segment where the log starts and the segment where recovery
+//! starts reading records.
 
 use super::report::{OpenError, in_file, missing, open, untrusted};
 use crate::consensus::message::LogPosition;
@@ -13,8 +14,8 @@ use crate::types::{DirectoryId, GroupId, LogIndex, Lsn};
 /// Reads each segment's head record, yielding `None` for unreadable ones.
 ///
 /// # Errors
-/// `Newer` for a record written by a newer version of this program, or `Untrusted` if a file's size differs from its
-/// head record.
+/// `Newer` for a record written by a newer version of this program, or `Untrusted` if a file's size differs from the
+/// size stored in its head record.
 pub(super) fn read_heads<D: Disk>(
     disk: &D,
     directory: DirectoryId,
@@ -40,7 +41,7 @@ fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Res
                 let head = payload::decode_head(payload);
                 if let Some(head) = head.as_ref().filter(|head| head.segment_size != segment.size) {
                     let (is, was) = (segment.size, head.segment_size);
-                    let text = format!("the file has {is} bytes, but was created with {was}");
+                    let text = format!("the file size is {is} bytes, but should be {was} bytes");
                     return Err(untrusted(segment, 0, text));
                 }
                 Ok(head)
@@ -51,19 +52,20 @@ fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Res
     }
 }
 
-/// Returns the index of the log's first segment: the last one where all groups were restarted after a checkpoint.
+/// Returns the index of the log's first segment. This is the newest segment in which all groups were restarted after a
+/// checkpoint, or 0 if there is no such segment.
 pub(super) fn first_segment(heads: &[Option<SegmentHead>]) -> usize {
     let restarts = |head: &SegmentHead| !head.groups.is_empty() && head.groups.iter().all(|group| group.anew);
     let first = heads.iter().rposition(|head| head.as_ref().is_some_and(restarts));
     first.unwrap_or(0)
 }
 
-/// Returns the indexes of the segment where the log starts (at least `not_before`) and of the one where the walk
-/// starts. `indexed` lists the segments whose entries are known without a walk.
+/// Returns two indexes into `segments`: the segment where the log starts (at least `not_before`), and the segment where
+/// recovery starts reading records. `indexed` lists the segments whose entries are known without reading them.
 ///
-/// The walk may skip a segment if nothing in it is needed: a checkpoint covers its entries, the next head record
-/// repeats the hard state and membership, and an index file has the entry positions. Skipped entries are committed, so
-/// they are never overwritten.
+/// Recovery may skip a segment if all of its information is available elsewhere: a checkpoint covers its entries, the
+/// next head record repeats the hard state and membership, and an index file has the entry positions. Skipped entries
+/// are committed, so they are never overwritten.
 ///
 /// # Errors
 /// `Untrusted` if a segment is missing, unless it is at the start and a checkpoint covers its entries.
@@ -90,7 +92,7 @@ pub(super) fn walk_from(
     match heads.get(first).and_then(Option::as_ref) {
         // The very first segment starts with an empty log, so its head record is not needed.
         None if segment.base == Lsn(0) => {}
-        None => return Err(untrusted(*segment, 0, "the log's first segment head record is unreadable")),
+        None => return Err(untrusted(*segment, 0, "cannot read the first record of the oldest segment")),
         Some(head) if last_of(head) > covered => {
             let text =
                 format!("the log starts after entry {}, and no checkpoint covers the earlier entries", last_of(head));
@@ -104,7 +106,8 @@ pub(super) fn walk_from(
         let Some(last) = known(before).filter(|_| before.end() == segment.base).map(|indexed| indexed.last) else {
             break;
         };
-        // If later records overwrote the last entries before this head record, the walk must see those records.
+        // Start here only if the head record and the previous segment's index agree on the last entry. If they
+        // disagree, later records overwrote some entries, and recovery must read those records.
         let begins = |head: &SegmentHead| last_of(head) <= covered && last_of(head) == last;
         if heads[at].as_ref().is_some_and(begins) {
             start = at;
@@ -113,12 +116,12 @@ pub(super) fn walk_from(
     Ok((first, start))
 }
 
-/// Returns whether the log can start after segment `at`, because the checkpoint covers all entries before a later
-/// segment.
+/// Returns whether the log can start at some segment after segment `at`. That is possible if the checkpoint covers all
+/// entries before that later segment.
 ///
-/// A segment's head record may name a last entry that the segment itself overwrites. The log must not start with such a
-/// segment. It can briefly be the oldest while old segments are being removed; if the process dies then, the next
-/// startup skips it.
+/// A head record identifies the last entry before its segment, but a record in the segment may overwrite that entry.
+/// The log must not start with such a segment. It can still be the oldest segment for a short time while old segments
+/// are being removed. If the process dies at that moment, the next startup skips the segment.
 pub(super) fn can_skip(heads: &[Option<SegmentHead>], at: usize, checkpoint: Option<LogPosition>) -> bool {
     let covered = checkpoint.map_or(LogIndex(0), |at| at.index);
     let begins = |head: &Option<SegmentHead>| {
@@ -128,11 +131,12 @@ pub(super) fn can_skip(heads: &[Option<SegmentHead>], at: usize, checkpoint: Opt
     heads.iter().skip(at + 1).any(begins)
 }
 
-/// Returns the last entry before a segment according to its head record, or `None` if that is unreadable.
+/// Returns the index of the last entry before `segment`, as stored in its head record. Returns `None` if the head
+/// record is unreadable.
 ///
 /// # Errors
 /// Returns any disk error, `Newer` for a record written by a newer version of this program, or `Untrusted` if the
-/// file's size differs from its head record.
+/// file's size differs from the size stored in its head record.
 pub fn last_before<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Result<Option<LogIndex>, OpenError> {
     Ok(read_head(disk, directory, segment)?.as_ref().map(last_of))
 }
@@ -221,7 +225,8 @@ mod tests {
         assert_eq!(begin(&[segment_with(100, 9, 20)], 20), (1, 1));
         assert_eq!(begin(&[segment_with(100, 9, 20)], 19), (0, 0), "the checkpoint does not cover the segment");
         assert_eq!(begin(&[segment_with(100, 9, 19), segment_with(200, 20, 30)], 30), (2, 2));
-        // Removal was meant to go up to entry 9, but the first head record names a later entry.
+        // The checkpoint covers entries up to 9, but the first head record refers to entry 10, so that segment is
+        // skipped.
         let heads = [head(100, 10, false), head(200, 9, false)];
         assert_eq!(from(&heads, &[], 9), Ok((1, 1)));
     }

@@ -266,7 +266,7 @@ fn recovered_entries_are_made_durable() {
     for seed in 0..40 {
         let mut fixture = TestLog::new();
         fixture.post(&["synced"]);
-        // Long enough to have pages that nothing else writes to.
+        // Make the message long enough to span pages that no other write touches.
         let text = "only written ".repeat(1000);
         let record = fixture.model.post(text.as_bytes());
         fixture.append(vec![record], 0);
@@ -291,7 +291,8 @@ fn recovered_entries_are_sealed() {
     fixture.post(&["acknowledged"]);
     let (offset, _, _) = *records(&fixture.disk, Lsn(0)).last().unwrap();
     fixture.disk.kill();
-    // So far a bit flip would look like a torn write. After the restart, peers are told that this server has the entry.
+    // The entry is not sealed yet, so a bit flip would look like a torn write. Recovery must seal it, because after the
+    // restart this server tells its peers that it has the entry.
     let fixture = fixture.reopen();
     fixture.disk.flip_bit(&file_name(Lsn(0)), offset + 70, 1);
     let opened = try_open(&fixture.disk).unwrap();
@@ -376,11 +377,12 @@ fn record_embedded_in_a_message_is_not_parsed() {
     fixture.append(vec![message], 0);
     fixture.log.flush().unwrap();
     fixture.log.sync().unwrap();
-    // With a torn header, the scan for valid records passes through the message and finds none.
+    // If the header is torn, the search for valid records scans the message text. It must not accept the embedded
+    // copies.
     let torn = fixture.disk.copy();
     torn.flip_bit(&file_name(Lsn(0)), end + 1, 1);
     assert_eq!(TestLog::open(&torn, LogModel::default()).texts(), ["one", "two"]);
-    // With an intact header, it is an ordinary message.
+    // If the header is intact, the entry is read back as an ordinary message.
     let model = fixture.model.clone();
     assert_eq!(read_all(&mut fixture.reopen().reader), model.entries);
 }
@@ -425,7 +427,7 @@ fn commit_index_is_piggybacked_on_other_records() {
     let mut fixture = TestLog::new();
     fixture.post(&["one", "two", "three"]);
     let before = records(&fixture.disk, Lsn(0)).len();
-    // A commit index alone is not written until there are records.
+    // A new commit index is not written on its own. It waits for the next records.
     fixture.append(Vec::new(), 2);
     fixture.log.flush().unwrap();
     fixture.log.sync().unwrap();

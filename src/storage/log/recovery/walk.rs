@@ -1,5 +1,6 @@
-//! Walks all records, applying each to its group's state and checking it against the earlier ones. The walk continues
-//! past a corrupt record; the `corruption` module tracks what that record may hide.
+//! The recovery walk, which reads the records in order, checks each one against the earlier records, and applies it to
+//! its group's state. The walk continues past a corrupt record, and the `corruption` module tracks what that record may
+//! have held.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,30 +18,32 @@ use crate::storage::log::segment::{self, FileWindow, READ_STEP, Segment};
 use crate::storage::log::writer::group_tail::GroupTail;
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn};
 
-/// The state of a walk, accumulated from the records so far.
+/// The state that recovery has built from the records read so far.
 #[derive(Debug)]
 pub(super) struct LogWalk<'s, D> {
     disk: &'s D,
     directory: DirectoryId,
     segments: &'s [Segment],
     heads: &'s [Option<SegmentHead>],
-    /// The indexes of the segments where the log (`first`) and the walk (`start`) start.
+    /// Indexes into `segments`: `first` is where the log starts, and `start` is where reading starts.
     first: usize,
     start: usize,
     pub tails: BTreeMap<GroupId, GroupTail>,
-    /// What corruption may hide, per group.
+    /// For each group, what may have been lost to corruption.
     pub(super) corruption: BTreeMap<GroupId, GroupCorruption>,
-    /// Each group's last entry before the start of the walk, and its running checksum.
+    /// For each group, the last entry before the first segment that is read, and that entry's running checksum.
     pub(super) starts: BTreeMap<GroupId, (LogPosition, u32)>,
-    /// Whether an entry overwrites one from before the start of the walk.
+    /// Whether a record overwrites an entry at or before the group's entry in `starts`.
     pub(super) overwrites_start: bool,
-    /// Groups for which corruption may hide a membership entry.
+    /// The groups that may have lost a membership entry to corruption.
     pub(super) members_lost: BTreeSet<GroupId>,
-    /// The highest position that a walked record proves was synced.
+    /// The highest position up to which the records read so far prove that the log was synced.
     pub synced: Lsn,
-    /// The highest position that any source proves was synced, including `leftover`.
+    /// The highest position up to which the log is known to have been synced from other evidence: the previously
+    /// recorded end of the log, or the records in `leftover`.
     proved: Lsn,
-    /// The data after the first invalid record. Computed once, since it also covers later ones.
+    /// The result of examining the data after the first invalid record. It is computed only once, because it also
+    /// covers any later invalid records.
     leftover: Option<(LogEnd, Leftover)>,
     pub(super) index: EntryIndex,
     pub(super) batch: u64,
@@ -48,14 +51,14 @@ pub(super) struct LogWalk<'s, D> {
     pub(super) report: RecoveryReport,
 }
 
-/// What corruption may hide for one group.
+/// What one group may have lost to corruption.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct GroupCorruption {
     pub hides_entries: bool,
     pub hides_state: bool,
     /// The commit index before the corruption.
     pub commit: LogIndex,
-    /// The number of corrupt bytes, which bounds how many entries they can hide.
+    /// The number of corrupt bytes, which limits how many entries can have been lost.
     pub bytes: u64,
     /// Where the corruption starts.
     pub segment: Segment,
@@ -71,8 +74,9 @@ enum SegmentEnd {
 }
 
 impl<'s, D: Disk> LogWalk<'s, D> {
-    /// Starts a walk at segment `start`. The log itself starts at segment `first` and is known to have reached position
-    /// `reached`. `index` holds the entries of the segments in between.
+    /// Prepares to read records from segment `start`. The log itself starts at segment `first` and is known to have
+    /// reached position `reached`. `index` holds the entries of the segments from `first` up to, but not including,
+    /// `start`.
     pub fn new(
         directory: DirectoryId,
         (disk, segments): (&'s D, &'s [Segment]),
@@ -104,7 +108,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Walks to the end of the log: the first position with no record or a torn one.
+    /// Reads records up to the end of the log, which is the first position that holds either no record or a torn
+    /// record.
     pub fn run(&mut self) -> Result<LogEnd, OpenError> {
         let mut at = self.start;
         loop {
@@ -118,8 +123,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Returns whether the walk failed because the log cannot start at its first segment: an entry overwrites the one
-    /// that the segment's head record names as the last before it.
+    /// Returns whether `run` failed because the log cannot start at its first segment. This happens if a record
+    /// overwrites an entry that, according to the segment's head record, comes before the segment.
     pub fn has_invalid_start(&self) -> bool {
         self.overwrites_start && self.first == self.start
     }
@@ -132,7 +137,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Returns the highest batch, the kind of the last record, the report and the index.
+    /// Returns the highest batch number, the kind of the last record, the report and the entry index.
     pub fn finish(&mut self) -> (u64, RecordKind, RecoveryReport, EntryIndex) {
         let report = std::mem::take(&mut self.report);
         (self.batch, self.last_kind, report, std::mem::take(&mut self.index))
@@ -166,7 +171,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                     if window.is_readable(offset, size) && !self.was_synced(lsn, &stop)? {
                         return Ok(SegmentEnd::Stop(stop));
                     }
-                    // The length is valid, so skip the payload: a message could contain bytes that look like a record.
+                    // The header is valid, so its length can be trusted. Skip the payload, because a message could
+                    // contain bytes that look like a record.
                     self.lost_payload(*segment, offset, &header, size)?;
                     (offset, need) = (offset + size as u64, RECORD_HEADER_BYTES);
                     continue;
@@ -176,8 +182,9 @@ impl<'s, D: Disk> LogWalk<'s, D> {
                 ParsedRecord::Short(_) => "the record extends past the end of its segment",
                 ParsedRecord::BadHeader => "record header checksum mismatch",
             };
-            // Unreadable bytes are never truncated, even without proof that they were synced. They may come from a torn
-            // write, but a batch starts mid-block, and the same block may hold acknowledged records.
+            // Never truncate unreadable bytes, even if there is no proof that they were synced. They may be the result
+            // of a torn write, but a batch can start in the middle of a block, so the same block may also hold
+            // acknowledged records.
             let readable = window.is_readable(offset, RECORD_HEADER_BYTES);
             let text = match readable {
                 true => text,
@@ -197,7 +204,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Handles a segment that has no records after `offset`, although records there were once synced.
+    /// Handles a segment in which no valid record is found after `offset`, even though the log was synced past that
+    /// point.
     fn lost_end(&mut self, at: usize, offset: u64, text: &str) -> Result<SegmentEnd, OpenError> {
         let segment = self.segments[at];
         match self.segments.get(at + 1) {
@@ -210,8 +218,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
             Some(_) => {
                 let text = match self.records_end(at) {
                     Some(_) => text,
-                    // Possibly only that head record is corrupt, but nothing else says where this segment's records
-                    // end.
+                    // It may be that only the next segment's head record is corrupt, but that record is the only source
+                    // for where this segment's records end.
                     None => {
                         "cannot determine where the segment ends, because the next segment's head record is unreadable"
                     }
@@ -222,15 +230,16 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         }
     }
 
-    /// Returns where this segment's records end according to the next head record, or `None` if that is unreadable.
+    /// Returns the position where the records of segment `at` end, as stored in the next segment's head record. Returns
+    /// `None` if that head record is missing or unreadable.
     fn records_end(&self, at: usize) -> Option<Lsn> {
         let (segment, next) = (self.segments[at], self.segments.get(at + 1)?);
         let head = self.heads.get(at + 1)?.as_ref()?;
         (next.base == segment.end()).then_some(head.previous_end)
     }
 
-    /// Returns whether the log was ever synced past this position. Any later valid record may prove that, so the rest
-    /// of the log is searched, at most once per walk.
+    /// Returns whether the log was ever synced past `lsn`. Any later valid record could prove this, so the rest of the
+    /// log may have to be searched. That search is done at most once.
     fn was_synced(&mut self, lsn: Lsn, stop: &LogEnd) -> Result<bool, OpenError> {
         if self.leftover.is_none() && lsn >= self.proved.max(self.synced) {
             let leftover = find_leftover(self.disk, self.directory, self.segments, stop)?;
@@ -244,13 +253,13 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         let segment = self.segments[at];
         let fail = |text: &str| Err(untrusted(segment, offset, text));
         if (offset == 0) != (header.kind == RecordKind::Head) {
-            return fail("missing or misplaced segment head record");
+            return fail("a segment's head record is missing or misplaced");
         }
         match header.kind {
             RecordKind::Head => match payload::decode_head(payload) {
                 Some(head) if at == self.start => self.first_head(&head),
                 Some(head) => self.head(segment, &head)?,
-                None => return fail("invalid segment head record"),
+                None => return fail("the segment's head record is invalid"),
             },
             RecordKind::State => match payload::decode_state(payload) {
                 Some(state) => {
@@ -285,7 +294,8 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         self.resolve_state(group);
     }
 
-    /// Handles the head record of the segment where the walk starts. The log's base comes from the log's first segment.
+    /// Handles the head record of the first segment that is read. Each group's base entry is taken from the log's first
+    /// segment, which may be an earlier one.
     fn first_head(&mut self, head: &SegmentHead) {
         let bases: BTreeMap<GroupId, (LogPosition, u32)> = match self.heads.get(self.first) {
             Some(Some(first)) => first.groups.iter().map(|g| (g.group, (g.last, g.chain))).collect(),
@@ -323,7 +333,7 @@ impl<'s, D: Disk> LogWalk<'s, D> {
         Ok(())
     }
 
-    /// Reads the header of an entry that the walk has already passed.
+    /// Reads the record header of an entry that was already processed.
     pub(super) fn entry_header(&self, group: GroupId, index: LogIndex) -> Result<Option<Header>, OpenError> {
         let Some(lsn) = self.index.find(group, index) else {
             return Ok(None);

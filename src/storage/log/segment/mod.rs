@@ -20,7 +20,7 @@ const SUFFIX: &str = ".seg";
 const TEMPORARY_SUFFIX: &str = ".tmp";
 /// The read size for scans of a whole segment.
 pub(super) const READ_STEP: u64 = 1 << 20;
-/// The filler for unreadable bytes. It is not 0, because zeros mean that nothing was ever written.
+/// The byte that is substituted for unreadable data. It is not 0, because zeros mean that nothing was ever written.
 const UNREADABLE: u8 = 0xE1;
 
 /// A segment's position in the log and its file size.
@@ -57,7 +57,8 @@ pub fn temporary_name(base: Lsn) -> String {
     format!("{DIR_NAME}/{:020}{TEMPORARY_SUFFIX}", base.0)
 }
 
-/// Parses the base position from a bare file name. Returns `None` if it is not a segment name.
+/// Parses the segment's base position from a file name without its directory. Returns `None` if it is not a segment
+/// name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     let digits = name.strip_suffix(SUFFIX)?;
@@ -65,7 +66,7 @@ pub fn base_of(name: &str) -> Option<Lsn> {
     if is_valid { digits.parse().ok().map(Lsn) } else { None }
 }
 
-/// Returns whether a bare file name belongs to an unfinished segment.
+/// Returns whether a file name (without its directory) belongs to an unfinished segment.
 #[must_use]
 pub fn is_temporary(name: &str) -> bool {
     name.ends_with(TEMPORARY_SUFFIX)
@@ -86,9 +87,9 @@ pub fn create<D: Disk>(disk: &D, segment: Segment, first: &[u8]) -> io::Result<D
     Ok(file)
 }
 
-/// Fills the buffer starting at `offset` and returns the file ranges that were unreadable. Those are filled with bytes
-/// that fail every checksum, so they are handled like any other corruption. If `retry` is set, the whole read is
-/// first retried several times, which may take a second.
+/// Reads into `buffer` starting at `offset`, and returns the file ranges that were unreadable. In the buffer, those
+/// ranges are replaced with bytes that fail checksum verification, so callers handle them like any other corruption. If
+/// `retry` is set, a failed read is first retried several times, which may take a second.
 ///
 /// # Errors
 /// Returns any I/O error other than `EIO`.
@@ -138,8 +139,8 @@ impl<'f, F: DiskFile> FileWindow<'f, F> {
         FileWindow { file, size, step, start: 0, bytes: Vec::new(), unreadable: Vec::new(), retries_exhausted: false }
     }
 
-    /// Returns at least `need` bytes starting at `offset`, or all up to the end of the file. Unreadable blocks are
-    /// filled as in [`read`].
+    /// Returns at least `need` bytes starting at `offset`, or the rest of the file if that is shorter. Unreadable
+    /// blocks are handled as in [`read`].
     ///
     /// # Errors
     /// Returns any I/O error.
@@ -157,7 +158,7 @@ impl<'f, F: DiskFile> FileWindow<'f, F> {
         Ok(&self.bytes[(offset - self.start) as usize..])
     }
 
-    /// Returns whether all of these bytes were readable. They must be in the window.
+    /// Returns whether the `length` bytes at `offset` were all readable. The range must be inside the current window.
     pub fn is_readable(&self, offset: u64, length: usize) -> bool {
         let end = offset + length as u64;
         self.unreadable.iter().all(|gap| gap.end <= offset || gap.start >= end)

@@ -8,9 +8,9 @@ use crate::limits::RECORD_HEADER_BYTES;
 use crate::storage::log::disk::DiskFile;
 use crate::types::{DirectoryId, Lsn};
 
-/// How far a search skips when it finds [`ZEROS`], in which no header can start.
+/// How many bytes a search skips when the data matches [`ZEROS`]. No header can start in the skipped range.
 pub(in crate::storage::log) const ZEROS_STEP: u64 = 4096;
-/// Zeros for one step plus a header that could start at its end.
+/// A run of zeros that covers one step, plus the length of a header that starts at the end of that step.
 pub(in crate::storage::log) const ZEROS: [u8; ZEROS_STEP as usize + RECORD_HEADER_BYTES] =
     [0; ZEROS_STEP as usize + RECORD_HEADER_BYTES];
 const _: () = assert!(ZEROS_STEP.is_multiple_of(ALIGNMENT));
@@ -35,7 +35,7 @@ pub(in crate::storage::log) fn next_header<F: DiskFile>(
         }
         let lsn = Lsn(segment.base.0 + offset);
         match record::parse_header(bytes, lsn, directory) {
-            // The walk reports headers of an unknown version or kind.
+            // Return headers of an unknown version or kind too, so that the caller can report them.
             ParsedHeader::Good(..) | ParsedHeader::Unknown => return Ok(Some(offset)),
             ParsedHeader::Nothing | ParsedHeader::Bad => offset += ALIGNMENT,
         }

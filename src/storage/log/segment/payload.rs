@@ -1,6 +1,6 @@
-//! Payloads of the log's own records: hard state, seal and segment head. Entry payloads are defined by other modules.
-//! Each is serialized through a dedicated tuple type, so that types used elsewhere can change without affecting the
-//! file format.
+//! Payloads of the log's own records: hard state, seal and head records. Entry payloads are defined by other modules.
+//! Each payload is serialized through a dedicated tuple type, so that types used elsewhere can change without affecting
+//! the file format.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -10,7 +10,7 @@ use crate::limits::RECORD_PAYLOAD_BYTES_MAX;
 use crate::storage::log::HardState;
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, ServerId, Term};
 
-/// The format version of the segment head record.
+/// The format version of a segment's head record.
 pub const HEAD_VERSION: u16 = 1;
 
 /// The payload of a segment's first record. It carries enough state that earlier segments can be removed.
@@ -18,7 +18,7 @@ pub const HEAD_VERSION: u16 = 1;
 pub struct SegmentHead {
     /// The segment's file size in bytes.
     pub segment_size: u64,
-    /// The end of the previous segment's records, or this segment's base if there is no previous one.
+    /// The position where the previous segment's records end, or this segment's base if it is the first segment.
     pub previous_end: Lsn,
     /// Sorted by group.
     pub groups: Vec<GroupHead>,
@@ -40,7 +40,7 @@ pub struct GroupHead {
     pub anew: bool,
 }
 
-/// A group's state in a seal: like [`GroupHead`], without the membership.
+/// A group's state as stored in a seal record. Like [`GroupHead`], but without the membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct GroupSeal {
     pub group: GroupId,

@@ -8,12 +8,13 @@
 //! 12 u8  kind, u8 version, u8 entry kind, u8 flags    36 u32 group        60 u32 reserved
 //! ```
 //!
-//! In a state record, the index, term and chain are those of the group's last entry, so it shows where the log ends
-//! even if earlier records are corrupt.
+//! In a state record, the index, term and chain fields describe the group's last entry. The record therefore shows
+//! where the log ends even if earlier records are corrupt.
 //!
-//! Both checksums are CRC-32C, seeded with the directory id so that records from another directory fail them. The
-//! header has its own checksum because the next record can only be found from a valid length. The position in the
-//! header exposes a record that was not written at that position, such as a stale one or one embedded in a message.
+//! Both checksums are CRC-32C. They are seeded with the directory id, so records from another data directory fail
+//! verification. The header has its own checksum because a trustworthy length is needed to find the next record. The
+//! header also stores the record's own position, which makes it possible to reject bytes that only look like a record,
+//! such as a stale record or a copy embedded in a message.
 
 use crate::consensus::message::{EntryKind, LogPosition};
 use crate::limits::{RECORD_HEADER_BYTES, RECORD_PAYLOAD_BYTES_MAX};
@@ -36,7 +37,8 @@ pub enum RecordKind {
     Entry = 3,
     /// Written when the writer goes idle. Proves that all earlier records are synced, and repeats each group's state.
     Seal = 4,
-    /// Replaces an unreadable entry at the same index without affecting later entries.
+    /// Restores an unreadable entry with a copy from another server. Unlike `Entry`, it does not overwrite later
+    /// entries.
     Fill = 5,
 }
 
@@ -44,7 +46,7 @@ pub enum RecordKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Header {
     pub kind: RecordKind,
-    /// The kind of an entry or fill; `Noop` for other records.
+    /// The kind of the entry in an `Entry` or `Fill` record; `Noop` for other records.
     pub entry_kind: EntryKind,
     /// The position of the record.
     pub lsn: Lsn,
@@ -54,11 +56,12 @@ pub struct Header {
     pub synced: Lsn,
     /// The group, or 0 for head and seal records.
     pub group: GroupId,
-    /// The index of an entry or fill, or of the group's last entry for a state record. Otherwise 0.
+    /// The entry's index for an `Entry` or `Fill` record, or the index of the group's last entry for a `State` record.
+    /// Otherwise 0.
     pub index: LogIndex,
-    /// The term of the same entry.
+    /// The term of the entry at `index`.
     pub term: Term,
-    /// The running checksum of the group's log up to and including the same entry, or 0 if unknown.
+    /// The running checksum of the group's log up to and including the entry at `index`, or 0 if unknown.
     pub chain: u32,
 }
 
@@ -109,8 +112,8 @@ pub const fn size(payload: usize) -> usize {
 /// Appends a record to `out`.
 ///
 /// # Panics
-/// If the payload exceeds [`RECORD_PAYLOAD_BYTES_MAX`], or the synced position lags by 4 GiB or more. The writer
-/// prevents both.
+/// If the payload exceeds [`RECORD_PAYLOAD_BYTES_MAX`], or if `header.synced` is 4 GiB or more behind `header.lsn`. The
+/// writer prevents both cases.
 pub fn encode(out: &mut Vec<u8>, header: &Header, payload: &[u8], directory: DirectoryId) {
     assert!(payload.len() <= RECORD_PAYLOAD_BYTES_MAX, "record payload is too long");
     let unsynced = u32::try_from(header.lsn.0 - header.synced.0).expect("a batch must be smaller than 4 GiB");
@@ -134,8 +137,8 @@ pub fn encode(out: &mut Vec<u8>, header: &Header, payload: &[u8], directory: Dir
     out.resize(start + size(payload.len()), 0);
 }
 
-/// Parses the record at position `at`. Input too short for a header yields `Nothing` if it is all zeros, and otherwise
-/// `BadHeader`.
+/// Parses the record at position `at`. If `bytes` is too short to hold a header, the result is `Nothing` if it is all
+/// zeros and `BadHeader` otherwise.
 #[must_use]
 pub fn parse(bytes: &[u8], at: Lsn, directory: DirectoryId) -> ParsedRecord<'_> {
     let (header, length) = match parse_header(bytes, at, directory) {

@@ -15,14 +15,14 @@ use crate::types::{DirectoryId, Lsn};
 pub enum Visited<'a> {
     /// A valid record and its offset.
     Record(Segment, u64, Header, &'a [u8]),
-    /// An invalid range: segment, offset, length, and the header if that is valid. At the end of the log, this may be a
-    /// torn write.
+    /// An invalid range: the segment, the offset, the length, and the record header if the header is valid. At the end
+    /// of the log, this may be a torn write.
     Damaged(Segment, u64, u64, Option<Header>),
     /// A record written by a newer version of this program. Iteration stops here.
     Newer(Segment, u64),
 }
 
-/// Calls `visit` for everything in a segment, in order, until it returns false.
+/// Calls `visit` for each record and each invalid range in a segment, in order, until `visit` returns false.
 ///
 /// # Errors
 /// Returns any disk error.

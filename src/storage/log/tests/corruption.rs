@@ -1,5 +1,5 @@
-//! Randomized corruption tests. However synced data is corrupted, each recovered entry must be correct or reported as a
-//! hole, or else the whole log must be rejected as untrusted.
+//! Randomized corruption tests. No matter how synced data is corrupted, recovery must either reject the whole log as
+//! untrusted, or ensure that every entry is correct or reported as a hole.
 
 use crate::consensus::message::EntryKind;
 use crate::storage::log::disk::simulated::SimDisk;
@@ -22,8 +22,8 @@ struct CorruptionTest {
     /// The recorded end of the log, which makes corruption after the last seal detectable.
     reached: Lsn,
     appends: u64,
-    /// Whether corrupted pages become unreadable rather than zeroed. Mixing both in one log could hide that data was
-    /// ever there.
+    /// Whether corrupted pages become unreadable instead of being zeroed. A test uses only one of the two faults,
+    /// because combining them could erase all evidence that the data existed.
     loses_pages: bool,
 }
 
@@ -171,7 +171,7 @@ impl CorruptionTest {
         }
     }
 
-    /// Checks that everything recovered and not reported as a hole is correct.
+    /// Checks that every recovered entry is correct, unless it is reported as a hole.
     fn check(&mut self, opened: &mut OpenedLog<SimDisk>) -> Recovered {
         let found = opened.groups[0].1.clone();
         let expected = self.model.recovered(LogIndex(0));
@@ -304,13 +304,13 @@ fn fill_replaces_only_its_hole() {
     test.append_durably(&mut opened.log, vec![fill]);
     let found = test.check(&mut test.open().unwrap());
     assert_eq!(found, test.model.recovered(LogIndex(0)));
-    // A later entry at or below its index overwrites a fill like any other entry.
+    // Like any other entry, a restored entry is overwritten by a later record with the same or a lower index.
     let mut opened = test.open().unwrap();
     let other = test.model.entry(LogIndex(4), Term(2), EntryKind::Command, b"other");
     test.append_durably(&mut opened.log, vec![other]);
     let found = test.check(&mut test.open().unwrap());
     assert_eq!((found.last.index, found.holes.len()), (LogIndex(4), 0));
-    // A corrupt fill becomes a hole again.
+    // If the fill record itself is corrupted, the entry becomes a hole again.
     let mut opened = test.open().unwrap();
     let fill = test.model.fill(LogIndex(2));
     test.append_durably(&mut opened.log, vec![fill]);
@@ -329,7 +329,7 @@ fn fill_replaces_only_its_hole() {
 fn entry_with_unknown_running_checksum_is_not_corruption() {
     let mut fixture = TestLog::new();
     fixture.post(&["one", "two", "three"]);
-    // Two entries written with an unknown checksum, then one after the leader supplied it.
+    // Write two entries with an unknown running checksum, then one entry with the checksum that the leader supplied.
     let unknown = [4, 5].map(|index| {
         let record = fixture.model.entry(LogIndex(index), Term(3), EntryKind::Command, b"unknown");
         let Record::Entry { group, entry, .. } = record else { panic!("expected an entry record") };

@@ -1,5 +1,5 @@
-//! Randomized crash tests on a simulated disk. After any crash, recovery must find everything that was durable, find
-//! nothing that was never written, and preserve what it found.
+//! Randomized crash tests on a simulated disk. After any crash, recovery must return everything that was durable and
+//! must not return anything that was never written. Whatever it returns must also survive later crashes.
 
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::storage::log::disk::Disk;
@@ -25,9 +25,9 @@ struct CrashTest {
     durable: usize,
     /// The highest commit index passed to the log.
     commit: LogIndex,
-    /// The commit index that must survive, capped by the surviving entries.
+    /// The commit index that must survive a crash, unless the surviving log ends before it.
     commit_durable: LogIndex,
-    /// A position at or after which the log is known to start.
+    /// The log is known to start at or after this position, so earlier segments can be removed.
     base_lsn: Lsn,
     /// The latest durable checkpoint.
     checkpoint: Option<LogPosition>,
@@ -147,7 +147,8 @@ impl CrashTest {
         }
     }
 
-    /// Replaces the log with a checkpoint from another server, in an append with other records before and after it.
+    /// Replaces the log with a checkpoint from another server. The same append has other records before and after the
+    /// restart.
     fn restart_after_checkpoint(&mut self, log: &mut Log<SimDisk>) -> std::io::Result<()> {
         let mut append = self.random_append();
         append.items = 0; // the code below assumes that the restart's segment is the last one

@@ -1,4 +1,5 @@
-//! The tail of a group's log: its last entry, terms, membership and holes. Maintained by both the writer and recovery.
+//! The in-memory summary of a group's log: its last entry, terms, membership and unreadable entries. Both the writer
+//! and recovery maintain it.
 
 use std::collections::BTreeMap;
 
@@ -21,10 +22,11 @@ pub(in crate::storage::log) struct GroupTail {
     pub last: LogPosition,
     /// The running checksum up to and including `last`.
     pub chain: u32,
-    /// The first index of each term, in ascending order. A hole of unknown term is attributed to the preceding term.
+    /// The first index of each term, in ascending order. An unreadable entry whose term is unknown is assumed to have
+    /// the same term as the entry before it.
     pub terms: Vec<(LogIndex, Term)>,
-    /// Membership entries in ascending order. The last is in effect; if it is overwritten, the previous one applies
-    /// again.
+    /// Membership entries in ascending order. The last entry is the current membership. If it is overwritten, the
+    /// previous entry applies again.
     pub members: Vec<Entry>,
     /// Unreadable entries, with their terms if known.
     pub holes: BTreeMap<LogIndex, Option<Term>>,
@@ -38,7 +40,8 @@ impl GroupTail {
         self.start(base, chain, members);
     }
 
-    /// Starts a walk after `last`. Only the latest of the earlier terms is known.
+    /// Initializes the tail so that recovery can continue reading after entry `last`. The only terms known at this
+    /// point are those of `base` and `last`.
     pub fn start(&mut self, last: LogPosition, chain: u32, members: Vec<Entry>) {
         (self.last, self.chain, self.members) = (last, chain, members);
         for at in [self.base, last] {
@@ -62,7 +65,7 @@ impl GroupTail {
         self.holes.insert(at.index, Some(at.term));
     }
 
-    /// Truncates the log at `from` and appends holes up to `to`.
+    /// Removes the entries at or after `from`, then marks `from..=to` as unreadable entries with unknown terms.
     pub fn mark_lost(&mut self, from: LogIndex, to: LogIndex) {
         self.truncate(from);
         self.holes.extend((from.0..=to.0).map(|index| (LogIndex(index), None)));
@@ -70,7 +73,7 @@ impl GroupTail {
         (self.last, self.chain) = (LogPosition { term, index: to }, 0);
     }
 
-    /// Fills a hole. Returns false if the term is inconsistent with the neighboring entries.
+    /// Restores an unreadable entry. Returns false if its term is inconsistent with the neighboring entries.
     pub fn fill(&mut self, at: LogPosition, kind: EntryKind, payload: &[u8], chain: u32) -> bool {
         let run = self.terms.partition_point(|&(first, _)| first <= at.index);
         let before = run.checked_sub(1).map_or(Term(0), |run| self.terms[run].1);
@@ -79,7 +82,7 @@ impl GroupTail {
             return false;
         }
         if at.term > before {
-            // This hole and the ones after it were attributed to the preceding term until now.
+            // Until now, this entry and the unreadable entries after it were assumed to belong to the preceding term.
             if after.is_some_and(|(_, term)| term == at.term) {
                 self.terms.remove(run);
             }
@@ -141,8 +144,8 @@ impl GroupTail {
         GroupSeal { group, state: self.state, last: self.last, chain: self.chain }
     }
 
-    /// Returns the state that the node starts with. The commit index is clamped, because it may be past the last entry
-    /// if later entries were torn.
+    /// Returns the state that the node starts with. The commit index is capped at the last entry, because the recorded
+    /// value can be higher if a torn write lost some entries.
     pub fn recovered(&self) -> Recovered {
         let commit = self.state.commit.min(self.last.index);
         Recovered {

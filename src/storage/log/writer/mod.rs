@@ -24,9 +24,9 @@ use crate::types::{AppendId, DirectoryId, GroupId, LogIndex, Lsn, Term};
 
 /// The write handle to a server's log.
 ///
-/// [`append`](Log::append) buffers, [`flush`](Log::flush) writes, and [`sync`](Log::sync) makes the writes durable.
-/// After the first error every call fails, because only recovery can tell what is on disk. The exception is a full disk
-/// ([`is_full`]): nothing is lost, and the call can be retried.
+/// [`append`](Log::append) buffers records, [`flush`](Log::flush) writes them, and [`sync`](Log::sync) makes the writes
+/// durable. After the first error, all later calls fail, because only recovery can determine what is on disk. The
+/// exception is a disk-full error ([`is_full`]), which loses no data and can be retried.
 #[derive(Debug)]
 pub struct Log<D: Disk> {
     pub(super) directory: DirectoryId,
@@ -36,7 +36,7 @@ pub struct Log<D: Disk> {
     pub(super) tails: BTreeMap<GroupId, GroupTail>,
     pub(super) segment: Segment,
     pub(super) file: D::File,
-    /// The position of the next record, after those in the buffer.
+    /// The position where the next record will be written, counting the records that are still in `buffer`.
     pub(super) end: Lsn,
     /// Everything before this position is durable.
     pub(super) synced: Lsn,
@@ -47,16 +47,16 @@ pub struct Log<D: Disk> {
     pub(super) entries: Vec<PlacedEntry>,
     /// The number of room events applied while this segment was active.
     pub(super) events: usize,
-    /// Whether there are written but unsynced records. A seal alone needs no sync.
+    /// Whether any records have been written but not synced. Seal records do not count, because they need no sync.
     pub(super) unsynced: bool,
     /// Whether a record was written after the last seal.
     pub(super) unsealed: bool,
     pub(super) accepted: Option<AppendId>,
     /// The append interrupted by a full disk, and how many of its records are already buffered or written.
     pub(super) interrupted: Option<(AppendId, usize)>,
-    /// The last fully written append.
+    /// The id of the last append that was written completely.
     pub(super) written: Option<AppendId>,
-    /// The first error.
+    /// The message of the first fatal error. Once it is set, all operations fail.
     pub(super) failed: Option<String>,
 }
 
@@ -66,7 +66,8 @@ pub(super) struct PlacedEntry {
     group: GroupId,
     index: LogIndex,
     lsn: Lsn,
-    /// A fill preserves later entries, while an ordinary entry overwrites them.
+    /// Whether this is a fill record, which repairs one entry. An ordinary entry record also overwrites all later
+    /// entries.
     fill: bool,
 }
 
@@ -142,9 +143,9 @@ impl<D: Disk> Log<D> {
         self.unsealed || self.tails.values().any(|tail| tail.state.commit > tail.commit_recorded)
     }
 
-    /// Flushes and syncs, then writes a seal, which proves that everything before it is synced. Without a seal,
-    /// corruption in the last batch would look like a torn write. The seal itself needs no sync, since losing it loses
-    /// only that proof.
+    /// Flushes and syncs, then writes a seal record, which proves that everything before it is synced. Without a seal,
+    /// corruption in the last batch would look like a torn write. The seal itself is not synced, because no data is
+    /// lost if the seal is lost.
     ///
     /// # Errors
     /// Returns any disk error. The log is then closed, unless the disk is merely full ([`is_full`]).
@@ -202,7 +203,8 @@ impl<D: Disk> Log<D> {
         self.shared.clone()
     }
 
-    /// Returns the handle that preallocates the next segment. If nothing drives it, the log creates segments on demand.
+    /// Returns the handle that preallocates the next segment. If no thread calls its `step` method, the log creates
+    /// each segment when it is needed.
     #[must_use]
     pub fn prewriter(&self) -> Prewriter<D> {
         self.prewriter.clone()
@@ -231,7 +233,8 @@ impl<D: Disk> Log<D> {
         for (number, record) in append.records.iter().enumerate().skip(first) {
             // After a disk-full error, the steps for this record may run again.
             self.interrupted = Some((append.id, number));
-            // The append is acknowledged as a whole later, so part of it may become durable early.
+            // It is safe for part of an append to become durable early, because the append is acknowledged only once
+            // all of it is durable.
             if self.buffer.len() >= LOG_BATCH_BYTES_MAX {
                 self.write()?;
                 self.sync_file()?;
@@ -248,8 +251,8 @@ impl<D: Disk> Log<D> {
         }
         self.interrupted = None;
         self.events += append.items;
-        // Do this last, so that no record carries a commit index before the entries it covers are written. Recovery
-        // relies on the commit index that precedes a corrupt range.
+        // Do this last, so that a commit index is never recorded before the entries that it covers. When recovery finds
+        // a corrupt range, it trusts the entries up to the last commit index recorded before that range.
         for &(group, commit) in &append.commits {
             self.tails.entry(group).or_default().committed(commit);
         }
@@ -275,7 +278,7 @@ impl<D: Disk> Log<D> {
         let tail = self.tails.entry(group).or_default();
         assert!(
             entry.index > tail.base.index && entry.index <= tail.last.index,
-            "a fill must replace an existing entry"
+            "a fill record must replace an existing entry"
         );
         let fields = HeaderFields::entry(RecordKind::Fill, group, entry, chain);
         let lsn = self.put(&fields, &entry.payload)?;
@@ -369,8 +372,8 @@ impl<D: Disk> Log<D> {
         lsn
     }
 
-    /// Switches to the next segment. The current one is synced first, so that no batch spans two segments and the next
-    /// head record stores this one's final end.
+    /// Switches to the next segment. The current segment is synced first, so that no batch spans two segments and the
+    /// new head record can store the final end position of the current segment.
     fn next_segment(&mut self, restarted: Option<GroupId>) -> io::Result<()> {
         self.complete_next()?;
         let (segment, file) = self.prewriter.take()?;
@@ -410,7 +413,7 @@ impl<D: Disk> Log<D> {
             return Ok(());
         }
         let (end, length) = (self.end.0 - self.segment.base.0, self.buffer.len());
-        // Pad with zeros to the block boundary, because the OS would have to read a partial block first.
+        // Pad with zeros to the block boundary. To write a partial block, the OS would first have to read that block.
         let padded = end.next_multiple_of(BLOCK_BYTES as u64).min(self.segment.size);
         self.buffer.resize(length + (padded - end) as usize, 0);
         let written = self.file.write_at(&self.buffer, end - length as u64);

@@ -1,6 +1,6 @@
-//! Preallocates the next segment in small steps, so that the writer's syncs neither wait long behind it nor have to
-//! update file metadata. The segment has a temporary name until it is complete. A background thread drives the steps,
-//! and the writer finishes any that remain when it needs the segment.
+//! Preallocates the next segment, so that the writer's syncs do not have to update file metadata. The work is done in
+//! small steps to avoid delaying those syncs. The segment has a temporary name until it is complete. A background
+//! thread runs the steps, and the writer runs any remaining steps itself when it needs the segment.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,7 +14,8 @@ use crate::storage::log::segment::{DIR_NAME, Segment, temporary_name};
 pub enum PrewriteStep {
     /// There is nothing to do until the writer moves to the next segment.
     Idle,
-    /// There is more to do. `behind` means that the active segment is filling faster than the next is preallocated.
+    /// There is more to do. `behind` is true if the active segment is filling up faster than the next segment is being
+    /// preallocated.
     More { behind: bool },
 }
 
@@ -74,7 +75,7 @@ impl<D: Disk> Prewriter<D> {
     /// Returns any I/O error. On a full disk ([`is_full`]), the partial file is removed and the call can be retried.
     ///
     /// # Panics
-    /// If no segment was requested. The writer requests the next one whenever it takes one.
+    /// If no segment was requested. The writer always requests another segment after taking one.
     pub(in crate::storage::log) fn complete(&self) -> io::Result<()> {
         let mut state = self.lock();
         let segment = state.requested.expect("the writer must request a segment before taking it");
@@ -156,8 +157,8 @@ impl<D: Disk> Prewriter<D> {
                     Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                     _ => {}
                 }
-                // Check first: a segment that does not fit would fill the disk on every attempt and block all other
-                // writes.
+                // Check for space first. Otherwise, each attempt to create a segment that does not fit would fill the
+                // disk and block all other writes.
                 if disk.space()?.free < segment.size + DISK_RESERVED_BYTES {
                     let text = "no space left for another segment";
                     return Err(io::Error::new(io::ErrorKind::StorageFull, text));
@@ -243,7 +244,7 @@ mod tests {
         assert!(prewriter.step().is_err());
         disk.set_space(Some(PREWRITE_STEP_BYTES as u64));
         assert!(is_full(&prewriter.take().unwrap_err()));
-        // No space stays in use, whether the disk was full from the start or filled up midway.
+        // A failed attempt leaves no data on disk, whether the disk was full from the start or filled up midway.
         assert_eq!(disk.used(), 0);
         disk.set_space(Some(SEGMENT.size + DISK_RESERVED_BYTES));
         prewriter.step().unwrap();

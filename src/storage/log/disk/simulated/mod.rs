@@ -1,6 +1,6 @@
-//! An in-memory disk with realistic failure modes, for the simulator and for tests. A power cut loses, keeps or tears
-//! unsynced changes independently for each page and directory entry. After a failed sync, pages appear written but are
-//! not. The result is deterministic for the same calls and random number generator.
+//! An in-memory disk with realistic failure modes, for the simulator and for tests. In a power cut, each unsynced page
+//! is independently lost, kept or torn, and each unsynced directory change is lost or kept. After a failed sync, pages
+//! can be read back but are not on disk. The same calls and the same random seed always give the same result.
 
 mod test_controls;
 
@@ -39,14 +39,14 @@ struct DiskState {
     dirs: BTreeSet<String>,
     /// Directory entries as the running system sees them.
     names: BTreeMap<String, u64>,
-    /// Directory entries after a worst-case power cut.
+    /// The directory entries that would remain after a worst-case power cut.
     durable_names: BTreeMap<String, u64>,
     /// Directory changes since the last sync of their directory.
     name_changes: Vec<NameChange>,
     syncs_to_fail: u32,
-    /// The number of reads that succeed, and the number that fail after those.
+    /// Scheduled read failures: how many more reads will succeed, and how many reads will fail after that.
     reads_to_fail: (u32, u32),
-    /// The number of changes that still succeed before everything fails.
+    /// How many more modifications will succeed before all of them start to fail. `None` if no crash is scheduled.
     changes_left: Option<u64>,
     stopped: bool,
     space: Option<u64>,
@@ -81,7 +81,8 @@ struct Inode {
 #[derive(Clone, Debug)]
 struct Cached {
     bytes: Page,
-    /// Whether the next sync writes this page. False after a failed sync, because the OS then considers it written.
+    /// Whether the next sync writes this page. False after a failed sync, because the OS marks the page as clean even
+    /// though it was not written.
     dirty: bool,
 }
 
@@ -120,8 +121,9 @@ impl SimDisk {
         self.lock().syncs_to_fail = count;
     }
 
-    /// Makes every change (write, sync or directory change) fail after `changes` more, until [`kill`](SimDisk::kill) or
-    /// [`power_cut`](SimDisk::power_cut). A write fails halfway through. This simulates a crash at any point.
+    /// Simulates a crash at a chosen point. The next `changes` modifications (writes, syncs or directory changes)
+    /// succeed, and all later ones fail until [`kill`](SimDisk::kill) or [`power_cut`](SimDisk::power_cut) is called.
+    /// If the first failing modification is a write, half of its data is written.
     pub fn stop_after(&self, changes: u64) {
         self.lock().changes_left = Some(changes);
     }
@@ -149,7 +151,7 @@ impl SimDisk {
         self.lock().bytes_written
     }
 
-    /// Returns a file's contents as a process sees them.
+    /// Returns a file's contents as a running process would read them, including unsynced writes.
     #[must_use]
     pub fn contents(&self, name: &str) -> Option<Vec<u8>> {
         let state = self.lock();
@@ -228,7 +230,7 @@ impl DiskState {
         self.stopped = false;
     }
 
-    /// Counts a change, and fails if the disk has stopped.
+    /// Counts a modification, and fails if the crash scheduled by `stop_after` has happened.
     fn begin_change(&mut self) -> io::Result<()> {
         if let Some(left) = &mut self.changes_left {
             self.stopped = *left == 0;

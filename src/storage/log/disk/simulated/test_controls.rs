@@ -8,7 +8,7 @@ use super::{Cached, DiskState, Inode, PAGE, Page, SimDisk, ZEROS, expand};
 use crate::util::rng::Rng;
 
 impl SimDisk {
-    /// Returns a file's size as a process sees it.
+    /// Returns a file's current size, including unsynced changes.
     #[must_use]
     pub fn size_of(&self, name: &str) -> Option<u64> {
         let state = self.lock();
@@ -101,7 +101,7 @@ impl SimDisk {
         self.lock().reads_to_fail = (first, count);
     }
 
-    /// Loses the first unsynced page of each file and persists the others.
+    /// Discards the first unsynced page of each file and makes the remaining unsynced pages durable.
     pub fn lose_first_pages(&self) {
         for inode in self.lock().inodes.values_mut() {
             inode.cached.pop_first();

@@ -159,7 +159,7 @@ fn finds_data_after_offset_in_cache_and_on_disk() {
     let last = 3 * PAGE as u64 - 1;
     assert!(disk.has_data_from("a", last) && !disk.has_data_from("a", last + 1));
     file.write_at(&[0; PAGE], 2 * PAGE as u64).unwrap();
-    // A process no longer sees the data, but a power cut could bring it back.
+    // Reads no longer return the data, but a power cut could bring it back.
     assert!(disk.has_data_from("a", last));
     file.sync_data().unwrap();
     assert!(!disk.has_data_from("a", 2 * PAGE as u64));

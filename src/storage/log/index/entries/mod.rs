@@ -18,9 +18,10 @@ pub struct EntryIndex {
     groups: BTreeMap<GroupId, GroupEntries>,
     /// Segments whose index files are unreadable.
     lost: BTreeSet<Lsn>,
-    /// The position at which all groups were restarted. Earlier segments are obsolete.
+    /// The base of the segment in which all groups were last restarted after a checkpoint. Earlier segments are
+    /// obsolete.
     obsolete_before: Lsn,
-    /// Incremented for each filled or lost entry.
+    /// Incremented each time an entry is restored by a fill record or marked as unreadable.
     changes: u64,
     /// Incremented whenever a segment is indexed or removed.
     generation: u64,
@@ -33,29 +34,32 @@ pub struct IndexedSegment {
     pub group: GroupId,
     /// The first entry in the segment that was not overwritten, or `last + 1` if there is none.
     pub first: LogIndex,
-    /// The last such entry. All entries in between are in the segment too, or were until a fill replaced them.
+    /// The last entry in the segment that was not overwritten. All entries in `first..=last` were written to this
+    /// segment, although a fill record in a later segment may since have replaced some of them.
     pub last: LogIndex,
 }
 
 impl IndexedSegment {
-    /// Returns whether the segment holds any live entry.
+    /// Returns whether the segment holds any entry that was not overwritten.
     #[must_use]
     pub fn has_entries(&self) -> bool {
         self.first <= self.last
     }
 }
 
-/// The result of a lookup: a run of consecutive entries that are located the same way.
+/// The result of a lookup. It describes consecutive entries that are all in memory, all unreadable, or all in the same
+/// index file.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Lookup {
     /// The first entry is not in the log, because it is not written yet or was trimmed.
     Nothing,
     /// The positions of consecutive entries.
     Places(Vec<Lsn>),
-    /// These entries are unreadable. The first should be at or after the given position.
+    /// These entries are unreadable. The record of the first entry was expected at or after the given position.
     Holes(Vec<LogIndex>, Lsn),
-    /// The entries are in this segment's index file. The map overrides it for entries that were filled (`Some`) or lost
-    /// (`None`) after the file was written.
+    /// The positions of the entries are in this segment's index file. The map takes precedence over the file. It lists
+    /// the entries that were restored at a new position (`Some`) or became unreadable (`None`) after the file was
+    /// written.
     InFile(IndexedSegment, BTreeMap<LogIndex, Option<Lsn>>),
 }
 
@@ -67,7 +71,8 @@ struct GroupEntries {
     first: LogIndex,
     /// Entry positions divided by the record alignment, in ascending order.
     positions: PackedNumbers,
-    /// Entries that were filled or lost after being added to `positions` or an index file, with the change number.
+    /// Entries that changed after they were added to `positions` or to an index file. Each value holds the entry's new
+    /// position (`None` if it is unreadable) and the value of `EntryIndex::changes` at the time of the change.
     changed: BTreeMap<LogIndex, (Option<Lsn>, u64)>,
     /// The first retained entry.
     floor: LogIndex,
@@ -100,17 +105,17 @@ impl EntryIndex {
     /// Adds an entry at `lsn`, overwriting any entries at or after its index.
     ///
     /// # Panics
-    /// If the entry would leave a gap after the group's last entry. Both callers check this first.
+    /// If the entry would leave a gap after the group's last entry. The writer and recovery both check this first.
     pub fn put(&mut self, group: GroupId, index: LogIndex, lsn: Lsn) {
         self.entries(group, index).put(index, lsn);
     }
 
-    /// Records a fill: the entry is now at `lsn`, and later entries are unaffected.
+    /// Records that an entry was restored by the fill record at `lsn`. Later entries are unaffected.
     pub fn fill(&mut self, group: GroupId, index: LogIndex, lsn: Lsn) {
         self.change(group, index, Some(lsn));
     }
 
-    /// Marks an existing entry, or the next one, as unreadable.
+    /// Marks an entry as unreadable. `index` must refer to an existing entry or directly follow the last entry.
     ///
     /// # Panics
     /// If the entry would leave a gap after the group's last entry.
@@ -133,8 +138,8 @@ impl EntryIndex {
         }
     }
 
-    /// Returns the oldest full segment without an index file, with its first and last entry. If it has no entries, the
-    /// last precedes the first.
+    /// Returns the oldest full segment without an index file, and the indexes of its first and last entries. If the
+    /// segment has no entries, the last index is less than the first.
     #[must_use]
     pub fn next_unindexed(&self, group: GroupId) -> Option<(Segment, LogIndex, LogIndex)> {
         let entries = self.groups.get(&group)?;
@@ -146,7 +151,7 @@ impl EntryIndex {
         Some((segment, entries.first.max(indexed.next()), entries.last_until(segment.end())))
     }
 
-    /// Returns a group's last entry at the end of a full segment.
+    /// Returns the index of the group's last entry as of the end of `segment`, which must be full.
     #[must_use]
     pub fn last_in(&self, group: GroupId, segment: Segment) -> LogIndex {
         match self.indexed_segment(segment) {
@@ -190,14 +195,16 @@ impl EntryIndex {
         self.obsolete_before = base;
     }
 
-    /// Returns the position at which all groups were restarted, if earlier segments still exist.
+    /// Returns the position set by `set_log_start` if there are still obsolete segments before it, and `None`
+    /// otherwise.
     #[must_use]
     pub fn obsolete_before(&self) -> Option<Lsn> {
         let (&oldest, _) = self.segments.first_key_value()?;
         (oldest < self.obsolete_before).then_some(self.obsolete_before)
     }
 
-    /// Returns the number of fills and losses so far. Read it before reading the positions for an index file.
+    /// Returns how many times an entry has been restored or marked as unreadable. When writing an index file, read this
+    /// counter before the positions, and pass it to `put_indexed` as `as_of`.
     #[must_use]
     pub fn changes(&self) -> u64 {
         self.changes
@@ -209,9 +216,10 @@ impl EntryIndex {
         self.generation
     }
 
-    /// Records that a segment has an index file covering the changes up to number `as_of`, and evicts the positions of
-    /// its entries from memory. Segments are indexed in order, but an index file may be rewritten. Does nothing if a
-    /// restart of the group has made all of the segment's entries obsolete.
+    /// Records that a segment has an index file, and evicts the positions of its entries from memory. `as_of` is the
+    /// value of the `changes` counter that the file is up to date with. Segments are indexed in order, but an index
+    /// file may be rewritten later. Does nothing if a restart of the group has made all of the segment's entries
+    /// obsolete.
     pub fn put_indexed(&mut self, indexed: IndexedSegment, as_of: u64) {
         let floor = self.groups.get(&indexed.group).map_or(LogIndex(0), |entries| entries.floor);
         if indexed.has_entries() && indexed.last < floor {
@@ -278,7 +286,8 @@ impl EntryIndex {
         self.groups.keys().copied()
     }
 
-    /// Returns a group's first retained entry, or the next index if there is none.
+    /// Returns the index of a group's first retained entry. If the group has no entries, returns the index that its
+    /// next entry will have.
     #[must_use]
     pub fn first(&self, group: GroupId) -> LogIndex {
         self.groups.get(&group).map_or(LogIndex(1), |entries| entries.floor)
@@ -312,8 +321,9 @@ impl EntryIndex {
         found.next().copied()
     }
 
-    /// Returns the segments whose index files lack recent fills. Rewrite these files before indexing a newer segment,
-    /// because startup looks for fills only in segments without an index file.
+    /// Returns the segments whose index files are outdated because entries have since been restored by fill records.
+    /// Rewrite these files before indexing a newer segment, because startup looks for fill records only in segments
+    /// without an index file.
     #[must_use]
     pub fn stale(&self) -> Vec<IndexedSegment> {
         let mut stale = Vec::new();
@@ -342,7 +352,8 @@ impl EntryIndex {
             return Lookup::Nothing;
         }
         let to = LogIndex(to.0.min(from.0.saturating_add(count as u64 - 1)));
-        // Prefer index files: they include fills that positions not yet evicted from memory may lack.
+        // Prefer the index file. Memory may still hold positions for the same entries, but those can be outdated if an
+        // entry was restored by a fill record.
         let at = entries.indexed.partition_point(|indexed| indexed.last < from);
         let mut later = entries.indexed.get(at..).unwrap_or(&[]).iter();
         match later.find(|indexed| indexed.has_entries()) {
@@ -407,7 +418,8 @@ impl GroupEntries {
     /// Removes all entries at or after `index`.
     fn truncate(&mut self, index: LogIndex) {
         if index < self.first {
-            // Applied entries are never overwritten. If the disk says otherwise, the caller reports it.
+            // Applied entries should never be overwritten. If the records on disk overwrite one anyway, the caller
+            // reports the error.
             self.indexed.retain(|indexed| indexed.first < index || !indexed.has_entries());
             for indexed in &mut self.indexed {
                 indexed.last = indexed.last.min(index.previous());

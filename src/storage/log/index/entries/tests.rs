@@ -92,7 +92,7 @@ fn indexed_segment_is_evicted_and_found_via_its_file() {
     assert_eq!(lookup(&index, 301, 9), Lookup::Nothing);
     assert_eq!(lookup(&index, 0, 9), Lookup::Nothing);
     assert_eq!((index.first(ROOT), index.last_indexed(ROOT)), (LogIndex(1), Some(LogIndex(200))));
-    // Use the same order as recovery: indexed segments first, then the walked entries.
+    // Use the same order as recovery: first the indexed segments, then the entries read from the remaining segments.
     let mut recovered = EntryIndex::default();
     recovered.put_indexed(segment_with(0, 1, 100), 0);
     recovered.put_indexed(segment_with(1, 101, 200), 0);
@@ -116,7 +116,7 @@ fn fill_replaces_one_position_and_hole_ends_a_range() {
     index.fill(ROOT, LogIndex(211), Lsn(29_000));
     assert_eq!(lookup(&index, 211, 9), Lookup::Places(vec![Lsn(29_000), Lsn(20_960)]));
     assert_eq!(SharedIndex::new(index.clone()).holes(ROOT), [LogIndex(210), LogIndex(213)]);
-    // Overwriting an entry also discards its fills and losses.
+    // Overwriting an entry also discards any record that it, or a later entry, was restored or unreadable.
     index.put(ROOT, LogIndex(210), Lsn(29_104));
     assert_eq!(lookup(&index, 210, 9), Lookup::Places(vec![Lsn(29_104)]));
     assert_eq!(lookup(&index, 213, 9), Lookup::Nothing);

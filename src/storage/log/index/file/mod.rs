@@ -17,9 +17,9 @@
 //!             6 bits command number within the entry, 25 bits entry − first entry
 //! ```
 //!
-//! Each kind of row starts in a new block. *messages* is used only in event blocks: if a room's events continue from
-//! the previous block, it is the number of that room's messages in earlier blocks. A checksum covers the rest of its
-//! block; see [`crate::storage::log::checked_file`].
+//! Each kind of row starts in a new block. The *messages* field is used only in event blocks. If a room's events
+//! continue from the previous block, the field holds the number of that room's messages in earlier blocks. Each
+//! checksum covers the rest of its block; see [`crate::storage::log::checked_file`].
 
 mod rewrite;
 mod writer;
@@ -42,7 +42,8 @@ use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Part, Position, RoomId, 
 
 /// The current file format version.
 pub const VERSION: u32 = 2;
-/// Version 1 is still readable. All its events come from the first command of their entry.
+/// The previous format version, which can still be read. It stores no command numbers, so each event belongs to the
+/// first command of its entry.
 const VERSION_1: u32 = 1;
 
 const MAGIC: &[u8; 8] = b"SYNCIDX\n";
@@ -55,7 +56,7 @@ const ROOM_BYTES: usize = 32;
 const ROOMS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / ROOM_BYTES) as u64;
 const EVENT_BYTES: usize = 4;
 const EVENTS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / EVENT_BYTES) as u64;
-/// Marks an entry that a fill relocated to another segment.
+/// The position value for an entry that is now stored in another segment, because a fill record restored it there.
 const RELOCATED: u32 = u32::MAX;
 
 /// Returns the path, relative to the data directory, of the index file for the segment at `base`.
@@ -64,7 +65,8 @@ pub fn file_name(base: Lsn) -> String {
     format!("{DIR_NAME}/{:020}{SUFFIX}", base.0)
 }
 
-/// Parses the segment base from a bare file name. Returns `None` if it is not an index file name.
+/// Parses the segment's base position from a file name without its directory. Returns `None` if it is not an index file
+/// name.
 #[must_use]
 pub fn base_of(name: &str) -> Option<Lsn> {
     let digits = name.strip_suffix(SUFFIX)?;
@@ -77,7 +79,7 @@ pub struct IndexFileHeader {
     pub indexed: IndexedSegment,
     /// The state digest after the last entry, or 0 if unknown.
     pub digest: u64,
-    /// The log age at the last entry, in milliseconds.
+    /// The timestamp of the segment's last entry on the log's monotonic clock (the log age), in milliseconds.
     pub age_ms: u64,
     relocated: u64,
     rooms: u64,
@@ -91,7 +93,7 @@ pub struct RoomRow {
     pub room: RoomId,
     /// The position of the room's last event before the segment.
     pub position: Position,
-    /// The number of the room's last message before the segment.
+    /// The message number of the room's last message before the segment.
     pub messages: Seq,
     pub items: u32,
     /// The index of the room's first event among all events in the file.
@@ -226,7 +228,8 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(())
     }
 
-    /// Returns the positions of up to `count` entries starting at `from`, or none if `from` is not in the segment.
+    /// Returns the positions of up to `count` entries starting at `from`. The result is empty if `from` is not in the
+    /// segment.
     ///
     /// # Errors
     /// [`FileError`].
@@ -257,7 +260,7 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(positions)
     }
 
-    /// Returns the position of an entry that a fill relocated to another segment.
+    /// Returns the position of an entry that was restored by a fill record in another segment.
     fn relocated(&mut self, index: LogIndex) -> Result<Lsn, FileError> {
         let start = self.header.starts()[1];
         let (mut low, mut high) = (0, self.header.relocated);
@@ -377,7 +380,8 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(before.saturating_add(events.iter().filter(|event| event.message).count() as u32))
     }
 
-    /// Returns the event index of the room's `nth`-th message in the segment, counting from 1.
+    /// Finds the room's `nth` message in the segment, counting from 1, and returns its zero-based index among the
+    /// room's events in the segment.
     ///
     /// # Errors
     /// [`FileError`].
@@ -412,8 +416,8 @@ impl<F: DiskFile> IndexFile<F> {
         Ok(from + up_to as u32)
     }
 
-    /// Binary searches the room's event blocks for the last one that satisfies `predicate`. Returns its number and the
-    /// index of the room's first event in it.
+    /// Uses binary search to find the last of the room's event blocks that satisfies `predicate`. Returns the block
+    /// number and the index of the room's first event in that block.
     fn last_block(
         &mut self,
         row: &RoomRow,
@@ -448,7 +452,7 @@ impl<F: DiskFile> IndexFile<F> {
         slot.saturating_sub(u64::from(row.start)) as u32
     }
 
-    /// Returns the number of the room's messages in earlier blocks.
+    /// Returns how many of the room's messages are in the blocks before block `number`.
     fn carried(&mut self, row: &RoomRow, number: u64) -> Result<u32, FileError> {
         if self.first_in(row, number) == 0 {
             return Ok(0);

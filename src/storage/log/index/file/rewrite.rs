@@ -1,4 +1,5 @@
-//! Rewrites an index file after entries of its segment were filled, by merging the old file with the fills in memory.
+//! Rewrites an index file after unreadable entries in its segment were restored. The new file combines the old file
+//! with the new positions of those entries, which are kept in memory until then.
 
 use super::{EVENTS_PER_BLOCK, IndexFile, IndexFileWriter};
 use crate::storage::log::EventRef;
@@ -7,11 +8,11 @@ use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::{IndexedSegment, Lookup, SharedIndex};
 use crate::types::{DirectoryId, Position, Seq};
 
-/// Rewrites a segment's index file with the positions of all fills, and updates the index.
+/// Rewrites a segment's index file with the new positions of all restored entries, and updates the in-memory index.
 ///
 /// # Errors
-/// [`FileError`] from the old file or the disk, leaving the old file unchanged. If it is corrupt, the caller must
-/// rebuild it from the log.
+/// Returns a [`FileError`] if the old file cannot be read or the new file cannot be written. The old file is left
+/// unchanged. If it is corrupt, the caller must rebuild it from the log.
 pub fn rewrite_index_file<D: Disk>(
     disk: &D,
     directory: DirectoryId,

@@ -135,7 +135,7 @@ fn finds_every_row_of_a_large_file() {
             writer.event(&events[events.len() - 1]);
         }
         if n < 700 {
-            // Keeps the busy room from starting on a block boundary.
+            // These events ensure that the busy room's events do not start on a block boundary.
             writer.event(&event(n * 3 + 1, n + 2, n + 1, 1000 + n));
         }
     }

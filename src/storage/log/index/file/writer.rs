@@ -31,7 +31,7 @@ pub struct IndexFileWriter {
 
 #[derive(Clone, Debug)]
 struct RoomRows {
-    /// The room's last position before the segment.
+    /// The position of the room's last event before the segment.
     position: Position,
     messages: Seq,
     /// The room's events in the segment.
@@ -40,8 +40,9 @@ struct RoomRows {
 }
 
 impl IndexFileWriter {
-    /// Starts an index file. `first` is the segment's first live entry, or the group's next index if there is none.
-    /// `rooms` lists (room, last position, last message number) for all rooms with earlier events.
+    /// Starts an index file. `first` is the segment's first entry that was not overwritten, or the group's next index
+    /// if there is no such entry. `rooms` lists (room, last position, last message number) for all rooms with events
+    /// before the segment.
     #[must_use]
     pub fn new(
         segment: Segment,
@@ -65,7 +66,8 @@ impl IndexFileWriter {
         }
     }
 
-    /// Adds the next entry and its position, which is in a later segment if the entry was filled.
+    /// Adds the next entry and its position. The position is in a later segment if the entry was restored by a fill
+    /// record.
     ///
     /// # Panics
     /// If the entry is out of order or the position is not aligned.
@@ -125,8 +127,8 @@ impl IndexFileWriter {
         self.positions.len()
     }
 
-    /// Writes the file durably, replacing any older one. `digest` (0 if unknown) and `age_ms` are the state digest and
-    /// the log age after the last entry.
+    /// Writes the file durably, replacing any existing file. `digest` is the state digest after the last entry, or 0 if
+    /// unknown. `age_ms` is the timestamp of that entry on the log's monotonic clock.
     ///
     /// # Errors
     /// Returns any disk error, leaving an older file unchanged.
