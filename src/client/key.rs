@@ -1,5 +1,5 @@
-//! The client key: 32 random bytes that prove ownership of a name. It is created once per local user. Clients that
-//! start concurrently end up with the same key.
+//! The client key: 32 random bytes that prove ownership of a name. One key is created per OS user. If several clients
+//! start at the same time, they all end up with the same key.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Read, Write};
@@ -62,9 +62,9 @@ fn read_or_create(path: &Path) -> io::Result<Key> {
     if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     }
-    // 1. Another client may be doing the same, and this one may be killed midway. So write and sync the key under a
-    //    temporary name before publishing it.
-    // 2. Unlike a rename, a hard link fails if the target exists, so the loser of a race uses the winner's key.
+    // 1. Write and sync the key under a temporary name first. Other clients must never see a partial key, even if this
+    //    process is killed.
+    // 2. Publish it with a hard link. Unlike a rename, this fails if another client was first, and that key is used.
     let temp_path = temporary(path);
     let created = create_random(&temp_path).and_then(|()| match fs::hard_link(&temp_path, path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => rename_new(&temp_path, path),
@@ -81,7 +81,7 @@ fn temporary(path: &Path) -> PathBuf {
     path.with_extension(format!("{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0)))
 }
 
-/// A new key stored next to the key file. It is discarded unless it is committed.
+/// A new key in a temporary file next to the key file. The file is removed on drop unless `commit` is called.
 pub(crate) struct Replacement {
     pub key: Key,
     temporary: PathBuf,
@@ -90,8 +90,8 @@ pub(crate) struct Replacement {
 
 impl Replacement {
     pub fn prepare(key_file: &Path) -> io::Result<Replacement> {
-        // A bind-mounted file cannot be replaced. Replacing it with a copy first detects that before the new key is
-        // used.
+        // First replace the file with a copy of itself. This detects a file that cannot be replaced, such as a bind
+        // mount, before the new key is sent to the cluster.
         Replacement::with(key_file, read(key_file)?)?.commit()?;
         Replacement::with(key_file, random())
     }
@@ -119,8 +119,8 @@ impl Drop for Replacement {
     }
 }
 
-/// Renames without replacing the target. A fallback for file systems without hard links, such as FAT, though not all of
-/// them support it.
+/// Renames `from` to `to`, failing if `to` exists. This is the fallback for file systems without hard links, such as
+/// FAT. Some of them do not support this kind of rename either.
 fn rename_new(from: &Path, to: &Path) -> io::Result<()> {
     Ok(renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE)?)
 }

@@ -1,4 +1,5 @@
-//! Runs the client core over a real socket, on its own thread, connected to the application by bounded channels.
+//! Runs the client core over a real socket on a dedicated thread, which communicates with the application through
+//! bounded channels.
 
 use std::collections::VecDeque;
 use std::io;
@@ -20,7 +21,7 @@ use crate::types::{RoomId, Tick};
 released_paths!(client::link);
 
 const WAKE: Token = Token(0);
-/// How long the thread blocks at a time when the application is not consuming events.
+/// How long the client thread waits for space in a full event channel before it handles calls and timers again.
 const EVENTS_WAIT: Duration = Duration::from_millis(100);
 
 /// The application's handle to a cluster client. Dropping it closes the connection but not the session.
@@ -45,8 +46,8 @@ impl std::fmt::Display for ClientStopped {
 impl std::error::Error for ClientStopped {}
 
 impl Client {
-    /// Starts the client thread, which connects using `connector`. The application must consume the events: while it
-    /// does not, the connection is not read.
+    /// Starts the client thread, which connects using `connector`. The application must keep receiving from the
+    /// returned channel. If the channel fills up, the client stops reading from the connection.
     ///
     /// # Errors
     /// Returns the OS error if file descriptors or threads run out.
@@ -99,8 +100,9 @@ impl Client {
         Ok(self.try_call(call)?.then_some(ticket))
     }
 
-    /// Makes a call with a caller-assigned ticket. Do not mix these with tickets from [`Client::submit`] and
-    /// [`Client::query`]. Returns false if the call is an operation and the outbox is full.
+    /// Makes a call with a ticket chosen by the caller. Do not also use [`Client::submit`] or [`Client::query`],
+    /// because the tickets that they assign could collide. Returns false if the call is an operation and the outbox is
+    /// full.
     ///
     /// # Errors
     /// Returns [`ClientStopped`] if the client thread has exited.
@@ -232,7 +234,8 @@ impl ClientThread {
             if self.wait(&mut ready).is_err() {
                 return;
             }
-            // Read input before checking deadlines, because this process itself may have been suspended.
+            // Read input before checking deadlines. If this process was suspended, deadlines may have passed even
+            // though the response has already arrived.
             let writable = ready.iter().any(|event| event.token() == CONNECTION && event.is_writable());
             let readable = ready
                 .iter()
@@ -295,7 +298,8 @@ impl ClientThread {
             }
         }
         if received {
-            // Partial input proves liveness: on a slow link, a large frame may take longer than the idle timeout.
+            // Even a partial frame shows that the server is alive. On a slow link, receiving a large frame may take
+            // longer than the keepalive timeout.
             self.step(Input::Heard);
         }
     }
@@ -358,7 +362,8 @@ impl ClientThread {
         }
     }
 
-    /// Passes events to the application. If its channel is full, waits and stops reading the connection meanwhile.
+    /// Passes pending events to the application. If the channel is full, waits for space and pauses reading from the
+    /// connection.
     fn deliver(&mut self) -> Result<(), ClientStopped> {
         while let Some(event) = self.pending.pop_front() {
             let last = event == Event::Closed;

@@ -1,5 +1,5 @@
-//! A cluster client with failover and an outbox. It runs the client core ([`core`]) over a real socket and resolves the
-//! client's settings and key. It may depend on `protocol` and the modules below it.
+//! A cluster client with failover and an outbox. This module runs the client core ([`core`]) over a real socket, and
+//! loads the client's settings and key. It may only depend on `protocol` and lower layers.
 
 pub(crate) mod api;
 pub mod core;

@@ -15,7 +15,7 @@ use crate::types::Span;
 /// The servers of `conf/cluster.toml`, used by default so that a freshly started local cluster just works.
 pub const LOCAL_SERVERS: [&str; 3] = ["127.0.0.1:8000", "127.0.0.1:8001", "127.0.0.1:8002"];
 
-/// Settings that were given explicitly: the options that all `syncnet` subcommands share.
+/// The settings given on the command line, through the options that all `syncnet` subcommands share.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExplicitSettings {
     /// `host:port` of servers to try first.
@@ -24,7 +24,7 @@ pub struct ExplicitSettings {
     pub only: bool,
     /// User name from `--user`.
     pub user: Option<String>,
-    /// Whether to print JSON.
+    /// Whether `--json` was given, which selects JSON output.
     pub json: bool,
     /// Value of `--timeout`; 0 means no timeout.
     pub timeout: Option<Span>,
@@ -47,11 +47,11 @@ pub struct Settings {
     pub only: bool,
     /// The user name. `None` if none is configured and there is no login name.
     pub user: Option<String>,
-    /// Whether `user` defaulted to the login name.
+    /// Whether no user name was configured, so `user` is the OS login name.
     pub is_guess: bool,
     /// An account token, used instead of the key file.
     pub token: Option<KeySecret>,
-    /// The path of the client key file. `None` if there is no location for it.
+    /// The path of the client key file. `None` if no path is configured and there is no home directory.
     pub key_file: Option<PathBuf>,
     /// How servers are verified.
     pub tls: TlsMode,

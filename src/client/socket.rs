@@ -51,9 +51,10 @@ pub(super) struct ClientSocket {
     /// The protocol version chosen by the server.
     version: u16,
     waker: Arc<Waker>,
-    /// The channels to the resolver thread, which is spawned for the first host that is not an IP address.
+    /// The channels to and from the resolver thread. The thread is spawned the first time a host name needs resolving.
     resolver: Option<(Sender<String>, Receiver<LookupResult>)>,
-    /// The last known addresses of each name. Resolving may take longer than a connection attempt is allowed to.
+    /// The last resolved addresses of each host name. They are cached because a DNS lookup may take longer than the
+    /// connect timeout.
     known: BTreeMap<String, Vec<SocketAddr>>,
     /// Addresses that timed out, most recent last. They are tried after the other addresses of their host.
     unresponsive: Vec<SocketAddr>,
@@ -65,7 +66,7 @@ pub(super) struct ClientSocket {
     output: Vec<u8>,
     /// The number of bytes at the start of `output` that have been sent.
     sent: usize,
-    /// Why reading has ended. Reported once the buffered input has been consumed.
+    /// The reason why the connection ended. It is reported only after the buffered input has been consumed.
     ended: Option<String>,
 }
 
@@ -101,7 +102,8 @@ impl ClientSocket {
         self.writable |= writable;
     }
 
-    /// Returns whether the socket may have unread data for which no new event will arrive.
+    /// Returns whether the socket may still have unread data. Polling is edge-triggered, so no new event would report
+    /// it.
     pub(super) fn has_unread(&self) -> bool {
         matches!(self.state, SocketState::Open(_)) && self.readable
     }
@@ -118,7 +120,8 @@ impl ClientSocket {
         let (names, _) = self.resolver.get_or_insert_with(|| spawn_resolver(waker));
         let queued = names.try_send(address.to_string());
         if let Some(known) = self.known.get(address).cloned() {
-            // If the cached addresses are stale, the new result is ready for the next attempt.
+            // Use the cached addresses now. If they are stale, the lookup queued above updates them for a later
+            // attempt.
             return self.connect_to(registry, known);
         }
         match queued {
@@ -131,8 +134,8 @@ impl ClientSocket {
     }
 
     fn connect_to(&mut self, registry: &Registry, mut addresses: Vec<SocketAddr>) -> Result<(), String> {
-        // Prefer IPv4, which servers bind if their host has both families. An unresponsive address costs a whole
-        // attempt.
+        // Try unresponsive addresses last, because each one uses up a whole connect timeout. Among the rest, prefer
+        // IPv4, which is what a server binds if its host name has both IPv4 and IPv6 addresses.
         addresses.sort_by_key(|address| {
             (self.unresponsive.iter().position(|candidate| candidate == address), address.is_ipv6())
         });
@@ -282,7 +285,8 @@ impl ClientSocket {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.writable = false,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 Err(error) => {
-                    // The server's last responses may still be readable, and reading detects the close as well.
+                    // Do not close yet: the server's last responses may still be unread. The read path will detect the
+                    // closed connection afterward.
                     if self.readable || !self.input.is_empty() {
                         self.sent = self.output.len();
                         self.readable = true;

@@ -11,7 +11,7 @@ const PASSWORD_FILE: Opt = Opt::value(
     "FILE",
     "Read the password from FILE, - for stdin [default: SYNCNET_PASSWORD, or prompt]",
 );
-/// 100 years.
+/// The largest value accepted for `--days` (100 years).
 const DAYS_MAX: u64 = 36_500;
 const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
 const CONFIG: Opt = Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
@@ -23,7 +23,7 @@ pub static LOGIN: Table = Table {
     usage: &["[OPTIONS] [NAME]"],
     options: &[
         &[
-            Opt::flag("new", "Create the account, keeping a name that you already hold as a guest"),
+            Opt::flag("new", "Create a new account (you can reuse your own guest name)"),
             Opt::value("invitation", "CODE", "Invitation code for a new account (implies --new)"),
             Opt::value("label", "TEXT", "Label for this machine's login key [default: hostname]"),
             PASSWORD_FILE,
@@ -130,7 +130,7 @@ pub enum AccountCommand {
     Revoke { which: String },
 }
 
-/// Looks up the account subcommand `word` of `table`, for `syncnet`.
+/// Returns the table of the `syncnet` account subcommand named `word` under `table`, if there is one.
 pub(super) fn account_table(table: &Table, word: &str) -> Option<&'static Table> {
     match (table.name, word) {
         ("syncnet", "login") => Some(&LOGIN),
@@ -208,7 +208,7 @@ pub static USER: Table = Table {
 /// `syncnetctl user add`.
 pub static USER_ADD: Table = Table {
     name: "syncnetctl user add",
-    summary: "Create an account; repeating this with the same password succeeds",
+    summary: "Create an account (safe to run again with the same password)",
     usage: &["[OPTIONS] NAME"],
     options: &[
         &[Opt::flag("admin", "Make the account an administrator"), PASSWORD_FILE, AS_JSON, CONFIG],
@@ -236,7 +236,7 @@ pub static USER_PASSWORD: Table = Table {
 /// `syncnetctl invite`, which requires a subcommand.
 pub static INVITE: Table = Table {
     name: "syncnetctl invite",
-    summary: "Manage invitations to create an account",
+    summary: "Manage invitations for new accounts",
     usage: &["new|list|revoke [OPTIONS] [ID]"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[
@@ -363,7 +363,7 @@ pub enum PasswordSource {
     File(PathBuf),
 }
 
-/// Parses `--days`, a validity period.
+/// Parses `--days`, the number of days until a token, invitation or ban expires.
 fn days(table: &Table, matches: &Matches) -> Result<Option<u64>, UsageError> {
     let days = table.number(matches, "days")?;
     let is_out_of_range = |days: &u64| !(1..=DAYS_MAX).contains(days);
@@ -371,7 +371,7 @@ fn days(table: &Table, matches: &Matches) -> Result<Option<u64>, UsageError> {
         .map_or(Ok(days), |days| Err(table.usage_error(format!("--days {days} must be between 1 and {DAYS_MAX}"))))
 }
 
-/// Looks up the administration subcommand `word` of `table`, for `syncnetctl`.
+/// Returns the table of the `syncnetctl` administration subcommand named `word` under `table`, if there is one.
 pub(super) fn admin_table(table: &Table, word: &str) -> Option<&'static Table> {
     match (table.name, word) {
         ("syncnetctl", "user") => Some(&USER),

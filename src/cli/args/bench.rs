@@ -128,7 +128,7 @@ pub static IDLE: Table = Table {
 pub struct Bench {
     /// The workload to run.
     pub kind: Workload,
-    /// CPUs to pin the load generator to; all if `None`.
+    /// The CPUs to pin the load generator to. If `None`, it may run on any CPU.
     pub pin: Option<Vec<u16>>,
     /// Print the result as JSON.
     pub json: bool,
@@ -158,7 +158,7 @@ pub struct Publish {
     pub size: usize,
     /// Number of rooms.
     pub rooms: usize,
-    /// Messages per second; closed loop if `None`.
+    /// Messages per second. If `None`, each acknowledgment triggers the next message (closed loop).
     pub rate: Option<f64>,
     /// Stop after this duration.
     pub seconds: Option<Span>,
@@ -175,7 +175,7 @@ pub struct Fanout {
     pub outstanding: u64,
     /// Message size in bytes.
     pub size: usize,
-    /// Messages per second; closed loop if `None`.
+    /// Messages per second. If `None`, new messages are sent as earlier ones reach all readers (closed loop).
     pub rate: Option<f64>,
     /// Duration of the run.
     pub seconds: Span,
@@ -192,7 +192,7 @@ pub struct Failover {
     pub at_leader: bool,
     /// Messages per second.
     pub rate: f64,
-    /// How long to observe an external cluster, in which the user causes the failures.
+    /// How long to observe an existing cluster given with `-s`. In that mode the user triggers the failures.
     pub seconds: Option<Span>,
 }
 
@@ -205,10 +205,10 @@ pub struct Idle {
     pub seconds: Span,
 }
 
-/// Size of the smallest message that can carry a timestamp to its readers.
+/// The minimum message size in bytes that fits the timestamp used to measure delivery latency.
 const TIMESTAMPED_BYTES_MIN: u64 = 16;
 
-/// Connections that the largest cluster accepts.
+/// The total number of connections that a cluster of the maximum size accepts.
 const CONNECTIONS_MAX: u64 = limits::CONNECTIONS_MAX as u64 * limits::SERVERS_MAX as u64;
 /// Unacknowledged messages allowed per session.
 const WINDOW: u64 = limits::SESSION_RESULTS_MAX as u64;
@@ -260,7 +260,7 @@ fn parse_publish(table: &Table, matches: &Matches) -> Result<Publish, UsageError
         )));
     }
     Ok(Publish {
-        // In a closed loop, any further connections would be idle.
+        // In a closed loop, use at most one connection per in-flight message. Extra connections would be idle.
         connections: if rate.is_some() { connections } else { connections.min(in_flight) } as usize,
         in_flight: in_flight as usize,
         size: size(table, matches, 1)? as usize,
@@ -289,7 +289,7 @@ fn parse_failover(table: &Table, matches: &Matches) -> Result<Failover, UsageErr
     let local_option = ["runs", "hang", "at-leader"].into_iter().find(|long| matches.flag(long));
     if let Some(local_option) = local_option.filter(|_| is_external) {
         return Err(table.usage_error(format!(
-            "--{local_option} cannot be used with -s; cause the failures in that cluster yourself"
+            "--{local_option} cannot be used with -s; with an existing cluster, stop the leader manually"
         )));
     }
     let seconds = span(table, matches, "seconds")?;

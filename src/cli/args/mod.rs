@@ -49,9 +49,9 @@ impl Opt {
     }
 }
 
-/// Server verification option, shared by all client programs.
+/// The `--tls` option, shared by all client programs.
 const TLS: Opt =
-    Opt::value("tls", "MODE", "Verify servers by: system, a CA file, sha256:HEX or off [default: config, or off]");
+    Opt::value("tls", "MODE", "TLS trust: system, a CA file, sha256:HEX or off [default: from config, else off]");
 
 /// Options shared by all `syncnet` subcommands.
 const CLIENT_OPTIONS: &[Opt] = &[
@@ -252,8 +252,9 @@ impl Table {
         self.usage.iter().all(|usage| usage.ends_with("[TEXT...]"))
     }
 
-    /// Returns true if `arg` starts with a dash but belongs to the free text. Within free text, only standalone options
-    /// (`-u`, `--user`, `--user=ann`) are recognized, because `-uann` cannot be distinguished from `-uplink is down`.
+    /// Returns true if `arg` starts with a dash but should be treated as message text. Once the text has begun, only
+    /// the forms `-u`, `--user` and `--user=ann` count as options. The attached form `-uann` does not, because it
+    /// cannot be distinguished from text such as `-uplink is down`.
     fn is_text(&self, arg: &OsStr) -> bool {
         let arg = arg.to_string_lossy();
         let Some(name) = arg.strip_prefix('-').filter(|name| !matches!(*name, "" | "-")) else {
@@ -264,7 +265,7 @@ impl Table {
             (Some(long), None) => long == opt.long,
             (Some(long), Some(value)) => match long.split_once('=') {
                 None => long == opt.long,
-                // Only keys and file names may contain spaces.
+                // A value with spaces is treated as text, unless the option takes a key or a file name.
                 Some((long, given)) => {
                     long == opt.long && (matches!(value, "KEY" | "FILE") || !given.contains(char::is_whitespace))
                 }
@@ -273,8 +274,9 @@ impl Table {
         !self.all_options().any(is_option)
     }
 
-    /// Scans the arguments and returns the selected table with its matches, or with help or version text to print.
-    /// Leading positional arguments are offered to `subcommand`, which may switch to a nested table.
+    /// Scans the arguments and returns the table of the selected command, along with either the matched arguments or
+    /// the help or version text to print. Each leading positional argument is passed to `subcommand`, which returns a
+    /// nested table if the argument names a subcommand.
     fn scan(
         &'static self,
         args: impl IntoIterator<Item = OsString>,
@@ -302,7 +304,7 @@ impl Table {
                 match word.to_str().filter(|_| first).and_then(|word| subcommand(table, word)) {
                     Some(other) => {
                         table = other;
-                        // Options given before the subcommand must be valid for it too.
+                        // Options given before the subcommand must also be valid for the subcommand.
                         for (opt, _) in &matches.options {
                             table.option(&Arg::Long(opt.long))?;
                         }
@@ -397,7 +399,7 @@ impl Table {
     }
 }
 
-/// Ten years. A longer duration is a typo and could overflow time arithmetic.
+/// The longest duration accepted (ten years). Larger values are most likely typos and could overflow time arithmetic.
 const SECONDS_MAX: f64 = 315_360_000.0;
 
 #[cfg(test)]

@@ -110,7 +110,7 @@ pub enum Command {
     Own(AccountCommand),
     /// `syncnet send`.
     Send {
-        /// The room name; for a direct message, the recipients as typed.
+        /// The room name or, for a direct message, the unparsed value of `--to`.
         room: String,
         /// Recipients of a direct message; empty when posting to a room.
         to: Vec<String>,
@@ -118,14 +118,14 @@ pub enum Command {
         text: Option<String>,
         /// Idempotency key.
         id: Option<String>,
-        /// Key of the message to replace.
+        /// The `--replace` key. The new message replaces the sender's last message with the same key.
         replace: Option<String>,
         /// Whether to create a missing room.
         create: bool,
     },
     /// `syncnet search`.
     Search {
-        /// Search terms as typed.
+        /// The search terms, not yet parsed.
         words: Vec<String>,
         /// Maximum number of results.
         count: u64,
@@ -142,11 +142,11 @@ pub enum Command {
         follow: bool,
         /// Wait for the room to be created.
         wait: bool,
-        /// Allow a stale read.
+        /// Read from the server's local state, even if it may be out of date.
         stale: bool,
         /// Also print room events other than messages.
         events: bool,
-        /// The time to stop at, as typed.
+        /// The unparsed value of `--until`.
         until: Option<String>,
         markdown: bool,
     },
@@ -155,11 +155,11 @@ pub enum Command {
 /// Where `tail` starts reading.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TailStart {
-    /// After the message with this sequence number.
+    /// Start after the message with this sequence number.
     After(Seq),
-    /// At the last N messages.
+    /// Start with the last N messages.
     Last(u32),
-    /// At a time, as typed.
+    /// Start at the time given by the unparsed value of `--since`.
     Since(String),
 }
 
@@ -227,7 +227,7 @@ fn parse_send(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
     }
     let replace = matches.last("replace").map(|value| table.text("replace", value)).transpose()?;
     if replace.as_deref() == Some("") {
-        return Err(table.usage_error("--replace must not be empty: use a key that names the message's subject"));
+        return Err(table.usage_error("--replace must not be empty: use a key that identifies what is being updated"));
     }
     let text = (!text.is_empty()).then(|| text.join(" "));
     let create = !matches.flag("no-create") || !to.is_empty();
@@ -253,7 +253,7 @@ fn parse_tail(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
         (None, None, None) if until.is_some() => TailStart::After(Seq(0)),
         (None, last, None) => {
             let last = last.unwrap_or(u64::from(LAST_DEFAULT));
-            // An oversized count means all messages.
+            // Clamp a larger value to `u32::MAX`, which in practice selects all messages.
             TailStart::Last(u32::try_from(last).unwrap_or(u32::MAX))
         }
     };

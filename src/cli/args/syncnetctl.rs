@@ -32,7 +32,7 @@ pub static MAIN: Table = Table {
         ("lead", "Transfer leadership to another server"),
         ("demo", "Run a temporary local cluster"),
         ("user", "Manage user accounts"),
-        ("invite", "Manage invitations to create an account"),
+        ("invite", "Manage invitations for new accounts"),
         ("token", "Manage an account's login keys and tokens"),
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),
@@ -58,7 +58,7 @@ pub static STATUS: Table = Table {
     ],
     subcommands: &[],
     notes: "Exit codes: 0 healthy, 1 degraded, 2 no quorum, 3 unknown (no server reachable) or usage error.",
-    // Follows the monitoring plugin convention, in which 2 would raise an alarm.
+    // Monitoring systems treat exit code 2 as CRITICAL, so usage errors exit with 3 (UNKNOWN) instead.
     misuse: 3,
 };
 
@@ -212,9 +212,9 @@ pub enum Command {
         directory: PathBuf,
         /// Print JSON.
         json: bool,
-        /// First entry to print.
+        /// The index of the first log entry to print.
         from: Option<LogIndex>,
-        /// Last entry to print.
+        /// The index of the last log entry to print.
         to: Option<LogIndex>,
     },
     /// Administer accounts, invitations and bans.

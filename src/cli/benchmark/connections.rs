@@ -65,8 +65,8 @@ impl TargetCluster {
         let hello = |_| Request::Hello { agent: format!("syncnetctl bench {}", env!("CARGO_PKG_VERSION")) };
         let mut links = Vec::with_capacity(count);
         while links.len() < count {
-            // Connect in batches that a server accepts within two iterations. Any more would overflow its accept queue
-            // and be retried only after a second.
+            // Limit each batch to what a server accepts in two event loop iterations. A larger batch would overflow the
+            // server's accept queue, and the kernel would wait a second before retrying the dropped connections.
             let mut batch = Vec::new();
             for n in links.len()..count.min(links.len() + 2 * limits::ACCEPTS_PER_ITERATION) {
                 let target = self.targets.get(n % self.targets.len().max(1));
@@ -79,7 +79,7 @@ impl TargetCluster {
     }
 }
 
-/// The session on a connection.
+/// A chat session opened by the benchmark. Each connection has its own.
 #[derive(Clone, Debug)]
 pub struct BenchSession {
     /// The session id.
@@ -247,7 +247,7 @@ pub fn unsubscribe(net: &mut Net, links: &[usize], room: RoomId) -> Result<(), B
             crate::protocol::native::encode_request(&Request::Unsubscribe { room }, out);
         })?;
     }
-    // Responses are ordered, so no room events arrive after the pong.
+    // The server responds in order, so once the pong arrives no more room events will follow.
     net.request_all(
         links,
         |_| Request::Ping { id: 1 },

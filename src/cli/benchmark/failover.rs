@@ -25,13 +25,13 @@ use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
 const ROOM: &str = "bench-failover";
-/// Recovery is complete once an acknowledgment arrives at least `RECOVERY_TIME` after the failure and the latest one is
-/// at most `MAX_ACK_AGE` old.
+/// The cluster counts as recovered when the latest acknowledgment arrived more than `RECOVERY_TIME` after the failure
+/// and is less than `MAX_ACK_AGE` old. Both values are in nanoseconds.
 const RECOVERY_TIME: u64 = SECOND;
 const MAX_ACK_AGE: u64 = SECOND / 5;
 /// The interval for polling the writer's statistics.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// The timeout for steps that normally take about a second.
+/// The timeout for each step of a run. A step normally takes about a second.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// A gap counts as a pause if it lasts at least `PAUSE_MIN` nanoseconds and at least `PAUSE_FACTOR` times the message
 /// interval.
@@ -43,9 +43,9 @@ const PAUSE_FACTOR: f64 = 10.0;
 struct WriterStats {
     gaps: Gaps,
     submitted: u64,
-    /// Messages that were not sent because the in-flight limit was reached.
+    /// The number of messages that were not sent because the in-flight limit was reached.
     skipped: u64,
-    /// The end time and duration of each completed pause.
+    /// The end time and duration of each completed pause, in nanoseconds.
     pauses: Vec<(u64, u64)>,
     errors: Vec<String>,
 }
@@ -81,7 +81,7 @@ impl FailoverWriter {
         nanoseconds(self.start)
     }
 
-    /// Waits until acknowledgments have been flowing again for a while after `since`.
+    /// Waits until acknowledgments are arriving again, at least `RECOVERY_TIME` after the time `since`.
     fn wait_for_acks(&self, since: u64, interrupts: &Receiver<()>) -> Result<(), BenchError> {
         let deadline = Instant::now() + TIMEOUT;
         loop {
@@ -293,7 +293,8 @@ fn run_local(
     Ok((report, all_stats))
 }
 
-/// Performs one run. It uses a new writer, because the previous one has moved to another server and would stay there.
+/// Fails the leader once and measures the pause. Each run needs a new writer, because the previous writer may have
+/// failed over to another server and would not move back.
 fn fail_leader_once(
     setup: &BenchContext<'_>,
     args: &Failover,
@@ -315,7 +316,8 @@ fn fail_leader_once(
         cluster.kill(LEADER);
     }
     writer.wait_for_acks(lost, interrupts)?;
-    // Stop before the old leader returns, because transferring leadership back causes another gap.
+    // Stop the writer before bringing the old leader back. Leadership then returns to that server, which would cause a
+    // second gap.
     let stats = writer.finish();
     if args.hang {
         cluster.set_paused(LEADER, false);
@@ -325,7 +327,7 @@ fn fail_leader_once(
     Ok(stats)
 }
 
-/// Observes a cluster that is disrupted externally.
+/// Measures pauses in an existing cluster while the user triggers the failures.
 fn watch(
     setup: &BenchContext<'_>,
     args: &Failover,

@@ -14,10 +14,10 @@ use crate::cli::args::bench::Fanout;
 use crate::model::{EventKind, Response};
 use crate::types::{Position, RoomId};
 
-/// The timeout for the final deliveries.
+/// How long to wait for outstanding deliveries after the run ends, in nanoseconds.
 const DRAIN_TIMEOUT: u64 = 60 * SECOND;
-/// Without a rate limit there are millions of deliveries per second, so only one in this many is timed. At a fixed
-/// rate, all are.
+/// In closed-loop mode, latency is measured for only one in this many deliveries, because there are millions per
+/// second. At a fixed rate, every delivery is measured.
 const LATENCY_SAMPLE_INTERVAL: u64 = 61;
 /// One in this many deliveries is fully decoded and compared with what was sent.
 const VERIFY_SAMPLE_INTERVAL: u64 = 1021;

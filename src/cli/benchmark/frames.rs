@@ -10,9 +10,9 @@ use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 const COMMAND: u8 = 3;
 const ACKS: u8 = 3;
 const EVENT: u8 = 12;
-/// The kind and version of a post, which precede its length.
+/// The encoded operation kind and version of a post. The length of the body follows them.
 const POST: [u8; 4] = [1, 0, 1, 0];
-/// The size of the kind, version and length.
+/// The combined size of an operation's kind, version and length fields.
 const ENVELOPE_BYTES: usize = 8;
 
 /// A message to post.
@@ -22,7 +22,7 @@ pub struct RawPost<'a> {
     pub session: SessionId,
     /// The sequence number within the session.
     pub seq: ClientSeq,
-    /// The lowest sequence number whose outcome is unknown.
+    /// The lowest sequence number that has not been acknowledged yet.
     pub unacknowledged: ClientSeq,
     /// The highest Lamport time seen.
     pub lamport: Lamport,
@@ -75,8 +75,8 @@ pub struct PostAck {
     pub lamport: Lamport,
 }
 
-/// Calls `on_ack` for each post acknowledgment in a frame body. Returns false if the frame contains anything else, in
-/// which case the preceding acknowledgments have already been reported.
+/// Calls `on_ack` for each post acknowledgment in a frame body. Stops and returns false on encountering anything else.
+/// In that case `on_ack` has already been called for the acknowledgments up to that point.
 pub fn for_each_ack(body: &[u8], mut on_ack: impl FnMut(PostAck)) -> bool {
     let Some((&ACKS, mut rest)) = body.split_first() else {
         return false;
@@ -105,7 +105,7 @@ fn take_ack(rest: &mut &[u8]) -> Option<PostAck> {
     Some(post_ack)
 }
 
-/// A room event of which only the room and position have been decoded.
+/// A partially decoded room event. Only the room and position are decoded up front.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Delivered<'a> {
     /// The event's room.

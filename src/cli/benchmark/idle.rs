@@ -1,4 +1,4 @@
-//! The idle benchmark measures what idle connections subscribed to a room cost a server.
+//! The idle benchmark: measures the server resources used by idle connections that are subscribed to a room.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use super::{BenchContext, BenchError, seconds};
 use crate::cli::args::bench::Idle;
 
 const ROOM: &str = "bench-idle";
-/// The delay after the last subscription, which lets servers release buffers needed only during setup.
+/// How long to wait between subscribing and measuring, so that servers can release the buffers used during setup.
 const SETTLE: Duration = Duration::from_millis(500);
 
 /// A load that discards everything it receives.
@@ -72,7 +72,7 @@ pub fn run(mut setup: BenchContext<'_>, args: &Idle) -> Result<BenchReport, Benc
     let mut report = BenchReport::new("idle", &cluster, usage);
     report.setup(&format!("{} connections, each with a session and subscribed to {ROOM}", args.connections));
     report.idle(args.connections, &cluster.targets, elapsed);
-    // Unsubscribe before closing the sessions, for the same reason.
+    // Unsubscribe before closing the sessions. Otherwise each client would be notified as every other client leaves.
     unsubscribe(&mut net, &links, room)?;
     close(&mut net, &links, &mut sessions)?;
     Ok(report)

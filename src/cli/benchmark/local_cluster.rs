@@ -1,5 +1,6 @@
-//! A disposable local cluster for benchmarks that inject failures: three servers with default timing, on free ports and
-//! in a temporary directory. The processes and the directory are removed on drop, however the benchmark ends.
+//! A temporary local cluster for benchmarks that inject failures. It runs three servers with the default timeouts on
+//! free ports, with their data in a temporary directory. Dropping the cluster kills the servers and removes the
+//! directory.
 
 use std::fs::{self, File};
 use std::net::{TcpListener, UdpSocket};
@@ -19,7 +20,7 @@ use crate::types::Span;
 use crate::util::machine;
 
 const SERVERS: usize = 3;
-/// Below the ephemeral port range.
+/// The range from which server ports are picked. It lies below the ephemeral port range to avoid conflicts.
 const PORTS: std::ops::Range<u64> = 12_000..30_000;
 /// How long to wait for the cluster to become healthy.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
@@ -113,7 +114,7 @@ impl LocalCluster {
         }
     }
 
-    /// Waits until the cluster is healthy and the last server, which is the preferred one, is leader.
+    /// Waits until the cluster is healthy and led by its preferred leader, which is the last server.
     ///
     /// # Errors
     /// Fails on a timeout or an interrupt.
@@ -153,7 +154,7 @@ impl Drop for LocalCluster {
     }
 }
 
-/// Finds free ports. Each stays bound until the last one is found, so that all are distinct.
+/// Finds `count` free ports. The sockets stay bound during the search so that no port is picked twice.
 fn free_ports(count: usize) -> Result<Vec<u16>, BenchError> {
     let mut held = Vec::new();
     for _ in 0..10_000 {

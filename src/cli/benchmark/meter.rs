@@ -1,5 +1,5 @@
-//! Measures the resource usage of a run, by querying the servers before and after it and the OS for the load generator
-//! itself.
+//! Measures the resource usage of a run by taking samples before and after it. The servers report their own usage, and
+//! the load generator's usage comes from the OS.
 
 use std::time::Instant;
 
@@ -22,7 +22,7 @@ pub struct ProcessUsage {
     pub after_bytes: u64,
     /// The CPUs that the process may run on.
     pub processors: Vec<u16>,
-    /// The CPU that it last ran on.
+    /// The CPU that the process last ran on.
     pub processor: u16,
     /// The 99.9th percentile and maximum duration of recent event loop iterations, in microseconds.
     pub turns_us: (u64, u64),
@@ -101,7 +101,7 @@ impl Meter {
         let after = query_all(&self.servers, self.timeout, &self.trust);
         let used = self.before.iter().zip(&self.from).zip(&after);
         let used = used.map(|((before, from), after)| match (before, from, after) {
-            // A restarted server has reset its counters.
+            // If the CPU time went down, the server was restarted and its usage is unknown.
             (Some(before), Some(from), Some(after)) if total(after) >= total(from) => {
                 Some(ProcessUsage::between(before, from, after))
             }

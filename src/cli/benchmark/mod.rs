@@ -7,9 +7,11 @@
 //! sample is fully decoded and compared with what was sent. Any lost, duplicated or rejected message ends the run with
 //! exit code 1.
 //!
-//! Reading order: `net` (the poll loop), `connections` (connection setup), `writers` (posts and acknowledgments); the
-//! benchmarks `publish`, `fanout`, `idle` and `failover` with `local_cluster` (its local cluster); the I/O-free helpers
-//! `schedule`, `window` and `gaps`; and `meter` and `report` for the output.
+//! Suggested reading order:
+//! 1. `net` (the poll loop), `connections` (connection setup) and `writers` (posts and acknowledgments).
+//! 2. The benchmarks `publish`, `fanout`, `idle` and `failover`, which uses `local_cluster`.
+//! 3. The helpers `schedule`, `window` and `gaps`, which do no I/O.
+//! 4. `meter` and `report`, which produce the output.
 
 mod connections;
 mod failover;

@@ -1,6 +1,6 @@
-//! A single-threaded poll loop for many server connections that spends less time per message than a server does. Frames
-//! usually arrive whole, so all connections share one large read buffer and each keeps only a trailing partial frame.
-//! Each connection is written to once per iteration.
+//! A single-threaded poll loop that drives many server connections. It is designed to spend less time per message than
+//! a server does. Frames usually arrive whole, so all connections share one large read buffer, and a connection only
+//! stores a trailing partial frame. Output is flushed once per connection per iteration.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpStream as Blocking, ToSocketAddrs};
@@ -25,7 +25,7 @@ use crate::tls::stream::MaybeTlsStream;
 use crate::tls::trust::TlsConnector;
 use crate::types::Span;
 
-/// The read buffer size, many times the largest frame.
+/// The size of the shared read buffer. It holds many frames of the maximum size.
 const BUFFER_BYTES: usize = 2 * 1024 * 1024;
 /// The maximum number of events per poll.
 const EVENTS: usize = 4096;
@@ -79,7 +79,7 @@ pub struct Net {
 }
 
 impl Net {
-    /// Creates a loop without connections, which verifies servers according to `trust`. Ctrl-C ends the run early.
+    /// Creates a poll loop with no connections. `trust` determines how servers are verified. Ctrl-C ends the run early.
     ///
     /// # Errors
     /// Fails if a system resource is exhausted.
@@ -115,8 +115,8 @@ impl Net {
         u64::try_from(self.start.elapsed().as_nanos()).unwrap_or(u64::MAX)
     }
 
-    /// Returns whether Ctrl-C was pressed and clears the flag, so that stopping the load does not also abort the
-    /// cleanup.
+    /// Returns whether Ctrl-C was pressed, and clears the flag so that the same key press does not also abort the
+    /// cleanup that follows.
     #[must_use]
     pub fn interrupted(&mut self) -> bool {
         std::mem::take(&mut self.interrupted)
@@ -137,7 +137,7 @@ impl Net {
         let mut last = io::Error::from(ErrorKind::NotFound);
         let addresses = address.to_socket_addrs().map_err(|error| BenchError::unreachable(address, &error))?;
         for socket in addresses {
-            // During a burst, a connection may have to wait until the server has accepted the earlier ones.
+            // Use a longer timeout, because this connection may be queued behind many others that were just opened.
             match Blocking::connect_timeout(&socket, timeout.saturating_mul(5)) {
                 Ok(stream) => {
                     return self
@@ -209,7 +209,7 @@ impl Net {
         Ok(())
     }
 
-    /// Immediately sends whatever `fill` appends.
+    /// Calls `fill` to append to the connection's output buffer, then flushes the buffer.
     ///
     /// # Errors
     /// Fails if the connection is lost.
@@ -245,8 +245,8 @@ impl Net {
         Ok(false)
     }
 
-    /// Sends a request on each connection, a few hundred at a time, and waits for all responses. `pick` recognizes the
-    /// expected response.
+    /// Sends a request on each connection, `SETUP_BATCH` at a time, and waits for all responses. `pick` returns `Some`
+    /// for the expected response and `None` for any response to ignore.
     ///
     /// # Errors
     /// Fails if a request is rejected, a connection is lost or a response times out.

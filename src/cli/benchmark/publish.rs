@@ -9,7 +9,7 @@ use super::writers::{MessageSpec, Writers};
 use super::{BenchContext, BenchError};
 use crate::cli::args::bench::Publish;
 
-/// The timeout for the final acknowledgments.
+/// How long to wait for outstanding acknowledgments after the run ends, in nanoseconds.
 const DRAIN_TIMEOUT: u64 = 30 * SECOND;
 
 /// The publish workload. In closed-loop mode it posts one message per acknowledgment.
@@ -53,7 +53,7 @@ pub fn run(mut setup: BenchContext<'_>, args: &Publish) -> Result<BenchReport, B
         Some(span) => Net::end_of(start, span),
         None => u64::MAX,
     };
-    // The remainder goes to the first connections.
+    // Split the in-flight limit evenly. The first connections get one extra each if there is a remainder.
     let share = |n| (args.in_flight / connections + usize::from(n < args.in_flight % connections)) as u64;
     let mut load = PublishLoad {
         writers,

@@ -22,7 +22,7 @@ impl Latencies {
     /// Creates an empty histogram.
     #[must_use]
     pub fn new() -> Latencies {
-        // The upper bound is one hour. These bounds are always valid.
+        // The histogram covers up to one hour. Creating it cannot fail with these constant bounds.
         Latencies(Histogram::new_with_bounds(1, 3_600_000_000_000, 3).ok())
     }
 
@@ -247,13 +247,13 @@ impl BenchReport {
         Some(round3(cpu / count as f64 * 1e6))
     }
 
-    /// Records the latency distribution. `description` describes what was measured.
+    /// Records the latency distribution. `description` says which interval was measured.
     pub fn latency(&mut self, description: &str, latencies: &Latencies) {
         self.latency_of = description.to_string();
         self.latency_ms = latencies.summary();
     }
 
-    /// Records how late the generator posted due messages.
+    /// Records how far behind schedule the load generator sent its messages.
     pub fn late(&mut self, late: &Latencies) {
         self.late_ms = late.summary();
         if let Some(late) = self.late_ms.filter(|late| late.p99 > LATE_MS_MAX) {

@@ -37,8 +37,8 @@ impl RateSchedule {
         Some(due)
     }
 
-    /// Returns how many messages due before `end` have not been taken. A run must not finish without them, because they
-    /// have waited the longest.
+    /// Returns the number of messages that were due before `end` but have not been taken. A run has to account for
+    /// these messages, because they have the highest latency and omitting them would skew the results.
     #[must_use]
     pub fn remaining(&self, end: u64) -> u64 {
         let mut rest = self.clone();
@@ -53,13 +53,13 @@ impl RateSchedule {
 #[derive(Debug, Default)]
 pub struct Interruption {
     is_interrupted: bool,
-    /// Messages that were due at the time of the interrupt but had not been posted.
+    /// The number of messages that were overdue but not yet posted when Ctrl-C was pressed.
     pub unposted: u64,
 }
 
 impl Interruption {
-    /// Handles Ctrl-C. The first one ends the load at `now`, leaving only posted messages to wait for. The second
-    /// returns true, meaning stop waiting.
+    /// Handles Ctrl-C. The first press stops generating load at `now` and returns false, so the caller keeps waiting
+    /// for the messages already posted. The second press returns true, and the caller should stop immediately.
     pub fn on_interrupt(&mut self, now: u64, end: &mut u64, schedule: &mut Option<RateSchedule>) -> bool {
         if self.is_interrupted {
             return true;

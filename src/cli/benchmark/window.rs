@@ -54,7 +54,7 @@ impl DeliveryWindow {
         *next = position.next();
         let at = (position.0 - self.lowest.0) as usize;
         if at >= self.reached.len() {
-            // Readers advance one position at a time, so this is the next slot.
+            // Readers advance one position at a time, so at most one new counter is needed.
             self.reached.push_back(0);
         }
         if let Some(count) = self.reached.get_mut(at) {

@@ -27,7 +27,7 @@ struct Writer {
     room: usize,
     /// The due times of messages that have not been posted yet.
     waiting: Vec<u64>,
-    /// The sequence number to resend from, because a server may have lost those posts.
+    /// If set, posts from this sequence number on must be resent because a server may have lost them.
     resend_from: Option<ClientSeq>,
     /// The last resent sequence number. Acknowledgments up to it may arrive twice.
     last_resent: ClientSeq,
@@ -40,11 +40,11 @@ impl Writer {
     }
 }
 
-/// All writers. They own the lowest connection indexes, in order.
+/// The set of writers. Writer `n` uses connection `n`, so the writers must connect before any other client.
 pub struct Writers {
     list: Vec<Writer>,
     rooms: Vec<RoomId>,
-    /// Each room's position before the first post.
+    /// The last position of each room before the benchmark started posting.
     pub start_positions: Vec<Position>,
     text: Vec<u8>,
     stamped: bool,
@@ -59,15 +59,16 @@ pub struct Writers {
     pub resent: u64,
     /// When the last acknowledgment arrived.
     pub last: u64,
-    /// The start of the resend timer: the last acknowledgment, the first post after an idle period, or the last resend.
+    /// When the resend timer was last restarted. It restarts on an acknowledgment, on a resend, and on the first post
+    /// after an idle period.
     resend_timer_start: u64,
     /// The time from when a post was due until its acknowledgment.
     pub latencies: Latencies,
-    /// How late the load generator itself posted due messages.
+    /// How far behind schedule the load generator sent each message.
     pub late: Latencies,
 }
 
-/// All unacknowledged posts are resent after this long without an acknowledgment.
+/// If no acknowledgment arrives for this many nanoseconds, all unacknowledged posts are resent.
 const RESEND_AFTER: u64 = limits::CLIENT_RESEND_AFTER.0 * 1000;
 
 /// Describes the messages to post.
@@ -172,7 +173,7 @@ impl Writers {
         self.sent += 1;
     }
 
-    /// Appends the posts that must be resent. The cluster still applies each only once.
+    /// Appends the posts that must be resent to `out`. The cluster deduplicates them, so each is applied only once.
     pub fn resend(&mut self, writer: usize, out: &mut Vec<u8>) {
         let Some(writer) = self.list.get_mut(writer) else {
             return;
@@ -190,8 +191,8 @@ impl Writers {
         writer.last_resent = writer.session.last;
     }
 
-    /// Resends all unacknowledged posts after a long silence, because a server may have lost them when a peer link
-    /// broke.
+    /// Resends all unacknowledged posts if no acknowledgment has arrived for `RESEND_AFTER`. Posts can be lost when a
+    /// link between two servers fails.
     ///
     /// # Errors
     /// Fails if a connection is lost.
@@ -222,7 +223,7 @@ impl Writers {
                 break;
             };
             let Some(due) = schedule.take(now) else { break };
-            // If the message was blocked by the in-flight limit, the delay is the servers' fault.
+            // A delay caused by the in-flight limit is due to slow servers, so do not count it against the generator.
             if !self.is_blocked {
                 self.late.record(now - due);
             }

@@ -6,16 +6,18 @@ use std::collections::VecDeque;
 use crate::model::{Amendment, EventKind, RoomEvent};
 use crate::types::Position;
 
-/// Maximum number of buffered events. Older ones are released without waiting for later changes.
+/// Maximum number of buffered events. Beyond this, the oldest events are shown even though a later event may still
+/// change them.
 const BUFFERED_MAX: usize = 1000;
 
-/// History events that a later event may still change or replace.
+/// A buffer of past room events, held back because a later event may still change or replace them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Backlog {
     /// The room's last position when reading began. Later events pass through unbuffered.
     until: Position,
     buffered: VecDeque<RoomEvent<'static>>,
-    /// Keep replaced messages, for a timeline that shows both when an alert fired and when it was resolved.
+    /// Whether to keep messages that were later replaced, so that a timeline can show both when an alert fired and when
+    /// it was resolved.
     pub keeps_replaced: bool,
 }
 
@@ -63,7 +65,8 @@ impl Backlog {
     }
 }
 
-/// Replaces a message's text. An edit by another user is attributed, so that it cannot pass for the author's words.
+/// Replaces a message's text. If the editor is not the author, the editor's name is appended so that readers do not
+/// attribute the new text to the author.
 pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
     let text = if editor == message.user { text.to_string() } else { format!("{text} (edited by {editor})") };
     match &mut message.what {
@@ -72,8 +75,8 @@ pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
     }
 }
 
-/// Returns true if `later` replaces `earlier` in the same room: they have the same author, and the key of `later`
-/// equals the key or the ID of `earlier`.
+/// Returns true if `later` replaces `earlier`, which must be in the same room. This requires that both have the same
+/// author, and that the key of `later` matches either the key or the ID of `earlier`.
 pub fn replaces(later: &RoomEvent, earlier: &RoomEvent) -> bool {
     let EventKind::Notice(notice) = &later.what else { return false };
     let has_key = match &earlier.what {

@@ -16,7 +16,7 @@ pub struct InputLine {
     pub text: Result<PlainText, InvalidText>,
 }
 
-/// Splits bytes into lines. An oversized line uses no more memory than the longest valid one.
+/// Splits bytes into lines. Oversized lines are discarded as they are read, so memory use stays bounded.
 #[derive(Clone, Debug, Default)]
 pub struct LineSplitter {
     line: Vec<u8>,

@@ -51,7 +51,7 @@ pub fn timeout_code(status: DeliveryStatus) -> u8 {
     }
 }
 
-/// Returns the warning for when `--only` excludes the leader and the allowed servers accept no writes.
+/// Returns the warning shown when `--only` excludes the leader and the remaining servers will not accept writes.
 pub fn leader_excluded_warning(leader: &ServerAddress) -> String {
     format!(
         "waiting: messages must go to the leader, {} at {}, which --only excludes; add it with -s or omit \
@@ -103,7 +103,7 @@ pub fn interrupts(cleanup: impl Fn() + Send + 'static) -> io::Result<Receiver<()
     Ok(receiver)
 }
 
-/// Tracks the connection, to explain outages and timeouts.
+/// Tracks the state of the connection so that outages and timeouts can be explained to the user.
 #[derive(Clone, Debug, Default)]
 pub struct ConnectionStatus {
     /// Whether a server is connected.
@@ -111,11 +111,11 @@ pub struct ConnectionStatus {
     /// Whether the current server, or the last one while disconnected, reported that it has no quorum.
     pub no_quorum: bool,
     last_failure: Option<String>,
-    /// The address of the last connection and those tried since.
+    /// The address of the last successful connection, plus every address tried since then.
     tried: BTreeSet<String>,
-    /// Whether every address has failed since the last connection, and that was reported.
+    /// Whether the user has been told that every server is unreachable. Reset on the next successful connection.
     outage_reported: bool,
-    /// Whether retrying may help: some server was connected or failed for a reason other than TLS.
+    /// Whether retrying may help. True once any connection has succeeded or has failed for a reason other than TLS.
     can_retry: bool,
 }
 
@@ -175,7 +175,7 @@ impl ConnectionStatus {
         }
     }
 
-    /// Returns the exit code and message for giving up now.
+    /// Returns the exit code and error message to use if the command gives up in the current state.
     #[must_use]
     pub fn failure(&self) -> (u8, String) {
         if !self.connected && (!self.no_quorum || self.outage_reported) {
@@ -197,8 +197,8 @@ pub fn timeout(given: Option<crate::types::Span>, default: Option<Duration>) -> 
     }
 }
 
-/// Returns true if the reader of stdout has closed it. A write would detect that, but a program with nothing to print
-/// must poll, or it would wait forever on a broken pipe.
+/// Returns true if stdout is a pipe whose reader has gone away. Normally a failed write reveals this, but a program
+/// with nothing to print has to check explicitly or it would keep running forever.
 #[must_use]
 pub fn stdout_is_closed() -> bool {
     let out = io::stdout();

@@ -1,5 +1,5 @@
-//! A room's recently shown messages with their current state, which later events and chat commands refer to. Does no
-//! I/O.
+//! Tracks the messages recently shown in a room and their current state, so that later events and chat commands can
+//! refer to them. Does no I/O.
 
 use std::collections::VecDeque;
 
@@ -17,9 +17,9 @@ const ANNOTATIONS_MAX: usize = 16;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShownMessage {
     pub item: RoomEvent<'static>,
-    /// The sequence number under which it was first shown, before any replacement.
+    /// The sequence number of the original message, before any replacement.
     pub first: Seq,
-    /// Its sequence number when a reminder was set, which is needed to end the reminder.
+    /// The sequence number that the message had when a reminder was set on it. It is needed to cancel the reminder.
     pub reminded: Option<Seq>,
     is_deleted: bool,
     /// Annotations such as `edited`, `taken by ann` or `+1 bob`.
@@ -85,7 +85,7 @@ impl ShownMessage {
 pub struct ShownMessages(VecDeque<ShownMessage>);
 
 impl ShownMessages {
-    /// Records the next event. Returns the earlier message that it changes, if that is remembered.
+    /// Records the next event. If the event changes an earlier message that is still tracked, returns that message.
     pub fn record(&mut self, event: &RoomEvent<'static>) -> Option<&ShownMessage> {
         if let EventKind::Amended(seq, amendment) = &event.what {
             let message = self.0.iter_mut().rfind(|message| message.has_seq(*seq))?;
@@ -95,9 +95,10 @@ impl ShownMessages {
         if !event.what.is_message() {
             return None;
         }
-        // History is being replayed from this message on.
+        // If history is being replayed, drop the tracked messages from this one on. They will be recorded again.
         while self.0.pop_back_if(|message| message.item.seq >= event.seq).is_some() {}
-        // An alert whose priority rises counts as new, so it loses its annotations.
+        // A replacement inherits the earlier message's annotations, unless it raises the priority. An escalated alert
+        // counts as a new message.
         let replaced = self.0.iter().rposition(|message| replaces(event, &message.item));
         let replaced = replaced.and_then(|at| self.0.remove(at)).filter(|old| priority(event) <= priority(&old.item));
         let (first, reminded, annotations) =

@@ -13,8 +13,8 @@ pub fn time_of_day(ms: u64) -> String {
     format!("{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
-/// Sanitizes untrusted text to one line, replacing characters that could move the cursor, change colors or change the
-/// text direction.
+/// Makes untrusted text safe to print on a single line, by replacing characters that could move the cursor, change
+/// colors or change the text direction.
 #[must_use]
 pub fn sanitize(text: &str) -> String {
     let replace = |c: char| match c {
@@ -154,8 +154,8 @@ impl Style {
         line
     }
 
-    /// Like [`Style::event_line_with_target`], for the chat and for `tail` on a terminal, where the wording is free to
-    /// change.
+    /// Like [`Style::event_line_with_target`], but for human readers: the chat, and `tail` on a terminal. Scripts do
+    /// not depend on this wording, so it may change.
     pub(crate) fn interactive_line(self, time: String, event: &RoomEvent, target: &str) -> String {
         let action = match &event.what {
             EventKind::Created => "created the room".to_string(),
@@ -180,10 +180,10 @@ impl Style {
     }
 }
 
-/// Escapes one line of user text, so that Markdown shows it literally, also at the start of a line.
+/// Escapes one line of user text so that Markdown renders it literally, even if it is placed at the start of a line.
 #[must_use]
 pub fn markdown(text: &str) -> String {
-    // Every block marker is punctuation at the start of a line or, for an ordered list, after digits.
+    // Markdown block markers are punctuation at the start of a line. In an ordered list, digits come first.
     let marker = text.bytes().take_while(u8::is_ascii_digit).count();
     let mut out = String::new();
     for (at, c) in text.char_indices() {
@@ -305,7 +305,7 @@ mod tests {
         assert_eq!(line, "13:00:00 ann: hi\n         | 13:00:01 bob: I quit");
     }
 
-    /// Returns what a reader sees: the text, with a control character where a heading, list item or bold text starts.
+    /// Renders Markdown to plain text. Control characters mark where a heading, list item or bold text starts.
     fn rendered(markdown: &str, options: Options) -> String {
         let show = |event| match event {
             Event::Text(text) => text.to_string(),

@@ -46,7 +46,8 @@ impl Requester {
         self.deadline = Some(Instant::now() + timeout);
     }
 
-    /// Like [`Requester::query`], but returns a rejection with its code.
+    /// Like [`Requester::query`], but returns a server rejection as an inner `Err` so that the caller can inspect its
+    /// code.
     pub(crate) fn try_query(&mut self, query: Query) -> Result<Result<Event, (ErrorCode, String)>, Failure> {
         let expected = self.client.query(query).map_err(|error| cannot_start(&error))?;
         loop {

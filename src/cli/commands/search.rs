@@ -72,9 +72,9 @@ pub fn lines(hit: &Hit, clock: &mut LocalClock, style: Style) -> Vec<String> {
 pub struct SearchOutput {
     /// Maximum number of results.
     pub count: u64,
-    /// Whether to print JSON.
+    /// Print each result as a JSON object on its own line instead of as text.
     pub json: bool,
-    /// The local clock if stdout is a terminal; piped output uses UTC.
+    /// Formats timestamps in local time if stdout is a terminal. `None` for piped output, which uses UTC.
     pub clock: Option<LocalClock>,
     /// Output styling.
     pub style: Style,

@@ -1,5 +1,5 @@
 //! The `syncnet send` command, also used by the chat when stdin is not a terminal. Lines are pipelined and acknowledged
-//! in order; the exit code reports any that were not.
+//! in order. The exit code is nonzero if any line was not acknowledged.
 
 use std::collections::VecDeque;
 use std::io;
@@ -23,19 +23,19 @@ use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
 /// Options of `syncnet send`.
 #[derive(Clone, Debug)]
 pub struct SendOptions {
-    /// The room name; for a direct message, the recipients as typed.
+    /// The room name or, for a direct message, the unparsed value of `--to`.
     pub room: String,
     /// Recipients of a direct message; empty when posting to a room.
     pub to: Vec<String>,
     /// The message; if `None`, each line of stdin is a message.
     pub text: Option<String>,
-    /// Idempotency key for the whole run.
+    /// The value of `--id`. Each line's idempotency key is derived from it and the line number.
     pub id: Option<String>,
-    /// Each line replaces the sender's last message with this key.
+    /// If set, each line replaces the sender's previous message with this key.
     pub replace: Option<String>,
     /// Whether to create a missing room.
     pub create: bool,
-    /// Whether to print JSON.
+    /// Print the result for each line as a JSON object.
     pub json: bool,
     /// How long each line may wait for its acknowledgment; `None` waits forever.
     pub timeout: Option<Duration>,
@@ -61,7 +61,7 @@ struct PendingLine {
 enum RoomLookup {
     /// Not requested yet.
     NotRequested,
-    /// Requested, with the deadline for giving up.
+    /// The lookup is in progress. Holds its ticket and its deadline.
     Requested(Ticket, Option<Instant>),
     Resolved(RoomId),
 }
@@ -115,7 +115,7 @@ struct LineSender {
     exit_code: u8,
     connection: ConnectionStatus,
     warned_about_sequences: bool,
-    /// `None` once stdout has failed; sending continues regardless.
+    /// `None` after a write to stdout has failed. Messages are still sent in that case.
     out: Option<Output>,
 }
 
@@ -134,8 +134,8 @@ impl LineSender {
         }
     }
 
-    /// Opens the session and resolves the room before reading input, so that a rejection consumes no line. A missing
-    /// room is only created once there is a line to post.
+    /// Opens the session and resolves the room before reading any input, so that no line is lost if either is rejected.
+    /// If the room may be created, resolving it is postponed until there is a line to post.
     fn start(&mut self) -> Result<(), u8> {
         self.client.open().map_err(client_ended)?;
         if !self.send.create {
@@ -144,7 +144,7 @@ impl LineSender {
         Ok(())
     }
 
-    /// Runs until every line is acknowledged or the exit code is certain.
+    /// Runs until every line is acknowledged or a fatal error occurs.
     fn event_loop(
         &mut self,
         input: &Receiver<io::Result<InputLine>>,
@@ -165,8 +165,8 @@ impl LineSender {
             };
             select! {
                 recv(input) -> line => match line {
-                    // The timeout starts now, not when the line was read: a slow consumer of stdout is not a server
-                    // delay.
+                    // Start the timeout now rather than when the line was read, so that time spent blocked on a slow
+                    // reader of stdout does not count against the server.
                     Ok(Ok(line)) => self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?,
                     Ok(Err(error)) => {
                         print_error(&format!("cannot read stdin: {error}"));
@@ -267,7 +267,7 @@ impl LineSender {
                 Some(info) if fresh => self.resume_waiting_line(RoomLookup::Resolved(info.room)),
                 None if fresh => Err(self.room_rejected(ErrorCode::NoSuchRoom)),
                 _ => {
-                    // A server without a quorum may map the name to the wrong room. The deadline bounds the retries.
+                    // The result is stale, so the name may map to the wrong room. Retry until the deadline.
                     std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0));
                     let deadline = match self.room {
                         RoomLookup::Requested(_, deadline) => deadline,
@@ -290,7 +290,7 @@ impl LineSender {
                 Ok(())
             }
             Event::TimedOut { ticket, fate: status } => {
-                // Only the room request timed out, so no message was sent.
+                // If it was the room lookup that timed out, no message has been sent, so the outcome is not in doubt.
                 let status = match status {
                     DeliveryStatus::Unknown if requested == Some(ticket) => DeliveryStatus::NoQuorum,
                     status => status,
@@ -333,13 +333,13 @@ impl LineSender {
         commands::EXIT_REJECTED
     }
 
-    /// Handles an acknowledgment. They arrive in order, so it belongs to the first pending ticket.
+    /// Handles the outcome of a submitted line. Outcomes arrive in submission order.
     fn on_done(&mut self, ticket: Ticket, outcome: &Outcome) {
         let Some(line) = self.take_pending(ticket) else { return };
         match outcome {
             Outcome::Posted { room, .. } if matches!(self.room, RoomLookup::Resolved(expected) if expected != *room) => {
-                // Idempotency keys are scoped to the sender, not the room, so a duplicate from another room was not
-                // posted here.
+                // Idempotency keys are scoped to the sender, not the room. The key was already used in another room, so
+                // the line was treated as a duplicate and not posted to this one.
                 self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
                 self.report_rejected(
                     line,
@@ -435,7 +435,8 @@ impl LineSender {
         self.check_write(printed);
     }
 
-    /// Handles the result of a write. A closed pipe is fine, but any other error, such as a full disk, loses output.
+    /// Handles the result of a write to stdout. A closed pipe is not an error. Any other failure, such as a full disk,
+    /// means that output was lost and is reflected in the exit code.
     fn check_write(&mut self, printed: Result<(), OutputError>) {
         if let Err(stop) = printed {
             self.out = None;

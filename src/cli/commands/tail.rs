@@ -25,11 +25,11 @@ const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Where to start reading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartPosition {
-    /// After the message with this sequence number.
+    /// Start after the message with this sequence number.
     After(Seq),
-    /// At the last N messages.
+    /// Start with the last N messages.
     Last(u32),
-    /// At this Unix time in milliseconds.
+    /// Start at this Unix time in milliseconds.
     Since(u64),
 }
 
@@ -46,7 +46,7 @@ pub struct TailOptions {
     pub follow: bool,
     /// Wait for the room to be created.
     pub wait: bool,
-    /// Allow a stale read.
+    /// Read from the server's local state, even if it may be out of date.
     pub stale: bool,
     /// Also print room events other than messages.
     pub events: bool,
@@ -54,13 +54,14 @@ pub struct TailOptions {
     pub until: Option<u64>,
     /// Print a Markdown timeline.
     pub markdown: bool,
-    /// Whether to print JSON.
+    /// Print each event as a JSON object on its own line instead of as text.
     pub json: bool,
-    /// The local clock if stdout is a terminal. Piped output uses UTC and has no date lines.
+    /// Formats timestamps in local time if stdout is a terminal. `None` for piped output, which uses UTC and has no
+    /// date lines.
     pub clock: Option<LocalClock>,
     /// Output styling.
     pub style: Style,
-    /// Maximum time without a room event; `None` waits forever.
+    /// Exit if no room event arrives for this long. `None` waits forever.
     pub timeout: Option<Duration>,
 }
 
@@ -116,7 +117,7 @@ struct TailReader {
     /// Number of messages printed.
     printed: u64,
     lookup: Ticket,
-    /// Whether the room was created while waiting, in which case all its messages are new.
+    /// Whether the room did not exist when `tail` started. If so, all its messages are new and are printed.
     was_awaited: bool,
     room: Option<RoomId>,
     backlog: Backlog,
@@ -255,7 +256,7 @@ impl TailReader {
             return Err(TailExit::Code(commands::EXIT_REJECTED));
         }
         if !fresh && !self.tail.follow && !self.tail.wait {
-            print_error(&format!("no quorum, and the reachable server does not know room {room}"));
+            print_error(&format!("no quorum, and room {room} was not found on the reachable server"));
             return Err(TailExit::Code(commands::EXIT_NO_QUORUM));
         }
         self.was_awaited |= fresh && !self.tail.stale;
@@ -266,7 +267,8 @@ impl TailReader {
         self.room = Some(info.room);
         // With `--events`, print the history unmodified, including text that was later edited.
         self.backlog = Backlog::new(if self.tail.events { Position(0) } else { info.position });
-        // A message's replacement may come after the `--until` time.
+        // With `--until`, keep replaced messages, because the replacement may fall after the cutoff and never be
+        // printed.
         self.backlog.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
         let from = match self.tail.begin {
             StartPosition::After(seq) => model::StartAt::AfterSeq(seq),
@@ -292,7 +294,7 @@ impl TailReader {
         if self.tail.until.is_some_and(|until| room_event.time_ms > until) {
             return Err(TailExit::Code(commands::EXIT_OK));
         }
-        // Servers of the first release cannot seek by time and start at the beginning.
+        // Filter by time here too. Servers running the first release cannot seek by time and send the whole history.
         let is_early = matches!(self.tail.begin, StartPosition::Since(since) if room_event.time_ms < since);
         // Human readers also see edits and reactions; scripts expect only messages.
         let is_human_readable = self.tail.markdown || (self.tail.clock.is_some() && !self.tail.json);

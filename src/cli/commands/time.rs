@@ -8,7 +8,8 @@ use jiff::tz::TimeZone;
 
 use crate::types::Span;
 
-/// Formats successive timestamps in one time zone, adding a date line when the day changes. Starts at the current day.
+/// Formats a series of timestamps in one time zone, adding a date line whenever the day changes. The initial day is
+/// today, so timestamps from today need no date line.
 #[derive(Clone, Debug)]
 pub struct LocalClock {
     zone: TimeZone,
@@ -45,8 +46,9 @@ impl LocalClock {
 }
 
 impl LocalClock {
-    /// Parses `10m` (ago), `02:10`, `2026-12-20`, `2026-12-20T02:10` or a timestamp with an offset into Unix
-    /// milliseconds. A time without a date means its most recent occurrence, or the first one from `after` on.
+    /// Parses a time into Unix milliseconds. Accepts a duration before `now` (`10m`), a time of day (`02:10`), a date
+    /// (`2026-12-20`), both (`2026-12-20T02:10`), or a timestamp with a UTC offset. A time of day refers to its first
+    /// occurrence at or after `after` if that is given, and otherwise to its most recent occurrence.
     #[must_use]
     pub fn parse_time(&self, text: &str, now: Timestamp, after: Option<u64>) -> Option<u64> {
         let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).ok();

@@ -31,7 +31,8 @@ struct Demo {
     servers: Vec<(ServerId, Child)>,
 }
 
-/// Runs the demo until a signal arrives. `print` prints output; `default_servers` lists the clients' default servers.
+/// Runs the demo until a signal arrives, passing all output to `print`. `default_servers` are the addresses that
+/// clients use by default. If the demo's addresses differ, the example commands include `-s`.
 ///
 /// # Errors
 /// Returns a message if the servers fail to start.
@@ -42,7 +43,7 @@ pub fn run(default_servers: &[String], mut print: impl FnMut(&str)) -> Result<()
     let config = config::parse(CONFIG, Path::new(config::LOCAL_CONFIG)).map_err(|error| error.to_string())?.config;
     let addresses: Vec<String> = config.servers.iter().map(|server| server.address(server.client_port)).collect();
     for address in &addresses {
-        // Check the port first: an existing server would respond in place of the new one.
+        // Make sure that the port is free. Otherwise a server that is already running would be mistaken for the demo's.
         TcpListener::bind(address)
             .map_err(|error| format!("{address}: {error}; is a cluster already running on this machine?"))?;
     }
@@ -124,7 +125,7 @@ impl Demo {
 
     /// Returns example commands, with `-s` if `address` is given.
     fn hints(&self, report: &ClusterReport, address: Option<&String>) -> String {
-        // Use the path that this program was invoked by, since the others are in the same directory.
+        // Build the commands from the path used to invoke this program, since all the programs share a directory.
         let invoked_as = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();
         let option = address.map_or(String::new(), |address| format!(" -s {address}"));
         let program = |name: &str| format!("{}{option}", invoked_as.with_file_name(name).display());

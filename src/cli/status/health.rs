@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use crate::model::{Role, ServerAddress, StatusRow};
 use crate::types::ServerId;
 
-/// Number of log entries by which a server may trail the leader and still count as caught up.
+/// The maximum number of log entries that a server may lag behind the leader and still count as caught up.
 pub const LAG_MAX: u64 = 1000;
 
 /// The known state of one server.

@@ -33,7 +33,7 @@ pub enum QueryError {
     Unreachable(String),
     /// No response before the deadline.
     Timeout,
-    /// The peer is not a SyncNet server.
+    /// The remote end is not a SyncNet server.
     NotOurs(String),
     /// The server rejected the request.
     Refused(String),
@@ -62,7 +62,7 @@ impl From<std::io::Error> for QueryError {
 }
 
 const REQUEST_ID: u64 = 1;
-/// The feature level from which servers keep a cluster history.
+/// The lowest feature level at which servers record a history of cluster events.
 const HISTORY_LEVEL: FeatureLevel = FeatureLevel(5);
 /// How often to poll for the completion of a leadership transfer.
 const TRANSFER_POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -105,8 +105,8 @@ pub fn query_usage(address: &str, timeout: Span, client: &StatusClient) -> Resul
     })
 }
 
-/// Returns the cluster events since `since_ms` from the longest-running server, preferring those in the majority.
-/// Returns none if the query fails or all servers are too old to keep a history.
+/// Fetches the cluster events since `since_ms`. Queries the server with the longest uptime, preferring servers that are
+/// ready to serve clients. Returns an empty list if the query fails or no server is new enough to record events.
 #[must_use]
 pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &StatusClient) -> Vec<ClusterEvent> {
     let online = survey.rows.iter().filter_map(|row| row.answer.as_ref()).filter(|row| row.supports >= HISTORY_LEVEL);
@@ -171,7 +171,7 @@ fn round_trip<T>(
     let mut stream = client.trust.connect(connect(address, deadline)?, address)?;
     let mut outgoing = Vec::new();
     let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
-    // Pipeline the request with the hello, since it does not depend on the welcome.
+    // Send the request right after the hello. There is no need to wait for the server's welcome.
     encode_request(&hello, &mut outgoing);
     encode_request(request, &mut outgoing);
     stream.socket.set_write_timeout(Some(time_left(deadline)?))?;
@@ -233,7 +233,8 @@ fn connect(address: &str, deadline: Instant) -> Result<TcpStream, QueryError> {
     connect_to_one(&address.to_socket_addrs()?.collect::<Vec<_>>(), deadline)
 }
 
-/// Tries each address in turn, dividing the remaining time so that an unresponsive one does not use it all.
+/// Tries each address in turn. The remaining time is split among them so that one unresponsive address cannot use it
+/// all.
 fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, QueryError> {
     let mut last = QueryError::Unreachable("the name has no address".to_string());
     for (address, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
@@ -266,8 +267,8 @@ pub struct Survey {
 
 type Reply = (String, Result<StatusResponse, QueryError>);
 
-/// Queries `addresses` in parallel, plus the servers listed in the first response. Takes at most about twice `timeout`:
-/// the first response may arrive at the last moment and list an unresponsive server.
+/// Queries `addresses` in parallel, and then any other servers listed in the first response. This can take about twice
+/// `timeout`, because the first response may arrive just before the timeout and list a server that does not respond.
 #[must_use]
 pub fn survey(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
     let (sender, receiver) = channel();

@@ -80,7 +80,8 @@ impl ClusterReport {
         text
     }
 
-    /// Explains why the feature level is below what the newest server supports; `None` if it is not.
+    /// Describes the progress of a rolling upgrade: why the cluster's feature level is below the highest level that any
+    /// server supports. Returns `None` if no upgrade is in progress.
     fn upgrade(&self) -> Option<String> {
         let rows = &self.survey.rows;
         let online = || rows.iter().filter_map(|row| row.answer.as_ref());
@@ -112,11 +113,11 @@ impl ClusterReport {
         self.survey.rows.iter().map(line).collect()
     }
 
-    /// Formats monitoring plugin output. Alerts show only the first line, so it has the state, the cause and, after a
-    /// `|`, the performance data. Query failures follow on separate lines.
+    /// Formats monitoring plugin output. Alerts show only the first line, so that line contains the state, the cause
+    /// and the performance data (after a `|`). Query failures follow on separate lines.
     #[must_use]
     pub fn check(&self) -> String {
-        // Another `|` would start more performance data.
+        // Replace `|` in the text, because monitoring systems would parse what follows as performance data.
         let line = |text: &str| sanitize(text).replace('|', "/");
         let Verdict { health, reason } = &self.verdict;
         let mut text = format!("SYNCNET {} - {}", health.state(), line(reason));

@@ -16,9 +16,9 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Settings for a [`Client`].
 ///
-/// Anything that is not set here is taken from where `syncnet` takes it: the `SYNCNET_*` environment variables, then
-/// `~/.config/syncnet/client.toml`. Without any settings, the client connects to the local cluster of the quick start
-/// as the current user.
+/// Settings that are not set here are read from the same sources that `syncnet` uses: the `SYNCNET_*` environment
+/// variables, then `~/.config/syncnet/client.toml`. With no settings at all, the client connects as the current user to
+/// the local cluster from the quick start.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct ClientBuilder {
@@ -38,14 +38,14 @@ impl Client {
 }
 
 impl ClientBuilder {
-    /// Adds a server as `host:port`. The client discovers the others once it is connected, but list all of them so
-    /// that it can start while one is down.
+    /// Adds a server as `host:port`. The client discovers the other servers once connected. Still, list all of them so
+    /// that the client can start even if one is down.
     pub fn server(mut self, address: impl Into<String>) -> Self {
         self.servers.push(address.into());
         self
     }
 
-    /// Sets the name to post under. The default is the name of the account, or for a guest the login name.
+    /// Sets the name to post under. Defaults to the account name or, for a guest, the OS login name.
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = Some(name.into());
         self
@@ -57,7 +57,7 @@ impl ClientBuilder {
         self
     }
 
-    /// Sets the file with the key that identifies this client. The file is created if it does not exist.
+    /// Sets the path of the key file that identifies this client. The file is created if it does not exist.
     pub fn key_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.key_file = Some(path.into());
         self
@@ -89,7 +89,8 @@ impl ClientBuilder {
             Some(token) => token.0,
             None => match key::load(settings.key_file.as_deref()) {
                 (key, None) => key,
-                // With a temporary key, idempotency keys would not survive a restart.
+                // Do not fall back to a temporary key. Idempotency keys are scoped to the client key, so deduplication
+                // would not work across restarts.
                 (_, Some(problem)) => return Err(Error::Config(format!("{problem}; set a key file or a token"))),
             },
         };

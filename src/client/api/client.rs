@@ -20,7 +20,7 @@ pub struct Client {
     connector: Connector,
     /// `None` after a failed call. The next call opens a new connection.
     connection: Option<Connection>,
-    /// The rooms that this client has posted to, by the name that the caller used.
+    /// Cached IDs of the rooms that this client has posted to, keyed by the name that the caller passed.
     rooms: BTreeMap<String, RoomId>,
 }
 
@@ -35,14 +35,15 @@ impl Client {
         Ok(Client { connector, connection: Some(connection), rooms: BTreeMap::new() })
     }
 
-    /// Posts a message and waits until a majority of the servers has it on disk. Creates the room if it is missing.
+    /// Posts a message and waits until a majority of the servers have written it to disk. Creates the room if it does
+    /// not exist.
     ///
-    /// The message is stored exactly once, even if a server fails during the call. A client keeps posting to the same
-    /// room after that room is renamed.
+    /// The message is stored exactly once, even if a server fails during the call. The client caches the room's ID, so
+    /// later calls with the same `room` go to the same room even if it has been renamed.
     ///
     /// # Errors
-    /// After [`Error::Unacknowledged`] the message may be stored. After [`Error::Rejected`], [`Error::NoQuorum`] and
-    /// [`Error::Unreachable`] it is not.
+    /// [`Error::Unacknowledged`] means that the message may or may not have been stored. [`Error::Rejected`],
+    /// [`Error::NoQuorum`] and [`Error::Unreachable`] mean that it was not stored.
     pub fn send(&mut self, room: &str, post: impl Into<Post>) -> Result<Receipt, Error> {
         let post = post.into().normalize()?;
         let deadline = self.connector.deadline();
@@ -90,7 +91,8 @@ impl Client {
                 Ok(room)
             }
             Ok(outcome) => Err(rejection(&outcome)),
-            // Only the room is in doubt; no message was sent.
+            // The room may or may not have been created, but no message has been sent, so report that nothing was
+            // posted.
             Err(Error::Unacknowledged) => Err(Error::NoQuorum),
             Err(error) => Err(error),
         }
@@ -119,7 +121,8 @@ impl fmt::Debug for Client {
     }
 }
 
-/// Rejects a token that the cluster does not know; an open cluster would otherwise accept it as a guest's key.
+/// Fails if the cluster does not recognize the token. Without this check, a cluster that allows guests would treat an
+/// invalid token as a guest's key.
 fn verify_token(connection: &mut Connection, deadline: Option<Instant>) -> Result<(), Error> {
     let mut delays = limits::CLIENT_TOKEN_RETRIES.iter();
     loop {

@@ -34,14 +34,15 @@ impl Connector {
     }
 }
 
-/// A connection to the cluster that fails over by itself. A deadline of `None` waits forever.
+/// A connection to the cluster with automatic failover. Its methods wait forever if their deadline is `None`.
 pub(super) struct Connection {
     link: link::Client,
     events: Receiver<Event>,
     is_connected: bool,
     /// Why the last connection attempt failed.
     failure: Option<String>,
-    /// The servers whose certificate was rejected. `None` once any server has behaved differently.
+    /// The addresses of servers that failed TLS verification. Set to `None` once any connection succeeds or fails for
+    /// another reason, because retrying may then help.
     untrusted: Option<BTreeSet<String>>,
 }
 
@@ -73,7 +74,7 @@ impl Connection {
         }
     }
 
-    /// Sends a room lookup or an account query and returns the event that responds to it.
+    /// Sends a room lookup or an account query and returns the response event.
     pub fn query(&mut self, query: Query, deadline: Option<Instant>) -> Result<Event, Error> {
         let sent = self.link.query(query).map_err(Error::stopped)?;
         loop {
@@ -88,7 +89,7 @@ impl Connection {
         self.link.subscribe(room, from, StopAt::Forever, false).map_err(Error::stopped)
     }
 
-    /// Returns the next event, or `None` at the deadline. Rejections are errors.
+    /// Returns the next event, or `None` if the deadline passes first. Rejection events are returned as errors.
     pub fn next_event(&mut self, deadline: Option<Instant>) -> Result<Option<Event>, Error> {
         let received = match deadline {
             Some(deadline) => self.events.recv_deadline(deadline),
@@ -114,7 +115,8 @@ impl Connection {
         Ok(Some(event))
     }
 
-    /// Fails once every server has presented an untrusted certificate, since waiting cannot fix that.
+    /// Records a connection failure. Returns an error once every server has failed TLS verification, since retrying
+    /// will not help.
     fn record_failure(&mut self, address: &str, reason: &str) -> Result<(), Error> {
         self.is_connected = false;
         self.failure = Some(format!("{address}: {reason}"));
@@ -132,7 +134,7 @@ impl Connection {
         Error::Unreachable(self.failure.clone().unwrap_or_else(|| "timed out".to_string()))
     }
 
-    /// Closes the session, which releases the name at once.
+    /// Closes the session, which immediately frees the user name for other clients.
     pub fn close(self) {
         self.link.close_and_wait(&self.events);
     }

@@ -9,7 +9,7 @@ use crate::model::ErrorCode;
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Error {
-    /// A setting is invalid, or a file that it names cannot be read.
+    /// A setting is invalid, or refers to a file that cannot be read.
     Config(String),
     /// No server could be reached, or none has a trusted certificate. Nothing was posted.
     Unreachable(String),
@@ -23,7 +23,7 @@ pub enum Error {
     Rejected {
         /// A stable error code, such as `no_such_room` or `login_needed`.
         code: &'static str,
-        /// An explanation for people. Its wording may change.
+        /// A human-readable explanation. Its wording may change between releases.
         message: String,
     },
     /// The connection thread could not be started, or has stopped.

@@ -1,4 +1,4 @@
-//! What a subscription yields.
+//! The events that a subscription yields.
 
 use std::time::{Duration, SystemTime};
 
@@ -24,7 +24,7 @@ pub enum Event {
         /// The number of the deleted message.
         seq: u64,
     },
-    /// Retention removed messages before they were read.
+    /// Some messages were removed by the retention policy before this subscription could read them.
     #[non_exhaustive]
     Gap {
         /// The number of the first missing message.
@@ -48,11 +48,11 @@ pub struct Message {
     pub text: String,
     /// The title, if any.
     pub title: Option<String>,
-    /// From 1 (lowest) to 5 (urgent); 3 for an ordinary message.
+    /// The priority, from 1 (lowest) to 5 (urgent). Ordinary messages have priority 3.
     pub priority: u8,
     /// The attached URL, if any.
     pub link: Option<String>,
-    /// The tags, in the sender's order.
+    /// The tags, in the order that the sender gave them.
     pub tags: Vec<String>,
     /// If set, this message replaces the author's previous message with the same key.
     pub key: Option<String>,

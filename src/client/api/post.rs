@@ -52,7 +52,7 @@ impl Post {
         self
     }
 
-    /// Adds a tag. A comma separates several tags.
+    /// Adds a tag. To add several at once, separate them with commas.
     pub fn tag(mut self, tag: &str) -> Post {
         let separator = if self.notice.tags.is_empty() { "" } else { "," };
         self.notice.tags.to_mut().extend([separator, tag]);
@@ -65,15 +65,16 @@ impl Post {
         self
     }
 
-    /// Makes repeated sends safe, also across restarts: the cluster stores one message per idempotency key and sender,
-    /// and acknowledges a repeat with the original [`Receipt`]. It is equivalent to `syncnet send --id`.
+    /// Sets an idempotency key, which makes it safe to send the message again, even after a restart. The cluster stores
+    /// one message per sender and key, and responds to a duplicate with the original [`Receipt`]. This is equivalent to
+    /// `syncnet send --id`.
     pub fn idempotency_key(mut self, key: &str) -> Post {
         self.idempotency_key = Some(idempotency_key(key, 1));
         self
     }
 
-    /// Cleans the text and validates the message. A message that does not fit into a frame must never be submitted:
-    /// each server would close the connection.
+    /// Cleans up the text and validates the message. A message that is too large for a frame must never be submitted,
+    /// because every server would respond by closing the connection.
     pub(super) fn normalize(mut self) -> Result<Post, Error> {
         let plain = PlainText::read(self.notice.text.into_owned().into_bytes());
         let plain = plain.map_err(|error| Error::Rejected { code: error.code().name(), message: error.to_string() })?;

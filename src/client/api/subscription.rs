@@ -1,4 +1,4 @@
-//! Follows one room.
+//! A subscription to the events of one room.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -17,18 +17,18 @@ use crate::types::Seq;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Start {
-    /// With the next message.
+    /// Start with the next message that is posted.
     Now,
-    /// With the last `n` messages.
+    /// Start with the last `n` messages.
     Last(u32),
-    /// After the message with this number. `After(0)` starts at the beginning of the room.
+    /// Start after the message with this number. `After(0)` starts at the beginning of the room.
     After(u64),
 }
 
-/// The events of a room: each exactly once and in order, across server failures.
+/// An iterator over the events of a room. Each event is delivered exactly once and in order, even if servers fail.
 ///
-/// Iterating blocks until the next event, for as long as an outage lasts. The iterator ends only after an error, for
-/// example when the room is deleted or the token is revoked.
+/// Iterating blocks until the next event arrives, and keeps waiting during an outage. The iterator ends only after an
+/// error, for example when the room is deleted or the token is revoked.
 pub struct Subscription {
     /// `None` after an error.
     connection: Option<Connection>,
@@ -50,7 +50,7 @@ impl Subscription {
     /// Returns the next event, or `None` if there is none within `timeout`.
     ///
     /// # Errors
-    /// [`Error::Rejected`] if the room can no longer be read. Later calls fail too.
+    /// [`Error::Rejected`] if the room can no longer be read. After an error, all later calls fail too.
     pub fn next_timeout(&mut self, timeout: Duration) -> Result<Option<Event>, Error> {
         self.receive(Instant::now().checked_add(timeout))
     }
@@ -90,7 +90,8 @@ impl fmt::Debug for Subscription {
     }
 }
 
-/// Resolves a room name. Retries while there is no quorum, because a stale server may map it to another room.
+/// Resolves a room name. Retries while there is no quorum, because a server with stale state may map the name to the
+/// wrong room.
 fn look_up(connection: &mut Connection, name: &str, deadline: Option<Instant>) -> Result<RoomInfo, Error> {
     loop {
         match connection.query(Query::Lookup { name: name.to_string(), fresh: true }, deadline)? {

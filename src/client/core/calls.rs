@@ -15,17 +15,18 @@ use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionI
 pub struct Options {
     /// Server addresses, as `host:port`.
     pub servers: Vec<String>,
-    /// Try `servers` first and in order, because the user listed them. Otherwise all are tried in random order.
+    /// Whether to try `servers` first and in the given order, as when the user listed them explicitly. Otherwise
+    /// servers are tried in random order.
     pub in_order: bool,
-    /// Use only `servers`, and none that are discovered.
+    /// Whether to connect only to `servers` and ignore servers discovered from the cluster.
     pub only: bool,
     /// The session's user name.
     pub name: String,
-    /// The name is only a default, so the name of the key's account may be used instead.
+    /// Whether `name` is only a default. If so and `key` belongs to an account, the account's name is used instead.
     pub is_guess: bool,
-    /// The client's key, which reserves the name. All zeros means no key.
+    /// The client's key, which proves ownership of the name. All zeros means no key.
     pub key: [u8; 32],
-    /// Present the key to every server, even if the cluster allows guests.
+    /// Whether to always authenticate with `key` during the handshake, even if the cluster allows guests.
     pub shows_key: bool,
     /// A random secret that authenticates the session when it moves to another server.
     pub secret: [u8; 16],
@@ -43,7 +44,7 @@ impl fmt::Debug for Options {
     }
 }
 
-/// Identifies a command or query in events. The application chooses it, and uses it only once.
+/// An ID that links a command or query to the events about it. The application assigns tickets and must not reuse them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ticket(pub u64);
 
@@ -59,14 +60,14 @@ pub fn room_name(text: &str) -> Name {
     admission::fold_room(text).unwrap_or_else(|_| text.into())
 }
 
-/// A query from the application. It is resent on the next connection if there is no response.
+/// A query from the application. If the connection is lost before the response arrives, it is resent on the next one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Query {
     /// Look up a room by name.
     Lookup {
         /// The room's name.
         name: String,
-        /// The response must reflect everything that was committed when the query arrived.
+        /// If true, the response must reflect everything that was committed before the query arrived.
         fresh: bool,
     },
     /// List the rooms.
@@ -96,7 +97,7 @@ pub enum Query {
 /// A call from the application.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Call {
-    /// Open the session now, to find out whether the name is free. The first operation also opens it.
+    /// Open the session now, to find out whether the name is available. Otherwise the first operation opens it.
     Open,
     /// Open the session under this name, after the previous name was rejected.
     OpenAs(String),
@@ -124,7 +125,7 @@ pub enum Call {
         from: StartAt,
         /// Where to end.
         until: StopAt,
-        /// Accept a server without a quorum.
+        /// Whether to accept possibly stale events from a server without a quorum.
         stale: bool,
     },
     /// End the subscription to a room.
@@ -145,11 +146,12 @@ pub enum Input {
     ConnectFailed(String),
     /// The connection was lost, with the reason.
     Lost(String),
-    /// Part of a response arrived.
+    /// Some bytes arrived, but not yet a complete response. This shows that the server is alive.
     Heard,
     /// A response from the server.
     Answer(Response),
-    /// The application has paused (`true`) or resumed consuming events. The connection is not read while it is paused.
+    /// The application has stopped (`true`) or resumed (`false`) consuming events. The I/O layer does not read from the
+    /// connection in between.
     Held(bool),
     /// The deadline has passed.
     Timer,
@@ -167,7 +169,7 @@ pub enum Output {
     },
     /// Send this on the connection.
     Send(Request),
-    /// Close the connection or abort the attempt. No further input from it may be delivered.
+    /// Close the connection or abort the attempt. The I/O layer must not deliver any more input from that connection.
     Disconnect,
     /// Pass this event to the application.
     Event(Event),
@@ -204,7 +206,7 @@ pub enum Event {
         /// The maximum size of a message text, in bytes.
         message_bytes_max: u32,
     },
-    /// The permitted servers redirect commands to a leader that this client is not permitted to use.
+    /// The server redirected the client to a leader that `Options::only` does not allow it to connect to.
     Elsewhere {
         /// The leader.
         leader: ServerAddress,
@@ -247,7 +249,7 @@ pub enum Event {
     },
     /// The session has expired. Operations that were never sent move to a new session.
     Expired,
-    /// The user was added to this room, or another user started a direct message in it.
+    /// The user was added to this room, or it is a direct conversation that another user has just started.
     Invited(RoomInfo),
     /// The response to an account request.
     Account {
@@ -272,7 +274,8 @@ pub enum Event {
         /// The operation's ticket.
         ticket: Ticket,
     },
-    /// The operation's deadline has passed. If it was sent, it stays in the outbox.
+    /// The operation's deadline has passed. An operation that was already sent stays in the outbox and may still be
+    /// applied. An unsent one is dropped.
     TimedOut {
         /// The operation's ticket.
         ticket: Ticket,
@@ -285,16 +288,17 @@ pub enum Event {
     Gap {
         /// The room.
         room: RoomId,
-        /// The first and last missing position. The first is 0 if it can no longer be determined.
+        /// The first and last missing positions. The first is 0 if it can no longer be determined.
         positions: (Position, Position),
-        /// The first and last missing message number. The last is below the first if no message is missing.
+        /// The first and last missing message numbers. If the gap contains no messages, the last is less than the
+        /// first.
         seqs: (Seq, Seq),
     },
     /// A subscription has reached its end.
     End {
         /// The room.
         room: RoomId,
-        /// Whether the events were as fresh as requested. False only without a quorum.
+        /// False if the subscription asked for up-to-date events but the server had no quorum to confirm them.
         fresh: bool,
     },
     /// A subscription was rejected.
@@ -312,7 +316,7 @@ pub enum Event {
         ticket: Ticket,
         /// The room, if it exists.
         room: Option<RoomInfo>,
-        /// Whether the response is as fresh as requested. False only without a quorum.
+        /// False if the query asked for an up-to-date result but the server had no quorum to confirm it.
         fresh: bool,
     },
     /// A page of the room list.
@@ -328,9 +332,9 @@ pub enum Event {
     Who {
         /// The query's ticket.
         ticket: Ticket,
-        /// Names, sorted.
+        /// The names of the users who are online, sorted.
         users: Vec<String>,
-        /// The members who are currently offline.
+        /// The names of the members who are currently offline.
         away: Vec<String>,
     },
     /// Search results.

@@ -1,5 +1,5 @@
-//! Detects whether the server is alive. A suspended process keeps its connections open, so only a response proves that
-//! it is.
+//! Detects unresponsive servers. An open connection is not enough, because a suspended process keeps its connections
+//! open. Only received data proves that the server is alive.
 
 use crate::limits;
 use crate::types::{Span, Tick};
@@ -7,11 +7,11 @@ use crate::types::{Span, Tick};
 /// What the client expects from the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Expectation {
-    /// Nothing.
+    /// The client is not waiting for anything, so it sends no pings.
     Nothing,
-    /// Events at some point, for example because it subscribes to a room.
+    /// Events may arrive at any time, for example because the client is subscribed to a room.
     Events,
-    /// A response. After this much silence the client sends a ping.
+    /// A response is due. The client sends a ping if it receives nothing for this long.
     Response(Span),
 }
 
@@ -47,14 +47,16 @@ impl Keepalive {
         self.pinged = None;
     }
 
-    /// Restarts the silence timer for a new request. Earlier silence means nothing if no response was expected.
+    /// Restarts the silence timer when a new request is made, unless a response or pong was already due. The time that
+    /// the connection spent idle says nothing about the server.
     pub fn on_request(&mut self, now: Tick, expected: Expectation) {
         if !matches!(expected, Expectation::Response(_)) && self.pinged.is_none() {
             self.last_received = now;
         }
     }
 
-    /// Pauses (`true`) or resumes the checks. Silence means nothing while the connection is not read.
+    /// Pauses (`true`) or resumes (`false`) the checks. They must be paused while the client is not reading from the
+    /// connection, or a healthy server would appear silent.
     pub fn set_paused(&mut self, now: Tick, paused: bool) {
         self.paused = paused;
         self.on_received(now);
@@ -74,7 +76,7 @@ impl Keepalive {
         }
     }
 
-    /// Returns what to do now. A returned ping counts as sent.
+    /// Returns the action to take now. If it is `Ping`, the caller must send one, because the pong timeout starts now.
     pub fn check(&mut self, now: Tick, expect: Expectation) -> Liveness {
         match self.deadline(expect) {
             Some(deadline) if deadline <= now && self.pinged.is_some() => Liveness::Dead,

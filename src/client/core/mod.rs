@@ -30,8 +30,8 @@ use subscriptions::{SubscribeResult, Subscriptions};
 
 released_paths!(client::core);
 
-/// Query ids start above this, so that the rejection of a command's sequence number is not mistaken for a query
-/// response.
+/// Query IDs start above this value. A rejection carries either a query ID or a command's sequence number in the same
+/// field, so the two ranges must not overlap.
 const QUERY_ID_BASE: u64 = 1 << 40;
 
 /// The ticket of operations that the core submits itself.
@@ -44,9 +44,9 @@ enum LinkStage {
     Down,
     /// Disconnected. The next attempt starts at this time.
     BackingOff(Tick),
-    /// Connecting, with the deadline.
+    /// Waiting for the TCP connection, until this deadline.
     Connecting(Tick),
-    /// Connected and waiting for the response to the hello, with the deadline.
+    /// Connected and waiting for the server's welcome, until this deadline.
     Handshaking(Tick),
     /// Ready for requests.
     Up { since: Tick, quorum: bool, leader: Option<ServerId> },
@@ -77,7 +77,7 @@ pub struct ClientCore {
     outbox: Outbox,
     resends: ResendTimers,
     subscriptions: Subscriptions,
-    /// Read markers that are not sent yet, and when to send them.
+    /// The read markers that have not been sent yet, and the time at which to send them.
     read_markers: (BTreeMap<RoomId, Seq>, Tick),
     queries: ClientQueries,
     keepalive: Keepalive,
@@ -121,14 +121,14 @@ impl ClientCore {
         }
     }
 
-    /// Returns whether the outbox has capacity for another operation. If not, the application should wait, but anything
-    /// that it submits is still queued.
+    /// Returns whether the outbox has capacity for another operation. The limit is advisory: the application should
+    /// wait if this returns false, but operations submitted anyway are still queued.
     #[must_use]
     pub fn has_outbox_capacity(&self) -> bool {
         self.outbox.has_capacity()
     }
 
-    /// Returns the number of commands in flight without an outcome.
+    /// Returns the number of commands that have been sent but not acknowledged.
     #[must_use]
     pub fn unacknowledged(&self) -> usize {
         self.outbox.unacknowledged()
@@ -269,7 +269,8 @@ impl ClientCore {
                 self.auth = auth;
                 let needs_identify = self.always_identify || auth > Some(AuthMode::Open);
                 if is_first && auth.is_some() && needs_identify && !self.key.is_none() {
-                    // The second welcome contains the information that this key is authorized to see.
+                    // Authenticate. The server then sends a second welcome with the details that this key is allowed to
+                    // see.
                     self.link =
                         LinkStage::Handshaking(now.after(limits::READ_TIMEOUT).after(limits::CLIENT_HELLO_TIMEOUT));
                     return self.send(Request::Identify { key: self.key });
@@ -327,7 +328,7 @@ impl ClientCore {
             Response::Fatal { text } => {
                 self.disconnect_with_reason(now, &text);
             }
-            // An unsolicited notification.
+            // ID 0 marks a notification that the user was added to a room, rather than a response to a query.
             Response::Room { id: 0, room: Some(room), .. } => self.emit(Event::Invited(room)),
             response @ (Response::Room { .. }
             | Response::Rooms { .. }
@@ -336,7 +337,7 @@ impl ClientCore {
             | Response::Status { .. }
             | Response::Pong { .. }
             | Response::Account { .. }) => self.on_query_response(now, response),
-            // The core never sends these requests.
+            // The core never sends the requests that produce these responses.
             Response::Usage { .. } | Response::Past { .. } | Response::Done { .. } => {}
         }
     }
@@ -359,11 +360,12 @@ impl ClientCore {
     // --- The session and its commands ------------------------------------------------------------
 
     fn on_opened(&mut self, now: Tick, session: SessionId, last: ClientSeq, name: String) {
-        // The server counts as working only from the first acknowledgement, because one of our commands may make it
-        // close every connection.
+        // Do not reset the reconnect backoff until the first acknowledgment. One of the queued commands may cause the
+        // server to close every connection, and the client would then reconnect in a tight loop.
         self.confirm_quorum();
         let new = self.session.opened(session);
-        // A lagging server may not have applied a rename whose outcome we already know.
+        // Accept the server's name for the session only if the server is caught up. A lagging server may not have
+        // applied a rename that was already acknowledged.
         if new || last >= self.outbox.acknowledged() {
             self.session.renamed(name);
         }
@@ -386,8 +388,8 @@ impl ClientCore {
         }
     }
 
-    /// Handles the expiry of the session. It is unknown whether sent commands were applied before that, and resending
-    /// them in a new session could apply them twice.
+    /// Handles session expiry. Commands that were already sent may or may not have been applied. They are reported as
+    /// unknown rather than resent, because a new session could apply them a second time.
     fn expire(&mut self) {
         self.session.forget();
         self.emit(Event::Expired);
@@ -435,8 +437,8 @@ impl ClientCore {
         }
     }
 
-    /// Handles a resend request. The first resend is immediate, and later ones back off exponentially. Many commands in
-    /// flight may trigger the same request many times.
+    /// Handles a server's request to resend commands. The first resend is immediate, and later ones back off
+    /// exponentially. Duplicate requests are common, because each command in flight may trigger one.
     fn on_resend(&mut self, now: Tick, from: ClientSeq) {
         if self.outbox.rewind_to(from) && self.resends.paused_until.is_none() {
             if self.resends.count > 0 {
@@ -541,13 +543,14 @@ impl ClientCore {
         } else if self.subscriptions.is_empty() && !self.wants_quorum() {
             Expectation::Nothing
         } else {
-            // This includes waiting for a quorum, because a server that loses power does not close its connections.
+            // Keep pinging while waiting for a quorum too, because a server that loses power does not close its
+            // connections.
             Expectation::Events
         }
     }
 
-    /// Returns how long a slow link needs to transmit the oldest unacknowledged text. No response can arrive before
-    /// that.
+    /// Estimates how long it takes to transmit the oldest unacknowledged command over a slow link. Timeouts are
+    /// extended by this much, since the server cannot respond until it has received the whole command.
     fn transmit_time(&self) -> Span {
         Span(self.outbox.first_bytes() as u64 * 1_000_000 / limits::CLIENT_LINK_BYTES_PER_S)
     }
@@ -564,7 +567,8 @@ impl ClientCore {
         }
         let unsent = match self.link {
             LinkStage::Up { .. } => DeliveryStatus::NoQuorum,
-            // Still cycling through the servers after leaving one without a quorum, which is retried last.
+            // The client left a server that had no quorum and is still trying the other servers. That server was
+            // reachable, so the cause is the missing quorum.
             _ if (1..=self.servers.len()).contains(&self.quorum_search.tried) => DeliveryStatus::NoQuorum,
             _ => DeliveryStatus::Unreached,
         };
@@ -600,7 +604,7 @@ impl ClientCore {
         }
     }
 
-    /// Connects and sends whatever is possible now.
+    /// Starts a connection attempt if one is due, and sends all requests that are ready.
     fn advance(&mut self, now: Tick) {
         self.search_for_quorum(now);
         if self.link == LinkStage::Down {
@@ -633,7 +637,8 @@ impl ClientCore {
             let seen = std::mem::take(&mut self.read_markers.0).into_iter().filter(|_| self.auth.is_some());
             seen.collect::<Vec<_>>().into_iter().for_each(|(room, seq)| self.send(Request::Seen { room, seq }));
         }
-        // Send no new commands to a server without a quorum, because the outcome of an unsent command is known.
+        // Hold commands back while the server has no quorum. If they time out unsent, the application knows for certain
+        // that they were not applied.
         if !quorum {
             return;
         }
@@ -676,7 +681,8 @@ impl ClientCore {
     }
 }
 
-/// Rewrites a request for a server of the first release, which cannot start a subscription at a time.
+/// Rewrites a request for a server running the first release. Such servers cannot start a subscription at a given time,
+/// so the subscription starts at the beginning of the room instead.
 fn downgrade_for_first_release(request: Request) -> Request {
     match request {
         Request::Subscribe { id, room, from: StartAt::Time(_) | StartAt::Ago(_), until } => {

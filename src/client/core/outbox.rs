@@ -1,5 +1,6 @@
-//! The ordered queue of the application's operations: numbered commands in flight, followed by unsent ones. A command
-//! keeps its sequence number across resends, so the cluster applies it once. Outcomes are returned in order.
+//! The ordered queue of the application's operations. Commands in flight come first and have sequence numbers, followed
+//! by commands that have not been sent. A command keeps its sequence number when it is resent, so the cluster applies
+//! it only once. Outcomes are returned in submission order.
 
 use std::collections::VecDeque;
 
@@ -13,9 +14,9 @@ use crate::types::{ClientSeq, Lamport, SessionId, Tick};
 struct NumberedCommand {
     seq: ClientSeq,
     submission: Submission,
-    /// The session's name when it was numbered.
+    /// The session's user name at the time the sequence number was assigned.
     user: String,
-    /// Set if its outcome arrived before those of earlier commands.
+    /// The outcome, held here until all earlier commands have finished too.
     outcome: Option<Outcome>,
 }
 
@@ -27,7 +28,7 @@ struct Submission {
     deadline: Option<Tick>,
 }
 
-/// A command whose outcome is known, as are those of all before it.
+/// A completed command. Its outcome and the outcomes of all earlier commands are known.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Finished {
     /// The application's ticket.
@@ -51,7 +52,7 @@ pub struct Outbox {
     cursor: usize,
     sent_bytes: usize,
     waiting_bytes: usize,
-    /// No deadline is earlier than this.
+    /// A lower bound on the deadlines of all queued commands.
     earliest: Option<Tick>,
 }
 
@@ -99,12 +100,13 @@ impl Outbox {
         self.waiting.push_back(Submission { ticket, act: operation, deadline });
     }
 
-    /// Marks all numbered commands for resending on a new connection.
+    /// Marks every command that has a sequence number for resending, for example on a new connection.
     pub fn rewind(&mut self) {
         self.cursor = 0;
     }
 
-    /// Marks the commands from this number on for resending. Returns false if none of them was sent on this connection.
+    /// Marks the commands starting at sequence number `from` for resending. Returns false if none of them had been sent
+    /// on this connection.
     pub fn rewind_to(&mut self, from: ClientSeq) -> bool {
         let at = self.sent.partition_point(|sent| sent.seq < from);
         let is_rewound = at < self.cursor;
@@ -131,8 +133,8 @@ impl Outbox {
     fn number_next(&mut self, name: &str) -> Option<()> {
         let first = self.waiting.front()?;
         let bytes = text_bytes(&first.act);
-        // A command carries its user's name, which is unknown until a pending rename is returned with its outcome. An
-        // outcome that arrived ahead of earlier ones has not changed the name yet.
+        // Each command includes the user's name, so wait until a pending rename has finished. Receiving its outcome is
+        // not enough: the name only changes once all earlier outcomes have arrived too.
         let last = self.sent.back();
         let renaming = last.is_some_and(|sent| matches!(sent.submission.act, Operation::Rename { .. }));
         let full = self.sent.len() >= limits::SESSION_RESULTS_MAX
@@ -185,7 +187,8 @@ impl Outbox {
         self.earliest
     }
 
-    /// Returns the commands whose deadline has passed, each once. Unsent ones are dropped and get the status `unsent`.
+    /// Returns the commands whose deadline has passed. Each is reported only once. Sent commands stay queued and have
+    /// the status `Unknown`. Unsent commands are dropped and have the status given in `unsent`.
     pub fn expired(&mut self, now: Tick, unsent: DeliveryStatus) -> Vec<(Ticket, DeliveryStatus)> {
         if self.earliest.is_none_or(|earliest| earliest > now) {
             return Vec::new();

@@ -1,4 +1,5 @@
-//! A server's proxy sessions, one for each author name and key used by clients without an outbox. Performs no I/O.
+//! The pool of proxy sessions through which a server posts for clients that have no outbox, such as HTTP clients. There
+//! is one session per combination of author name and key. Performs no I/O.
 
 use std::collections::VecDeque;
 
@@ -9,24 +10,24 @@ use crate::limits;
 use crate::model::{ErrorCode, Response};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};
 
-/// The owner whose share of sessions and queues a message is charged to.
+/// Whose session and queue quotas a message counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum QuotaOwner {
     Account(AccountId),
-    /// A cluster token, or all local callers.
+    /// A sender without an account. Each cluster token has its own `Origin`, and all local callers share one.
     Origin(Origin),
 }
 
-/// The pool of proxy sessions. Each is created at its first message.
+/// The pool of proxy sessions. A session is created when the first message for it arrives.
 #[derive(Clone, Debug)]
 pub struct ProxyPool {
     /// A random secret from which the session secrets are derived.
     secret: [u8; 16],
     seed: u64,
     sessions: Vec<ProxySession>,
-    /// The owner of each entry of `sessions`.
+    /// The quota owner of each session, at the same index as in `sessions`.
     owners: Vec<QuotaOwner>,
-    /// The sessions' cached room names were resolved after this entry.
+    /// The index of the log entry that last invalidated the sessions' cached room IDs.
     rooms_since: LogIndex,
     actions: VecDeque<(usize, ProxyAction)>,
 }
@@ -44,8 +45,8 @@ impl ProxyPool {
         }
     }
 
-    /// Clears the cached room names if `index` is new. That entry renamed or deleted a room, so names may now resolve
-    /// differently.
+    /// Clears the cached room IDs if `index` has changed since the last call. `index` is the latest log entry that
+    /// renamed or deleted a room, after which a name may refer to a different room.
     pub fn forget_rooms_before(&mut self, index: LogIndex) {
         if std::mem::replace(&mut self.rooms_since, index) != index {
             self.sessions.iter_mut().for_each(|proxy| proxy.rooms.clear());
@@ -57,7 +58,7 @@ impl ProxyPool {
         self.post_as(now, requester, message, None);
     }
 
-    /// Like [`ProxyPool::post`], within the share of the account that the message's key belongs to.
+    /// Like [`ProxyPool::post`], but counts the message against the quota of `account`, which owns the message's key.
     pub(crate) fn post_as(&mut self, now: Tick, requester: ConnId, message: ProxyMessage, account: Option<AccountId>) {
         let owner = account.map_or(QuotaOwner::Origin(message.origin), QuotaOwner::Account);
         if let Some(at) = self.session_for(now, &message, owner) {
@@ -68,7 +69,7 @@ impl ProxyPool {
             .push_back((0, ProxyAction::Tell(requester, Response::Refused { id: 0, code: ErrorCode::Busy, text })));
     }
 
-    /// Finds or opens the session for a message. Returns `None` if the owner's share is used up.
+    /// Finds or opens the session for a message and returns its index. Returns `None` if `owner` has reached its quota.
     fn session_for(&mut self, now: Tick, message: &ProxyMessage, owner: QuotaOwner) -> Option<usize> {
         let own = (0..self.sessions.len()).filter(|at| self.owners[*at] == owner);
         let queues = own.clone().map(|at| self.sessions[at].queued());
@@ -92,10 +93,11 @@ impl ProxyPool {
         among.filter_map(|at| Some((self.sessions[at].idle_since()?, at))).min().map(|(_, at)| at)
     }
 
-    /// Adds a session for this kind of message, in place of `replaced` if that is given.
+    /// Creates a session for the message's author and key, and returns its index. If `replaced` is given, the session
+    /// at that index is closed and its slot is reused.
     fn add(&mut self, now: Tick, message: &ProxyMessage, owner: QuotaOwner, replaced: Option<usize>) -> usize {
         self.seed = self.seed.wrapping_add(1);
-        // Use a new secret each time, so that the session of an earlier proxy is not resumed.
+        // Derive a new secret each time. Reusing one would resume the session of an earlier proxy.
         let hash = Sha256::new().chain_update(self.secret).chain_update(self.seed.to_le_bytes()).finalize();
         let new =
             ProxySession::new(message.author, message.key, message.origin, std::array::from_fn(|n| hash[n]), self.seed);
@@ -114,7 +116,7 @@ impl ProxyPool {
         self.with_session(which, |proxy| proxy.connected(now, conn));
     }
 
-    /// Handles a response from the node. Returns it if the connection does not belong to a proxy session.
+    /// Passes a response from the node to the proxy session that owns `conn`. If there is none, returns the response.
     pub fn on_response(&mut self, now: Tick, conn: ConnId, response: Response) -> Option<Response> {
         let Some(at) = self.sessions.iter().position(|proxy| proxy.is_own(conn)) else { return Some(response) };
         self.with_session(at, |proxy| proxy.on_response(now, response));

@@ -1,6 +1,6 @@
-//! A client core that runs inside a server, for protocols whose clients have no outbox. Their messages go through a
-//! session that the server owns: they are numbered, resent when the leader changes, and acknowledged once a majority
-//! has persisted them. Performs no I/O.
+//! A client core that runs inside a server and posts on behalf of clients that have no outbox, such as HTTP clients.
+//! Their messages go through a session owned by the server, which assigns sequence numbers, resends them when the
+//! leader changes, and acknowledges them once a majority has persisted them. Performs no I/O.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -17,19 +17,19 @@ pub struct ProxyMessage {
     pub author: &'static str,
     pub room: String,
     pub notice: Notice<'static>,
-    /// The idempotency key. A key posts only once, through any server.
+    /// The idempotency key. Messages with the same key are posted only once, regardless of which server receives them.
     pub dedup: Option<IdempotencyKey>,
-    /// The key of the account that the client authenticated as, whose name then becomes the author. All zeros if the
-    /// server authorized the client in another way.
+    /// The key that the client authenticated with. The name of its account is used as the author. All zeros if the
+    /// client was authorized without an account.
     pub key: KeySecret,
-    /// The client's network, to which rooms created by an account are charged. With a cluster token it is the token's
-    /// synthetic origin.
+    /// The network that the client connected from, used for the quota on rooms that an account creates. For a cluster
+    /// token, this is a synthetic value derived from the token.
     pub origin: Origin,
 }
 
 impl ProxyMessage {
-    /// Returns the operation that posts this in a room. A notice with only text becomes a plain message, as does one
-    /// that an older server could not apply (`is_plain`).
+    /// Returns the operation that posts this message to `room`. A notice that has only text is sent as a plain message.
+    /// `is_plain` forces a plain message, for clusters with older servers that cannot apply notices.
     fn to_operation(&self, room: RoomId, is_plain: bool) -> Operation<'static> {
         let (notice, dedup) = (&self.notice, self.dedup);
         let is_text = Notice { text: "".into(), ..notice.by_ref() } == Notice::default();
@@ -46,12 +46,12 @@ impl ProxyMessage {
 pub enum ProxyAction {
     /// Open a connection to the node with this origin, and report it with [`ProxySession::connected`].
     Connect(Origin),
-    /// Pass this request to the node on that connection.
+    /// Pass the request to the node on the given connection.
     Ask(ConnId, Request),
-    /// Close that connection.
+    /// Close the given connection.
     Disconnect(ConnId),
-    /// Respond to the client on that connection: `Acks` with one entry, or `Refused` if the message has no known
-    /// outcome.
+    /// Respond to the waiting client on the given connection. The response is `Acks` with one entry, or `Refused` if
+    /// the message has no known outcome.
     Tell(ConnId, Response),
 }
 
@@ -60,9 +60,9 @@ pub enum ProxyAction {
 struct PendingMessage {
     requester: ConnId,
     message: ProxyMessage,
-    /// The deadline.
+    /// When to stop waiting and report a timeout to the client.
     deadline: Tick,
-    /// The room to which it was sent.
+    /// The room that the message was sent to, kept so that a rejected notice can be resent as a plain message.
     sent: Option<RoomId>,
 }
 
@@ -79,13 +79,13 @@ pub struct ProxySession {
     waiting_bytes: usize,
     /// Cached room ids, keyed by the names that clients used.
     pub(super) rooms: BTreeMap<String, RoomId>,
-    /// Whether the name is taken, so that another must be chosen.
+    /// Whether the session's name turned out to be taken, so that it must be reopened under a different name.
     needs_name: bool,
-    /// When it last received a message.
+    /// When the last message was submitted to this session.
     last_used: Tick,
     origin: Origin,
-    /// Whether the session has lost its name to another user. Messages in flight are rejected, and then a new session
-    /// is opened.
+    /// Whether another user has taken the name of the open session. The messages in flight will be rejected, and a new
+    /// session is opened after that.
     has_lost_name: bool,
     /// Whether opening the session failed. The next message tries again.
     open_failed: bool,
@@ -96,7 +96,7 @@ pub struct ProxySession {
 const OUTCOME_UNKNOWN: &str =
     "the message may or may not have been stored; send it again, with the same Idempotency-Key if it had one";
 
-/// Appended to a name that another user has taken.
+/// Appended to the session's name if another user already has that name.
 const NAME_SUFFIX: char = '+';
 
 impl ProxySession {
@@ -134,16 +134,17 @@ impl ProxySession {
         }
     }
 
-    /// Returns whether this session is the one for the message.
+    /// Returns whether `message` should be posted through this session.
     #[must_use]
     pub fn is_for(&self, message: &ProxyMessage) -> bool {
-        // Cluster tokens share one key, and with it their idempotency keys, but each has its own sessions.
+        // All cluster tokens use the same empty key, so they share idempotency keys. Comparing origins gives each token
+        // its own sessions.
         self.author == message.author
             && self.options.key == message.key.0
             && (!message.key.is_none() || self.origin == message.origin)
     }
 
-    /// Returns the number of waiting messages and their bytes.
+    /// Returns the number of waiting messages and their total size in bytes.
     pub(super) fn queued(&self) -> (usize, usize) {
         (self.waiting.len(), self.waiting_bytes)
     }
@@ -152,7 +153,7 @@ impl ProxySession {
         self.waiting.remove(&ticket).inspect(|waiting| self.waiting_bytes -= waiting.message.notice.len())
     }
 
-    /// Returns since when no client has been waiting, or `None` if one is.
+    /// Returns when the session was last used, or `None` if a client is still waiting for an outcome.
     #[must_use]
     pub fn idle_since(&self) -> Option<Tick> {
         self.waiting.is_empty().then_some(self.last_used)
@@ -187,10 +188,11 @@ impl ProxySession {
         let ticket = self.register(waiting);
         match (room, self.has_account()) {
             (Some(room), false) => self.post_to_room(now, ticket, room, false),
-            // A name resolves to the account's private room, rather than a public one, only within the account's
-            // session.
+            // Resolve the name with a find-or-create operation. Unlike a lookup, it runs in the account's session, so
+            // it finds the account's private room rather than a public room with the same name.
             (None, true) => self.create(now, ticket),
-            // This server may lag behind a change that gave an account's cached name to a private room.
+            // For an account, verify the cached ID with a fresh lookup. The name may now refer to a private room, and
+            // this server may not have applied that change yet.
             (_, fresh) => {
                 let query = Query::Lookup { name, fresh };
                 self.step(now, Input::Call(Call::Ask { ticket, question: query }));
@@ -212,7 +214,7 @@ impl ProxySession {
         self.step(now, Input::Connected);
     }
 
-    /// Returns whether a connection belongs to this session, so that the node's responses go to
+    /// Returns whether `conn` belongs to this session. If so, the node's responses on it must be passed to
     /// [`ProxySession::on_response`].
     #[must_use]
     pub fn is_own(&self, conn: ConnId) -> bool {
@@ -250,7 +252,7 @@ impl ProxySession {
         while let Some(output) = self.core.poll() {
             match output {
                 Output::Connect { .. } => self.actions.push_back(ProxyAction::Connect(self.origin)),
-                // The node was already notified when the connection was opened.
+                // Skip the hello: the server already introduced this client to the node when it opened the connection.
                 Output::Send(Request::Hello { .. }) => {}
                 Output::Send(request) => self.actions.extend(self.conn.map(|conn| ProxyAction::Ask(conn, request))),
                 Output::Disconnect => self.actions.extend(self.conn.take().map(ProxyAction::Disconnect)),
@@ -279,7 +281,8 @@ impl ProxySession {
             Event::Done { ticket, outcome: Outcome::Room { room, .. }, .. } => self.on_room_found(now, ticket, room),
             Event::Done { ticket, seq, outcome, .. } => {
                 let sent = self.waiting.get(&ticket).and_then(|waiting| waiting.sent);
-                // While a server still runs the first release, the log contains only codes that it can decode.
+                // While any server runs the first release, `NotYet` is reported as its legacy equivalent, because the
+                // log may only contain error codes that every server can decode.
                 let not_yet = [ErrorCode::NotYet, ErrorCode::NotYet.to_legacy()].map(Outcome::Refused);
                 match (outcome, sent) {
                     (outcome, Some(room)) if not_yet.contains(&outcome) => self.post_to_room(now, ticket, room, true),
@@ -349,7 +352,8 @@ impl ProxySession {
         self.step(now, Input::Call(Call::Submit { ticket, act: operation, deadline }));
     }
 
-    /// Opens a new session. Waiting messages were never sent, because nothing is numbered before a session exists.
+    /// Opens a new session and resubmits the waiting messages. This cannot create duplicates, because no message is
+    /// sent before a session is open.
     fn reopen(&mut self, now: Tick) {
         self.actions.extend(self.conn.take().map(ProxyAction::Disconnect));
         self.seed = self.seed.wrapping_add(1);
@@ -406,7 +410,8 @@ mod tests {
         /// The sequence number and text of every operation sent to the node.
         operations: Vec<(u64, String)>,
         responses: Vec<Response>,
-        /// The rejections for upcoming opens (`true`) and operations (`false`).
+        /// The errors with which to reject upcoming requests. The flag is `true` for an open and `false` for an
+        /// operation.
         rejections: VecDeque<(bool, ErrorCode)>,
         /// The names under which sessions were opened.
         names: Vec<String>,

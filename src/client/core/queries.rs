@@ -11,15 +11,15 @@ use crate::util::rng::Rng;
 struct PendingQuery {
     ticket: Ticket,
     query: Query,
-    /// The retry key of an account request, by which servers recognize a repeat.
+    /// A random ID for an account request, which lets servers recognize a retry of the same request.
     retry_key: u64,
-    /// Its wire id and send time. `None` if it was not sent on this connection.
+    /// The request ID and the time it was sent. `None` if the query has not been sent on this connection.
     sent: Option<(u64, Tick)>,
-    /// The earliest time to send it.
+    /// The query must not be sent before this time.
     not_before: Tick,
     /// The next page of `Rooms` starts after this room.
     after: RoomId,
-    /// Whether it was sent without the freshness requirement, because the server has no quorum.
+    /// Whether a fresh lookup was sent as a stale one because the server has no quorum.
     is_downgraded: bool,
 }
 
@@ -93,8 +93,8 @@ impl ClientQueries {
         unsent.map(|entry| entry.not_before).min()
     }
 
-    /// Returns the next request that is due, using `id` for it. Freshness is not requested from a server without a
-    /// quorum, which would only hold the query until it times out.
+    /// Returns the next request that is due, with `id` as its request ID. If the server has no quorum, a fresh lookup
+    /// is sent as a stale one, because the server would otherwise hold it until it timed out.
     pub fn next_request(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Request> {
         let due = |entry: &&mut PendingQuery| entry.sent.is_none() && entry.not_before <= now;
         let entry = self.pending.iter_mut().find(due)?;
@@ -137,7 +137,8 @@ impl ClientQueries {
             Response::Room { fresh: false, .. } if !is_last_server => return QueryResult::NotFresh,
             Response::Room { room, fresh, .. } => Event::Room { ticket, room, fresh: fresh && !entry.is_downgraded },
             Response::Rooms { rooms, more, .. } => {
-                // A page that makes no progress would be requested forever.
+                // Stop if the page does not advance past the previous one. Otherwise the same page would be requested
+                // forever.
                 let last = rooms.last().map(|info| info.room).filter(|&last| last > entry.after);
                 let more = more && last.is_some();
                 let event = Event::Rooms { ticket, rooms, more };

@@ -9,14 +9,14 @@ use crate::types::{ServerId, Span, Tick};
 /// The search for a server with a quorum.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct QuorumSearch {
-    /// The number of servers abandoned since the search began.
+    /// The number of servers tried without success in the current round.
     pub(super) tried: usize,
-    /// When the next round starts, after all servers were tried.
+    /// When to start the next round. Set once all servers have been tried.
     pub(super) next_round: Option<Tick>,
     /// Whether the application was notified that there is no quorum.
     pub(super) notified: bool,
-    /// Whether the loss of the quorum was inferred from a response. The server did not announce it, so it may not
-    /// announce the recovery either.
+    /// Whether the client inferred the loss of quorum from a failed request. The server did not announce the loss, so
+    /// it may not announce the recovery either.
     pub(super) inferred: bool,
 }
 
@@ -25,7 +25,8 @@ impl ClientCore {
         if self.servers.prefer(leader) {
             self.switch_server(now);
         } else {
-            // This server accepts no commands, and the leader is either not permitted or is this same server by now.
+            // This server will not accept commands, and the client cannot follow the redirect: the leader is either
+            // excluded by `only` or is this same server.
             self.session.rewind();
             self.session.retry_later(now);
             if self.servers.is_excluded(leader) && !self.quorum_search.notified {
@@ -41,11 +42,12 @@ impl ClientCore {
             return;
         };
         if !available && self.session.is_requested() {
-            // The failure may affect only this request, so a later one is worth trying.
+            // The server may have failed only the pending open request, so try opening the session again later.
             self.quorum_search.inferred = true;
             self.session.rewind();
         }
-        // Commands that were in flight when the quorum was lost may be lost too.
+        // Commands that were in flight when the quorum was lost may have been dropped, so resend them once it is
+        // restored.
         let is_restored = available && !*quorum;
         *quorum = available;
         let changed = *leader != new_leader;
@@ -61,15 +63,15 @@ impl ClientCore {
         }
     }
 
-    /// Records that the server has demonstrated a quorum.
+    /// Records that the server has proven that it has a quorum.
     pub(super) fn confirm_quorum(&mut self) {
         self.quorum_search.inferred = false;
         self.on_quorum_status(true);
     }
 
     pub(super) fn on_quorum_status(&mut self, available: bool) {
-        // A server that cannot complete requests may still claim a quorum, so its welcome alone does not end the
-        // search.
+        // A server may claim to have a quorum and still fail requests. Once that has happened, a claim in a welcome
+        // message is not enough to end the search.
         if available && !self.quorum_search.inferred {
             if self.quorum_search.notified {
                 self.emit(Event::QuorumBack);
@@ -78,7 +80,7 @@ impl ClientCore {
         }
     }
 
-    /// Handles a response that shows that the server has no quorum, regardless of what it claimed.
+    /// Handles a response showing that the server has no quorum, even if the server claimed to have one.
     pub(super) fn on_no_quorum(&mut self, now: Tick) {
         self.set_link_quorum(false);
         self.quorum_search.inferred = true;

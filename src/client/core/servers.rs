@@ -1,5 +1,6 @@
-//! The servers that a client knows, and which to try next. A round is one attempt at each server. The first round after
-//! a working connection has no delay, so failover takes milliseconds. Later rounds back off exponentially.
+//! The list of servers known to a client, and the choice of which to try next. A round consists of one connection
+//! attempt to each server. After losing a working connection, the client starts the first round without delay, so
+//! failover takes milliseconds. Later rounds back off exponentially.
 
 use crate::limits;
 use crate::model::ServerAddress;
@@ -70,8 +71,8 @@ impl ServerList {
     }
 
     fn add(&mut self, other: &ServerAddress) -> Option<usize> {
-        // Keep the address that the user gave for a server with a known id. It may be the only one that works from
-        // here.
+        // If the server is already known by its ID, keep the existing address. The address that the user gave may be
+        // the only one reachable from this machine.
         let same = |known: &KnownServer| known.id == Some(other.id) || known.address == other.address;
         if let Some(at) = self.known.iter().position(same) {
             if let Some(known) = self.known.get_mut(at) {
@@ -86,13 +87,13 @@ impl ServerList {
         Some(self.known.len() - 1)
     }
 
-    /// Makes this server the next to try. Returns false if it is not permitted, or is the current server.
+    /// Makes `server` the next one to try. Returns false if it is excluded or is already the current server.
     pub fn prefer(&mut self, server: &ServerAddress) -> bool {
         self.preferred = self.add(server).filter(|&at| Some(at) != self.current);
         self.preferred.is_some()
     }
 
-    /// Returns whether that server is not permitted.
+    /// Returns whether the client cannot use `server`, because of `only` or because the list is full.
     pub fn is_excluded(&mut self, server: &ServerAddress) -> bool {
         self.add(server).is_none()
     }

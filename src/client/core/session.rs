@@ -1,4 +1,4 @@
-//! The client's session. It is opened once, and attached to on every new connection.
+//! The client's session. The client opens it once and reattaches to it on every new connection.
 
 use sha2::{Digest, Sha256};
 
@@ -11,12 +11,12 @@ use crate::types::{Lamport, SessionId, Tick};
 enum SessionStage {
     /// Not requested yet. The request must not be sent before this time.
     NotRequested(Tick),
-    /// Requested.
+    /// The open or attach request has been sent, and the response is pending.
     Requested,
     /// Open: commands may be sent.
     Open,
-    /// Rejected. Nothing happens until the application chooses another name or, if `is_temporary` is set, submits
-    /// another operation.
+    /// The server rejected the session. The client does not retry until the application chooses another name or, if
+    /// `is_temporary` is set, submits another operation.
     Rejected { is_temporary: bool },
 }
 
@@ -61,7 +61,7 @@ impl ClientSession {
         }
     }
 
-    /// Marks the session as needed, under this name unless it is already open.
+    /// Marks the session as needed, and changes its name to `name` unless it has already been opened.
     pub fn want_as(&mut self, name: String) {
         self.wanted = true;
         if self.id.is_none() {
@@ -84,7 +84,7 @@ impl ClientSession {
         self.stage == SessionStage::Requested
     }
 
-    /// Returns when the request is due.
+    /// Returns when the open or attach request should be sent.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
         match self.stage {
@@ -122,8 +122,8 @@ impl ClientSession {
         }
     }
 
-    /// Returns the open or attach request, if one is due. Repeating an `Open` with the same secret finds the session
-    /// that an earlier one opened, in case its response was lost.
+    /// Returns the open or attach request, if one is due. It is safe to repeat an `Open` whose response was lost: the
+    /// server recognizes the secret and returns the same session.
     pub fn next_request(&mut self, now: Tick, lamport: Lamport, knows_accounts: bool) -> Option<Request> {
         if self.deadline()? > now {
             return None;
@@ -152,13 +152,13 @@ impl ClientSession {
         self.stage = SessionStage::NotRequested(now.after(limits::CLIENT_BUSY_RETRY_DELAY));
     }
 
-    /// Marks the session as rejected. `is_temporary` means that the rejection may be temporary.
+    /// Marks the session as rejected. If `is_temporary` is set, the next operation triggers another attempt.
     pub fn reject(&mut self, is_temporary: bool) {
         self.stage = SessionStage::Rejected { is_temporary };
     }
 
-    /// Discards an expired session. The next one gets a different secret, so that the two cannot be confused. A secret
-    /// reveals nothing about earlier ones.
+    /// Discards an expired session. The next session gets a new secret so that the two cannot be confused. The new
+    /// secret is a hash of the old one, so it does not reveal earlier secrets.
     pub fn forget(&mut self) {
         self.id = None;
         self.stage = SessionStage::NotRequested(Tick(0));

@@ -1,5 +1,5 @@
-//! The client's subscriptions. Positions ensure that each room event is delivered once and in order, across any number
-//! of connections and servers.
+//! The client's subscriptions. Each one tracks the next expected position, so room events are delivered exactly once
+//! and in order, even across reconnects and failovers.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,8 @@ use crate::limits;
 use crate::model::{ErrorCode, Request, RoomEvent, RoomInfo, StartAt, StopAt};
 use crate::types::{Position, RoomId, Seq, Tick};
 
-/// How many times a room must be reported missing before that is accepted. A server that has just returned may not know
-/// the room yet.
+/// How many times a room must be reported as missing before the subscription fails. A server that has just restarted
+/// may not have caught up with the room's creation yet.
 const MISSING_ROOM_ATTEMPTS: u32 = 10;
 
 /// The state of a subscription on this connection.
@@ -32,22 +32,24 @@ struct Subscription {
     stage: SubscriptionStage,
     /// The next expected position. `None` before the first event.
     next: Option<Position>,
-    /// Where an earlier subscription to the room would have continued. It is kept until the first event, so that
-    /// requesting the last messages again after an outage misses none that arrived during it.
+    /// The next position of the subscription that this one replaced, kept until the first event arrives. If the
+    /// application asks for the last N messages again after an outage, delivery resumes from here, so messages posted
+    /// during the outage are not skipped.
     resume_at: Option<Position>,
     /// The number of the last message, if known. Used to report which messages a gap covers.
     seq: Option<Seq>,
     fresh: bool,
-    /// Whether it was requested without the freshness requirement.
+    /// Whether the request was sent without requiring up-to-date data, because the server had no quorum.
     is_downgraded: bool,
     missing: u32,
-    /// The position from which it was requested again because events were missing. If they are still missing, they are
-    /// gone permanently.
+    /// The position at which the client noticed missing events and resubscribed. If the same events are missing again,
+    /// they are permanently gone.
     gap_at: Option<Position>,
 }
 
 impl Subscription {
-    /// Returns whether a gap at `next` is confirmed. The first time, it resubscribes from there instead.
+    /// Returns whether a gap starting at `next` is confirmed. The first time a gap is seen, this returns false and
+    /// resubscribes from `next` in case the events are still available.
     fn confirm_gap(&mut self, now: Tick, next: Position) -> bool {
         if self.gap_at != Some(next) {
             self.gap_at = Some(next);
@@ -73,8 +75,8 @@ pub struct Subscriptions {
     rooms: BTreeMap<RoomId, Subscription>,
 }
 
-/// Returns a starting point that yields the room's last `count` messages and misses nothing, however often the
-/// connection is lost before the first event.
+/// Returns the start position for reading the room's last `count` messages. If `count` is 0 or the room has no
+/// messages, the position is absolute, so no new messages are skipped if the client reconnects before the first event.
 #[must_use]
 pub fn last(count: u32, info: &RoomInfo) -> StartAt {
     if count == 0 {
@@ -158,8 +160,8 @@ impl Subscriptions {
         self.rooms.values().filter_map(due).min()
     }
 
-    /// Returns the next request that is due, using `id` for it. A server without a quorum is asked only for what it
-    /// has, because it would hold a request for fresh data until it times out.
+    /// Returns the next request that is due, with `id` as its request ID. If the server has no quorum, asks only for
+    /// the events that it has locally, because a request for up-to-date data would block until it timed out.
     pub fn next_request(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Request> {
         for (&room, subscription) in &mut self.rooms {
             if matches!(subscription.stage, SubscriptionStage::NotRequested(at) if at <= now) {
@@ -200,8 +202,8 @@ impl Subscriptions {
             subscription.missing = 0;
             return SubscribeResult::Tell(Vec::new());
         }
-        // An endless subscription waits for a fresh response, because this server may have been down when the room was
-        // created.
+        // For a subscription without an end, count only up-to-date responses. A stale server may have been down when
+        // the room was created.
         subscription.missing += u32::from(fresh || subscription.until != StopAt::Forever);
         if subscription.missing < MISSING_ROOM_ATTEMPTS {
             subscription.stage = SubscriptionStage::NotRequested(now.after(limits::CLIENT_BUSY_RETRY_DELAY));
@@ -227,8 +229,8 @@ impl Subscriptions {
         let Some(subscription) = self.rooms.get_mut(&item.room) else {
             return Vec::new();
         };
-        // Events from an earlier subscription may still arrive between the request and its response. They are usable if
-        // there is a position to check them against.
+        // Events from an earlier subscription may still arrive before this one is confirmed. Accept them only if the
+        // next expected position is known, so that their order can be checked.
         if subscription.stage != SubscriptionStage::Active && subscription.next.is_none() {
             return Vec::new();
         }
@@ -254,7 +256,8 @@ impl Subscriptions {
         if item.seq > Seq(0) {
             subscription.seq = Some(item.seq);
         }
-        // A lagging server starts after its own last message, which may be before the requested one.
+        // A lagging server starts after the last message that it has, which may be earlier than the requested start.
+        // Drop the extra messages.
         let known = matches!(subscription.from, StartAt::AfterSeq(after) if Seq(0) < item.seq && item.seq <= after);
         if !known {
             events.push(Event::Item(item));
@@ -267,7 +270,8 @@ impl Subscriptions {
         let Some(subscription) = self.rooms.get_mut(&room) else {
             return Vec::new();
         };
-        // As with events, a gap from an earlier subscription is usable if there is a position to check it against.
+        // A gap may also belong to an earlier subscription. Accept it before confirmation only if the next expected
+        // position is known.
         let next = subscription.next;
         if (subscription.stage != SubscriptionStage::Active && next.is_none())
             || next.is_some_and(|next| positions.1 < next)
@@ -280,7 +284,8 @@ impl Subscriptions {
         {
             return Vec::new();
         }
-        // A request for the last messages gets as many as exist, so there is no gap to report.
+        // A request for the last N messages returns only those that are still retained, so an initial gap is not
+        // reported.
         let is_reportable = next.is_some() || !matches!(subscription.from, StartAt::Last(_));
         let first = match (subscription.seq, seqs.0) {
             (Some(seq), first) => seq.next().max(first),
@@ -378,7 +383,7 @@ mod tests {
         subscriptions.rewind();
         subscriptions.add(Tick(0), ROOM, StartAt::Last(2), StopAt::Forever, false);
         confirm(&mut subscriptions, 2);
-        // Fifty events have arrived, and this would be the first of the last two.
+        // About fifty events were posted during the outage, and the server starts with the last two.
         assert!(subscriptions.item(Tick(0), item(56)).is_empty());
         let request = confirm(&mut subscriptions, 3);
         assert!(

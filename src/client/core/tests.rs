@@ -68,7 +68,7 @@ impl ClientFixture {
         })
     }
 
-    /// Advances the clock to the core's deadline, and fires the timer.
+    /// Advances the clock to the core's next deadline and fires the timer.
     fn wake(&mut self) -> Vec<String> {
         let deadline = self.core.deadline().expect("a deadline");
         self.now = self.now.max(deadline);

@@ -50,14 +50,15 @@ fn failure((code, text): Rejection) -> Failure {
     (rejection_code(code), text)
 }
 
-/// Replaces a server message that is written for users with one for administrators.
+/// Converts a rejection to a failure. If `user add` finds that the account exists, the server's message, which is aimed
+/// at end users, is replaced with advice for administrators.
 fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
     if let (AccountRequest::Administer(AdminRequest::Add { name, .. }), ErrorCode::NameOwned) = (request, code) {
         let name = sanitize(name);
         text = format!(
-            "the account {name} already exists and was not changed. Check who owns it: \
-             `syncnetctl user password --revoke-keys {name}` takes it over, and \
-             `syncnetctl user promote {name}` makes it an administrator"
+            "the account {name} already exists and was not changed. Check who owns it first. To take it over, run \
+             `syncnetctl user password --revoke-keys {name}`. To make it an administrator, run \
+             `syncnetctl user promote {name}`"
         );
     }
     failure((code, text))
@@ -82,7 +83,7 @@ impl AdminConnection {
         }
     }
 
-    /// Returns an account's keys, oldest first. An account that was just deleted has none.
+    /// Returns an account's keys, oldest first. Returns an empty list if the account has been deleted in the meantime.
     fn keys(&mut self, name: &str) -> Result<Vec<KeyInfo>, Failure> {
         match self.request(AccountRequest::Keys { name: name.to_string() })? {
             Ok(AccountResponse::Keys(mut keys)) => {

@@ -1,5 +1,5 @@
-//! Logging in with a key file. The key is replaced only if it was revoked, because it may be logged in at other
-//! clusters.
+//! Logs in with a key file. The key is replaced only if it was revoked, because the same key may also be in use with
+//! other clusters.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,10 +11,11 @@ use crate::client::key::Replacement;
 use crate::model::{AccountRequest, AccountResponse, ErrorCode, KeySecret};
 use crate::tls::trust::TlsConnector;
 
-/// Sends a login or registration. If the key in `key_file` was revoked, repeats it with a new key and stores that.
+/// Sends a login or registration request. If the key in `key_file` was revoked, retries with a new key and saves the
+/// new key to the file.
 ///
 /// # Errors
-/// Returns the exit code and message. The key file is then unchanged.
+/// Returns the exit code and message on failure, in which case the key file is left unchanged.
 pub fn log_in(
     options: Options,
     trust: TlsConnector,

@@ -45,8 +45,8 @@ pub fn send_request(
     }
 }
 
-/// Verifies that the client's token is valid. If the cluster admits guests, an invalid token would otherwise post as a
-/// guest instead of as its account.
+/// Verifies that the client's token is valid. Without this check, a cluster that allows guests would accept an invalid
+/// token, and the client would post as a guest instead of as the token's account.
 ///
 /// # Errors
 /// Returns the exit code and message if the token is invalid or cannot be checked.
@@ -149,8 +149,8 @@ pub fn account_request(
     })
 }
 
-/// Builds the request for an administration command, and the text to print on success. Returns `None` for `Audit`,
-/// which is read like a room, and for commands that need several requests (see [`administer`]).
+/// Builds the request for an administration command, and the text to print on success. Returns `None` for commands that
+/// are not a single request: `Audit`, which reads the audit log like a room, and `AllKeys` (see [`administer`]).
 ///
 /// # Errors
 /// Fails if the password cannot be read.
@@ -189,7 +189,7 @@ pub fn admin_request(command: AdminCommand) -> Result<Option<(AccountRequest, St
             let password = get_password(password, &name)?;
             let summary = format!(
                 "{}; all logins and tokens are revoked. \
-                        Delete key files that may have leaked before logging in again",
+                        If a key file may have leaked, delete it before you log in again",
                 reset(&password)
             );
             change(name, AccountChange::PasswordAndRevoke(password), &summary)
@@ -259,7 +259,7 @@ fn read_password_file(file: &Path) -> Result<String, Failure> {
     Ok(text.strip_prefix('\u{FEFF}').unwrap_or(&text).to_string())
 }
 
-/// Generates an invitation code: 16 letters and digits without look-alikes, 80 bits in total.
+/// Generates an invitation code of 16 letters and digits (80 bits), avoiding easily confused characters.
 fn invitation_code() -> String {
     const LETTERS: &[u8; 32] = b"ABCDEFGHJKLMNPQRSTUVWXYZ23456789";
     let letters: Vec<char> =

@@ -15,7 +15,7 @@ use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
 use crate::model::Outcome;
 
-/// Maximum number of names remembered per kind.
+/// Maximum number of user names to remember. The same limit applies separately to room names.
 const NAMES_MAX: usize = 10_000;
 /// Commands whose first argument is a room.
 const ROOM_COMMANDS: [&str; 5] = ["/join", "/who", "/leave", "/delete", "/create"];
@@ -27,12 +27,12 @@ struct SeenNames {
     was_used: bool,
 }
 
-/// Names shared between the chat, which records them, and the line editor, which completes them.
+/// The user and room names available for completion. The chat records them and the line editor reads them.
 #[derive(Clone, Debug, Default)]
 pub struct Completions(Arc<Mutex<SeenNames>>);
 
 impl Completions {
-    /// Records the names in an event.
+    /// Records the user and room names that appear in `event`.
     pub fn record(&self, event: &Event) {
         let mut seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let SeenNames { known_users, rooms, .. } = &mut *seen;
@@ -101,7 +101,8 @@ impl Hinter for Completions {
 }
 
 impl Highlighter for Completions {
-    /// A non-default prompt means Ctrl-R, which delays printed output, possibly until after the line is entered.
+    /// Detects Ctrl-R (history search), which is the only time the prompt is not the default. The editor delays output
+    /// during a search, possibly until after the line is entered.
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, default: bool) -> Cow<'b, str> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).was_used |= !default;
         prompt.into()

@@ -83,7 +83,8 @@ impl ChatInput {
             | ChatInput::Archive(_)
             | ChatInput::Delete(_)
             | ChatInput::Amend(..) => true,
-            // Must stay in order with the other lines, because `/edit` refers to the last one.
+            // `/msg` does not use the current room, but it must not overtake earlier lines, because `/edit` applies to
+            // the last message sent.
             ChatInput::Tell(..) => true,
             ChatInput::Nothing
             | ChatInput::Rooms
@@ -111,13 +112,13 @@ pub const HELP: &str = "\
 /who [ROOM]           List the users in a room
 /whereami             Show your name, room and server
 /history [N]          Show the last N messages [default: 20]
-/since [TIME]         Show unread messages, or the last TIME, such as 10m
+/since [TIME]         Show unread messages, or all from the past TIME (10m)
 /search WORDS         Search; filter by from:ann in:ops after:10m before:02:10
-/msg NAME [TEXT]      Send a direct message to ann or ann,bob, or open it
+/msg NAME [TEXT]      Message ann or ann,bob; without TEXT, open the chat
 /edit TEXT            Edit your last message
-/undo [WORDS]         Delete your last message, or the one with WORDS
+/undo [WORDS]         Delete your last message, or the one matching WORDS
 /reply TEXT           Reply to the last message from another user
-/take [WORDS]         Take on the last message, or the last one with WORDS
+/take [WORDS]         Take on the last message, or the one matching WORDS
 /ack [WORDS]          Same as /take
 /settle [WORDS]       Mark a message as resolved
 /react EMOJI [WORDS]  Add or remove a reaction

@@ -1,5 +1,5 @@
-//! Tracks the lines above the prompt so that one can be rewritten in place. A terminal cannot report its contents, so
-//! only lines with a known height are tracked. Does no I/O.
+//! Tracks the lines above the prompt so that a message can be rewritten in place. The terminal's contents cannot be
+//! read back, so a line is tracked only if the number of rows it occupies is known. Does no I/O.
 
 use std::collections::VecDeque;
 
@@ -16,7 +16,7 @@ struct PrintedLine {
     rows: usize,
 }
 
-/// The lines above the prompt. The default has size zero and tracks nothing.
+/// The lines above the prompt. The default value has a terminal size of zero and tracks no lines.
 #[derive(Debug, Default)]
 pub struct AbovePrompt {
     /// Rows and columns of the terminal.
@@ -25,7 +25,7 @@ pub struct AbovePrompt {
 }
 
 impl AbovePrompt {
-    /// Forgets all lines, for when something else has written to the terminal.
+    /// Forgets all lines. Call this after anything else has written to the terminal.
     pub fn forget(&mut self) {
         self.lines.clear();
     }
@@ -55,8 +55,9 @@ impl AbovePrompt {
         Some(format!("\r\x1b[{up}A\x1b[J{}", texts.join("\n")))
     }
 
-    /// Returns the height of `text` in rows, if it is certain. Terminals disagree on the width of non-ASCII characters,
-    /// so a line with them must fit in one row at two columns each.
+    /// Returns the number of rows that `text` occupies, or `None` if that is uncertain. Terminals disagree on the width
+    /// of non-ASCII characters, so a line containing them has a known height only if it fits in one row even when each
+    /// takes two columns.
     fn rows(&self, text: &str) -> Option<usize> {
         let columns = Some(self.size.1).filter(|columns| *columns > 0)?;
         let rows = |line: &str| {

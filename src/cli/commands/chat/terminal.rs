@@ -30,9 +30,9 @@ use crate::types::{RoomId, Seq};
 /// An acknowledgment that takes longer than this is reported as pending.
 const SLOW_ACK: Duration = Duration::from_secs(1);
 
-/// How long the next prompt waits for the output of the previous line. The wait must be bounded: without an active
-/// prompt the editor buffers only one line, so printing a second one blocks until the prompt appears, which would
-/// deadlock.
+/// How long to wait for the previous line's output before showing the next prompt. An unbounded wait could deadlock:
+/// while no prompt is active the editor buffers only one line of output, so printing a second line blocks until the
+/// prompt appears.
 const PROMPT_WAIT: Duration = Duration::from_millis(200);
 
 /// Capacity of the input queue, in lines.
@@ -45,7 +45,7 @@ enum TerminalInput {
     Interrupt,
     /// Invalid UTF-8, which makes the editor discard the line typed so far.
     InvalidUtf8,
-    /// A line that may be mangled and is offered for editing again instead of being sent, with the reason.
+    /// The line may be garbled, so it was put back into the editor instead of being sent. Holds the reason.
     Mangled(&'static str),
     /// Ctrl-D, or the terminal was closed.
     End,
@@ -68,10 +68,11 @@ impl ExternalPrinter for PipePrinter {
     }
 }
 
-/// Time that a starting prompt needs to finish configuring the terminal.
+/// How long to wait for a prompt that is just starting to finish configuring the terminal.
 const PROMPT_SETUP: Duration = Duration::from_millis(20);
 
-/// Restores the terminal settings on any exit. The prompt thread may be editing a line or about to start one.
+/// Restores the terminal settings when dropped. At that point the prompt thread may still be reading a line, or be
+/// about to start reading one.
 struct TerminalGuard(Option<Termios>);
 
 impl Drop for TerminalGuard {
@@ -91,9 +92,9 @@ fn restore_termios(termios: &Termios) {
     let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, termios);
 }
 
-/// Returns the signal set for Ctrl-Z, which only the prompt thread may handle: it restores the terminal, stops the
-/// process and redraws the prompt. If another thread received the signal, the prompt would be redrawn before the
-/// process stops.
+/// Returns the signal set for Ctrl-Z. Only the prompt thread may receive this signal, because the editor handles it by
+/// restoring the terminal, stopping the process and redrawing the prompt on resume. If another thread received it, the
+/// prompt would be redrawn before the process stopped.
 fn stop_signal() -> SigSet {
     SigSet::from(Signal::SIGTSTP)
 }
@@ -162,7 +163,8 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
 /// Creates the line editor and the printer for output above its prompt.
 fn prompt(names: Completions) -> rustyline::Result<(Editor<Completions, FileHistory>, impl ExternalPrinter + 'static)> {
     let config = Config::builder().max_history_size(limits::CLIENT_HISTORY_LINES_MAX)?;
-    // `Completions` highlights nothing, but it can only detect Ctrl-R as a highlighter.
+    // Force color mode so that the editor calls the highlighter. `Completions` highlights nothing, but uses that hook
+    // to detect Ctrl-R.
     let config =
         config.color_mode(ColorMode::Forced).auto_add_history(true).completion_type(CompletionType::List).build();
     let mut editor: Editor<Completions, FileHistory> = Editor::with_config(config)?;
@@ -203,7 +205,7 @@ fn run_prompt(
 ) {
     let _ = stop_signal().thread_unblock();
     if let Some(file) = history {
-        // On failure, the history of this run still works.
+        // Ignore errors: without the file, history still works until the program exits.
         let _ = file.parent().map(std::fs::create_dir_all);
         let _ = editor.load_history(file);
     }
@@ -215,7 +217,7 @@ fn run_prompt(
             Ok(line) => {
                 let reason =
                     match (std::mem::take(&mut was_invalid), HAS_ESCAPE_FRAGMENT.swap(false, Ordering::Relaxed)) {
-                        (true, _) => Some("not sent: part of the line was lost; check what remains"),
+                        (true, _) => Some("not sent: part of the line was lost; check the rest and press Enter"),
                         (_, true) => Some("not sent: the line may contain fragments of color codes; remove them"),
                         _ => None,
                     };
@@ -247,7 +249,8 @@ fn run_prompt(
 /// Set when the editor consumed the start of an escape sequence and treated the rest as text.
 static HAS_ESCAPE_FRAGMENT: AtomicBool = AtomicBool::new(false);
 
-/// Intercepts the editor's log, the only place where it reports an unsupported escape sequence.
+/// A logger that watches the line editor's log output, which is the only place where the editor reports an unsupported
+/// escape sequence.
 struct EditorLog;
 
 impl log::Log for EditorLog {
@@ -282,7 +285,8 @@ struct TerminalChat {
     interrupted: bool,
     /// Stdout is not a terminal.
     is_piped: bool,
-    /// The program is about to exit, so output cannot be left to the prompt thread.
+    /// Whether the program is about to exit. If so, output is written directly, since the prompt thread may never print
+    /// it.
     is_exiting: bool,
 }
 
@@ -407,7 +411,8 @@ impl TerminalChat {
         }
     }
 
-    /// Returns the tracked lines above the prompt, discarding them if they may be stale. A pipe has size zero.
+    /// Returns the tracked lines above the prompt, after discarding them if they may no longer match the screen. If
+    /// stdout is a pipe, the size is zero and nothing is tracked.
     fn screen(&mut self) -> &mut AbovePrompt {
         let size = tcgetwinsize(std::io::stdout()).map(|size| (size.ws_row.into(), size.ws_col.into()));
         self.screen.resize(size.unwrap_or_default());

@@ -21,7 +21,7 @@ pub(super) struct ChatConnection {
     was_connected: bool,
     /// Unreachable addresses already reported during this outage.
     failures: BTreeSet<String>,
-    /// The last known leader; stale while there is no quorum.
+    /// The last known leader. It may be out of date while there is no quorum.
     leader: Option<ServerId>,
     quorum: bool,
 }

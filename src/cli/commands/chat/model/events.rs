@@ -97,9 +97,9 @@ impl ChatModel {
             Some(PendingRequest::Post { text, .. }) => {
                 self.note(&format!("? this may or may not have been posted: {}", render::excerpt(&text)));
             }
-            // Joining is harmless whatever the outcome was, and deferred input is waiting for it.
+            // A join is safe whether or not the request took effect, and deferred input is waiting for the room.
             Some(PendingRequest::Create(room) | PendingRequest::Join(room)) => self.join(room),
-            // Do not retry with a join: the name may belong to a public room.
+            // Do not fall back to a join here, because a public room may have the same name.
             Some(PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) => {
                 self.current = None;
                 self.drop_deferred();
@@ -151,12 +151,12 @@ impl ChatModel {
             self.note(&format!("you are {}; /help lists the commands", render::sanitize(&name)));
         }
         self.name = name;
-        // After a minute of silence the cluster removes a user from all rooms without notice, even within the same
-        // session. Rejoin them all; joining is idempotent.
+        // If a client is silent for a minute, the cluster removes the user from all rooms without telling the client,
+        // even though the session survives. Joining is idempotent, so rejoin every room.
         let joined = self.rooms.iter().filter(|(_, room)| !room.is_direct);
         let rooms: Vec<(RoomId, String)> = joined.map(|(&id, room)| (id, room.name.clone())).collect();
         for (id, room) in rooms {
-            // Skip rooms with a pending leave.
+            // Skip rooms that the user is in the process of leaving.
             if !self.requests.values().any(|pending_request| *pending_request == PendingRequest::Leave(id)) {
                 self.submit(PendingRequest::Rejoin, Operation::Join { room: room_name(&room) });
             }
@@ -202,7 +202,7 @@ impl ChatModel {
                 self.follow_direct(room, name.to_string(), position, StartAt::Last(SHOWN_AT_JOIN));
                 self.on_joined(room, name.to_string(), &topic, position);
             }
-            // The subscription is rejected too, and that is reported.
+            // The room's subscription will be rejected too, and that rejection is shown to the user.
             (PendingRequest::Rejoin, Outcome::Refused(ErrorCode::NoSuchRoom | ErrorCode::NotPermitted)) => {}
             (PendingRequest::DirectMessage(text), Outcome::Refused(code)) => self.report_unsent(&text, code),
             (PendingRequest::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
@@ -214,7 +214,7 @@ impl ChatModel {
                 self.drop_deferred();
             }
             (PendingRequest::Leave(room), Outcome::Done | Outcome::Refused(ErrorCode::NotMember)) => {
-                // Direct messages stay subscribed, because they are shown in every room.
+                // Stay subscribed to direct messages, because they are shown regardless of the current room.
                 if self.rooms.get(&room).is_some_and(|room| !room.is_direct)
                     && let Some(left) = self.rooms.remove(&room)
                 {
@@ -237,7 +237,7 @@ impl ChatModel {
             (pending_request, Outcome::Refused(code)) => {
                 self.note(&code.to_string());
                 if matches!(pending_request, PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) {
-                    // The next line is probably private, so keep it out of the previous room.
+                    // The user's next line is probably meant to be private, so do not post it to the previous room.
                     self.current = None;
                 }
                 if matches!(
@@ -287,13 +287,14 @@ impl ChatModel {
         if event.what.is_message() && (self.current == Some(event.room) || room.is_direct) {
             self.effects.push_back(Effect::Call(Call::Seen(event.room, event.seq)));
         }
-        // The screen collapses replaced messages itself, which preserves who took an earlier state of an alert.
+        // On a terminal, replaced messages are rewritten in place, so the backlog must not drop them. This way the
+        // display still shows who took an earlier version of an alert.
         room.backlog.keeps_replaced = !self.is_recorded;
         for event in room.backlog.push(event) {
             self.show(&event);
         }
         if is_renamed {
-            // For this user, the new name may need an ID suffix to be unambiguous.
+            // Fetch the name as this user should see it. The server adds an ID suffix if the new name is ambiguous.
             self.query_own_rooms();
         }
     }
@@ -312,7 +313,7 @@ impl ChatModel {
             let (_, time) = self.clock.clone().format(changed.item.time_ms);
             ((event.room, changed.first), format!("{prefix}{}", changed.line(time, self.style)))
         });
-        // What this session typed is already on the screen.
+        // Do not echo events caused by this session if the user's typed input already shows them.
         let is_typed = !matches!(
             event.what,
             EventKind::Amended(..) | EventKind::Placed(..) | EventKind::Titled(_) | EventKind::Archived(_)
@@ -334,7 +335,8 @@ impl ChatModel {
         });
     }
 
-    /// Handles the list of the user's private rooms and rooms with a read marker. Unread counts are reported only once.
+    /// Handles the response to `Query::OwnRooms`, which lists the user's private rooms and the rooms where the user has
+    /// a read marker. Unread counts are shown only for the first response.
     fn on_own_rooms(&mut self, rooms: &[RoomInfo]) {
         for info in rooms {
             match self.rooms.get_mut(&info.room) {
@@ -398,7 +400,7 @@ impl ChatModel {
         self.submit(pending_request, Operation::Post { room, text: text.into(), dedup: None });
     }
 
-    /// Shows search results like history, with the newest last, right above the prompt.
+    /// Shows search results in chronological order, so that the newest is directly above the prompt.
     fn show_search_results(&mut self, ticket: Ticket, hits: &Hits) {
         self.requests.remove(&ticket);
         let (mut clock, style) = (self.clock.clone(), self.style);
@@ -433,13 +435,13 @@ impl ChatModel {
         }
     }
 
-    /// Follows a direct message from its first unread message.
+    /// Subscribes to a direct conversation, starting at its first unread message.
     fn follow_direct_unread(&mut self, info: &RoomInfo) {
         let from = StartAt::AfterSeq(Seq(info.seq.0.saturating_sub(info.unread.0.min(UNREAD_SHOWN_MAX))));
         self.follow_direct(info.room, info.name.clone(), info.position, from);
     }
 
-    /// Follows a direct message without switching to it.
+    /// Subscribes to a direct conversation without making it the current room.
     fn follow_direct(&mut self, room: RoomId, name: String, position: Position, from: StartAt) {
         if let Entry::Vacant(entry) = self.rooms.entry(room) {
             entry.insert(JoinedRoom::new(name, position, true));
@@ -447,18 +449,19 @@ impl ChatModel {
         }
     }
 
-    /// Handles losing access to a room. No other room becomes current, because the next line may be meant for this one.
+    /// Handles losing access to a room. The chat does not switch to another room, because the user's next line may have
+    /// been meant for the lost one.
     fn on_room_lost(&mut self, room: RoomId) {
         let Some(lost) = self.rooms.remove(&room) else { return };
         self.current = self.current.filter(|current| *current != room);
         self.note(&format!(
-            "{} was deleted or you no longer have access; /rooms lists the others",
+            "{} was deleted or you no longer have access; /rooms lists the available rooms",
             render::sanitize(&lost.name)
         ));
     }
 }
 
-/// Formats the number of unread messages and of mentions among them.
+/// Formats the number of unread messages, and how many of them mention the user.
 fn format_unread(info: &RoomInfo) -> String {
     match info.unread {
         (all, 0) => all.to_string(),

@@ -10,17 +10,18 @@ pub(super) struct JoinedRoom {
     pub name: String,
     /// Position of the last event received.
     pub seen: Position,
-    /// Events up to this position are history, in which the user's own messages are shown too.
+    /// Events up to this position are displayed as history. Unlike live output, history includes the user's own
+    /// messages.
     pub history: Position,
     pub backlog: Backlog,
     /// Recent messages that commands can refer to.
     pub shown: ShownMessages,
-    /// A direct message, which is followed without joining.
+    /// Whether this is a direct conversation. The chat subscribes to those without joining them.
     pub is_direct: bool,
 }
 
 impl JoinedRoom {
-    /// `position` is that of the room's latest event.
+    /// Creates the state for a room whose latest event is at `position`.
     pub fn new(name: String, position: Position, is_direct: bool) -> JoinedRoom {
         let (backlog, shown) = (Backlog::new(position), ShownMessages::default());
         JoinedRoom { name, seen: position, history: position, backlog, shown, is_direct }

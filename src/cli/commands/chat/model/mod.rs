@@ -32,7 +32,7 @@ pub enum Effect {
     Message((RoomId, Seq), String),
     /// Replace the line of message `of` with `line`. If that is not possible, perform `or` instead.
     Rewrite { of: (RoomId, Seq), line: String, or: Box<Effect> },
-    /// Call the client. If the outbox rejects a `Submit`, report that with [`ChatModel::outbox_full`].
+    /// Make a call to the client. If a `Submit` fails because the outbox is full, call [`ChatModel::outbox_full`].
     Call(Call),
     /// Close the session, if any, and exit with this code.
     Quit(u8),
@@ -47,15 +47,15 @@ enum PendingRequest {
     },
     Create(String),
     Join(String),
-    /// Joins a room again that the user already appears to be in.
+    /// Rejoins a room after a reconnect, in case the cluster ended the membership in the meantime.
     Rejoin,
     Leave(RoomId),
     Topic,
     /// Changes a room, a membership or a message. The result appears as a room event.
     Change,
-    /// Opens a direct message in order to post this text.
+    /// Opens a direct conversation in order to post this text to it.
     DirectMessage(String),
-    /// Opens a direct message in order to switch to it.
+    /// Opens a direct conversation in order to make it the current room.
     OpenDirect,
     /// Creates a private room in order to join it.
     CreatePrivate(String),
@@ -74,8 +74,8 @@ enum PendingRequest {
 /// The state of the interactive chat.
 #[derive(Clone, Debug)]
 pub struct ChatModel {
-    /// Whether the output is a transcript, which must include the user's own messages. On a terminal they are already
-    /// visible as typed input.
+    /// Whether the output is a transcript rather than a terminal. A transcript must include the user's own messages,
+    /// whereas a terminal already shows them as typed input.
     pub is_recorded: bool,
     style: Style,
     clock: LocalClock,
@@ -83,19 +83,21 @@ pub struct ChatModel {
     session: Option<SessionId>,
     rooms: BTreeMap<RoomId, JoinedRoom>,
     current: Option<RoomId>,
-    /// The rooms of the last sent message and the last received one since the user switched to `current`.
+    /// The rooms in which the user last sent and last received a message. Both are reset when the user switches rooms.
     last_sent_room: Option<RoomId>,
     last_received_room: Option<RoomId>,
-    /// Whether another room received a message since the user switched to this one. A `/reply` may be meant for that
-    /// message.
+    /// Whether a message has arrived in another room since the user switched to the current one. If so, `/reply` asks
+    /// for confirmation, because the user may mean that message.
     has_message_elsewhere: bool,
-    /// Whether a line was rejected after the last message. An `/edit` may be meant for that line.
+    /// Whether the user's most recent line was not sent. If so, `/edit` asks for confirmation, because the user may
+    /// mean that line rather than the last posted message.
     has_unsent_line: bool,
-    /// The read marker at startup of each room that had unread messages; `None` until a server has reported them.
+    /// For each room that had unread messages at startup, the last message that had been read. `None` until a server
+    /// has reported the read markers.
     read_markers: Option<BTreeMap<RoomId, Seq>>,
     requests: BTreeMap<Ticket, PendingRequest>,
     last_ticket: u64,
-    /// Room-dependent input typed while a room switch is in progress.
+    /// Input lines that depend on the current room and are held back until a room switch completes.
     deferred: VecDeque<String>,
     connection: ChatConnection,
     effects: VecDeque<Effect>,
@@ -258,7 +260,7 @@ impl ChatModel {
         }
     }
 
-    /// Reports that acknowledgments are late, once per message.
+    /// Tells the user that messages are still waiting to be acknowledged. Each message triggers this only once.
     pub fn report_slow(&mut self) {
         let mut new = false;
         for pending_request in self.requests.values_mut() {
@@ -301,7 +303,7 @@ impl ChatModel {
         !self.deferred.is_empty()
     }
 
-    /// Executes deferred input until it starts another room switch.
+    /// Executes deferred lines in order, stopping if one of them starts another room switch.
     fn run_deferred(&mut self) {
         while !self.is_switching()
             && let Some(line) = self.deferred.pop_front()
@@ -310,8 +312,8 @@ impl ChatModel {
         }
     }
 
-    /// Discards the input deferred for a room switch that failed, up to the next switch. Direct messages are still
-    /// sent.
+    /// Discards the lines that were waiting for a room switch that failed, up to the next line that switches rooms.
+    /// Direct messages among them are still sent, because they do not depend on the current room.
     fn drop_deferred(&mut self) {
         let switches_room = |line: &String| match input::parse(line) {
             ChatInput::Tell(_, text) => text.is_empty(),
@@ -443,7 +445,8 @@ impl ChatModel {
         self.submit(PendingRequest::Change, Operation::Amend { room: message.item.room, seq, amendment });
     }
 
-    /// Posts a reply as an ordinary message that mentions the author and quotes the start, so every client can show it.
+    /// Posts a reply. It is an ordinary message that mentions the original author and quotes the start of the original,
+    /// so clients need no special support to display it.
     fn reply(&mut self, text: &str, was_deferred: bool) {
         if self.is_elsewhere(self.last_received_room) {
             return;
@@ -457,8 +460,8 @@ impl ChatModel {
         self.post(format!("@{} \"{}\": {text}", message.item.user, render::excerpt(&message.text())), was_deferred);
     }
 
-    /// Returns true, and tells the user, if the last message is in another room. This keeps text meant for a direct
-    /// message out of the current room.
+    /// Returns true and warns the user if `last`, the room of the last message, is not the current room. This prevents
+    /// text meant for a direct conversation from being posted to the current room.
     fn is_elsewhere(&mut self, last: Option<RoomId>) -> bool {
         let Some(other) = last.filter(|_| last != self.current) else { return false };
         let name =
@@ -469,7 +472,9 @@ impl ChatModel {
         true
     }
 
-    /// Returns the last matching message and the number of other matches. Tells the user if there is none.
+    /// Returns the most recent message that contains `words`, and the number of other matches. Tells the user if
+    /// nothing matches. `is_own` restricts the search to the user's own messages (`true`) or to those of other users
+    /// (`false`).
     fn find_target(&mut self, words: &str, is_own: Option<bool>) -> Option<(ShownMessage, usize)> {
         let Some(room) = self.current.and_then(|id| self.rooms.get(&id)) else {
             self.report_no_room(None);
@@ -489,7 +494,8 @@ impl ChatModel {
         None
     }
 
-    /// Shows the messages of the last `ago`, or those that were unread at startup.
+    /// Shows the messages posted within the duration `ago` or, if it is `None`, the messages that were unread at
+    /// startup.
     fn since(&mut self, ago: Option<Span>) {
         let Some(room) = self.current else { return self.report_no_room(None) };
         match (ago, self.read_markers.as_ref().and_then(|markers| markers.get(&room))) {
@@ -564,8 +570,8 @@ impl ChatModel {
         ticket
     }
 
-    /// Reports a text that was not sent. Only its start is repeated so that the reason stays visible; the full text is
-    /// in the input history.
+    /// Tells the user that `text` was not sent. Only an excerpt is shown so that the reason stays visible. The full
+    /// text remains in the input history.
     fn report_unsent(&mut self, text: &str, reason: impl std::fmt::Display) {
         self.has_unsent_line = true;
         let hint = if self.is_recorded { "" } else { " (press Up to recall it)" };

@@ -292,7 +292,7 @@ fn reopening_the_session_rejoins_all_rooms_silently() {
     chat.typed("/join lobby");
     let ticket = chat.last_ticket();
     chat.done(ticket, in_room());
-    // First the same session, whose memberships may have expired, then a new session.
+    // First reopen the same session, whose room memberships may have expired. Then open a new session.
     for session in [SESSION, SessionId(20)] {
         let (calls, lines) = (chat.calls.len(), chat.lines.len());
         chat.event(opened(session));
