@@ -1,4 +1,4 @@
-//! Checks that the library's released paths and signatures still compile.
+//! Checks that code using the paths and signatures of earlier library releases still compiles.
 //!
 //! The `.txt` files in `compat/` list the public paths of each release, and the `.rs` files use them. `examples.rs` runs
 //! a whole program that was written against a release.
@@ -13,7 +13,7 @@ mod paths_30973f4;
 #[rustfmt::skip]
 #[path = "compat/paths_655b252.rs"]
 mod paths_655b252;
-// It repeats the released signatures, whatever Clippy thinks of them, and is never called.
+// This module copies the released signatures verbatim, so Clippy lints are disabled. It is compiled but never called.
 #[allow(dead_code, irrefutable_let_patterns, unused_must_use, clippy::all)]
 #[rustfmt::skip]
 #[path = "compat/signatures_30973f4.rs"]

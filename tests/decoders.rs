@@ -1,6 +1,7 @@
-//! Checks that no decoder panics on any input, or allocates more than in proportion to its input size. Valid samples
-//! are mutated by seed, targeting lengths, numbers and boundaries. `SYNCNET_DECODER_RUNS` sets the number of runs per
-//! decoder. Past fuzzer findings in `tests/fuzz/corpus` are replayed too.
+//! Checks that no decoder panics on any input, and that memory allocation stays proportional to the input size. The
+//! inputs are valid samples with seeded random mutations that target lengths, numbers and boundary values.
+//! `SYNCNET_DECODER_RUNS` sets the number of runs per decoder. Past fuzzer findings in `tests/fuzz/corpus` are replayed
+//! too.
 
 #[path = "decoders/mod.rs"]
 mod decoders;
@@ -48,8 +49,8 @@ fn corpus_files(decoder: &str) -> Vec<(String, Vec<u8>)> {
     files
 }
 
-/// Number of attempts before a measurement counts as a failure. Another thread may allocate at the same time, for
-/// example to print the previous test's result.
+/// Number of attempts before a measurement counts as a failure. Retries are needed because allocations by other threads
+/// are counted too, for example when the test harness prints the previous test's result.
 const ATTEMPTS: usize = 5;
 
 /// Runs the decoder on the bytes. `Err` describes the failure.

@@ -248,7 +248,7 @@ fn protocol_name(constant: &str) -> String {
 #[test]
 fn the_man_page_lists_every_kind_of_message_and_record() {
     let page = read("man/syncnet-protocol.7");
-    // Kinds that each have a list item.
+    // The man page has a separate list item for each variant of these enums.
     let listed = [
         ("src/protocol/wire/peer.rs", "Handshake", "SERVERS"),
         ("src/consensus/message.rs", "ClusterMessage", "SERVERS"),
@@ -271,7 +271,7 @@ fn the_man_page_lists_every_kind_of_message_and_record() {
         }
         assert!(count > 10, "{path}: found only {count} tags");
     }
-    // Kinds that are listed within a sentence, in lowercase, or in other words.
+    // The man page lists the variants of these enums inside a sentence, sometimes in lowercase or paraphrased.
     let named = [
         ("src/protocol/wire/peer.rs", "PeerMessage", "SERVERS"),
         ("src/consensus/message.rs", "AppendResult", "SERVERS"),
@@ -297,7 +297,7 @@ fn the_man_page_lists_every_kind_of_message_and_record() {
 
 /// Asserts that a command line of a SyncNet program uses only options that exist.
 fn check_call(place: &str, call: &[&str]) {
-    // Use the longest matching name, so that a subcommand wins over its program.
+    // Use the longest matching name, so that a subcommand's option table takes precedence over the program's.
     let is_match = |table: &&&Table| table.name.split(' ').eq(call.iter().copied().take(table.name.split(' ').count()));
     let man_pages = man_pages();
     let table =

@@ -10,7 +10,7 @@ use support::{package_dir, wait_until};
 
 /// Returns a command that runs an example with the cluster's client settings.
 fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
-    // Plain `cargo test` has built it already; `cargo test --test examples` has not.
+    // Build the example first. Plain `cargo test` builds examples, but `cargo test --test examples` does not.
     let mut build = Command::new(env!("CARGO"));
     build.current_dir(package_dir()).args(["build", "--locked", "--profile", "test", "--message-format", "json"]);
     // Build scripts track the variables that Cargo sets for a test, so inheriting them would rebuild dependencies.

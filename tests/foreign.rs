@@ -143,8 +143,8 @@ fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
     );
 }
 
-/// Returns the command line for Alertmanager: the system's copy, or the one that `scripts/check` unpacked. The latter
-/// looks for its templates in `/usr/share`, so it runs with a private bind mount there.
+/// Returns the command line for Alertmanager, using the copy that `scripts/check` unpacked or else the system's copy.
+/// The unpacked copy looks for its templates in `/usr/share`, so it runs with a private bind mount there.
 fn alertmanager() -> Vec<String> {
     let unpacked = package_dir().join("target/foreign/usr");
     if !unpacked.exists() {
@@ -174,7 +174,7 @@ fn promtool_accepts_the_metrics_and_alert_rules() {
     };
     promtool(&["check", "metrics"], &cluster.get("server1", "/metrics"));
     let rules = package_dir().join("conf/alerts.yml");
-    // One of two servers is unready for a minute, then both are.
+    // For the first minute, one of the two servers is not ready. After that, neither is ready.
     let test = format!(
         "rule_files: ['{}']\nevaluation_interval: 10s\ntests:\n- interval: 10s\n  input_series:\n\
          \x20 - {{series: 'syncnet_ready{{job=\"syncnet\", instance=\"a\"}}', values: '0x30'}}\n\
@@ -189,7 +189,7 @@ fn promtool_accepts_the_metrics_and_alert_rules() {
     promtool(&["test", "rules", "test.yml"], "");
 }
 
-/// Sends a disk-full alert to Alertmanager. With `ends`, the alert is resolved.
+/// Sends a disk-full alert to Alertmanager. If `ends` is set, the alert is marked as resolved at that time.
 fn alert(api: &str, ends: Option<SystemTime>) {
     let ends = ends.map(|time| format!(r#", "endsAt": "{}""#, Timestamp::try_from(time).unwrap())).unwrap_or_default();
     let alert = format!(

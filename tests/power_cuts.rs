@@ -2,28 +2,30 @@
 //!
 //! SIGKILL preserves the page cache, so it cannot reveal a missing sync. These tests put the data directories of three
 //! unmodified servers on a small FUSE file system that tracks what was synced. A power cut stops all affected disks at
-//! the same instant, at any operation, even in the middle of a write. It then kills their servers and, by seed, keeps,
-//! loses or tears each unsynced page, file size and directory entry. The servers restart on what is left. Two writers
-//! run throughout, and one of them is killed and rerun with the same `--id`. Every acknowledged message must be
-//! readable on every server, exactly once and in order. No server may exit or report corruption.
+//! the same instant, at any operation, even in the middle of a write. The test then kills the affected servers and
+//! randomly keeps, loses or tears each unsynced page, file size and directory entry. The servers restart with the data
+//! that survived. Two writers run throughout, and one of them is killed and rerun with the same `--id`. Every
+//! acknowledged message must be readable on every server, exactly once and in order. No server may exit or report
+//! corruption.
 //!
 //! `cargo test` runs a few cuts, and `scripts/power_cuts.sh` runs any number. The seed decides where a cut hits and
 //! what is lost, but process scheduling is not deterministic, so a failing seed does not always fail again.
 //!
-//! The tests detect these deliberately introduced bugs after the given numbers of cuts:
+//! The tests were validated by deliberately introducing the bugs below. The second column gives the number of cuts it
+//! took to detect the bug in each run:
 //!
 //! | removed code | cuts | symptom |
 //! |---|---|---|
 //! | the log writer's sync (`Log::sync_file`) | 2, 4, 5 | records reported as synced are missing: the log is corrupt |
-//! | the same, but deferred to the next batch | 2, 2, 4, 6 | acknowledged lines are lost at every server; a leader finds a log shorter than acknowledged |
+//! | as above, but deferred to the next batch | 2, 2, 4, 6 | acknowledged lines are lost at every server; a leader finds a log shorter than acknowledged |
 //! | the directory sync (`RealDisk::sync_dir`) | 2 | the cluster never becomes healthy again: whole directories are gone |
-//! | the sync of the parents of a new data directory | 2 | the same |
+//! | the sync of the parents of a new data directory | 2 | as above |
 //! | the sync of a file that replaces another (`replace_file`) | 2 | the identity can't be read |
 //! | the rewrite of possibly unsynced data (`make_durable`) | 23, 44, 93 | entries count as durable after a failed sync, and the next cut corrupts them |
-//! | that rewrite and its sync | 15, 145 | the same |
+//! | the `make_durable` rewrite and its sync | 15, 145 | as above |
 //!
-//! They do not detect a missing sync of a preallocated segment's zeros, because a segment that is too short is
-//! recreated.
+//! The tests do not detect a missing sync after a preallocated segment is filled with zeros, because the server
+//! recreates a segment that is too short.
 
 mod support;
 
@@ -54,7 +56,7 @@ fn env_number(name: &str) -> Option<u64> {
 #[test]
 fn power_cuts_lose_no_acknowledged_message() {
     let mut coverage = Coverage::default();
-    // The first cluster loses power while it forms. The second also sees killed servers and failed syncs.
+    // The first cluster loses power while it is forming. In the second cluster, servers are also killed and syncs fail.
     if trial(2, 12, &mut coverage) && trial(4, 12, &mut coverage) {
         println!("{coverage}");
         let counts = [coverage.one, coverage.all, coverage.mid_batch, coverage.killed, coverage.failed_syncs];

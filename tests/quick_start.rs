@@ -14,7 +14,8 @@ use support::run::{RunOutput, run};
 const START: &str = "scripts/start_all_servers.sh";
 const STOP: &str = "scripts/stop_all_servers.sh";
 
-/// The quick start's commands, in order: how each one begins, and what its standard output must contain.
+/// The quick start's commands, in order. Each entry has the command's prefix and the strings that its standard output
+/// must contain.
 const STEPS: &[(&str, &[&str])] = &[
     (START, &["server1 started", "server2 started", "server3 started", "HEALTHY"]),
     ("export PATH=", &[]),
@@ -49,7 +50,7 @@ fn default_http_address() -> String {
 struct Checkout {
     cluster: Cluster,
     root: PathBuf,
-    /// The `export` commands so far. Each command runs in a new shell, which repeats them first.
+    /// The `export` commands run so far. Each command runs in a new shell, so these are replayed first.
     exports: String,
 }
 
@@ -146,7 +147,7 @@ fn the_quick_start_works() {
     }
 }
 
-/// A test cannot run the README's test command, because that would recurse.
+/// Running the README's test command from a test would recurse, so only check that CI runs the same command.
 #[test]
 fn ci_runs_the_test_command_of_the_readme() {
     assert!(read("README.md").contains("| Run the tests | `cargo test` |"));

@@ -69,11 +69,11 @@ fn user_command(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     command
 }
 
-/// Lines sent with an idempotency key while recording, and sent again when the directory is checked.
+/// Lines that are sent with an idempotency key when a data directory is recorded, and sent again when it is checked.
 const IDEMPOTENT_LINES: &str = "build 7 begins\nbuild 7 is out\n";
 
-/// Describes everything that users can see on one server: rooms with topics and members, all messages and events, and
-/// the sequence numbers for the idempotency key.
+/// Returns a text dump of everything that users can see on one server: rooms with their topics and members, all
+/// messages and events, and the sequence numbers assigned to `IDEMPOTENT_LINES`.
 fn describe_contents(cluster: &Cluster, id: &str) -> String {
     let mut text = String::new();
     // List the rooms first, because disconnected users' names expire after a minute.
@@ -106,7 +106,7 @@ fn describe_contents(cluster: &Cluster, id: &str) -> String {
     text
 }
 
-/// Starts servers on directories that the release wrote, and compares their contents with the recording.
+/// Starts servers on data directories written by an earlier release, and compares their contents with the recording.
 fn assert_loads_without_loss(name: &str, single_server: bool) {
     let mut cluster = Cluster::configured(Options { single_server, ..Options::default() });
     let archive = recorded(&format!("{name}.tar.gz"));
@@ -178,8 +178,8 @@ fn record() {
     }
 }
 
-/// Generates typical activity: `long` long messages, then `short` mostly short ones. Returns the users who stay
-/// connected.
+/// Generates typical activity: first `long` large messages, then `short` mostly small messages. Returns the terminals
+/// of the users who stay connected.
 fn generate_activity(cluster: &Cluster, long: u64, short: u64) -> [Terminal; 2] {
     let mut ann = Terminal::start(&user_command(cluster, "ann", &[]));
     for line in ["/create ops", "/topic Störungen und Wartung ⚠", "guten Morgen ☀", "/create Café", "/create builds"]

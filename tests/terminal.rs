@@ -169,7 +169,7 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     ann.enter("/mgs bob secret");
     ann.enter("/edit secret");
     ann.wait_until("it is rejected again", |ann| ann.count("your last line was not sent") == 2);
-    // A direct message does not overtake room changes.
+    // A direct message must not be sent ahead of room changes that were typed before it.
     ann.send_keys("/join lobby\r/join ops\r/msg bob typo\r");
     bob.expect_text("ann: typo");
     ann.wait_until("she is back", |ann| ann.count("you are in ops") == 2);
@@ -374,7 +374,7 @@ fn suspending_and_resuming_preserves_the_prompt() {
         }
         shell.send_keys("\x1a");
         shell.wait_until("the shell is back", |shell| shell.count("Stopped") == stops);
-        // A line-buffered shell only receives this if the chat restored the terminal mode.
+        // The shell reads whole lines, so it only receives this input if the chat has restored the terminal mode.
         shell.send_keys("fg\r");
     }
     shell.expect_prompt("half a line");
@@ -417,7 +417,7 @@ fn a_partial_pasted_color_code_is_not_sent() {
     chat.expect_prompt("FAILED mdb1");
     assert_eq!(chat.count("pending"), 0, "{chat:?}");
     chat.send_keys("\x15");
-    // A complete code leaves no residue.
+    // A color code that is recognized in full is removed without leaving fragments in the line.
     chat.send_keys("\x1b[200~\x1b[31mFAILED\x1b[m db1\x1b[201~\r");
     chat.expect_text("pending (1)");
     assert_eq!(chat.count("> FAILED db1"), 1, "{chat:?}");
@@ -478,7 +478,7 @@ fn no_color_disables_colors() {
     ann.expect_text("bob: hello");
     ann.expect_text("* bob joined");
     assert!(!has_color(&ann.raw()), "{:?}", ann.raw());
-    // Control: the check does find colors when they are enabled.
+    // As a sanity check, `has_color` must find colors when they are enabled.
     assert!(has_color(&bob.raw()), "{:?}", bob.raw());
 }
 
@@ -557,7 +557,7 @@ fn users_on_different_servers_share_a_private_room() {
     read("ann", &["send", "--to", "bob", "the", "backup", "is", "done"]).code(0);
     bob.expect_text("[ann & bob] ");
     bob.expect_text("ann: the backup is done");
-    // A user who reconnects through another server sees what is unread.
+    // A user who reconnects through another server still sees which messages are unread.
     bob.enter_last("/quit");
     assert_eq!(bob.wait_for_exit(), Some(0));
     ann.enter("/who");

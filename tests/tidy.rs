@@ -1,5 +1,6 @@
-//! Checks the structure of the source: which modules are sans-IO, which may depend on which, and what must not be left in.
-//! Each rule maps a file to its violations, and has a test that shows it detects one.
+//! Checks the structure of the source code: sans-IO modules perform no I/O, dependencies between modules follow the
+//! layering, and no unfinished work is left. Each rule is a function that returns a file's violations, and each has a
+//! test showing that it detects a violation.
 
 #[path = "tidy/source.rs"]
 mod source;
@@ -9,7 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 struct File {
-    /// Relative to the package, with `/`.
+    /// The path relative to the package root, with `/` as the separator.
     path: String,
     text: String,
     /// The text without comments, string contents and tests; empty if the whole file is test code.
@@ -129,7 +130,7 @@ const IO_PATHS: &[&str] = &[
     "getrandom",
 ];
 
-/// Sources of nondeterminism, under any path: clocks, thread-local state and hash tables.
+/// Names that introduce nondeterminism, however they are imported: clocks, thread-local state and hash tables.
 const NONDETERMINISTIC: &[&str] = &["Instant", "SystemTime", "HashMap", "HashSet", "RandomState", "thread_local"];
 
 fn purity(file: &File) -> Vec<String> {
@@ -140,7 +141,7 @@ fn purity(file: &File) -> Vec<String> {
     for (line, path) in source::paths(&file.code) {
         let outside = IO_PATHS.iter().any(|outside| within(&path, outside));
         let named = path.split("::").any(|word| NONDETERMINISTIC.contains(&word));
-        // `use std::*` would hide anything.
+        // Reject `use std::*` too, because it could hide any of these imports.
         if outside || named || path == "std::*" {
             violations.push(format!("{}:{line}: `{path}` in a sans-IO module", file.path));
         }
@@ -191,19 +192,20 @@ fn io_in_a_sans_io_module_is_detected() {
 /// The modules that any module may use.
 const BASE: &[&str] = &["config", "limits", "metrics", "model", "tls", "types", "util"];
 
-/// What each layer may use besides itself and [`BASE`]. A module belongs to the longest layer that contains it.
+/// The modules that each layer may use besides itself and [`BASE`]. A module belongs to the layer with the longest
+/// matching path prefix.
 const LAYERS: &[(&str, &[&str])] = &[
     ("consensus", &[]),
     ("chat", &[]),
     ("protocol::wire", &["consensus", "chat"]),
     ("storage", &[]),
-    // Storage knows entries and their checksum chain, but not how they are agreed on.
+    // Storage may use the entry types and their checksum chain, but not the consensus algorithm.
     ("storage::log", &["consensus::message", "consensus::chain", "protocol::wire"]),
     (
         "storage::maintenance",
         &["consensus::message", "consensus::chain", "consensus::members", "chat", "protocol::wire", "storage::log"],
     ),
-    // The node uses only the messages of the maintenance worker.
+    // The node may use the maintenance worker's message types, but not the worker itself.
     (
         "node",
         &[
@@ -410,7 +412,8 @@ fn a_leftover_is_detected() {
 
 // --- Panics --------------------------------------------------------------------------------------
 
-/// The permitted uses of `.unwrap()` and `.expect(` outside tests: the file, their number, and why no input can trigger them.
+/// The permitted uses of `.unwrap()` and `.expect(` outside tests. Each entry gives the file, the number of uses, and
+/// the reason why no input can trigger a panic.
 const MAY_PANIC: &[(&str, usize, &str)] = &[
     ("src/storage/log/segment/payload.rs", 1, "integers and ids can always be encoded"),
     ("src/storage/log/writer/prewriter.rs", 1, "the only caller requests a segment before it takes one"),

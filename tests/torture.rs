@@ -4,8 +4,9 @@
 //! term.
 //!
 //! Each test injects a few kinds of faults. `scripts/torture.sh` runs all kinds for a chosen time and reports the
-//! downtime that each caused. The tests need root, `ip`, `nft`, `nsenter` and loop devices, and are skipped with a
-//! message without the privileges. Clock skew is left to the simulator, because all processes here share one kernel.
+//! downtime that each caused. The tests need root, `ip`, `nft`, `nsenter` and loop devices. Without the necessary
+//! privileges, they print a message and are skipped. Clock skew is only tested in the simulator, because all processes
+//! here share one kernel.
 
 mod support;
 
@@ -157,7 +158,7 @@ fn long() {
     let mut rng = Rng::new(seed);
     let mut table = Table::default();
     let mut can_freeze = false;
-    // Draw from shuffled lists, so that everything occurs once before anything repeats.
+    // Draw from shuffled lists, so that every fault and mode is used once before any is repeated.
     let (mut kinds, mut modes): (Vec<Fault>, Vec<Mode>) = (Vec::new(), Vec::new());
     while start.elapsed() < time {
         if modes.is_empty() {

@@ -1,4 +1,5 @@
-//! Large JSON requests of any shape take memory in proportion to their size, on every route.
+//! Checks that the memory used for a large JSON request is proportional to its size, for every route and JSON
+//! structure.
 
 use std::net::Ipv4Addr;
 use std::sync::{Arc, PoisonError};
@@ -13,7 +14,8 @@ use syncnet::types::Origin;
 
 use crate::{ALLOCATOR, SERIAL};
 
-/// Each route with a valid body. `@` marks an array that the route reads, or one that it ignores.
+/// Pairs of a route and a valid body template. The test replaces `@` with a large array, which is in a field that the
+/// route either reads or ignores.
 const ROUTES: [(&str, &str); 8] = [
     ("/", r#"{"topic":"ops","unused":@}"#),
     ("/", r#"{"topic":"ops","tags":@}"#),
@@ -25,7 +27,7 @@ const ROUTES: [(&str, &str); 8] = [
     ("/hooks/gitlab/ops", r#"{"object_kind":"push","commits":@}"#),
 ];
 
-/// Returns the array elements that are most expensive for their size.
+/// Returns the JSON array elements that need the most memory per byte of input.
 fn shapes() -> Vec<String> {
     let nested = |open: &str, close: &str| open.repeat(100) + "0" + &close.repeat(100);
     let flat = ["0", "{}", r#"{"":0}"#, r#""\n""#].map(String::from);
@@ -37,7 +39,8 @@ fn fill(template: &str, element: &str, bytes: usize) -> String {
     template.replace('@', &format!("[{}{element}]", format!("{element},").repeat(count - 1)))
 }
 
-/// Returns the title of the posted message, if any, and the sum of all allocations, which is more than their peak.
+/// Sends a POST request. Returns the title of the posted message, if any, and the total number of bytes allocated,
+/// which is an upper bound on peak memory use.
 fn post(path: &str, body: &str) -> (Option<String>, usize) {
     let request =
         format!("POST {path} HTTP/1.1\r\nX-GitHub-Event: push\r\nContent-Length: {}\r\n\r\n{body}", body.len());
@@ -62,7 +65,7 @@ fn http_bodies_allocate_a_small_multiple_of_their_size() {
     let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
     for (path, template) in ROUTES {
         for shape in shapes() {
-            // The smaller body stays below the limit of values.
+            // The smaller body stays below the limit on the number of JSON values.
             for bytes in [HTTP_BODY_BYTES_MAX / 16, HTTP_BODY_BYTES_MAX] {
                 let (_, allocated) = post(path, &fill(template, &shape, bytes));
                 assert!(allocated <= 14 * bytes, "{template} with {bytes} bytes of {shape}: {allocated}");

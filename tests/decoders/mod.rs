@@ -40,11 +40,11 @@ pub const CHECKPOINT: LogIndex = LogIndex(9);
 
 /// A decoder and its allocation limits.
 pub struct Decoder {
-    /// Also the name of its corpus directory.
+    /// The decoder's name, which is also the name of its corpus directory.
     pub name: &'static str,
     /// Decodes the bytes and checks the result. Returns whether anything was decoded.
     pub run: fn(&[u8]) -> bool,
-    /// Allocation budget in bytes for any input, summed over decoding and re-encoding.
+    /// Base allocation budget in bytes, regardless of input size. It covers both decoding and re-encoding.
     pub fixed: usize,
     /// Additional allocation budget per input byte.
     pub per_byte: usize,
@@ -88,7 +88,7 @@ pub fn named(name: &str) -> &'static Decoder {
     found.unwrap_or_else(|| panic!("no decoder {name}"))
 }
 
-/// Splits a stream into frames, and checks that each is within the limit and makes progress.
+/// Splits a stream into frames, and checks that each frame is within the size limit and consumes some input.
 pub fn frames(bytes: &[u8]) -> bool {
     let mut found = false;
     for max in [16, limits::HANDSHAKE_BYTES_MAX, limits::CLIENT_FRAME_BYTES_MAX] {
@@ -140,7 +140,8 @@ pub fn response(bytes: &[u8]) -> bool {
             let decoded = native::decode_response(version, body(&encoded)).map(ResponseFrame::into_response);
             let Ok(Some(decoded)) = decoded else { panic!("{response:?} became {decoded:?}") };
             if version == 1 {
-                // Newer codes are mapped to those of version 1, so only the second round trip is exact.
+                // Encoding for version 1 replaces newer error codes with older ones, so only the second round trip is
+                // lossless.
                 let mut third = Vec::new();
                 native::encode_response(version, &decoded, &mut third);
                 assert_eq!(third, encoded);
@@ -294,7 +295,7 @@ pub fn portable_checkpoint(bytes: &[u8]) -> bool {
         rest = &rest[consumed..];
         match part {
             portable::CheckpointPart::Head(found) => head = Some(found),
-            // `finish` reports row errors again.
+            // Errors can be ignored here, because `finish` reports them again.
             portable::CheckpointPart::Row(row) => drop(builder.push(row)),
             portable::CheckpointPart::End => break,
         }
@@ -377,7 +378,7 @@ pub fn configuration(bytes: &[u8]) -> bool {
     config::parse(&String::from_utf8_lossy(bytes), Path::new("cluster.toml")).is_ok()
 }
 
-/// Parses the secret file: the current secret and, optionally, the next.
+/// Parses the secret file, which holds the current secret and optionally the next one.
 pub fn secret(bytes: &[u8]) -> bool {
     let decoded = config::decode_secrets(&String::from_utf8_lossy(bytes));
     if let Ok(secrets) = &decoded {

@@ -12,7 +12,8 @@ const README: &str = "README.md";
 const LIMITS: &str = "docs/limits.md";
 /// The README is only an introduction. Details belong in the manual.
 const README_LINES_MAX: usize = 120;
-/// Paths in these directories must exist if a page names them. Other directories are created at run time.
+/// If a page mentions a path in one of these directories, the path must exist. Other directories are created at run
+/// time.
 const SOURCE_DIRECTORIES: &[&str] = &["benches", "bin", "conf", "docs", "examples", "man", "scripts", "src", "tests"];
 
 /// Returns the README, followed by every page in `docs/`.
@@ -150,7 +151,7 @@ fn commands_use_only_options_that_exist() {
     assert!(calls > 60, "only {calls} calls were found");
 }
 
-/// Returns whether the words run a SyncNet program or script, and if so asserts that the options exist.
+/// Returns whether `words` invoke a SyncNet program or script. If they do, also asserts that the options exist.
 fn check_words(page: &str, words: &[&str]) -> bool {
     let is_assignment = |word: &str| {
         word.split_once('=').is_some_and(|(name, _)| name.chars().all(|c| c.is_ascii_uppercase() || c == '_'))
@@ -243,7 +244,7 @@ fn limits_in_the_manual_match_the_code() {
         assert!(read(page).contains(&phrase), "{page} does not contain \"{phrase}\"");
     }
 
-    // Each row of a table, with the numbers in its second cell.
+    // The label of each table row, and the numbers expected in the row's second cell.
     let expected: &[(&str, &[usize])] = &[
         ("Message", &[limits::MESSAGE_BYTES_DEFAULT >> 10, limits::MESSAGE_BYTES_CEILING >> 10]),
         ("User name", &[limits::NAME_BYTES_MAX]),

@@ -1,5 +1,5 @@
-//! A disk model that tracks both the visible and the durable state of files and directories. By seed, a power cut
-//! keeps, loses or tears each unsynced page, size change and directory entry change.
+//! A disk model that tracks both the visible and the durable state of files and directories. A power cut keeps, loses
+//! or tears each unsynced page, size change and directory entry change, as chosen by a seeded random generator.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -83,9 +83,9 @@ enum Survival {
     None,
     /// Everything is kept.
     Full,
-    /// Each item is decided independently, including directory changes.
+    /// Each page, file size and directory change is kept or lost independently.
     Mixed,
-    /// Each item is decided independently, but a prefix of the directory changes is kept, as in a journaling file
+    /// Like `Mixed`, except that directory changes are kept in order up to a random point, as in a journaling file
     /// system.
     Journal,
 }
@@ -194,7 +194,7 @@ impl Disk {
         }
     }
 
-    /// Makes a directory's entries durable. A move to another directory becomes durable with that directory.
+    /// Makes a directory's entries durable. A move between directories becomes durable when the destination is synced.
     pub fn sync_directory(&mut self, ino: u64) -> Result<(), Errno> {
         self.directory(ino)?;
         let (done, left) =

@@ -71,8 +71,8 @@ fn the_simulated_disk_loses_only_unsynced_data() {
     session.umount_and_join().expect("the mount is unused");
 }
 
-/// Checks that a server whose disk fails exits with 6 and logs the cause, that the others continue, and that it
-/// recovers all acknowledged messages.
+/// Checks that a server whose disk fails logs the cause and exits with code 6, that the other servers keep working, and
+/// that the failed server recovers all acknowledged messages after a restart.
 fn assert_fault_is_fatal(fault: Fault, expected: &str) {
     let Some(mut rig) = Rig::new(FAST_TIMING) else { return };
     rig.cluster.launch_all();

@@ -1,5 +1,5 @@
 //! A cluster's disks and their shared power supply. A power cut stops all affected disks at the same instant. The test
-//! schedules it by counting disk operations, so it can also hit in the middle of one.
+//! schedules a cut by counting disk operations, so a cut can also happen in the middle of an operation.
 
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -80,7 +80,7 @@ impl OperationKind {
         OperationKind::DirSync,
     ];
 
-    /// Checks whether a log batch, which acknowledgments depend on, is being written or synced.
+    /// Returns whether this operation writes or syncs a log batch. Acknowledgments wait for these operations.
     pub fn is_mid_batch(self) -> bool {
         matches!(self, OperationKind::LogWrite | OperationKind::LogSync)
     }
@@ -199,7 +199,7 @@ impl Machine {
         state.scheduled = Some(scheduled);
     }
 
-    /// Waits for the scheduled cut, and forces it after `limit`.
+    /// Waits for the scheduled cut, and forces it if it has not happened within `limit`.
     pub fn await_cut(&self, limit: Duration) -> CutOutcome {
         let deadline = Instant::now() + limit;
         let mut state = self.lock();
@@ -229,7 +229,7 @@ impl Machine {
         self.power(drives, Power::On);
     }
 
-    /// Fails all blocked and further operations on these disks.
+    /// Makes all blocked and future operations on these disks fail.
     pub fn fail(&self, drives: &[usize]) {
         self.power(drives, Power::Off);
     }
@@ -242,7 +242,7 @@ impl Machine {
         self.changed.notify_all();
     }
 
-    /// Restores power, after losing, keeping or tearing the unsynced data.
+    /// Restores power to these disks. Each piece of unsynced data is randomly kept, lost or torn.
     pub fn restore(&self, drives: &[usize], rng: &mut Rng, stats: &mut LossStats) {
         let mut state = self.lock();
         for &drive in drives {
@@ -282,7 +282,8 @@ impl State {
         self.outcome = Some(CutOutcome { kind, unsynced });
     }
 
-    /// Counts an operation. If it triggers the cut on this disk, returns the fraction of it that still takes effect.
+    /// Counts an operation toward the scheduled cut. If the operation triggers the cut and this disk loses power,
+    /// returns the fraction of the write that still takes effect, in thousandths.
     fn trigger(&mut self, drive: usize, kind: OperationKind) -> Option<u64> {
         let scheduled = self.scheduled.as_mut()?;
         if scheduled.drive != drive || scheduled.kind.is_some_and(|wanted| wanted != kind) {

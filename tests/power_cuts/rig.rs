@@ -33,7 +33,7 @@ pub const FAST_TIMING: Options = Options {
     slow_timing: false,
 };
 
-/// A scheduled cut that has not triggered is forced after this time.
+/// If a scheduled cut has not triggered within this time, it is forced.
 const CUT_AFTER: Duration = Duration::from_millis(250);
 
 /// The cluster and its disks.
@@ -65,7 +65,7 @@ impl Rig {
         Some(Rig { cluster, machine, mounts, log_offsets: [0; 3], verified: BTreeMap::new(), _mount_dir: mount_dir })
     }
 
-    /// Returns a factory for a writer's commands.
+    /// Returns a closure that builds `syncnet` commands for a writer.
     pub fn sender(&self) -> impl Fn() -> Command + Send + 'static {
         let command = self.cluster.command("syncnet", &[]);
         move || clone_command(&command)
@@ -106,8 +106,8 @@ impl Rig {
         self.cluster.launch(IDS[drive]);
     }
 
-    /// Injects a disk fault and checks that the server exits with 6 without retrying. Then restarts it on a working
-    /// disk.
+    /// Injects a disk fault and checks that the server exits with code 6 without retrying the failed operation. Then
+    /// restarts the server on a working disk.
     #[track_caller]
     pub fn fail(&mut self, drive: usize, fault: Fault) {
         self.machine.set_fault(drive, fault);
@@ -191,14 +191,14 @@ impl Rig {
         }
     }
 
-    /// Checks that a server has the lines of a room from `before + 1` to at least `last`.
+    /// Checks that server `id` has the lines of `room` from `before + 1` up to at least `last`.
     #[track_caller]
     fn assert_has_lines(&mut self, id: &str, room: &str, before: u64, last: u64) {
         let mut ran = None;
         wait_until(&format!("{id} shows {room}"), || {
             self.assert_no_corruption();
             let tail = self.cluster.tail(id, room, before, &[]);
-            // This fails without a quorum, which can be missing briefly after a cut.
+            // The read fails without a quorum, and the cluster may briefly have none after a cut.
             let shown = tail.status.success();
             ran = Some(tail);
             shown

@@ -17,13 +17,13 @@ pub struct Coverage {
     pub one: u64,
     pub two: u64,
     pub all: u64,
-    /// Cuts with unsynced data.
+    /// Cuts that happened while an affected disk had unsynced data.
     pub unsynced: u64,
     /// Cuts between the write of a batch and the end of its sync.
     pub mid_batch: u64,
     /// Cuts while a server was still recovering from the previous one.
     pub during_recovery: u64,
-    /// Cuts by the kind of operation that they interrupted.
+    /// Number of cuts for each kind of interrupted operation.
     interrupted: [u64; OperationKind::ALL.len()],
     idle: u64,
     /// Servers that were killed without a power cut.
@@ -124,7 +124,8 @@ pub fn trial(seed: u64, cuts: u64, coverage: &mut Coverage) -> bool {
 
 fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
     let mut rng = Rng::new(seed);
-    // The amount of unsynced data varies between runs. A separate generator keeps that from changing the schedule.
+    // The amount of unsynced data varies between runs. Use a separate generator for data loss, so that this variation
+    // does not change the schedule of cuts.
     let mut losses = rng.child();
     rig.cluster.launch_all();
     // Half of the clusters lose power while they form.
@@ -167,8 +168,8 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
     rig.finish();
 }
 
-/// Sometimes kills a server or fails its sync before a cut, because data written before then is not durable until it is
-/// synced again. Returns that server, which should be cut next.
+/// Sometimes kills a server or makes its sync fail before a cut. This leaves data that is not durable until the
+/// restarted server syncs it again. Returns the index of the affected server, which the next cut should hit.
 fn prepare(rig: &mut Rig, rng: &mut Rng, coverage: &mut Coverage) -> Option<usize> {
     // Let some writes accumulate.
     std::thread::sleep(Duration::from_millis(rng.below(60)));
@@ -189,7 +190,7 @@ fn prepare(rig: &mut Rig, rng: &mut Rng, coverage: &mut Coverage) -> Option<usiz
     }
 }
 
-/// Draws the next power cut. It includes `drive`, if given.
+/// Picks a random power cut. If `drive` is given, that disk is among those that lose power.
 fn draw_cut(rng: &mut Rng, settled: bool, drive: Option<usize>) -> ScheduledCut {
     let drive = drive.unwrap_or(rng.below(3) as usize);
     let mut victims = vec![drive];

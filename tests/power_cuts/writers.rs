@@ -14,7 +14,7 @@ const IN_FLIGHT_MAX: u64 = 24;
 /// Number of lines per `send --id`.
 const BATCH: u64 = 20;
 
-/// Returns the text of a line. Some are longer than a page.
+/// Returns the text of a line. Some lines are longer than a disk page.
 pub fn text(room: &str, line: u64) -> String {
     let random = mix(line);
     let length = match random % 16 {
@@ -64,7 +64,7 @@ impl Writer {
         Writer { room, acknowledged, stop, interrupt, thread: Some(std::thread::spawn(move || run(shared))) }
     }
 
-    /// Returns the number of acknowledged lines, which form a prefix.
+    /// Returns the number of acknowledged lines. Lines are acknowledged in order, without gaps.
     pub fn acknowledged(&self) -> u64 {
         self.acknowledged.load(Ordering::SeqCst)
     }

@@ -163,7 +163,7 @@ fn the_secret_can_be_rotated_without_downtime() {
         }
         if what != "none" {
             operator(&cluster, &["user", "list"]).code(0);
-            // A restarted server must authenticate with a secret that the others accept.
+            // A restarted server must authenticate with a secret that the other servers accept.
             let links = |cluster: &Cluster| cluster.log("server1").matches("link to server3 established").count();
             let before = links(&cluster);
             cluster.kill("server1");

@@ -1,6 +1,6 @@
-//! An unauthenticated client repeatedly tries passwords, keys, tokens, invitations, other users' sessions, requests and
-//! invalid TLS against a closed cluster. Every attempt must fail, and a member who is posting must be unaffected.
-//! `scripts/hostile.sh` runs 100,000 attempts of each kind.
+//! Brute-force tests against a closed cluster. An unauthenticated client repeatedly guesses passwords, keys, tokens,
+//! invitations and other users' sessions, and sends unauthorized requests and invalid TLS handshakes. Every attempt
+//! must fail, and a member who is posting must be unaffected. `scripts/hostile.sh` runs 100,000 attempts of each kind.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
@@ -179,8 +179,8 @@ impl Attempt {
     }
 }
 
-/// Makes `tries` attempts of each kind while a member posts. Returns the member's latency at baseline and during each
-/// kind.
+/// Makes `tries` attempts of each kind while a member posts. Returns the member's median and 99th percentile latency,
+/// first without any attempts and then during each kind of attempt.
 fn run_all_attempts(tries: usize) -> Vec<(String, (Duration, Duration))> {
     let cluster = Cluster::start(Options { slow_timing: true, ..CLOSED });
     let mut add = cluster.bare_command("syncnetctl", &["user", "add", MEMBER, "--config", "cluster.toml"]);

@@ -225,7 +225,7 @@ fn tail_wait_receives_every_message_of_a_new_room() {
         let rows = report["servers"].as_array().expect("rows").iter();
         rows.filter_map(|row| row["clients"].as_u64()).sum::<u64>() > 0
     });
-    // Give it time to learn that the room does not exist.
+    // Give `tail` time to learn that the room does not exist.
     std::thread::sleep(Duration::from_secs(1));
     let lines: Vec<String> = (1..=100).map(|n| n.to_string()).collect();
     cluster.syncnet(&["send", "ops"], &lines.join("\n")).code(0);
@@ -266,11 +266,11 @@ fn the_chat_without_a_terminal_posts_each_line() {
 #[test]
 fn a_second_server_cannot_use_the_same_ports_or_directory() {
     let cluster = Cluster::start(Options::default());
-    // The same ports with another directory.
+    // Start a second server on the same ports but with a different data directory.
     let mut elsewhere = cluster.bare_command("syncnetd", &["--config", "cluster.toml", "--server-id", "server1"]);
     elsewhere.args(["--data-dir", "elsewhere"]);
     run(elsewhere, "").code(3);
-    // The same directory with other ports.
+    // Start a second server on the same data directory but with different ports.
     let others = Cluster::configured(Options::default());
     for id in ["server1", "server2"] {
         let mut again = others.server_command(id);
@@ -302,7 +302,7 @@ fn configuration_errors_name_the_file_and_line() {
     check("nothing.toml", &[]).code(2);
     check("cluster.toml", &["--loud"]).code(2);
     let valid = fs::read_to_string(cluster.path("cluster.toml")).expect("a readable file");
-    // The predecessor system used 2 s and 5 s.
+    // The system that SyncNet replaces used a 2 s heartbeat interval and a 5 s failure timeout.
     let slow = "[timing]\nheartbeat_interval = \"2s\"\nfailure_timeout = \"5s\"\nelection_timeout = \"6s\"\n[cluster]";
     fs::write(cluster.path("slow.toml"), valid.replace("[cluster]", slow)).expect("a writable directory");
     let warned = check("slow.toml", &[]).code(0);
@@ -364,8 +364,8 @@ fn unwritable_output_is_handled() {
     }
 }
 
-/// Returns a command that runs a script in private namespaces, with `hosts` as `/etc/hosts`. Its child processes die
-/// with it. Returns `None` if namespaces are unavailable.
+/// Returns a command that runs a script in private namespaces, with `hosts` mounted as `/etc/hosts`. The script's child
+/// processes are killed when it exits. Returns `None` if namespaces are unavailable.
 fn in_namespaces(hosts: &Path, script: &str, program: &str) -> Option<Command> {
     let command = |script: &str| {
         let script = format!("ip link set lo up && mount --bind \"$1\" /etc/hosts && {script}");
@@ -389,7 +389,7 @@ fn a_name_that_also_resolves_to_loopback_binds_the_external_address() {
         text = text.replacen("host = \"127.0.0.1\"", &format!("host = \"{name}\""), 1);
     }
     fs::write(&file, text).expect("a writable directory");
-    // The first line is from Debian's installer, and an administrator added the others.
+    // A typical hosts file: Debian's installer wrote the first line, and an administrator added the rest.
     let hosts = cluster.path("hosts");
     fs::write(&hosts, "127.0.1.1 chat1\n10.0.0.1 chat1\n10.0.0.2 chat2\n10.0.0.3 chat3\n")
         .expect("a writable directory");
@@ -410,7 +410,7 @@ fn the_demo_runs_a_cluster_until_it_is_stopped() {
     let Some(mut command) = in_namespaces(Path::new("/etc/hosts"), script, env!("CARGO_BIN_EXE_syncnetctl")) else {
         return;
     };
-    // If the environment names other servers, the demo must print how to connect to its own.
+    // If `SYNCNET_SERVERS` points at another cluster, the demo must print how to connect to the demo's servers.
     command.env("TMPDIR", dir.path()).env("SYNCNET_SERVERS", "chat.example:8000");
     let demo = spawn(command);
     wait_until("the demo prints how to stop it", || demo.output().contains("Ctrl-C stops the servers"));

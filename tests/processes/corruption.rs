@@ -1,5 +1,5 @@
-//! Tests partial and total data corruption. A server in a cluster of three repairs itself without an operator, and a
-//! single server reports the location.
+//! Tests partial and total data corruption. A server in a three-server cluster repairs itself without operator action.
+//! A standalone server reports where the corruption is.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -72,7 +72,8 @@ fn assert_all_have(cluster: &Cluster, texts: &[String]) {
     }
 }
 
-/// Returns three servers with several segments and checkpoints. `server1` is stopped.
+/// Returns a three-server cluster whose logs have several segments and checkpoints, and the data directory of
+/// `server1`, which is stopped.
 fn populated_cluster(texts: &[String]) -> (Cluster, PathBuf) {
     let mut cluster = Cluster::start(Options { cluster: LOG, ..Options::default() });
     send(&cluster, texts);
@@ -87,8 +88,8 @@ fn populated_cluster(texts: &[String]) -> (Cluster, PathBuf) {
     (cluster, server1)
 }
 
-/// Corrupts the stopped `server1`. Checks that the others continue, and that it recovers all acknowledged messages,
-/// stays intact after a restart and counts toward a majority.
+/// Corrupts the data of `server1` while it is stopped. Checks that the other servers keep working, and that `server1`
+/// recovers all acknowledged messages, stays intact after a restart and counts toward a majority.
 fn assert_repairs_itself(corrupt: impl FnOnce(&Path), quarantine: Quarantine) {
     let mut texts = large_messages(1, 450);
     let (cluster, server1) = populated_cluster(&texts);
@@ -154,7 +155,7 @@ fn a_bit_flipped_in_the_last_synced_record_is_not_mistaken_for_a_torn_write() {
 fn a_server_with_a_corrupt_vote_rejoins_with_a_new_identity() {
     let mut texts = large_messages(1, 450);
     let (mut cluster, server1) = populated_cluster(&texts);
-    // Cause a vote in the newest segment, so that no later segment header repeats it.
+    // Force an election, so that the vote is written to the newest segment and no later segment header has a copy.
     cluster.launch("server1");
     cluster.await_leader("server3");
     cluster.kill("server3");
@@ -166,7 +167,7 @@ fn a_server_with_a_corrupt_vote_rejoins_with_a_new_identity() {
     assert_eq!(Some(&vote.segment), newest_with_records(&server1).as_ref(), "{vote:?}");
     let identity = fs::read(server1.join("identity")).expect("an identity");
     vote.flip_payload();
-    // A clean shutdown writes a seal that repeats the vote.
+    // A clean shutdown writes a seal record that contains a copy of the vote, so corrupt those records too.
     let seals = data::all(&server1, SEAL);
     let after = |seal: &&data::RecordLocation| (&seal.segment, seal.offset) > (&vote.segment, vote.offset);
     seals.iter().filter(after).for_each(data::RecordLocation::flip_payload);

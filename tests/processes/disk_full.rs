@@ -60,7 +60,8 @@ fn leave_free(cluster: &Cluster, left: u64) {
     fs::write(data(cluster).join("ballast"), vec![1; size as usize]).expect("enough space for the ballast");
 }
 
-/// Sends more than fits, and waits until the server notices. Returns the lines and the sender.
+/// Sends more data than fits on the disk, and waits until the server notices. Returns the lines and the sending
+/// process.
 fn fill(cluster: &Cluster) -> (Vec<String>, Running) {
     leave_free(cluster, 3);
     let lines: Vec<String> = (0..600).map(|n| format!("{n} {}", "x".repeat(10_000))).collect();

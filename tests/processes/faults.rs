@@ -140,7 +140,7 @@ fn the_secret_can_be_rotated_by_rolling_restart_under_load() {
         for id in ["server1", "server2", "server3"] {
             assert_eq!(cluster.stop(id).0.code(), Some(0), "{id}");
             cluster.launch(id);
-            // A healthy cluster implies that it has connected to all peers.
+            // Once the cluster is healthy, the restarted server has connected to all its peers.
             cluster.await_leader("server3");
             send_lines(&mut sender, sent + 1, sent + 100, sent + 100);
             sent += 100;
@@ -167,7 +167,8 @@ fn a_stopping_leader_transfers_leadership_and_exits_in_time() {
     assert_all_acknowledged(sender.wait(), 200);
 }
 
-/// Checks that a cluster with this configuration forms, survives the loss of its leader under load, and takes it back.
+/// Checks that a cluster with this configuration forms, survives the loss of its leader under load, and lets the old
+/// leader rejoin and lead again.
 fn assert_survives_failover(options: Options) {
     let mut cluster = Cluster::start(options);
     let server = cluster.address("server1");
@@ -219,7 +220,7 @@ fn a_sticky_leader_keeps_its_leadership() {
     cluster.launch("server3");
     cluster.await_leader("server2");
     assert_all_acknowledged(cluster.syncnet(&["send", "--json", "ops"], "hello\n"), 1);
-    // Long enough for the preferred server to take over, if it were going to.
+    // Wait long enough that the preferred server would have taken over if it were going to.
     std::thread::sleep(Duration::from_secs(3));
     cluster.await_leader("server2");
 }
@@ -250,7 +251,7 @@ fn a_send_with_a_full_outbox_still_times_out() {
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "--timeout", "2", "ops"]);
     send_lines(&mut sender, 1, 1, 1);
     cluster.kill("server1");
-    // More than the outbox and the buffers in front of it can hold.
+    // Write more data than the outbox and the input buffers can hold.
     let line = "x".repeat(60_000) + "\n";
     (0..215).for_each(|_| sender.write_stdin(&line));
     let output = sender.wait();
@@ -263,7 +264,7 @@ fn a_manual_leadership_transfer_loses_nothing() {
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     send_lines(&mut sender, 1, 100, 100);
     let lead = |server: &str| run(cluster.command("syncnetctl", &["lead", server]), "");
-    // A transfer is rejected while the leader is new.
+    // A newly elected leader rejects leadership transfers for a while, so retry.
     wait_until("the leadership transfer is accepted", || lead("server1").status.success());
     send_lines(&mut sender, 101, 200, 200);
     assert_all_acknowledged(sender.wait(), 200);

@@ -1,6 +1,6 @@
-//! Runs hostile clients next to a normal one, which must be unaffected: all its posts are acknowledged on the same
-//! connection, and the server's memory and file descriptors stay bounded. `scripts/hostile.sh` runs longer and measures
-//! acknowledgment latency.
+//! Runs hostile clients alongside a normal client, which must be unaffected: all its posts are acknowledged on the same
+//! connection, and the server's memory and file descriptor usage stays bounded. `scripts/hostile.sh` runs longer and
+//! measures acknowledgment latency.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
@@ -411,7 +411,7 @@ fn acknowledgements_that_cannot_be_written_are_an_error() {
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{stderr}");
     assert!(stderr.contains("cannot write to stdout"), "{stderr}");
-    // The message is posted anyway.
+    // The message is posted even though its acknowledgment could not be printed.
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["hello"]);
 }
 

@@ -1,4 +1,4 @@
-//! Reviewing and revoking keys with `syncnetctl`.
+//! Tests listing and revoking keys with `syncnetctl`.
 
 use crate::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
@@ -13,7 +13,7 @@ fn user(cluster: &Cluster, name: &str, line: &str) -> RunOutput {
     run(command, "first password\nsecond password\n")
 }
 
-/// Starts a server where ann and bob each have a login and a token.
+/// Starts a server on which the users `ann` and `bob` each have a login key and a token.
 fn cluster() -> Cluster {
     let cluster = Cluster::start(Options { single_server: true, secret: true, ..Options::default() });
     std::fs::write(cluster.path("password"), "another password").expect("a writable directory");

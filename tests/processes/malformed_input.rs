@@ -24,7 +24,7 @@ fn read_until_closed(mut stream: TcpStream) -> Vec<u8> {
     let mut bytes = Vec::new();
     match stream.read_to_end(&mut bytes) {
         Ok(_) => {}
-        // The server closed with some of our bytes unread.
+        // The server closed the connection without reading everything that we sent.
         Err(error) if error.kind() == std::io::ErrorKind::ConnectionReset => {}
         Err(error) => panic!("the connection wasn't closed: {error}"),
     }

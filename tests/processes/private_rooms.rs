@@ -147,7 +147,7 @@ fn a_private_room_survives_a_full_restart_and_is_visible_only_to_members() {
     });
     let bound = |name| syncnet(&cluster, name, &["token", "new", "--room", "lobby", "bound"]);
     let (bobs_bound, eves_bound) = (bound("bob"), bound("eve"));
-    // A wall display follows the lobby with bob's token.
+    // Simulate a wall display that streams the lobby using bob's token.
     let mut wall = TcpStream::connect(cluster.http("server2")).expect("connect to the HTTP listener");
     wall.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
     write!(wall, "{}\r\n", get("/lobby/raw?since=all", &bob_token)).expect("write to the server");
@@ -279,7 +279,7 @@ fn a_lagging_server_does_not_send_to_the_room_that_a_name_used_to_mean() {
     let mut ann = RawClient::open(&cluster, "server3", "ann", &token);
     let created = ann.perform(Operation::Create { room: "hr".into(), or_find: false });
     let Outcome::Room { room, .. } = created else { panic!("{created:?}") };
-    // A restarted server only knows that an entry is committed if a later one says so.
+    // Post twice: a restarted server only knows that an entry is committed if a later entry records that commit.
     for _ in 0..2 {
         cluster.http_request("server1", &get("/hr/publish?message=public", &token));
     }
@@ -292,7 +292,7 @@ fn a_lagging_server_does_not_send_to_the_room_that_a_name_used_to_mean() {
     let mut send = cluster.command("syncnet", &["send", "-s", &address, "--only", "--no-create", "hr", "private"]);
     send.env("SYNCNET_KEY_FILE", cluster.path("ann")).env("SYNCNET_USER", "ann");
     let send = spawn(send);
-    // This returns once the server has started to respond without a quorum.
+    // Use this command to wait until the server starts responding to clients even though it has no quorum.
     cluster.syncnet(&["send", "-s", &address, "--only", "--timeout", "4", "lobby", "x"], "");
     cluster.launch("server2");
     send.wait().code(0);

@@ -55,7 +55,7 @@ fn clients_send_nothing_to_an_untrusted_server() {
     other.code(0);
     let rejected = send("other/ca.crt", "by another authority").code(3);
     assert!(rejected.stderr.contains("not signed by a trusted CA"), "{rejected:?}");
-    // The pin that the error suggests must work.
+    // Pinning the key fingerprint that the error message suggests must work.
     let pin = rejected
         .stderr
         .split_whitespace()

@@ -1,4 +1,4 @@
-//! Which clients real servers trust, and when that trust ends.
+//! Tests which clients a real server trusts, and when it stops trusting them.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -42,7 +42,7 @@ impl Http {
         String::from_utf8_lossy(&bytes).into_owned()
     }
 
-    /// Returns the status. The body is skipped, unless it is a stream.
+    /// Sends a GET request and returns the status code. The body is read and discarded, unless it is a stream.
     #[track_caller]
     fn get(&mut self, path: &str, headers: &str) -> u16 {
         self.0.write_all(format!("GET {path} HTTP/1.1\r\nHost: x\r\n{headers}\r\n").as_bytes()).unwrap();
@@ -71,7 +71,7 @@ impl Http {
         serde_json::from_slice(&text).unwrap()
     }
 
-    /// Sends a WebSocket message, and returns the next one.
+    /// Sends a WebSocket message and returns the next message received.
     fn call(&mut self, request: &serde_json::Value) -> serde_json::Value {
         let text = format!("{:126}", request.to_string());
         let frame = [&[0x81, 0xFE][..], &(text.len() as u16).to_be_bytes(), &[0; 4], text.as_bytes()];

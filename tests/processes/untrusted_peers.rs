@@ -109,7 +109,7 @@ fn token(sender: SenderIdentity, sequence: u64, secret: Option<&Secret>) -> Vec<
     encode_datagram(&DatagramEnvelope { sender, sequence, datagram }, secret)
 }
 
-/// Runs `inject` repeatedly while a client posts. Checks that its only effect is the given log warnings.
+/// Runs `inject` repeatedly while a client posts. Checks that the only effect is that `warnings` are logged.
 fn assert_no_effect(cluster: &Cluster, warnings: &[&str], inject: impl Fn(u64)) {
     let before = term_and_leader(cluster);
     let mut normal = NormalClient::connect(cluster.servers[0].client_port, "normal");
@@ -154,7 +154,7 @@ fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effec
             eavesdropper.send(&datagram(real, 1 << 40, 1 << 20, stopping, Some(&Secret(vec![9; 32]))));
             eavesdropper.send(&datagram(other_cluster, 1 << 40, 1 << 20, stopping, Some(&secret)));
             eavesdropper.send(&datagram(other_members, 1 << 40, 1 << 20, stopping, Some(&secret)));
-            // From the previous boot: authentic, but stale.
+            // This datagram is from before the server restarted, so it is authentic but stale.
             eavesdropper.send(&datagram(earlier, round, 1 << 20, stopping, Some(&secret)));
         }
         let unknown_server = SenderIdentity { server: id(4), ..real };
@@ -166,7 +166,7 @@ fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effec
             eavesdropper.send(&vec![n as u8; n * 3]);
         }
     });
-    // Real heartbeats must still get through, or this server would suspect the others.
+    // Real heartbeats must still get through, or this server would report its peers as down.
     assert!(!cluster.log("server2").contains("appears to be down"));
 }
 
@@ -199,7 +199,7 @@ fn without_a_secret_forged_datagrams_are_only_hints() {
 struct PeerConnection {
     stream: TcpStream,
     input: Vec<u8>,
-    /// The bodies of our hello and the server's.
+    /// The bodies of the two hello frames: first ours, then the server's.
     hellos: (Vec<u8>, Vec<u8>),
 }
 
@@ -357,7 +357,7 @@ fn servers_connect_while_idle_handshakes_occupy_the_peer_port() {
         let port = cluster.servers[n].peer_port;
         (0..3 * limits::HANDSHAKES_MAX).map(|_| PeerConnection::connect(port)).collect::<Vec<_>>()
     };
-    // These only expire after `connect_timeout`, which is longer than the test.
+    // These idle connections only expire after `connect_timeout`, which is longer than the test runs.
     let mut held = [hold(1), hold(2)];
     cluster.kill("server1");
     normal.post("normal");

@@ -1,4 +1,4 @@
-//! Accounts, a private room and a room-bound token during a rolling upgrade from feature level 5.
+//! Tests accounts, a private room and a token restricted to that room during a rolling upgrade from feature level 5.
 
 use syncnet::model::{AccountRequest, ErrorCode, Operation, Request, Response, RoomChange};
 use syncnet::types::{FeatureLevel, RoomId};
@@ -39,7 +39,8 @@ impl Team {
         Team { room, messages: Vec::new() }
     }
 
-    /// Checks that the token writes and the member reads at every server, and that guests see no such room.
+    /// Checks on every server that the token can post to the room, that the member can read it, and that guests cannot
+    /// see it.
     pub fn check_access(&mut self, cluster: &Cluster, name: &str) {
         for server in &cluster.servers {
             let text = format!("message {}", self.messages.len());
@@ -52,7 +53,8 @@ impl Team {
         }
     }
 
-    /// Checks that the token follows its room through a rename, and reaches no other room of the old name.
+    /// Checks that the token still works for its room after a rename, and gives no access to a new room with the old
+    /// name.
     pub fn check_token_is_pinned(&mut self, cluster: &Cluster) {
         let address = cluster.address("server3");
         let mut owner = Client::open(&address, "owner", OWNER);
@@ -74,8 +76,8 @@ fn assert_no_public_room(address: &str, name: &str) {
     assert!(matches!(found, Response::Room { room: None, .. }), "{found:?}");
 }
 
-/// Checks that an upgraded server verifies the password of a login that shares its retry key with a registration,
-/// although the cluster is still at the level of the release.
+/// Checks that an upgraded server verifies a login's password even if the login reuses the retry key (`once`) of a
+/// registration. This must already hold while the cluster is still at the earlier release's feature level.
 pub fn check_login(cluster: &Cluster, server: &str) {
     assert_eq!(crate::levels(cluster, server).0, FeatureLevel(5));
     let address = cluster.address(server);

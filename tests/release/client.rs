@@ -16,7 +16,7 @@ pub struct Client {
     head: OperationHeader,
 }
 
-/// Returns the test key that consists of this byte.
+/// Returns a test key that consists of `byte` repeated 32 times.
 pub fn key(byte: u8) -> KeySecret {
     KeySecret([byte; 32])
 }
@@ -107,7 +107,7 @@ impl Client {
         self.receive()
     }
 
-    /// Sends an account request, again while the cluster is not ready.
+    /// Sends an account request, retrying until the cluster is ready.
     pub fn account(&mut self, request: AccountRequest) -> Result<(), ErrorCode> {
         let once = u64::from_le_bytes(random());
         let mut result = Ok(());
@@ -151,7 +151,7 @@ impl Client {
         outcome
     }
 
-    /// Creates a private room, or a direct message if there is no name.
+    /// Creates a private room, or a direct message room if `name` is `None`.
     #[track_caller]
     pub fn gather(&mut self, name: Option<&str>, people: &[&str]) -> RoomId {
         self.room(Operation::Gather {

@@ -40,7 +40,8 @@ impl Connection {
         body
     }
 
-    /// Sends a query and returns the response without its kind and request id, which must be 1.
+    /// Sends a query, checks that the response has the given `kind` and request id 1, and returns the rest of the
+    /// response.
     fn query(&mut self, body: &[u8], kind: u8) -> Vec<u8> {
         self.send(body);
         let mut response = self.receive();
@@ -174,7 +175,7 @@ pub fn play(script: &str, address: &str) {
         let connection = connections.entry(who).or_insert_with(|| Connection::open(address));
         if is_request {
             let bytes = |word: &&str| match known.get(word) {
-                // The recorded lengths assume a single byte.
+                // The lengths in the recording assume that this number is encoded as a single byte.
                 Some(&number) => vec![u8::try_from(number).ok().filter(|&byte| byte < 251).expect("a fresh directory")],
                 None => hex(word),
             };

@@ -1,5 +1,5 @@
-//! The history in the data directory of 30973f4. Much of it has a different result from feature level 6 on, so it only
-//! runs against that release.
+//! Generates the activity stored in the recorded data directory of release 30973f4. Many of these operations behave
+//! differently at feature level 6 and later, so this code only runs against that release.
 
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, ErrorCode, IdempotencyKey, KeySecret, KeySpec,
@@ -13,7 +13,8 @@ use crate::support::wait_until;
 
 const YEAR_2100_MS: u64 = 4_102_444_800_000;
 
-/// One pass over all features. Its names end with its number, and its keys begin with it.
+/// One pass over all features. To keep rounds apart, `number` is appended to user and room names, and forms the high
+/// four bits of each key byte.
 struct Round<'a> {
     address: &'a str,
     number: u8,
@@ -68,7 +69,7 @@ impl Round<'_> {
             password: password("x"),
             rank: AccountRole::Administrator,
         });
-        // Confusable names, with Cyrillic letters, and the name of a webhook.
+        // Create names that are confusable because they contain Cyrillic letters, and an account named after a webhook.
         Client::register(self.address, &self.name("\u{430}nn"), self.key(0xC));
         Client::open(self.address, &self.name("b\u{43E}b"), self.key(0xF));
         let hook = if self.number == 1 { "grafana" } else { "gitlab" };
@@ -99,7 +100,7 @@ impl Round<'_> {
             room_token(self.key(1), &self.name("team")),
             AccountRequest::AddKey(KeySpec { reach: read, ..offer(self.key(2)) }),
             AccountRequest::AddKey(issuer),
-            // Adding an existing key again.
+            // Add an existing key again.
             AccountRequest::AddKey(KeySpec { label: "again".into(), ..offer(self.key(0xA)) }),
         ] {
             assert_eq!(self.ann.account(request), Ok(()));
@@ -123,7 +124,7 @@ impl Round<'_> {
         bob.send(&[Request::Seen { room, seq }]);
         let seq = bob.post(room, "wrong room");
         bob.perform(amend(room, seq, Amendment::Deleted));
-        // Deleting the last version leaves the first, which can still be amended.
+        // Deleting the latest version of a keyed message leaves the first version, which can still be amended.
         bob.perform(version(room, "deploy", "step 1"));
         bob.perform(version(room, "deploy", "step 2"));
         bob.perform(amend(room, Seq(4), Amendment::Deleted));
@@ -139,7 +140,7 @@ impl Round<'_> {
 
     fn room_names(&mut self) {
         let (pay, incident) = (self.name("pay"), self.name("incident"));
-        // After a rename, the old name and a token for it lead to a new public room.
+        // After a private room is renamed, a token restricted to the old name creates a new public room with that name.
         let room = self.ann.gather(Some(&pay), &[]);
         assert_eq!(self.ann.account(room_token(self.key(5), &pay)), Ok(()));
         self.ann.perform(Operation::Change { room, change: RoomChange::Name(self.name("salaries").as_str().into()) });
@@ -148,13 +149,13 @@ impl Round<'_> {
         assert_ne!(public, room);
         token.post(public, "became public");
         self.ann.perform(Operation::Change { room, change: RoomChange::Archived(true) });
-        // The first of two invitations takes the name.
+        // When a user is invited to two rooms with the same name, the name resolves to the first room.
         let first = self.bob.gather(Some(&incident), &[&self.name("ann")]);
         let mut other = Client::open(self.address, &self.name("\u{430}nn"), self.key(0xC));
         other.gather(Some(&incident), &[&self.name("ann")]);
         assert_eq!(self.ann.find_or_create(&incident), first);
         self.ann.post(first, "by name");
-        // The name of a deleted private room is free for a public one.
+        // The name of a deleted private room can be reused for a public room.
         let room = self.bob.gather(Some(&self.name("gone")), &[]);
         self.bob.perform(Operation::Change { room, change: RoomChange::Deleted });
         self.bob.find_or_create(&self.name("gone"));
@@ -165,7 +166,8 @@ impl Round<'_> {
         self.ann.post(room, "lunch?");
         let leave = Operation::Place { room, person: self.name("bob").as_str().into(), standing: None };
         assert_eq!(self.bob.attempt(leave), Outcome::Refused(ErrorCode::NotPermitted));
-        // When an account is deleted, the other member becomes owner, and a guest of that name replaces its message.
+        // When an account is deleted, the other member of its direct message room becomes the owner. A guest who takes
+        // the account's name can replace the account's keyed message.
         let mut old = Client::register(self.address, &self.name("old"), self.key(0xD));
         old.gather(None, &[&self.name("bob")]);
         old.perform(version(RoomId::LOBBY, "vote", "no"));
@@ -180,7 +182,8 @@ impl Round<'_> {
         let pending = ann.post(room, "renew the certificate");
         let daily = Amendment::Reminder { text: "renew the certificate".into(), every_ms: 86_400_000 };
         ann.perform(amend(room, pending, daily));
-        // A reminder fires with its first text, although its creator was removed.
+        // A reminder fires with the message's original text, even after the message is edited and its author is removed
+        // from the room.
         let seq = bob.post(room, "first text");
         bob.perform(amend(room, seq, Amendment::Reminder { text: "first text".into(), every_ms: 60_000 }));
         bob.perform(amend(room, seq, Amendment::Text("second text".into())));

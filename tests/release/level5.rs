@@ -1,4 +1,4 @@
-//! Compatibility with release 30973f4 (feature level 5), whose programs wrote the files in `30973f4/`.
+//! Tests compatibility with release 30973f4 (feature level 5). The files in `30973f4/` were written by that release.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::run::run;
 use crate::{conversation, history, recorded, transcript};
 
-/// Each round of the history has fewer commands than lie between two checkpoints.
+/// The checkpoint interval is larger than the number of commands in one round of the recorded history.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 120";
 
 fn fixture(name: &str) -> PathBuf {
@@ -47,7 +47,8 @@ fn unpacked() -> Cluster {
     cluster
 }
 
-/// Unpacks it without the last checkpoint, so that a server loads the first round and replays the second.
+/// Unpacks the data directory and deletes its last checkpoint, so that a server loads the first round from a checkpoint
+/// and replays the second round from the log.
 fn unpacked_with_tail() -> Cluster {
     let cluster = unpacked();
     let last = checkpoints(&cluster).pop().expect("a checkpoint").applied();
@@ -73,7 +74,7 @@ fn checkpoints(cluster: &Cluster) -> Vec<State> {
     states
 }
 
-/// Applies the log to a state, up to and including an entry.
+/// Applies log entries to `state`, up to and including index `end`.
 fn replay(cluster: &Cluster, mut state: State, end: LogIndex) -> State {
     let (directory, _) = offline::open(&cluster.path("server1")).expect("a data directory");
     let mut apply = |record: Visited<'_>| {
@@ -98,8 +99,8 @@ fn replay(cluster: &Cluster, mut state: State, end: LogIndex) -> State {
     state
 }
 
-/// The digest covers the result of every command. The whole state must be equal too, or servers that start from
-/// different checkpoints could diverge later.
+/// The digest covers the result of every command. The test also compares the whole state, because otherwise servers
+/// that start from different checkpoints could diverge later.
 #[test]
 fn the_log_replays_to_the_checkpoints_of_the_release() {
     let cluster = unpacked();
@@ -139,7 +140,8 @@ fn websocket_clients_get_the_recorded_responses() {
     transcript::play(&fixture("websocket.txt"), &start(configured(), &current_build()));
 }
 
-/// Plays the recordings to the release itself, which fails if one was edited to suit a later build.
+/// Replays the recordings against the release that produced them. This fails if a recording was edited to match a later
+/// build.
 pub fn verify_recordings(release: &Path) {
     play_native(release);
     transcript::play(&fixture("http.txt"), &start(configured(), release));

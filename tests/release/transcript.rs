@@ -1,16 +1,16 @@
-//! Records and replays conversations in JSON with a single server.
+//! Records and replays JSON conversations with a single server. A transcript consists of these kinds of lines:
 //!
 //! | line | meaning |
 //! |---|---|
 //! | `connect NAME PATH` | opens a WebSocket |
-//! | `send NAME JSON` | sends a message on it |
+//! | `send NAME JSON` | sends a message on that WebSocket |
 //! | `http METHOD TARGET ¦ HEADER ¦ … ¦ BODY` | sends an HTTP request |
 //! | `run PROGRAM ARGUMENT…` | runs a program |
 //! | `< NAME JSON` | the next message on that WebSocket, or the result of the last `http` or `run` |
 //!
-//! `KEY(a1)` and `TOKEN(a1)` are the key of 32 such bytes, in hex and as a token. `"$room1"` and `"$session1"` are ids,
-//! numbered by first appearance. `"$number"` and `"$text"` stand for prose and for values that differ between runs.
-//! A response may have more fields than its recording.
+//! `KEY(a1)` stands for a key of 32 `0xa1` bytes in hex, and `TOKEN(a1)` for the same key as a token. `"$room1"` and
+//! `"$session1"` are ids, numbered by first appearance. `"$number"` and `"$text"` stand for human-readable text and for
+//! values that differ between runs. A response may have more fields than its recording.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -26,10 +26,10 @@ use crate::support::cluster::Cluster;
 use crate::support::run::run;
 use crate::web::{WebSocket, http};
 
-/// Fields of which only the type is compared.
+/// Fields whose values vary between runs, so only their types are compared.
 const VARIABLE: &str = "address applied clients commit error expires lamport last last_log level messages now_ms \
                         since_ms supports term time uptime uptime_ms used";
-/// A recording takes this much silence as the end of the responses.
+/// While recording, the responses are considered complete after this long without a message.
 const SILENCE: Duration = Duration::from_millis(250);
 
 struct Player<'a> {
@@ -40,7 +40,7 @@ struct Player<'a> {
 }
 
 impl Player<'_> {
-    /// Performs a request. Returns the result of `http` and `run`.
+    /// Executes one transcript line. Returns the result for `http` and `run` lines, and `None` for other lines.
     fn perform(&mut self, line: &str) -> Option<Value> {
         let (line, address) = (self.expand(line), self.cluster.http("server1"));
         let (verb, rest) = line.split_once(' ').expect("a verb");
@@ -79,17 +79,19 @@ impl Player<'_> {
         line
     }
 
-    /// Replaces ids, prose and variable values by placeholders.
+    /// Replaces ids, human-readable text and values that vary between runs with placeholders.
     fn mask(&mut self, value: &mut Value) {
         if let Value::Array(values) = value {
             return values.iter_mut().for_each(|value| self.mask(value));
         }
-        // A deliberate correction: 30973f4 dropped the key of a deleted notice, which brought earlier versions back.
+        // This difference is an intentional bug fix. Release 30973f4 dropped the key of a deleted notice, which made
+        // earlier versions of the notice reappear.
         if value["event"] == "notice" && value["text"] == "(deleted)" && value["key"] != "" {
             value["event"] = "message".into();
         }
         let is_error = value["code"].is_string() || value["type"] == "fatal";
-        // Keys and invitations expire; their ids, like those of servers, are stable.
+        // Only message ids vary between runs. Keys and invitations (which have `expires`) and servers (which have
+        // `address`) have stable ids.
         let is_message = value.get("expires").is_none() && value.get("address").is_none() && value["id"].is_string();
         let is_reminder = value["event"] == "message" && value["n"] == 0;
         for (field, value) in value.as_object_mut().into_iter().flatten() {

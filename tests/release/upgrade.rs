@@ -1,5 +1,5 @@
-//! Tests a rolling upgrade under load. The released `syncnet` writes and reads while the released servers are replaced
-//! one by one with the current build. `scripts/upgrade.sh` builds the release and sets `SYNCNET_RELEASE`.
+//! Tests a rolling upgrade under load. Clients from an earlier release write and read while that release's servers are
+//! replaced one by one with the current build. `scripts/upgrade.sh` builds the release and sets `SYNCNET_RELEASE`.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -10,18 +10,18 @@ use crate::load::{Load, ROOM};
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::watch::StatusMonitor;
 
-/// A server restart delays a writer by up to 1.5 s, the time its client needs to detect a silent server. The rest is a
-/// margin for busy machines.
+/// The longest that a writer may wait for an acknowledgment. A server restart delays a writer by up to 1.5 s, which is
+/// how long its client needs to detect an unresponsive server. The rest is a margin for busy machines.
 const GAP_MAX: Duration = Duration::from_secs(10);
 
-/// Rounds of progress that the mixed-version cluster must make after the first server is upgraded.
+/// How many times the writers must make progress in the mixed-version cluster after the first server is upgraded.
 const MIXED_VERSION_ROUNDS: usize = 40;
 
 fn has_level_5() -> bool {
     std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("30973f4"))
 }
 
-/// Upgrades the servers in the given order. The first runs alongside two released servers for a while.
+/// Upgrades the servers in the given order. The first upgraded server runs alongside two old servers for a while.
 fn upgrade(release: &Path, order: [&str; 3]) {
     let log = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 500";
     let mut cluster = Cluster::configured(Options { cluster: log, secret: true, ..Options::default() });
@@ -47,7 +47,8 @@ fn upgrade(release: &Path, order: [&str; 3]) {
             if at == 0 {
                 check_login(&cluster, id);
             }
-            // The token stays unused at the new level, so that only the upgrade can have pinned it.
+            // Do not use the token after the last server is upgraded. If it is later found to be pinned to its room,
+            // the upgrade itself must have pinned it.
             if at < 2 {
                 team.check_access(&cluster, "pay");
             }
@@ -64,7 +65,7 @@ fn upgrade(release: &Path, order: [&str; 3]) {
     assert!(violations.is_empty(), "{violations:#?}");
 }
 
-/// The upgraded server follows a released leader in the first run, and leads released followers in the second.
+/// In the first run, the upgraded server follows an old leader. In the second run, it leads old followers.
 #[test]
 fn a_rolling_upgrade_loses_nothing() {
     let Some(release) = std::env::var_os("SYNCNET_RELEASE") else { return };

@@ -59,7 +59,7 @@ pub struct WebSocket(BufReader<TcpStream>);
 
 impl WebSocket {
     pub fn connect(address: &str, path: &str) -> WebSocket {
-        // The key and its proof are the example of RFC 6455.
+        // The key and the expected `Sec-WebSocket-Accept` value are taken from the example in RFC 6455.
         let key = "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==";
         let headers = ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13", key];
         let (head, reader) = exchange(address, &format!("GET {path}"), &headers, "");

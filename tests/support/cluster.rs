@@ -19,7 +19,8 @@ use tempfile::TempDir;
 use super::run::{RunOutput, Running, last_lines, run, spawn};
 use super::{TIMEOUT, wait_until};
 
-/// Ports already assigned to tests in this process. They look free whenever their server is down.
+/// Ports already assigned to tests in this process. They must be tracked because a port appears free whenever its
+/// server is down.
 static ASSIGNED_PORTS: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
 
 /// Port range for tests, below the ephemeral range. Any client could take an ephemeral port before the server binds it,
@@ -41,7 +42,8 @@ fn port(is_free: impl Fn(u16) -> bool) -> u16 {
 }
 
 pub fn tcp_port() -> u16 {
-    // Probe by connecting: a listener could leak briefly into a process that another test is spawning.
+    // Probe by connecting rather than binding, because a listening socket could be briefly inherited by a process that
+    // another test is spawning.
     port(|port| TcpStream::connect(("127.0.0.1", port)).is_err())
 }
 
@@ -64,7 +66,7 @@ pub struct Server {
 /// Where a server runs.
 #[derive(Clone)]
 pub struct Host {
-    /// The address at which others reach the host.
+    /// The address that other hosts use to reach this host.
     pub address: String,
     /// The network namespace, or `None` for that of the test process.
     pub namespace: Option<String>,
@@ -91,12 +93,13 @@ impl Host {
 pub struct Cluster {
     dir: TempDir,
     descriptor_limit: Option<u32>,
-    /// Where clients run.
+    /// The host on which clients run.
     clients: Host,
-    /// In ring order. The last one is the preferred leader.
+    /// The servers in ring order. The last one is the preferred leader.
     pub servers: Vec<Server>,
     pub multicast: SocketAddrV4,
-    /// Parent of the per-server disks, if the data directories are not in the cluster's directory.
+    /// The directory that contains each server's disk mount, or `None` if the data directories are in the cluster's
+    /// directory.
     pub disks: Option<PathBuf>,
     /// Directory of the binaries to start. Defaults to the current build; upgrade tests point it at a release.
     pub programs: PathBuf,
@@ -110,7 +113,7 @@ pub fn current_build() -> PathBuf {
     program.parent().expect("a file has a directory").to_path_buf()
 }
 
-/// Deviations from the default test cluster.
+/// Settings that differ from the default test cluster.
 #[derive(Clone, Copy, Default)]
 pub struct Options {
     /// Extra lines for `[cluster]`.
@@ -143,7 +146,7 @@ impl Cluster {
             fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).expect("a writable file");
             toml += "secret_file = \"cluster.secret\"\n";
         }
-        // These lines may open further tables.
+        // These lines may start new TOML tables, so they must come after the other `[cluster]` keys.
         toml += options.cluster;
         toml.push('\n');
         if options.slow_timing {

@@ -84,7 +84,7 @@ type Lines = Arc<Mutex<Vec<(Instant, String)>>>;
 pub struct Running {
     command: String,
     child: Child,
-    /// Stays open until `finish`, unless the caller takes it.
+    /// The process's standard input. It stays open until `finish` is called, unless the caller takes it.
     pub stdin: Option<ChildStdin>,
     stdout: Lines,
     stderr: Lines,

@@ -1,7 +1,7 @@
 //! A minimal terminal emulator that supports only what the programs use. It keeps the scrollback, so that tests search
 //! one buffer, and never wraps lines.
 
-/// Number of visible rows. Cursor home is the first of them.
+/// Number of visible rows. The cursor home sequence moves to the first visible row.
 pub const ROWS: u16 = 50;
 /// Terminal width reported to the programs. Tests type shorter lines.
 pub const COLUMNS: u16 = 200;

@@ -1,7 +1,7 @@
 //! A minimal Rust scanner for the `tidy` rules: it strips comments, strings and tests, and lists the paths that the
 //! code uses.
 
-/// Blanks comments, the contents of literals, and everything under `#[cfg(test)]`. Line numbers are preserved.
+/// Replaces comments, literals and everything under `#[cfg(test)]` with spaces. Line numbers are preserved.
 pub fn code(source: &str) -> String {
     without_tests(&without_strings(source))
 }

@@ -44,7 +44,7 @@ pub enum Fault {
     ClientKilled,
 }
 
-/// All kinds with their display names. A star marks faults during which no majority can make progress.
+/// All fault kinds with their display names. An asterisk marks faults during which no majority can make progress.
 pub const ALL: [(Fault, &str); 24] = [
     (Fault::KillLeader, "leader killed (SIGKILL)"),
     (Fault::KillFollowers, "a minority of followers killed"),
@@ -83,7 +83,7 @@ impl Fault {
         matches!(self, Fault::SlowDisk | Fault::HungDisk)
     }
 
-    /// Injects the fault into a healthy cluster, checks what must hold meanwhile, and reverts it.
+    /// Injects the fault into a healthy cluster, checks the guarantees that apply during the fault, and reverts it.
     pub fn inject(self, trial: &mut Trial, rng: &mut Rng) {
         let all = trial.ids();
         let leader = trial.leader();
@@ -191,8 +191,8 @@ fn assert_progress_with(trial: &mut Trial, rules: &Rules) {
     heal(trial);
 }
 
-/// Heals the network once a packet has been dropped. The progress check can finish before the rules have had any
-/// effect.
+/// Waits until at least one packet has been dropped, then heals the network. The wait is needed because the progress
+/// check can finish before the rules have had any effect.
 fn heal(trial: &Trial) {
     wait_until("a packet is dropped", || trial.rig.dropped() > 0);
     trial.rig.heal();
@@ -271,7 +271,7 @@ fn full_disk(trial: &mut Trial, leader: &str) {
     assert!(ended.is_none(), "{leader}, with a full disk: {ended:?}");
 }
 
-/// Freezes the disks for most of a two-second period.
+/// Repeatedly freezes and thaws the disks for two seconds, keeping them frozen most of the time.
 fn slow_disks(trial: &mut Trial, ids: &[String], rng: &mut Rng) {
     ids.iter().for_each(|id| trial.record_target(id));
     let mark = trial.load.mark();
@@ -307,7 +307,7 @@ fn out_of_descriptors(trial: &mut Trial, leader: &str, at: usize) {
         let _ = wait.recv();
         crowd.len()
     });
-    // Keep it short: permanent exhaustion would be equivalent to an unwritable disk.
+    // Keep the fault short, because running out of descriptors permanently is equivalent to an unwritable disk.
     thread::sleep(Duration::from_millis(1500));
     prlimit(pid, Resource::Nofile, before)
         .unwrap_or_else(|error| panic!("cannot restore the descriptor limit of {leader}: {error}"));

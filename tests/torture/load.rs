@@ -73,7 +73,7 @@ pub struct Mark(Vec<u64>);
 pub struct Load {
     writers: Vec<Writer>,
     readers: Vec<Running>,
-    /// The lines of one-off writers.
+    /// The lines sent by each short-lived writer that a fault started.
     one_off_writers: Vec<Vec<String>>,
 }
 
@@ -93,7 +93,7 @@ impl Load {
         Mark(self.writers.iter().map(|w| w.fed.load(Ordering::Relaxed)).collect())
     }
 
-    /// Waits until every writer has acknowledgments for a few lines sent after the mark.
+    /// Waits until every writer has received acknowledgments for a few lines sent after `since`.
     pub fn await_progress(&self, since: &Mark, what: &str) {
         wait_until(&format!("messages are acknowledged again: {what}"), || {
             let mut pairs = self.writers.iter().zip(&since.0);
@@ -101,7 +101,8 @@ impl Load {
         });
     }
 
-    /// Returns the longest interval between two acknowledgments of any writer that ended after `since`.
+    /// Returns the longest gap between two consecutive acknowledgments of any writer. Only gaps that ended after
+    /// `since` count.
     pub fn longest_gap(&self, since: Instant) -> Duration {
         let of = |writer: &Writer| {
             let times = writer.client.times();
@@ -152,7 +153,7 @@ impl Load {
         sent
     }
 
-    /// Returns the lines of the one-off writers.
+    /// Returns the lines sent by each short-lived writer.
     pub fn one_off_writers(&self) -> &[Vec<String>] {
         &self.one_off_writers
     }

@@ -120,7 +120,7 @@ impl<'a> Relay<'a> {
 
 impl Drop for Relay<'_> {
     fn drop(&mut self) {
-        // Close the connections first: without the redirect, the servers would not see them close.
+        // Close the connections first. Once the redirect is removed, the servers would not notice them closing.
         self.shared.stop.store(true, Ordering::Relaxed);
         for thread in self.threads.drain(..) {
             let _ = thread.join();
@@ -159,7 +159,7 @@ fn accept(listener: &TcpListener, to: SocketAddr, delay: NetworkDelay, rng: &mut
             thread::sleep(POLL_INTERVAL);
             continue;
         };
-        // If the target does not respond, drop the connection, as a direct one would have failed too.
+        // If the target does not respond, drop the connection, because a direct connection would have failed too.
         let Ok(outbound) = TcpStream::connect_timeout(&to, Duration::from_secs(1)) else {
             continue;
         };

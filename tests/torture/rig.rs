@@ -1,8 +1,8 @@
-//! A virtual network: one namespace for each server and one for the clients, joined by a bridge in another. The host's
-//! namespace is untouched. `nft` rules on the bridge drop packets.
+//! A virtual network with one namespace for each server and one for the clients, connected by a bridge in a separate
+//! namespace. The host's namespace is untouched. `nft` rules on the bridge drop packets.
 //!
-//! All resources are named `syncnet-rig-PID-N…`, so that leftovers of a killed run can be told from those of a live
-//! one.
+//! All resources are named `syncnet-rig-PID-N…`, so that leftovers from a killed run can be distinguished from the
+//! resources of a run in progress.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -21,7 +21,7 @@ use crate::support::cluster::Host;
 const PREFIX: &str = "syncnet-rig-";
 /// The subnet. Rigs are isolated, so all use the same one.
 const NETWORK: &str = "10.83.78";
-/// The last octet of the address of the clients and the relay.
+/// The last octet of the IP address that the clients and the relay share.
 const CLIENTS: u8 = 100;
 
 /// The ordered `nft` rules for the bridge's forward chain.
@@ -94,7 +94,7 @@ fn run(program: &str, args: &[&str], stdin: &str) -> Result<Output, String> {
     if output.status.success() {
         return Ok(output);
     }
-    // Later lines only echo the input.
+    // Keep only the first line of the error. The remaining lines only echo the input.
     let stderr = String::from_utf8_lossy(&output.stderr);
     Err(format!("{shown}: {}", stderr.lines().next().unwrap_or_default()))
 }
@@ -120,7 +120,7 @@ pub fn skip_reason() -> Option<&'static str> {
     SKIP_REASON.get_or_init(find).as_deref()
 }
 
-/// A network with servers 1 to N and the clients. Dropping it removes it.
+/// A virtual network with servers 1 to N and a host for the clients. The network is removed on drop.
 pub struct Rig {
     name: String,
     servers: usize,
@@ -142,7 +142,7 @@ impl Rig {
             let _ = writeln!(commands, "netns add {namespace}");
         }
         run("ip", &["-batch", "-"], &commands)?;
-        // Without snooping, multicast reaches every port.
+        // Disable multicast snooping, so that multicast reaches every bridge port.
         let mut commands = "link add bridge type bridge mcast_snooping 0\nlink set bridge up\n".to_string();
         for (port, _) in rig.ports() {
             let _ = writeln!(commands, "link add {port} type veth peer name eth0 netns {}", rig.namespace(&port));
@@ -209,8 +209,8 @@ impl Rig {
     /// Redirects the servers' outgoing traffic. Each entry is `(protocol, address, port, to, to_port)`, and an empty
     /// list restores direct routing.
     ///
-    /// Packets are rewritten statelessly in both directions. Kernel NAT uses connection tracking, and would skip
-    /// existing connections.
+    /// Packets are rewritten statelessly in both directions. Kernel NAT is not used because it relies on connection
+    /// tracking and would not affect existing connections.
     pub fn redirect(&self, redirects: &[(&str, String, u16, String, u16)]) {
         let mut ruleset = "add table ip relay\ndelete table ip relay\n".to_string();
         if !redirects.is_empty() {
@@ -269,7 +269,7 @@ fn remove(name: &str, namespaces: &[String]) {
         };
         let own = std::process::id().to_string();
         for pid in String::from_utf8_lossy(&pids.stdout).split_whitespace() {
-            // One of our own threads in the namespace is listed as this process.
+            // Do not kill the test process, which is listed if one of its threads is in the namespace.
             if pid != own {
                 let _ = run("kill", &["-KILL", pid], "");
             }
@@ -298,7 +298,7 @@ fn remove_leftovers() {
     };
     let mut all = names(Path::new("/run/netns"));
     all.extend(names(&std::env::temp_dir()));
-    // A name is the prefix, `PID-N` and, for a namespace, the port.
+    // A name consists of the prefix and `PID-N`. Namespace names also end with the name of the bridge port.
     let rig = |name: &String| -> Option<String> {
         let mut parts = name.strip_prefix(PREFIX)?.splitn(3, '-');
         let (pid, number) = (parts.next()?.parse::<u32>().ok()?, parts.next()?.parse::<u32>().ok()?);

@@ -1,5 +1,5 @@
-//! Secures a three-machine cluster as `docs/security.md` describes, and tests what unauthenticated clients learn, rate
-//! limits and bans.
+//! Secures a three-machine cluster as `docs/security.md` describes. Tests rate limits, bans, and what information is
+//! exposed to unauthenticated clients.
 
 use std::process::Command;
 use std::thread;

@@ -65,7 +65,7 @@ impl Mode {
     }
 }
 
-/// A running trial. The field order is the required drop order.
+/// A running trial. Fields are dropped in declaration order, so do not reorder them.
 pub struct Trial {
     pub load: Load,
     pub watch: StatusMonitor,
@@ -73,7 +73,7 @@ pub struct Trial {
     pub disks: Disks,
     pub rig: Rig,
     pub unicast: bool,
-    /// The highest server on the ring, unless leadership is sticky.
+    /// The preferred leader, which is the server with the highest ring position. `None` if leadership is sticky.
     preferred: Option<String>,
     targets: Vec<String>,
     one_off_count: u32,
@@ -168,7 +168,7 @@ impl Trial {
         self.targets.push(id.to_string());
     }
 
-    /// Runs a one-off writer that is killed and resends its lines.
+    /// Runs a short-lived writer, kills it midway, and resends its lines.
     pub fn send_interrupted(&mut self) {
         self.one_off_count += 1;
         self.load.send_interrupted(&self.cluster, &format!("passer-by{}", self.one_off_count), 300);

@@ -76,7 +76,8 @@ impl StatusMonitor {
         StatusMonitor { history, stop, thread: Some(thread) }
     }
 
-    /// Forgets a server's term, because it may restart without one after disk corruption.
+    /// Forgets a server's last reported term, because the server may lose its term when it restarts with a corrupt
+    /// disk.
     pub fn forget(&self, id: &str) {
         lock(&self.history).terms.remove(id);
     }

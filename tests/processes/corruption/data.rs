@@ -35,7 +35,7 @@ impl RecordLocation {
         flip(&self.segment, self.offset + byte);
     }
 
-    /// Flips one bit in the middle of its payload.
+    /// Flips one bit in the middle of the record's payload.
     pub fn flip_payload(&self) {
         self.flip(HEADER + self.payload / 2);
     }
@@ -63,7 +63,7 @@ fn read(file: &Path) -> Vec<u8> {
     fs::read(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()))
 }
 
-/// Lists the files with an extension, sorted by name. A missing directory has none.
+/// Lists the files with the given extension, sorted by name. Returns an empty list if the directory is missing.
 pub fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
     let Ok(entries) = fs::read_dir(directory) else {
         return Vec::new();
