@@ -8,9 +8,9 @@
 //! - a follower's received and durable indexes are true, and durable entries survive a crash;
 //! - committed entries are durable on a majority, and no server logs an error or panics.
 //!
-//! The simulator explores few event orders in depth; this explores all of them, but only for a few steps. To reach
-//! interesting states, searches start from several `roots`, and actions that could repeat forever are limited by
-//! `Bounds`.
+//! The simulator explores a few event orders over long runs, whereas this test explores all event orders, but only for
+//! a few steps. To reach interesting states, searches start from several prepared states (see `roots`). `Bounds` limits
+//! the actions that could repeat forever.
 //!
 //! Simplifications:
 //!
@@ -133,7 +133,8 @@ fn assert_invariants_hold(election: Election) {
         }
     }
     println!("{election:?}: {} states, {} transitions\n  {}", all.states, all.transitions, all.format_coverage());
-    // Minimum coverage, without which a pass proves nothing: about half of the measured counts.
+    // Minimum coverage counts, set to about half of the measured values. They ensure that a passing search actually
+    // exercised the code.
     let coverage = [
         ("states", all.states, 5_000_000),
         ("leaders elected", all.elected, 3_000),

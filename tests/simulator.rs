@@ -33,7 +33,7 @@ fn fail_with(failures: &[Failure]) -> ! {
     panic!("{} seeds failed:\n{}", failures.len(), lines.join("\n"));
 }
 
-/// Parses the regression seeds. A line of `seeds.txt` is `MIX SEED`, or just `SEED` for the early swarm.
+/// Parses the regression seeds. A line of `seeds.txt` is `MIX SEED`, or just `SEED` for `Mix::Early`.
 fn regression_cases() -> Vec<Case> {
     let mut cases = Vec::new();
     for line in include_str!("sim/seeds.txt").lines() {
@@ -47,7 +47,7 @@ fn regression_cases() -> Vec<Case> {
     cases
 }
 
-/// Derives a few seeds from the commit hash. Returns none outside a repository.
+/// Derives a few seeds from the commit hash. Returns an empty list outside a Git repository.
 fn commit_seeds() -> Vec<u64> {
     let from_git = || {
         let mut git = std::process::Command::new("git");
@@ -120,7 +120,8 @@ fn runs_are_deterministic() {
     }
 }
 
-/// An iteration scheduled for a deadline must find it due, or the server would spin forever.
+/// When a server wakes up for a deadline, its clock must have reached that deadline. Otherwise the server would spin
+/// forever.
 #[test]
 fn clocks_are_monotonic_and_never_wake_early_at_any_rate() {
     let mut rng = syncnet::util::rng::Rng::new(5);

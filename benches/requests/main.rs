@@ -14,11 +14,12 @@ const RUNS: usize = 5;
 
 /// The size of the requests and of the state that they run against.
 struct Scale {
-    /// The number of accounts. All are connected, and are members and subscribers of one private room.
+    /// The number of accounts. Every account is connected, and all of them are members and subscribers of the same
+    /// private room.
     members: usize,
-    /// Private rooms of the requesting user.
+    /// The number of private rooms that belong to the requesting user.
     own_rooms: usize,
-    /// Private rooms of other users.
+    /// The number of private rooms that belong to other users.
     hidden_rooms: usize,
     /// The number of operations that a client sends at once.
     burst: usize,
@@ -76,8 +77,8 @@ fn main() {
         let [usual, tenfold, limit] = columns.each_ref().map(|samples| samples.median_us(row));
         println!("| {name} | {usual} | {tenfold} | {limit} |");
     }
-    // These grow linearly with the number of the user's private rooms. A nested scan would make them grow a hundredfold
-    // instead of tenfold.
+    // The cost of these requests should grow linearly with the number of the user's private rooms. With a nested scan,
+    // it would grow a hundredfold instead of tenfold between the last two scales.
     for name in ["create all own private rooms, in total", "list rooms, one page", "list own rooms"] {
         let row = columns[0].0.iter().position(|(other, _)| other == name).expect("a measured request");
         assert!(columns[2].median_us(row) < 30 * columns[1].median_us(row), "superlinear: {name}");

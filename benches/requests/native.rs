@@ -1,4 +1,4 @@
-//! Benchmarks native protocol requests. HTTP and WebSocket requests are converted to these after parsing.
+//! Benchmarks native protocol requests. HTTP and WebSocket requests are converted to native requests after parsing.
 
 use syncnet::limits;
 use syncnet::model::{
@@ -15,7 +15,7 @@ struct Bench<'a> {
     server: Server,
     scale: &'a Scale,
     samples: &'a mut Samples,
-    /// The connection of each account. The first owns `room` and many other private rooms.
+    /// One connection per account. The first account owns `room` and many other private rooms.
     members: Vec<ConnId>,
     room: RoomId,
 }

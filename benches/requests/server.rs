@@ -1,4 +1,4 @@
-//! A single server without sockets, disk or worker threads that accumulates the CPU time of its event loop.
+//! A single server that measures the CPU time spent in its event loop. It has no sockets, disk or worker threads.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -28,11 +28,12 @@ pub struct Server {
     events: BTreeMap<RoomId, Vec<EventRef>>,
     sessions: BTreeMap<ConnId, (OperationHeader, String)>,
     connections: u64,
-    /// The room of the last operation that returned one.
+    /// The room id most recently returned by an operation.
     pub room: RoomId,
     /// The last message that was posted.
     pub message: (RoomId, Seq),
-    /// The longest single step during the most recent requests, in which the node did not return to the loop.
+    /// The longest time that the node ran without returning to the event loop, during the most recent batch of
+    /// requests.
     pub longest: Duration,
 }
 
@@ -211,7 +212,7 @@ impl Server {
         };
         match request {
             ReadRequest::Items { token, room, from: ReadFrom::Position(start @ Position(1)), bytes_max } => {
-                // About the size of a short command.
+                // Assume 64 bytes per event, about the size of a short command.
                 let events = self.events[&room].iter().take(bytes_max / 64).map(load).collect();
                 ReadResponse::Items { token, room, start, before: Seq(0), items: events }
             }

@@ -244,7 +244,8 @@ impl Model {
         Ok((next != *state).then_some((next, coverage)))
     }
 
-    /// Handles a crash: messages to the process are lost, while those that it sent may still arrive.
+    /// Handles a crash. Messages addressed to the crashed process are lost, but messages that it already sent may still
+    /// arrive.
     fn on_crash(&self, state: &mut State, at: usize) {
         for (number, &(from, to)) in DIRECTIONS.iter().enumerate() {
             if to == at {
@@ -416,7 +417,7 @@ impl Model {
         }))
     }
 
-    // --- Invariants --- ---------------------------------------------------------------------------
+    // --- Invariants -------------------------------------------------------------------------------
 
     /// Checks a follower's append response against the log of the leader that receives it.
     fn check_append_response(&self, state: &State, at: usize, to: usize, message: u32) -> Result<(), String> {
@@ -440,7 +441,7 @@ impl Model {
         Ok(())
     }
 
-    /// Checks figure 3 of the Raft paper for the server that just stepped.
+    /// Checks the safety properties from figure 3 of the Raft paper for the server that just took a step.
     fn check_invariants(
         &mut self,
         state: &mut State,

@@ -1,5 +1,5 @@
-//! Start states for searches. Each is reached from the initial state through the model's own actions, so that
-//! interesting states are a few steps away instead of forty.
+//! Start states for searches. Each is built from the initial state using the model's own actions. A search that starts
+//! there reaches interesting states in a few steps instead of about forty.
 
 use std::path::Path;
 
@@ -17,13 +17,14 @@ pub enum Root {
     Gathered,
     /// `s3` is the established leader, and all logs are complete.
     Settled,
-    /// After `Settled`, an entry is committed that `s2` lacks because its link to `s3` is broken.
+    /// Continues from `Settled`: an entry is committed, but `s2` does not have it because its link to `s3` is broken.
     Committed,
     /// `s3` crashed as leader with an unreplicated entry. `s2` now leads and has a different unreplicated entry at that
     /// index. `s3` has restarted.
     Divergent,
-    /// Figure 8 of the Raft paper: `s2` is then isolated and `s3` reelected. `s1` has synced the old entry of `s3`, so
-    /// a majority has it, and the response is in flight. No entry of the new term is on a majority.
+    /// The scenario from figure 8 of the Raft paper. It starts like `Divergent`, then `s2` is isolated and `s3` is
+    /// reelected. `s1` has synced the old entry from `s3`, so a majority has that entry, and the response from `s1` is
+    /// in flight. No entry from the new term has reached a majority.
     Figure8,
 }
 

@@ -1,5 +1,5 @@
-//! Breadth-first search that visits each state up to a given depth once. A violation ends the search and yields the
-//! shortest path to it.
+//! A breadth-first search that visits every state up to a given depth exactly once. If an invariant is violated, the
+//! search stops and returns the shortest path to the violation.
 
 use std::collections::HashSet;
 use std::fmt;

@@ -206,8 +206,8 @@ impl Server {
         Now { tick: self.clock, wall_ms: 0 }
     }
 
-    /// Returns the server after an input, or `None` if the input has no effect. With `loses_last_sync`, a crash loses
-    /// the last sync.
+    /// Returns the server's state and output after an input, or `None` if the input has no effect. If `loses_last_sync`
+    /// is set, a crash also loses the data of the last sync.
     pub fn step(
         &self,
         config: &Arc<Config>,
@@ -323,8 +323,8 @@ impl Server {
         };
         let before = (cluster.role(), cluster.leader(), cluster.term());
         for _ in 0..TIMERS_MAX {
-            // Drop messages sent meanwhile. They would only reset the peers' timers, which are independent of this
-            // clock.
+            // Drop the messages sent while waiting. They would only reset the peers' timers, which are independent of
+            // this server's clock.
             step_output.sends.clear();
             self.timer();
             self.drain(step_output)?;
@@ -336,7 +336,7 @@ impl Server {
         Ok(false)
     }
 
-    // --- Outputs ----- ----------------------------------------------------------------------------
+    // --- Outputs ----------------------------------------------------------------------------------
 
     fn drain(&mut self, step_output: &mut StepOutput) -> Result<(), String> {
         loop {
@@ -413,7 +413,7 @@ impl Server {
         Ok(keep < before)
     }
 
-    // --- Invariants --- ---------------------------------------------------------------------------
+    // --- Invariants -------------------------------------------------------------------------------
 
     /// Checks outgoing votes and acknowledgments against the disk.
     fn check_send(&mut self, to: ServerId, message: &ClusterMessage) -> Result<(), String> {

@@ -25,11 +25,11 @@ pub struct Bounds {
     pub crashes: u8,
     pub resets: u8,
     pub timeouts: u8,
-    /// Single timer deadlines, such as heartbeats and token retransmissions.
+    /// The number of individual timer expirations, such as those for heartbeats and token retransmissions.
     pub timers: u8,
     pub proposals: u8,
     pub stops: u8,
-    /// Delivered heartbeats.
+    /// The number of heartbeats delivered.
     pub heartbeats: u8,
 }
 
@@ -71,9 +71,9 @@ pub enum Action {
     Deliver(u8),
     Heartbeat(u8),
     Token(u8),
-    /// A link breaks. Frames in flight may still arrive until the receiver detects that.
+    /// A link breaks. Frames in flight may still arrive until the receiver detects the break.
     Reset(u8),
-    /// The receiver of a direction detects that its link is broken.
+    /// The receiving server in the given direction detects that the link is broken.
     DetectReset(u8),
     Connect(u8),
 }
@@ -83,7 +83,8 @@ pub enum Action {
 pub enum Sabotage {
     /// Rejected votes arrive as granted.
     ForgedVotes,
-    /// A follower's response reports one more entry than it received as durable, if the leader has that entry.
+    /// A follower's response claims that one more entry is durable than the follower has received, provided that the
+    /// leader has that entry.
     ForgedDurable,
     /// A candidate's log appears more up to date than any other.
     ForgedLogs,
@@ -97,7 +98,8 @@ pub struct State {
     pub servers: [u32; SERVERS],
     /// The frame queue of each direction, oldest first. 0 is the empty queue.
     pub queues: [u32; 6],
-    /// The latest undelivered heartbeat of each direction, plus one. Older heartbeats are lost.
+    /// For each direction, the interned number of the latest undelivered heartbeat plus one, or 0 if there is none.
+    /// Older heartbeats are lost.
     pub heartbeats: [u32; 6],
     pub tokens: [u32; 6],
     pub history: u32,
@@ -109,7 +111,7 @@ pub struct State {
 }
 
 impl State {
-    /// Makes this a root state: resets the used bounds and drops datagrams in flight.
+    /// Turns this state into a start state: resets the counters in `used` and drops the datagrams in flight.
     pub fn make_root(&mut self) {
         self.used = Bounds::default();
         self.heartbeats = [0; 6];

@@ -17,7 +17,7 @@ use syncnet::types::{AccountId, Position, RoomId, Seq, Span, Tick};
 use super::clients::PendingRequest;
 use super::world::{SimEvent, World};
 
-/// The pause between operator actions, and between login attempts.
+/// The minimum and maximum pause between operator actions or login attempts, in microseconds.
 const PAUSE: (u64, u64) = (200_000, 1_500_000);
 
 /// The state of the simulated operator.
@@ -59,7 +59,7 @@ impl World {
                 let name = name(self.operator.accounts_created);
                 AdminRequest::Add { password: password(&name), name, rank: AccountRole::Member }
             }
-            // Also after fault injection ends, because every client must eventually be served.
+            // Lift the suspension even after fault injection has ended, because every client must eventually be served.
             Some(client) => suspend(client, false),
             None if !self.faults_active => return,
             None => {
@@ -98,7 +98,8 @@ impl World {
         self.step_client(at, Input::Timer);
     }
 
-    /// Subscribes a client to a private room and makes that room a target of its operations, authorized or not.
+    /// Subscribes a client to a private room and adds the room to the client's list of targets, whether or not the
+    /// client is authorized to use it.
     pub(super) fn enter_private_room(&mut self, at: usize, room: RoomId) {
         if !self.clients[at].private_rooms.contains(&room) {
             self.clients[at].private_rooms.push(room);
@@ -218,7 +219,7 @@ impl World {
             || (self.operator.accounts_created == self.plan.workload.count && self.operator.suspended.is_none())
     }
 
-    /// Checks that a client may read before a server sends it events.
+    /// Checks that the client has permission to read. Called before a server sends events to the client.
     pub fn check_reader(&self, server: usize, client: usize) -> Result<(), String> {
         let Some(node) = self.servers[server].node() else { return Ok(()) };
         let (state, client) = (node.state(), &self.clients[client]);

@@ -16,7 +16,7 @@ use super::plan::server_id;
 use super::sabotage::{Sabotage, append_renumbered};
 use super::world::{SimEvent, World};
 
-/// Both ends of a client connection.
+/// The state of both ends of a client connection.
 pub struct Conn {
     pub id: u64,
     pub client: usize,
@@ -37,7 +37,8 @@ pub struct Conn {
     pub closing: bool,
     pub client_input: Vec<u8>,
     pub last: [Tick; 2],
-    /// Data blocked by a cut, in send order: (toward the server, bytes, transit delay has elapsed).
+    /// Data held up by a partition, in send order. Each value holds whether the data is going to the server, the bytes,
+    /// and whether the transit delay has already elapsed.
     pub stalled: BTreeMap<u64, (bool, Option<Vec<u8>>, bool)>,
 }
 
@@ -64,7 +65,7 @@ impl Conn {
     }
 }
 
-/// The pending request behind a ticket.
+/// The pending request that a ticket refers to.
 #[derive(Clone, Debug)]
 pub(super) enum PendingRequest {
     /// A message, with the client's Lamport time at submission and the expected rejection, if any.
@@ -100,7 +101,7 @@ pub(super) enum PendingRequest {
 pub(super) struct Subscription {
     pub from: StartAt,
     pub next: Option<Position>,
-    /// For `StopAt::Now`: the room's highest acknowledged position when the read was requested.
+    /// For `StopAt::Now`: the room's highest acknowledged position at the time the read was requested.
     pub acked: Option<Position>,
 }
 
@@ -319,7 +320,7 @@ impl World {
                     let mut bytes = Vec::new();
                     encode_request(&request, &mut bytes);
                     if matches!(request, Request::Hello { .. }) && at % 2 == 1 && self.operator.at.is_none() {
-                        // Every second client simulates the first release, whose highest protocol version is 1.
+                        // Every other client simulates the first release, which supports only protocol version 1.
                         bytes[11] = 1;
                     }
                     if self.sabotage == Some(Sabotage::RenumberedRetries) {
@@ -416,7 +417,7 @@ impl World {
             }
             Event::Expired => {
                 self.coverage.increment("session expiries seen by clients");
-                // Unless sessions can expire in this plan, only a client that closed its session may find it gone.
+                // Unless the plan lets sessions expire, a session may disappear only if its client closed it.
                 let client = &self.clients[at];
                 if client.closing || self.plan.short_expiry || self.operator.at.is_some() {
                     Ok(())
@@ -560,7 +561,7 @@ impl World {
         };
         let skips = expected.is_some_and(|expected| {
             let skipped = self.oracle.skipped(item.room, expected, item.position);
-            // No gap is reported if only non-message events were trimmed, or if the read starts after a Lamport time.
+            // No gap is reported if only non-message events were trimmed, or if the read uses `StartAt::After`.
             let may_be_gone = subscription.next.is_none() && matches!(subscription.from, StartAt::After(_));
             expected != item.position && skipped != Some(false) && !(may_be_gone && skipped.is_some())
         });

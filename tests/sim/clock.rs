@@ -1,5 +1,5 @@
-//! A machine's clocks: a monotonic clock with a random origin per start and a variable rate, and a wall clock that can
-//! jump.
+//! A simulated machine's clocks. The monotonic clock starts at a random value on every process start and can run fast
+//! or slow. The wall clock can jump.
 
 use syncnet::types::{Now, Tick};
 
@@ -22,7 +22,7 @@ impl Clock {
         Clock { world: Tick(0), local: 0, rate: NOMINAL_RATE, wall_skew_ms: 0 }
     }
 
-    /// Resets the clock's origin when the machine starts.
+    /// Resets the monotonic clock to a new starting value when the machine starts.
     pub fn start_at(&mut self, local: u64, now: Tick) {
         (self.world, self.local) = (now, local + now.0);
     }

@@ -20,7 +20,7 @@ impl Coverage {
         self.0.get(name).copied().unwrap_or(0)
     }
 
-    /// Records a maximum.
+    /// Raises the counter to `value` if it is currently lower.
     pub fn record_max(&mut self, name: &'static str, value: u64) {
         let entry = self.0.entry(name).or_default();
         *entry = value.max(*entry);

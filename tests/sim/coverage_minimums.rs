@@ -1,5 +1,6 @@
-//! Minimum coverage for each mix; without it, a passing run proves nothing. The values are per thousand seeds and scale
-//! with the run. They are about half of the measured counts (a third for the swarm, whose seeds vary more).
+//! Minimum coverage counts for each mix. They ensure that a passing run actually exercised the code. The values are per
+//! thousand seeds and are scaled to the number of seeds in the run. They are about half of the measured counts (a third
+//! for the swarm, whose seeds vary more).
 
 use super::mixes::Mix;
 use super::plan::SERVERS_REPAIR;
@@ -25,16 +26,16 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         minimums.push(("worlds of seven servers", seeds / 100));
     }
     if matches!(mix, Mix::Standard | Mix::Swarm) {
-        // Long logs of small segments.
+        // Require at least one long log that consists of many small segments.
         minimums.push(("most segments in a log", 20));
     }
     minimums.push(("worlds", seeds));
     minimums
 }
 
-/// Smaller runs are too uniform to check coverage.
+/// Runs with fewer seeds do not have enough variety for a coverage check.
 const SEEDS_MIN: u64 = 50;
-/// Counters with a lower expected value are not checked.
+/// A counter is not checked if its scaled minimum is below this value.
 const EXPECTED_MIN: u64 = 10;
 
 /// Minimum coverage of self-repair, in every mix except `Authorization`.

@@ -1,10 +1,10 @@
-//! Durability invariants. Each server's expected log is derived from the records that its node asked to write. After
-//! any crash, recovery must find the log as of one of these records, no earlier than the last one reported durable. So
-//! overwritten entries never reappear and no entry is invented.
+//! Durability invariants. Each server's expected log is derived from the records that its node asked to write. After a
+//! crash, the recovered log must match a prefix of these records that includes every record reported as durable. This
+//! ensures that overwritten entries never reappear and that recovery never invents an entry.
 //!
-//! The disk is also checked directly, before a violation has any effect: recovered data is synced, nothing follows the
-//! end of the log, a failed sync stops the server, nothing is deleted before a majority agrees on the state, and
-//! trimmed events are not served.
+//! The disk is also inspected directly, to catch a violation before it has any effect. The checks are that recovered
+//! data is synced, no data follows the end of the log, a failed sync stops the server, nothing is deleted before a
+//! majority agrees on the state, and trimmed events are not served.
 
 use std::collections::VecDeque;
 
@@ -59,7 +59,7 @@ impl ExpectedLog {
                     self.members.push(entry.clone());
                 }
             }
-            // A fill restores the original entry, so nothing changes.
+            // A `Fill` record repairs a corrupt entry by restoring the original, so the expected log does not change.
             Record::Fill { .. } => {}
             Record::Base { at, chain, members, .. } => {
                 (self.base, self.base_chain) = (*at, *chain);
@@ -102,7 +102,7 @@ impl ExpectedLog {
                 return Some(format!("entry {index} of term {}", known(index).0));
             }
         }
-        // Recovery may omit membership entries older than the one in effect at the start of the first segment.
+        // Recovery may omit membership entries that were already superseded at the start of the first segment.
         if !self.members.ends_with(&found.members) || found.members.is_empty() != self.members.is_empty() {
             return Some(format!("members {:?}", self.members));
         }
@@ -115,15 +115,15 @@ impl ExpectedLog {
 pub struct DurabilityModel {
     /// The log as of the last append reported durable.
     durable: ExpectedLog,
-    /// Later records, in order.
+    /// The records that have not been reported as durable yet, in order.
     waiting: VecDeque<(AppendId, Record)>,
-    /// The last entry, including those that are not durable yet.
+    /// The index of the last entry, whether or not it is durable.
     last: LogIndex,
     /// The last append that was written, synced or not.
     written: AppendId,
     /// The end of the log after the last write that needs a sync.
     end: Lsn,
-    /// The first append since the last start that overwrites existing entries.
+    /// The first append that overwrites existing entries, since the process started or a trigger was armed.
     first_overwrite: Option<AppendId>,
     /// The last durable append.
     persisted: AppendId,
@@ -133,7 +133,7 @@ pub struct DurabilityModel {
     trimmed: LogIndex,
     /// The highest index for which the server has announced a state digest, across restarts.
     agreed: LogIndex,
-    /// The number of failed syncs at the last check.
+    /// The number of failed syncs as of the last check.
     failed_syncs: u64,
     /// Whether unsynced writes may have been lost, through a power cut or a failed sync.
     pub lossy: bool,
@@ -213,8 +213,8 @@ impl DurabilityModel {
         }
     }
 
-    /// Checks that the recovered log matches the state after some record. It must include all durable appends and,
-    /// after a kill, all written ones.
+    /// Checks that the recovered log matches a prefix of the requested records. The prefix must include all durable
+    /// appends and all appends up to `least`. After a kill, that means every append that was written.
     fn check_recovered(&mut self, found: &Recovered, least: AppendId) -> Result<(), String> {
         let mut expected = self.durable.clone();
         let mut waiting = self.waiting.iter().peekable();
@@ -312,7 +312,7 @@ impl World {
     }
 
     fn verify_opened(&mut self, at: usize, opened: &mut OpenedData<ServerDisk>) -> Result<(), String> {
-        // A sabotage must be detected by its effects, not by inspecting the disk.
+        // Skip the direct disk checks during a sabotage test, which must be detected through its effects.
         let no_sabotage = self.sabotage.is_none();
         let found = &opened.recovered;
         let server = &mut self.servers[at];
@@ -354,8 +354,8 @@ impl World {
         self.check_trimmed_not_served(at, opened)
     }
 
-    /// Checks that all recovered data is synced, and that no stale bytes follow it that later records could line up
-    /// with.
+    /// Checks that all recovered data is synced and that no stale bytes follow it. Stale bytes could be mistaken for
+    /// valid records once new records are written in front of them.
     fn check_disk_is_clean(&mut self, at: usize, log: &Log<ServerDisk>) -> Result<(), String> {
         let disk = &self.servers[at].disk;
         let (current, end) = (log.segment(), log.end());
@@ -388,8 +388,8 @@ impl World {
         Ok(())
     }
 
-    /// Checks the log writer's progress after it has written a batch. `synced` is the last synced append, if it also
-    /// synced.
+    /// Checks the log writer's progress after it has written a batch. If the writer also synced, `synced` is the last
+    /// append that the sync covered.
     pub fn check_written(&mut self, at: usize, synced: Option<AppendId>) {
         let Some(process) = &self.servers[at].process else {
             return;
@@ -420,7 +420,8 @@ impl World {
         }
     }
 
-    /// Checks after a storage worker's step that a failed sync stopped the server, if `is_fatal` is set.
+    /// Called after each step of a storage worker. If `is_fatal` is set, checks that the server has stopped if a sync
+    /// failed.
     pub fn check_syncs(&mut self, at: usize, still_running: bool, is_fatal: bool) {
         let server = &mut self.servers[at];
         let failed = server.disk.failed_syncs();
@@ -442,8 +443,8 @@ impl World {
         }
     }
 
-    /// Checks a server that now keeps its log from `first` on. A majority must have agreed on the state before it,
-    /// unless that state came from an installed checkpoint.
+    /// Checks a server that has deleted the log entries before `first`. A majority must have agreed on the state up to
+    /// that point, unless the server got that state by installing a checkpoint.
     pub fn check_retention(&mut self, at: usize, first: LogIndex) {
         let gone = first.previous();
         let begun = self.servers[at].durability.durable.base.index;

@@ -1,5 +1,5 @@
-//! Expiry invariants, checked from the log alone: a session must not expire early, and an idempotency key must not post
-//! twice before it may expire.
+//! Expiry invariants, checked using only the log: a session must not expire early, and an idempotency key must prevent
+//! duplicate posts until the key is old enough to expire.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::coverage::Coverage;
 
 #[derive(Clone, Debug, Default)]
 pub struct ExpiryChecker {
-    /// The log age at which each session was last active.
+    /// When each session was last active, in milliseconds on the log's monotonic clock (`Stamp::age_ms`).
     last_active: BTreeMap<SessionId, u64>,
     keys: BTreeMap<(KeyId, IdempotencyKey), (u64, Outcome)>,
 }

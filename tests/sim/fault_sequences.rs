@@ -1,6 +1,6 @@
-//! Fault sequences for situations that independent faults rarely produce: an election while a log has holes, an
-//! interrupted admission, the return of a replaced data directory, a partly lost burst of commands, and a stale leader
-//! that resumes.
+//! Fault sequences create situations that independent faults rarely produce: an election while a log has holes
+//! (unreadable entries), an interrupted admission of a new data directory, the return of a replaced data directory, a
+//! partly lost burst of commands, and a stale leader that resumes.
 //!
 //! Half of the standard mix's seeds run two sequences. They have their own RNG and fault numbers, so they can be
 //! omitted like other faults.
@@ -26,7 +26,7 @@ use super::world::{SimEvent, World};
 const SEQUENCE_SALT: u64 = 0x2EC1_9E5D;
 /// The first fault number for sequences.
 pub const FIRST_SEQUENCE_NUMBER: usize = 1_000;
-/// How long to wait for an admission.
+/// How long to wait for the leader to admit a server's new data directory.
 const ADMISSION_TIMEOUT: Span = Span::from_ms(12_000);
 
 pub const FAULT_SEQUENCES: [Fault; 6] = [
@@ -64,7 +64,7 @@ pub enum Step {
     AttachNewDisk {
         at: usize,
     },
-    /// Until `until`, let vote requests reach only server `except`.
+    /// Until the time `until`, deliver vote requests only to server `except`.
     VotesCut {
         except: usize,
         until: Tick,
@@ -93,7 +93,7 @@ struct Drive {
 /// The state of the running fault sequences.
 pub struct FaultSequences {
     rng: Rng,
-    /// The server whose admission is awaited, the fault to inject then, and the deadline.
+    /// The server that is waiting to be admitted, the fault to inject when its admission starts, and the deadline.
     awaited: Option<(usize, Fault, Tick)>,
     /// A server's detached drive.
     detached: Option<(usize, Drive)>,
@@ -102,7 +102,7 @@ pub struct FaultSequences {
     votes_cut: Option<(usize, Tick)>,
     /// A follower, and how many of its forwarded command frames to drop.
     forwards_lost: Option<(usize, u64)>,
-    /// A server, and until when to drop the entries that it fetches for repair.
+    /// A server whose fetched repair entries are dropped, and the time at which the dropping ends.
     fetches_lost: Option<(usize, Tick)>,
 }
 
@@ -161,7 +161,7 @@ impl World {
         }
     }
 
-    /// Aborts running sequences and gives every server its proper drive.
+    /// Aborts the running sequences and undoes any pending drive swap.
     pub(super) fn abort_fault_sequences(&mut self) {
         self.fault_sequences.awaited = None;
         self.fault_sequences.votes_cut = None;
@@ -212,8 +212,8 @@ impl World {
 
     // --- A log with holes ---------------------------------------------------------------------------
 
-    /// Flips bits in a stopped server's log, mostly near the end. The leader is killed after the restart, before the
-    /// repair.
+    /// Kills a server and flips bits in its log, mostly near the end. Then restarts the server, and kills the leader
+    /// before the log can be repaired.
     fn corrupt_log(&mut self, at: usize) -> Option<usize> {
         if !self.others_hold_everything(at) {
             return None;
@@ -230,7 +230,8 @@ impl World {
         let name = files.pop()?;
         let used = used(&name);
         self.kill(at);
-        // A seal is never synced. If a power cut lost it now, the records before it would look like a torn write.
+        // Write back the page cache, because seal records are never synced. If a power cut lost the seal now,
+        // corruption in the records before it would look like a torn write.
         disk.write_back();
         let rng = &mut self.fault_sequences.rng;
         let reach = *rng.pick(&[600, 3_000, 100_000]).unwrap_or(&600);
@@ -294,7 +295,7 @@ impl World {
         }
     }
 
-    /// Swaps a server's drive with the detached one.
+    /// Swaps a server's current drive with its detached drive.
     fn exchange_drives(&mut self, at: usize) {
         let Some((_, other)) = self.fault_sequences.detached.take() else {
             return;
@@ -310,7 +311,7 @@ impl World {
         self.fault_sequences.detached = Some((at, own));
     }
 
-    /// Interrupts the awaited admission if the leader's append contains it.
+    /// Injects the planned fault if the leader's append contains the membership entry that admits the waiting server.
     pub(super) fn watch_admission(&mut self, leader: usize, append: &Append) {
         let Some((at, fault, until)) = self.fault_sequences.awaited else {
             return;
@@ -335,19 +336,21 @@ impl World {
         let mut cuts: Vec<_> = back.collect();
         let mut heals = Span::from_ms(self.fault_sequences.rng.between(400, 2_000));
         match fault {
-            // The others do not receive the entry. Only the joining server acknowledges it, which must not count.
+            // The other followers do not receive the entry. Only the joining server acknowledges it, and that
+            // acknowledgment must not count toward the quorum.
             Fault::InterruptedAdmission => {
                 cuts.extend(others.iter().map(|&other| (leader, other)));
                 self.fault_sequences.detached = None;
             }
-            // In addition, the server gets its old disk back, whose acknowledgment must not count either.
+            // As above, but the server also gets its old disk back. An acknowledgment from the old disk must not count
+            // either.
             Fault::OldDiskReturns => {
                 cuts.extend(others.iter().map(|&other| (leader, other)));
                 self.schedule_step(5, 60, Step::AttachOldDisk { at });
                 self.schedule_step(2_200, 4_000, Step::AttachNewDisk { at });
             }
-            // The others store the entry but cannot acknowledge it, so the leader steps down. In the next election,
-            // only the old directory's vote arrives.
+            // The other followers store the entry but cannot acknowledge it, so the leader steps down. In the next
+            // election, the candidate receives a vote only from the old data directory.
             _ => {
                 heals = Span::from_ms(950);
                 let later = self.now.after(Span::from_ms(3_500));
@@ -375,8 +378,9 @@ impl World {
     }
 
     fn attach_new_disk(&mut self, at: usize) {
-        // Do not swap back if the server has started over in the meantime, because the other drive is then obsolete.
-        // The same applies if the old directory was readmitted by a leader that knew of it only through a checkpoint.
+        // Do not swap back if the server has switched to a fresh data directory in the meantime, because the detached
+        // drive is then obsolete. Also do not swap back if a leader that knew the old directory only from a checkpoint
+        // has readmitted it.
         let (server, directory) = (self.servers[at].id, self.servers[at].directory);
         if self.fault_sequences.former.take() == Some(directory) && !self.quorums.is_member(server, directory) {
             self.exchange_drives(at);
@@ -423,7 +427,7 @@ impl World {
 
     // --- A burst of commands --------------------------------------------------------------------------
 
-    /// Sends many commands through a follower. Some never reach a leader, while later ones do.
+    /// Sends a burst of commands through a follower. Some of them never reach a leader, but later commands do.
     fn begin_burst(&mut self, leader: usize) -> Option<usize> {
         let follower = |at: usize| self.servers[at].id;
         let candidates: Vec<(usize, usize)> = (0..self.clients.len())
@@ -466,7 +470,7 @@ impl World {
         self.schedule_step(0, 60, Step::Burst { client, left: left - 1 });
     }
 
-    // --- A leader that is stale -----------------------------------------------------------------------
+    // --- A stale leader -------------------------------------------------------------------------------
 
     /// Pauses and isolates the leader. The isolation outlasts the pause.
     fn isolate_and_pause(&mut self, leader: usize) -> Option<usize> {
@@ -477,7 +481,7 @@ impl World {
         let asleep = self.fault_sequences.rng.between(1_500, 3_500);
         self.schedule_after(Span::from_ms(asleep), SimEvent::SequenceStep(Step::ResumeLeader { at: leader }));
         self.schedule_after(Span::from_ms(asleep + 600), SimEvent::Heal(Healing::Uncut(cuts)));
-        // Resume it even if the sequence is aborted.
+        // Resume the leader even if the sequence is aborted.
         self.schedule_after(Span::from_ms(asleep + 700), SimEvent::Heal(Healing::Resume(leader)));
         Some(leader)
     }

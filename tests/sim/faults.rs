@@ -44,7 +44,7 @@ impl InjectedFault {
 pub enum Healing {
     Resume(usize),
     Start(usize),
-    /// Restores these (from, to) directions.
+    /// Unblocks traffic in these (from, to) directions.
     Uncut(Vec<(usize, usize)>),
     Multicast,
     Disk(usize),
@@ -152,7 +152,7 @@ impl World {
                     self.servers[at].stopping = true;
                     self.step(at, syncnet::node::Input::Stop);
                     self.wake_server(at);
-                    // Like an init system, kill the process if it has not exited by then.
+                    // Like an init system, kill the process if it has not exited within a grace period.
                     self.schedule_after(Span(span.0 + 5_000_000), SimEvent::Heal(Healing::Start(at)));
                 }
             }
@@ -300,7 +300,7 @@ impl World {
         self.log_trace(|| "all faults healed".to_string());
         self.abort_fault_sequences();
         self.plan.loss = 0;
-        // Speed up slow readers, or catching up would take as long as the run so far.
+        // Speed up slow readers. Otherwise they would need as long to catch up as the run has taken so far.
         self.plan.workload.window = self.plan.workload.window.max(1 << 17);
         self.net.multicast_dead = false;
         self.net.jitter = 1;

@@ -11,7 +11,7 @@ use syncnet::util::rng::Rng;
 use super::plan::{Delay, server_id};
 use super::world::{SimEvent, World};
 
-/// The client's response timeout. May be longer or shorter than that of the proxy session.
+/// The client's response timeout. It can be longer or shorter than the proxy session's timeout.
 const RESPONSE_TIMEOUT: Delay = Delay::new(500_000, 9_000_000);
 /// The pause after a response.
 const PAUSE: Delay = Delay::new(10_000, 1_500_000);
@@ -138,7 +138,7 @@ impl HttpClient {
         key[..8].copy_from_slice(&self.number.to_le_bytes());
         key[8] = at as u8;
         let text = format!("caller {at} says {}", self.number).into();
-        // Every second message is a notice, which an older server may not support.
+        // Every other message is a notice, which an older server may not support.
         let title = if self.number.is_multiple_of(2) { "news" } else { "" }.into();
         let notice = Notice { title, text, ..Notice::default() };
         // All HTTP clients share one proxy session.

@@ -12,7 +12,7 @@ use super::world::{SimEvent, World};
 
 /// The feature level from which servers share presence.
 const PRESENCE_LEVEL: FeatureLevel = FeatureLevel(5);
-/// The time between two leadership transfers.
+/// The minimum and maximum time between leadership transfers, in microseconds.
 const TRANSFER_INTERVAL: (u64, u64) = (4_000_000, 20_000_000);
 
 impl World {
@@ -74,7 +74,8 @@ impl World {
         Ok(())
     }
 
-    /// Checks that every server knows who is connected to the others, if the feature level supports it.
+    /// Checks that every server knows which users are connected to the other servers, if the feature level supports
+    /// presence.
     pub fn check_presence(&self) -> Result<(), String> {
         for at in 0..self.servers.len() {
             let Some(node) = self.servers[at].node().filter(|node| node.state().level() >= PRESENCE_LEVEL) else {

@@ -1,4 +1,4 @@
-//! The mixes in which seeds run:
+//! A mix is a distribution from which a seed draws its plan. There are four mixes:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
@@ -17,7 +17,7 @@ use super::plan::{CORRUPTION_FAULTS, Delay, FAULTS, Fault, MORE_FAULTS, Plan, SE
 
 /// The duration of the workload and of fault injection in the standard mix.
 pub const STANDARD_SPAN: Span = Span::from_ms(60_000);
-/// The time between two faults in the standard mix.
+/// The time between faults in the standard mix, in microseconds.
 const STANDARD_FAULT_EVERY: u64 = 5_000_000;
 /// The minimum number of client operations per seed in the standard mix.
 pub const STANDARD_OPERATIONS_MIN: u64 = 500;
@@ -56,13 +56,14 @@ impl Mix {
     }
 }
 
-/// The network and disks of the standard mix, with faults that make servers lag, restart and install checkpoints.
+/// Generates a plan for the authorization mix. It uses the network and disks of the standard mix, with faults that make
+/// servers lag, restart and install checkpoints.
 fn authorization(seed: u64) -> Plan {
     let mut plan = standard(seed);
     let mut config = (*plan.config).clone();
     let defaults = Plan::fault_free(3).config;
     (config.routing, config.secrets) = (Routing::Forward, defaults.secrets.clone());
-    // Most of a run is spent waiting for reminders, and heartbeats are most of its cost.
+    // A run spends most of its time waiting for reminders, so heartbeats dominate its CPU cost. Send them less often.
     config.timing.heartbeat_interval = Span::from_ms(250);
     (config.timing.failure_timeout, config.timing.election_timeout) = (Span::from_ms(750), Span::from_ms(750));
     config.log.checkpoint_every = config.log.checkpoint_every.max(100);
@@ -95,7 +96,7 @@ fn maybe_require_login(mut plan: Plan) -> Plan {
     plan
 }
 
-/// Extends an early swarm plan with the features added since, using separate RNGs.
+/// Extends a `Mix::Early` plan with features that were added later. Separate RNGs keep the original draws unchanged.
 fn extend_swarm(mut plan: Plan) -> Plan {
     let mut rng = Rng::new(plan.seed ^ 0x71DE_5EED);
     plan.independent_faults = true;
@@ -132,7 +133,8 @@ fn extend_swarm(mut plan: Plan) -> Plan {
     plan
 }
 
-/// Configures frequent checkpoints, tiny segments and retention, to cover what takes a large cluster months.
+/// Configures frequent checkpoints, tiny segments and short retention, to reach states that would take a real cluster
+/// months.
 fn small_storage(plan: &mut Plan, seed: u64) {
     let mut rng = Rng::new(seed ^ 0x5707_A6E5);
     let mut config = (*plan.config).clone();

@@ -23,19 +23,19 @@
 //! SYNCNET_MIX=standard SYNCNET_SEED=7 SYNCNET_TRACE=1 cargo test --release --test simulator replay -- --exact --nocapture
 //! ```
 //!
-//! With `SYNCNET_FAULTS=3,7`, a replay injects only those two faults. Every addition to a mix uses its own RNG
-//! (`Rng::new(seed ^ CONSTANT)`), as does each fault, so that existing seeds change as little as possible. Seeds that
-//! once failed are kept in `seeds.txt`.
+//! With `SYNCNET_FAULTS=3,7`, a replay injects only those two faults. Each fault, and each feature added to a mix, uses
+//! its own RNG (`Rng::new(seed ^ CONSTANT)`), so that existing seeds change as little as possible. Seeds that failed in
+//! the past are kept in `seeds.txt`.
 //!
 //! # Mutation testing
 //!
-//! Each bug below was introduced on its own, and seeds 1 to 80 of the standard mix were run (all pass on correct code).
-//! The table gives the lowest of the first failing seeds reported. `durability` detects the storage bugs directly on
-//! the disk, before they have any effect; the first of them also needs `triggers`.
+//! Each bug below was introduced separately, and seeds 1 to 80 of the standard mix were run (all of them pass on
+//! correct code). The table shows the lowest failing seed that the run reported before it stopped. `durability` detects
+//! the storage bugs directly on the disk, before they have any effect; the first storage bug also requires `triggers`.
 //!
-//! Bugs in membership, holes, commit counting, sequence numbers and reads are detected by `quorums` and `sequences`,
-//! which check every step, in situations that `fault_sequences` creates. For these, the table gives the lowest failing
-//! seed.
+//! `quorums` and `sequences` run their checks after every step. They detect the bugs in membership, log holes
+//! (unreadable entries), commit counting, sequence numbers and reads, in situations that `fault_sequences` creates. For
+//! these bugs, the table shows the lowest failing seed.
 //!
 //! | bug | location | detected by |
 //! |---|---|---|

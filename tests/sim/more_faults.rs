@@ -111,8 +111,9 @@ impl World {
 
     // --- Faults that need a repair ----------------------------------------------------------------
 
-    /// Returns true if a corrupted server is fully repaired: it is running, is not repairing, and would recover its
-    /// whole log. After two scrub periods, no corruption can remain undetected.
+    /// Returns true if a corrupted server is fully repaired: it is running, has no repair in progress, and would
+    /// recover its whole log on a restart. Two scrub periods must also have passed, so that no corruption can remain
+    /// undetected.
     fn is_repaired(&mut self, at: usize) -> bool {
         let server = &self.servers[at];
         let since = self.now.since(server.corrupted_at);
@@ -120,7 +121,7 @@ impl World {
         since > SCRUB_PERIOD.times(2) && server.node().is_some_and(is_healthy) && compare_logs(self, at, false).is_ok()
     }
 
-    /// Clears the corruption flag of repaired servers, so that others may be corrupted.
+    /// Clears the corruption flag of repaired servers, so that another server can be corrupted.
     fn clear_repaired(&mut self) {
         for at in 0..self.servers.len() {
             if self.servers[at].corrupted && self.is_repaired(at) {
@@ -189,7 +190,8 @@ impl World {
     }
 
     /// Returns true if the server could distinguish this corruption from a torn write, even after an immediate power
-    /// cut. That is impossible if the last write is hit and no later record on disk proves that it was synced.
+    /// cut. It cannot if the corruption affects the last write and no later record on disk proves that the write was
+    /// synced.
     fn is_corruption_detectable(&self, at: usize, corrupt: &dyn Fn(&SimDisk) -> bool) -> bool {
         let recoverable = |corrupts: bool| {
             let disk = self.servers[at].disk.disk.copy();

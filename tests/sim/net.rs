@@ -1,6 +1,7 @@
-//! The simulated network between servers. Each pair has one link: a reliable, ordered stream that the lower ring
-//! position dials and that starts with a handshake. A cut link delays data until it heals or an end times out. A reset
-//! link loses the data in flight. Datagrams can be lost, delayed, duplicated and reordered.
+//! The simulated network between servers. Each pair of servers has one link, which is a reliable, ordered stream. The
+//! server with the lower ring position dials, and the link starts with a handshake. Cutting a link (a partition) delays
+//! its data until the cut heals or one end times out. Resetting a link loses the data in flight. Datagrams can be lost,
+//! delayed, duplicated and reordered.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +22,8 @@ use super::world::{SimEvent, World};
 /// A unit of data delivered by a link.
 #[derive(Clone, Debug)]
 pub enum LinkData {
-    /// The last handshake frame, with the sender's hello. Valid only for the given process incarnation.
+    /// The final handshake frame, which carries the sender's hello. Valid only for the given incarnation of the
+    /// receiving process.
     Proof {
         hello: Vec<u8>,
         incarnation: u64,
@@ -34,7 +36,7 @@ pub enum LinkData {
 /// One end of a link.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct End {
-    /// The link's epoch, if it is up at this end.
+    /// If the link is up at this end, its epoch: a number that is unique to each connection.
     pub open: Option<u64>,
     last_received: Tick,
 }
@@ -94,7 +96,7 @@ impl Net {
         from * self.count + to
     }
 
-    /// Returns the end at server `at` of its link to server `of`.
+    /// Returns server `at`'s end of the link between `at` and `of`.
     pub fn end(&self, at: usize, of: usize) -> End {
         self.ends[self.pair(at, of)]
     }
@@ -150,7 +152,8 @@ impl World {
         ring(from) < ring(to)
     }
 
-    /// Handles a process start. The server dials its peers, and is dialed once they see it.
+    /// Handles a process start. The server dials the peers with a higher ring position. The other peers dial it once
+    /// they discover it.
     pub fn net_started(&mut self, at: usize) {
         if self.plan.independent_faults {
             // A new process has an empty replay window.
@@ -210,7 +213,8 @@ impl World {
             let hello = self.hello(a);
             let incarnation = self.servers[b].incarnation;
             let pair = self.net.pair(a, b);
-            // Frames of an older link neither delay those of a newer link nor overtake them at the node.
+            // Keep an old link's frames separate from the new link's: they neither delay the new frames nor overtake
+            // them at the node.
             self.net.last[pair] = self.net.last[pair].max(self.now.after(round_trip));
             self.put_on_link(a, b, epoch, LinkData::Proof { hello, incarnation });
         }
@@ -277,7 +281,8 @@ impl World {
         self.arrive(to, Arrival::Bits { from, epoch, bits: data });
     }
 
-    /// Delivers data to a server's sockets. A powered machine without a process responds with a reset.
+    /// Delivers data to a server's sockets. If the machine is up but the process is not running, it responds with a
+    /// reset.
     pub fn arrive(&mut self, at: usize, arrival: Arrival) {
         if self.servers[at].process.is_some() {
             self.servers[at].inbox.push_back(arrival);
@@ -360,7 +365,8 @@ impl World {
         match decode_handshake(body) {
             Ok(Handshake::Hello { sender, .. }) => {
                 let ours = self.servers[at].node()?.sender();
-                // A sender may not have joined a cluster yet. Two different clusters would break every guarantee.
+                // The cluster id is 0 if a server has not joined a cluster yet. Two different nonzero ids would break
+                // every guarantee.
                 if sender.cluster.0 != 0 && ours.cluster.0 != 0 && sender.cluster != ours.cluster {
                     self.fail(format!("{} and {} belong to different clusters", sender.server, ours.server));
                 }

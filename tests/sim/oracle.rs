@@ -1,6 +1,6 @@
-//! The oracle checks safety invariants during the run: one leader and one vote per term, one log, one state, and every
-//! acknowledged message stored exactly once and in order. It builds its own replica from the entries that servers
-//! report as committed.
+//! The oracle checks safety invariants during the run: each term has at most one leader, each server votes at most once
+//! per term, all servers agree on the log and the state, and every acknowledged message is stored exactly once and in
+//! order. The oracle builds its own replica from the entries that servers report as committed.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,7 +31,7 @@ pub struct LoggedEvent {
     pub user: String,
     pub kind: EventKind<'static>,
     pub index: LogIndex,
-    /// The message that it repeats, if a reminder posted it.
+    /// If a reminder posted this event, the original message that it repeats.
     pub repeats: Option<Seq>,
 }
 
@@ -43,11 +43,11 @@ struct ObservedServer {
     /// Committed entries up to this index have been compared.
     compared: LogIndex,
     applied: LogIndex,
-    /// The highest term in which it voted or led. This term must be on its disk.
+    /// The highest term in which the server voted or was leader. This term must be on its disk.
     promised: Term,
     /// Whether it was a learner when last observed.
     learner: bool,
-    /// The entries that it reported as durable: (leader's term, last index).
+    /// The last entry that the server reported as durable, as (leader's term, index).
     durable: (Term, LogIndex),
 }
 
@@ -138,7 +138,8 @@ impl Oracle {
         if recovered.state.commit > LogIndex(self.entries.len() as u64) {
             return Err(format!("{} recovered a commit index that was never reached", server_id(at)));
         }
-        // State that was not durable may be lost in a restart. From here on it must be monotonic again.
+        // A restart may lose state that was not durable. Reset the baseline; from now on these values must not
+        // decrease.
         server.term = recovered.state.term;
         server.commit = recovered.state.commit;
         server.compared = LogIndex(0);
@@ -239,8 +240,8 @@ impl Oracle {
             }
             let missing = entries.first().is_none_or(|first| first.index != index);
             if missing && index <= cluster.durable() && index.0 <= self.entries.len() as u64 {
-                // The entry is corrupt here, which the server notices only on a read. Another server has already
-                // reported it.
+                // This server's copy of the entry is corrupt, which it will notice only when it reads the entry. Skip
+                // the entry, since another server has already reported it.
                 self.servers[at].compared = index;
                 continue;
             }
@@ -419,7 +420,7 @@ impl Oracle {
         Ok(())
     }
 
-    // --- Responses to clients - ------------------------------------------------------------------
+    // --- Responses to clients --------------------------------------------------------------------
 
     /// Checks the acknowledgment of a message against the log.
     pub fn acknowledged(
@@ -454,7 +455,8 @@ impl Oracle {
         Ok(())
     }
 
-    /// Checks the acknowledgment of a message with an idempotency key, which any session may have posted earlier.
+    /// Checks the acknowledgment of a message with an idempotency key. The message may have been posted earlier by a
+    /// different session.
     pub fn acknowledged_by_key(&mut self, text: &str, outcome: &Outcome) -> Result<(), String> {
         let Outcome::Posted { room, seq, position, .. } = *outcome else {
             return Err(format!("\"{text}\" had the unexpected outcome {outcome:?}"));
@@ -481,7 +483,7 @@ impl Oracle {
     /// Checks an event delivered to a client against the log.
     pub fn check_delivered(&self, item: &RoomEvent) -> Result<(), String> {
         let logged = self.event_at(item.room, item.position)?;
-        // A repetition quotes its message, so it is hidden with it.
+        // A message posted by a reminder quotes the original, so it is hidden when the original is deleted.
         let is_deleted =
             logged.repeats.into_iter().chain([item.subject()]).any(|seq| self.model.is_deleted(item.room, seq));
         let is_match = logged.seq == item.seq
@@ -515,13 +517,14 @@ impl Oracle {
         self.event_at(room, position).ok().map(|logged| logged.stamp.lamport)
     }
 
-    /// Returns the position, possibly a future one, of the first event after a Lamport time.
+    /// Returns the position of the first event after the given Lamport time. That event may not exist yet.
     pub fn position_after(&self, room: RoomId, lamport: Lamport) -> Position {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
         Position(items.partition_point(|logged| logged.stamp.lamport <= lamport) as u64 + 1)
     }
 
-    /// Returns whether the events in `from..to` include a message, or `None` unless all of them have been trimmed.
+    /// If all events in `from..to` have been trimmed, returns whether any of them was a message. Otherwise returns
+    /// `None`.
     pub fn skipped(&self, room: RoomId, from: Position, to: Position) -> Option<bool> {
         let items = self.rooms.get(&room).map_or(&[][..], Vec::as_slice);
         let from = from.0.saturating_sub(1) as usize;

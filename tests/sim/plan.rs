@@ -1,6 +1,6 @@
-//! The plan that a seed generates before its run: the number of servers and clients, network and disk behavior, and
-//! which faults occur how often. Each seed enables a different subset ("swarm testing", Groce et al., ISSTA 2012),
-//! because a fault that is always present can mask other bugs.
+//! The plan for a run, generated from its seed: the number of servers and clients, network and disk behavior, and the
+//! kinds and frequency of faults. Each seed enables a different subset of faults ("swarm testing", Groce et al., ISSTA
+//! 2012), because a fault that is always present can mask other bugs.
 
 use std::sync::{Arc, OnceLock};
 
@@ -77,7 +77,7 @@ pub enum Fault {
     SyncFailsTwice,
 }
 
-/// Faults that the early swarm does not have.
+/// Faults that `Mix::Early` does not include.
 pub const MORE_FAULTS: [Fault; 7] = [
     Fault::SkewedClock,
     Fault::OldDatagrams,
@@ -133,7 +133,7 @@ pub struct WorkloadPlan {
     pub rare: u64,
     /// The percentage of messages with an idempotency key. Some of them are resent, possibly in another session.
     pub keyed: u64,
-    /// The bytes in flight to one client before its server must wait.
+    /// The maximum number of bytes in flight to one client. When it is reached, the server must wait.
     pub window: usize,
 }
 
@@ -161,7 +161,7 @@ pub struct Plan {
     /// Whether effects are drained after each input instead of once per iteration.
     pub drain_each: bool,
     pub workload: WorkloadPlan,
-    /// The enabled faults, weighted by repetition.
+    /// The enabled faults. A fault that is listed several times is picked more often.
     pub faults: Vec<Fault>,
     /// Whether each fault has its own RNG, so that omitting one does not change the others.
     pub independent_faults: bool,
@@ -278,7 +278,7 @@ impl Plan {
         }
     }
 
-    /// Generates the early swarm's plan for a seed.
+    /// Generates the `Mix::Early` plan for a seed.
     pub fn draw(seed: u64) -> Plan {
         let mut rng = Rng::new(seed);
         let servers = match rng.below(10) {
@@ -353,7 +353,8 @@ impl Plan {
             fault_period: Span::from_ms(rng.between(4_000, 14_000)),
         };
         for fault in FAULTS {
-            // Runs without a fault are as valuable as runs in which it is frequent.
+            // The weight is often zero, because runs without a given fault are as valuable as runs in which it is
+            // frequent.
             let weight = *rng.pick(&[0, 0, 1, 1, 3]).expect("five");
             plan.faults.extend(std::iter::repeat_n(fault, weight));
         }

@@ -1,6 +1,7 @@
-//! Quorum invariants, checked only from disk writes and link traffic, never from a server's own bookkeeping. Tracks
-//! each data directory's log, vote and membership entries. A majority of member directories must back every leader,
-//! commit and read. A server must not acknowledge an unreadable entry, or become a candidate while it has one.
+//! Quorum invariants, checked only from disk writes and link traffic, never from a server's own bookkeeping. The
+//! checker tracks each data directory's log, vote and membership entries. Every leader, commit and read must be backed
+//! by a majority of the member directories. A server must not acknowledge an entry that it cannot read, and must not
+//! become a candidate while its log has such an entry.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -20,10 +21,10 @@ use super::plan::server_id;
 /// A term and the vote cast in it: the candidate and its data directory.
 type Vote = (Term, Option<(ServerId, DirectoryId)>);
 
-/// A data directory, in use or not.
+/// The state of a data directory, whether or not a server is currently using it.
 #[derive(Debug, Default)]
 struct Directory {
-    /// Its log, synced or not.
+    /// The term of each log entry, including entries that are not synced yet.
     log: BTreeMap<LogIndex, Term>,
     /// The term of the last synced entry at each index, including entries truncated since.
     durable: BTreeMap<LogIndex, Term>,
@@ -116,8 +117,8 @@ impl Directory {
         index <= self.base || self.durable.get(&index) == Some(&term)
     }
 
-    /// Returns the voters at a commit index, and the total number of members. Voters are the members of the last
-    /// committed membership entry, except those to which a later entry assigns another directory.
+    /// Returns the voters as of `commit`, and the total number of members. The voters are the members listed in the
+    /// last committed membership entry, excluding any member whose data directory is changed by a later entry.
     fn voters(&self, commit: LogIndex) -> (Vec<ClusterMember>, usize) {
         let committed = self.members.range(..=commit).next_back();
         let Some((&at, members)) = committed.or(self.members.first_key_value()) else {
@@ -140,13 +141,14 @@ struct ServerView {
     commit: LogIndex,
     /// Whether its log has unreadable entries.
     has_holes: bool,
-    /// The last term that it led.
+    /// The last term in which the server was leader.
     led: Term,
     /// The peer's directory on each link.
     links: BTreeMap<ServerId, DirectoryId>,
     /// The votes that it received in a term.
     votes: (Term, BTreeSet<(ServerId, DirectoryId)>),
-    /// Its pending read index requests: (peer, request id) to the global commit index when the request was sent.
+    /// The server's pending read index requests. Maps (peer, request id) to the global commit index at the time the
+    /// request was sent.
     read_requests: BTreeMap<(ServerId, u64), LogIndex>,
 }
 
@@ -204,8 +206,8 @@ impl QuorumChecker {
         last.is_some_and(|(&index, _)| index.0 > 1 && index > self.committed)
     }
 
-    /// Returns true if the directory belongs to a member according to the latest membership entry in any directory,
-    /// committed or not.
+    /// Returns true if `directory` is the data directory of member `server`. Uses the latest membership entry found on
+    /// any disk, whether or not that entry is committed.
     pub fn is_member(&self, server: ServerId, directory: DirectoryId) -> bool {
         let last = self.directories.values().filter_map(|held| held.members.last_key_value());
         let last = last.max_by_key(|(index, _)| **index);
@@ -308,8 +310,8 @@ impl QuorumChecker {
         Ok(())
     }
 
-    /// Checks that a new leader has the votes of a majority of member directories. Its own vote counts only if it is
-    /// durable.
+    /// Checks that a new leader has the votes of a majority of member directories. The leader's own vote counts only if
+    /// it is durable.
     fn check_election(&self, at: usize, cluster: &Cluster) -> Result<(), String> {
         let (me, term, view) = (server_id(at), cluster.term(), &self.servers[at]);
         let Some(directory) = self.directory(at) else {
@@ -325,7 +327,8 @@ impl QuorumChecker {
         if view.votes.0 == term {
             votes.extend(&view.votes.1);
         }
-        // In the same iteration, it may have learned that an admission was committed.
+        // Try both the previous and the current commit index, because the leader may have learned during this iteration
+        // that a membership change was committed.
         let elected = [view.commit, cluster.commit()].into_iter().any(|commit| {
             let (eligible, members) = directory.voters(commit);
             let voted = eligible.iter().filter(|member| votes.contains(&(member.id, member.directory)));

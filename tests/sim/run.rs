@@ -17,8 +17,8 @@ use super::sabotage::Sabotage;
 use super::server::{SCRUB_PERIOD, open_log, read_entries};
 use super::world::{SimEvent, World};
 
-/// The design's bound on convergence after the last fault, with default timeouts. It scales with the configured
-/// timeouts.
+/// The time within which the cluster is designed to converge after the last fault, with default timeouts. It is scaled
+/// up if the configured timeouts are longer.
 const CONVERGENCE_TIMEOUT: Span = Span::from_ms(10_000);
 /// Extra time for the clients' own timeouts.
 const CLIENT_GRACE: Span = Span::from_ms(5_000);
@@ -27,7 +27,8 @@ const CLIENT_GRACE: Span = Span::from_ms(5_000);
 const PRESENCE_TRIES: usize = 100;
 /// How long an idle server may take to create a checkpoint, possibly of its whole log.
 const CHECKPOINT_TIMEOUT: Span = Span::from_ms(120_000);
-/// The polling interval for that checkpoint. Also the time allowed to repair corruption that it uncovers.
+/// How often to poll for the final checkpoint. This is also the time allowed for repairing any corruption that the
+/// checkpoint uncovers.
 const CHECKPOINT_POLL_INTERVAL: Span = Span::from_ms(3_000);
 
 /// A seed that violated an invariant.
@@ -121,7 +122,7 @@ fn simulate(world: &mut World) {
         world.schedule_after(after, SimEvent::Start { server });
     }
     if world.sabotage == Some(Sabotage::ForgedAppends) {
-        // Data that never reached a disk is only missed after a power cut.
+        // Use faults that expose this sabotage: data that never reached a disk is lost only in a power cut.
         world.plan.faults = vec![Fault::PowerCut, Fault::PowerCutAll, Fault::HungDisk];
     }
     world.start_clients();
@@ -133,7 +134,7 @@ fn simulate(world: &mut World) {
     }
     world.faults_active = true;
     if world.sabotage == Some(Sabotage::LyingDisks) {
-        // Not from the start, because a log without its first record is too easy to detect.
+        // Start skipping syncs only after a second, because a log without its first record is too easy to detect.
         world.run_for(Span::from_ms(1_000));
         world.servers.iter().for_each(|server| server.disk.skip_syncs());
     }
@@ -166,14 +167,14 @@ fn simulate(world: &mut World) {
         }
     }
     if world.servers.iter().any(|server| server.corrupted) {
-        // The scrub finds corruption that no read touched, at the latest in its next full pass. A pass takes slightly
-        // longer than its nominal period.
+        // The scrub finds any corruption that reads did not hit, by the end of its next full pass at the latest. A pass
+        // takes slightly longer than its nominal period.
         world.run_for(Span(3 * SCRUB_PERIOD.0));
         if let Err(text) = world.await_convergence(timeout) {
             return world.fail(format!("corruption was not repaired: {text}"));
         }
     }
-    // A server is detected by its next heartbeat.
+    // Wait a few heartbeat intervals, so that every server has heard from all of its peers.
     world.run_for(Span(world.plan.config.timing.heartbeat_interval.0 * 4));
     let result = world.check_cluster_history();
     world.check(result);
@@ -203,8 +204,8 @@ fn simulate(world: &mut World) {
     world.coverage.add("messages acknowledged", world.oracle.acks);
 }
 
-/// Checks that every server can still create a checkpoint; otherwise it could never trim its log again. Corruption
-/// found by the first attempt must be repaired by the second.
+/// Checks that every server can still create a checkpoint, because a server that cannot would never trim its log again.
+/// If the first attempt finds corruption, the corruption must be repaired before the second attempt.
 fn check_checkpoints_succeed(world: &mut World) -> Result<(), String> {
     for last in [false, true] {
         for at in 0..world.servers.len() {
@@ -231,8 +232,8 @@ fn check_checkpoints_succeed(world: &mut World) -> Result<(), String> {
     Ok(())
 }
 
-/// Checks that a server's disk holds the whole committed log. If `is_corrupt` is set, entries that a restart would
-/// fetch may be missing.
+/// Checks that a server's disk holds the whole committed log. If `is_corrupt` is set, entries may be missing as long as
+/// the server would fetch them from a peer after a restart.
 pub fn compare_logs(world: &mut World, at: usize, is_corrupt: bool) -> Result<(), String> {
     let disk = super::disk::ServerDisk { disk: world.servers[at].disk.disk.copy(), ..Default::default() };
     let opened = match open_log(world, at, disk) {
@@ -240,9 +241,10 @@ pub fn compare_logs(world: &mut World, at: usize, is_corrupt: bool) -> Result<()
         Err(OpenError::Untrusted { .. }) if is_corrupt => return Ok(()),
         opened => opened.map_err(|error| format!("cannot open the log of {} after the run: {error}", server_id(at)))?,
     };
-    // A follower may know of a commit while its own write is still on the way. It applies only what is durable.
+    // Use the applied index, which covers only durable entries. A follower may learn of a commit before it has finished
+    // writing the entry.
     let commit = world.servers[at].node().map_or(LogIndex(0), |node| node.state().applied());
-    // Entries past retention are not repaired, even if their segment still exists.
+    // Entries that retention has trimmed are not repaired, even if their segment still exists.
     let trimmed = world.servers[at].node().map_or(LogIndex(0), |node| node.cluster().base().index);
     let base = opened.recovered.base.index.max(trimmed);
     let mut next = LogIndex(1);
@@ -254,7 +256,7 @@ pub fn compare_logs(world: &mut World, at: usize, is_corrupt: bool) -> Result<()
             continue;
         }
         if entries.is_empty() && is_corrupt && opened.recovered.holes.iter().any(|hole| hole.index == next) {
-            // A restart would fetch it.
+            // The server would fetch this entry from a peer after a restart.
             next = next.next();
             continue;
         }

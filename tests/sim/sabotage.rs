@@ -31,7 +31,8 @@ pub enum Sabotage {
     AlteredItems,
     /// A replica that rereads its log misses the commands that open sessions.
     ForgottenSessions,
-    /// The live state's digest differs from that of the log at a checkpoint, as after memory corruption.
+    /// At a checkpoint, the digest of the in-memory state differs from the digest computed from the log, as it would
+    /// after memory corruption.
     OtherStates,
     /// Servers send each client's events to the next client, which may not be authorized to read them.
     MixedUpReaders,
@@ -64,7 +65,7 @@ impl World {
     }
 
     pub(super) fn restore_backup(&mut self, at: usize) {
-        // Without its identity file there is nothing to restore.
+        // Skip backups taken before the server wrote its identity file, since they contain nothing to restore.
         if let Some((disk, reached)) = self.backups.get(at)
             && *reached > Lsn(0)
         {

@@ -1,5 +1,5 @@
 //! Runs text scenarios on the simulator. Each line is one command, and `#` starts a comment. Only `wait`, `create` and
-//! `expect` advance virtual time; `expect` waits for its condition for 1 s, or as given by `within`.
+//! `expect` advance virtual time. `expect` waits up to 1 s for its condition, unless `within` sets another timeout.
 //!
 //! - Setup, before any other command: `servers N`, `rings 2 0 1`, `election highest|lcr`, `leader preferred|sticky`,
 //!   `routing forward|redirect`.
@@ -327,7 +327,8 @@ impl Script {
     /// - `role NAME ROLE`, `acked NAME N`, `shown NAME = a b c`, `read NAME fresh|stale`, `connected NAME SERVER`,
     ///   `refused NAME Code`, `redirects`, `stopped NAME`, `healthy`.
     ///
-    /// Each may end with `within TIME`, or with `for TIME` if it must hold throughout.
+    /// Any expectation can end with `within TIME` to set its timeout, or with `for TIME` to require that it holds for
+    /// that whole period.
     fn expect(&mut self, words: &[&str]) -> Result<(), String> {
         let (words, within, lasting) = match words {
             [words @ .., "within", time] => (words, parse_span(time)?, None),

@@ -1,5 +1,6 @@
-//! Checks command sequence numbers independently of the state machine. A session accepts only its next number, whatever
-//! the results of earlier commands. A duplicate or early number must have no effect.
+//! Checks command sequence numbers independently of the state machine. A session accepts only the next number in
+//! sequence, regardless of the results of earlier commands. A command with a duplicate or out-of-order number must have
+//! no effect.
 
 use std::collections::BTreeMap;
 

@@ -53,7 +53,7 @@ pub struct Server {
     pub id: ServerId,
     pub disk: ServerDisk,
     pub directory: DirectoryId,
-    /// The first entry in its log.
+    /// The index of the first entry that is still in the server's log.
     pub first_kept: LogIndex,
     /// Whether the data directory replaced an earlier one.
     pub replaced: bool,
@@ -63,7 +63,8 @@ pub struct Server {
     /// Incremented on every process start and exit. Events for an earlier incarnation are ignored.
     pub incarnation: u64,
     pub process: Option<Box<Process>>,
-    /// Whether the machine is up. Without a process, it responds with resets.
+    /// Whether the machine is up. If it is up but the process is not running, it responds to network traffic with
+    /// resets.
     pub powered: bool,
     pub paused: bool,
     pub deferred: Vec<SimEvent>,
@@ -86,7 +87,8 @@ pub struct Server {
     pub corrupted: bool,
     /// When the corruption was injected.
     pub corrupted_at: Tick,
-    /// The index of the outstanding final checkpoint and, if it failed, the reason.
+    /// The log index of the checkpoint requested at the end of the run, while it is pending. Includes the reason if
+    /// creating it failed.
     pub pending_checkpoint: Option<(LogIndex, Option<String>)>,
     /// The expected contents of its log.
     pub durability: DurabilityModel,
@@ -182,7 +184,7 @@ pub fn read_entries(reader: &mut LogReader<ServerDisk>, from: LogIndex, to: LogI
     let (group, bytes_max) = (GroupId::ROOT, 1 << 20);
     match reader.read(&ReadRequest::Entries { token: 0, group, from, to, bytes_max }) {
         Ok(ReadResponse::Entries { entries, .. }) => Ok(entries),
-        // The server will fetch them from a peer.
+        // The entries are corrupt. The server will fetch them from a peer.
         Ok(ReadResponse::Damaged { .. }) => Ok(Vec::new()),
         other => Err(format!("cannot read entries {from} to {to}: {other:?}")),
     }
@@ -319,7 +321,8 @@ impl World {
         server.replaced = true;
     }
 
-    /// Restarts the server with a new data directory after the node has declared its own untrustworthy.
+    /// Restarts the server with a new data directory after the node has reported that the current directory cannot be
+    /// trusted.
     fn renounce(&mut self, at: usize, reason: &str) {
         self.coverage.increment("directories declared untrustworthy");
         self.end_process(at, true);
@@ -394,7 +397,7 @@ impl World {
             return;
         }
         server.next_iteration = Some(when);
-        // The early swarm scheduled duplicate iterations, and its seeds depend on that.
+        // `Mix::Early` schedules duplicate iterations. Keep that behavior there, because its seeds depend on it.
         if self.plan.independent_faults {
             if server.scheduled_iterations.contains(&when) {
                 return;
@@ -593,7 +596,7 @@ impl World {
                 }
             }
             Effect::Stopped => {
-                // Its last effects may include acknowledgments.
+                // Run the checks before the process ends, because its last effects may include acknowledgments.
                 self.observe(at);
                 if let Some(process) = &mut self.servers[at].process {
                     let _ = process.log.flush();
@@ -621,7 +624,7 @@ impl World {
         }
     }
 
-    // --- Observing the servers - -------------------------------------------------------------------
+    // --- Observing the servers ---------------------------------------------------------------------
 
     /// Returns the servers that consider themselves the leader.
     pub fn leaders(&self) -> Vec<usize> {

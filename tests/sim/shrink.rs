@@ -1,5 +1,5 @@
-//! Minimizes a failure by omitting faults, first half at a time and finally one by one, as long as the seed still fails
-//! ("delta debugging", Zeller and Hildebrandt, IEEE TSE 2002).
+//! Minimizes a failure by omitting faults for as long as the seed still fails. It starts by omitting half of the faults
+//! at a time and ends with single faults ("delta debugging", Zeller and Hildebrandt, IEEE TSE 2002).
 
 use std::collections::BTreeSet;
 

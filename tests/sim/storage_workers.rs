@@ -158,7 +158,8 @@ impl World {
                 let failed = prewritten.is_err();
                 let rest = if failed { limits::PREWRITE_RETRY } else { self.plan.prewrite };
                 next = Some((rest, DiskStep::Prewrite));
-                // The prewriter retries. If the segment is needed first, the writer waits or fails.
+                // A failure is not fatal, because the prewriter retries. If the writer needs the segment before then,
+                // it waits or fails.
                 if failed {
                     self.coverage.increment("failed segment preallocations");
                 }

@@ -82,8 +82,8 @@ impl World {
             let stalled = std::mem::take(&mut conn.stalled);
             waiting.extend(stalled.into_iter().map(|(number, what)| (conn.id, number, what)));
         }
-        // Reschedule data still in transit first, then deliver the data whose delay has elapsed. That data arrives
-        // before the rest, and replies to it queue after what was sent earlier.
+        // First reschedule the data that is still in transit, then deliver the data whose delay has elapsed. This way
+        // the overdue data arrives first, and any replies to it are queued behind the data that was sent earlier.
         let (arrived, sent): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(.., (.., had_arrived))| *had_arrived);
         for (id, number, (to_server, bytes, _)) in sent {
             self.deliver_stream(id, to_server, bytes, number);

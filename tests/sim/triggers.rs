@@ -29,7 +29,8 @@ const TRIGGERED_FAULTS: [Fault; 5] = [
 pub enum Trigger {
     /// Kill the server once it has overwritten entries (and synced them, if `synced` is set).
     KillAfterOverwrite { synced: bool },
-    /// Isolate the server for this long as soon as it becomes leader, so that its first entry is not replicated.
+    /// As soon as the server becomes leader, isolate it for the given duration so that its first entry is not
+    /// replicated.
     IsolateNewLeader(Span),
     /// Cut the power between a write and its sync, and lose the first page of that write.
     TearWrite,
@@ -76,12 +77,14 @@ impl World {
         let synced = self.fault_rng.chance(50);
         let trigger = match fault {
             Fault::KillAfterOverwrite => {
-                // Entries that it appends while isolated are not replicated, and the others continue without it.
+                // The entries that the leader appends while isolated are not replicated, and the other servers continue
+                // without it.
                 self.isolate(at, span);
                 Trigger::KillAfterOverwrite { synced }
             }
             Fault::IsolateNewLeader => {
-                // Another server becomes leader, and its successor overwrites all entries of that term.
+                // Kill the leader so that another server is elected. That server is then isolated, and the leader after
+                // it overwrites all entries of its term.
                 self.kill(at);
                 self.schedule_after(Span(span.0 / 2), SimEvent::Heal(Healing::Start(at)));
                 for other in (0..self.servers.len()).filter(|&other| other != at) {
@@ -127,7 +130,7 @@ impl World {
                 server.trigger.take_if(|trigger| matches!(trigger, Trigger::IsolateNewLeader(_)));
             }
             self.coverage.increment("new leaders isolated");
-            // Long enough for the others to elect a new leader.
+            // Isolate the server long enough for the other servers to elect a new leader.
             self.isolate(at, Span(span.0 + 2_500_000));
             self.arm_trigger(at, Trigger::KillAfterOverwrite { synced: true });
         }
@@ -176,7 +179,7 @@ impl World {
                 self.servers[at].disk.disk.lose_first_pages();
                 self.power_cut(at);
                 self.schedule_after(soon, SimEvent::Heal(Healing::Start(at)));
-                // Its next write overwrites the truncated tail.
+                // Arm another trigger for the server's next write, which overwrites the truncated end of the log.
                 self.servers[at].trigger = Some(Trigger::KillBeforeSync);
             }
             Trigger::KillBeforeSync => {

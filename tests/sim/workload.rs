@@ -71,7 +71,7 @@ impl World {
         self.post_in(at, room, text, None);
     }
 
-    /// Posts a new message with an idempotency key, or resends an earlier one regardless of its result.
+    /// Posts a new message with an idempotency key, or resends an earlier message whether or not it succeeded.
     fn post_with_key(&mut self, at: usize, room: RoomId, text: String) {
         let now = self.now;
         let client = &mut self.clients[at];
@@ -108,7 +108,7 @@ impl World {
         self.coverage.increment("messages submitted");
         let client = &mut self.clients[at];
         let seen = client.core.lamport();
-        // Chosen without a random draw, so that older seeds keep their random sequence.
+        // Decide without a random draw, so that older seeds keep their random sequence.
         let is_notice =
             !client.scripted && dedup.is_none() && rejection.is_none() && client.messages % 8 == 1 && text.len() < 100;
         let keyed = dedup.is_some();
@@ -140,7 +140,7 @@ impl World {
         self.submit(at, PendingRequest::Other, operation);
     }
 
-    /// Reads a room up to the present. The read must include everything acknowledged before it.
+    /// Reads a room up to its latest event. The result must include every message acknowledged before the read started.
     pub fn read_now(&mut self, at: usize, room: RoomId, from: StartAt) {
         let acked = self.oracle.acked.get(&room).copied().unwrap_or_default();
         let client = &mut self.clients[at];

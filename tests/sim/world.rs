@@ -112,7 +112,7 @@ pub struct World {
     pub plan: Plan,
     pub now: Tick,
     queue: EventQueue,
-    /// The RNG for the network and anything else without its own.
+    /// The shared RNG, used by the network and by any component that has no RNG of its own.
     pub rng: Rng,
     pub servers: Vec<Server>,
     pub net: Net,

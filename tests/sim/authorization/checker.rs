@@ -1,6 +1,8 @@
-//! Follows the committed log, checks every command that succeeded, and keeps the model of every log position.
+//! Follows the committed log, checks every command that succeeded, and keeps a copy of the model for every log
+//! position.
 //!
-//! A replica of the real state machine supplies the result of each command. Its state is never consulted.
+//! A replica of the real state machine is used only to get the result of each command. The checks never read the
+//! replica's state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +26,7 @@ pub struct Checker {
     pub timelines: BTreeMap<RoomId, Timeline>,
     /// Every event that carries a message text.
     pub events: BTreeMap<Lamport, RoomEvent<'static>>,
-    /// The last entry that was checked.
+    /// The index of the last log entry that was checked.
     pub index: LogIndex,
     /// The model after each command that changed it.
     history: Vec<(LogIndex, Model)>,
@@ -52,7 +54,7 @@ impl Checker {
         }
     }
 
-    /// Returns the states that a server goes through from one applied position to another.
+    /// Returns every version of the model between the log positions `from` and `to` (inclusive), newest first.
     pub fn models(&self, from: LogIndex, to: LogIndex) -> impl Iterator<Item = &Model> {
         let end = |position| self.history.partition_point(|(index, _)| *index <= position);
         self.history[end(from) - 1..end(to)].iter().rev().map(|(_, model)| model)
@@ -178,7 +180,8 @@ impl Checker {
         }
     }
 
-    /// Checks that a text was stored for the principal that sent it, in the room that the sender meant.
+    /// Checks that a text is attributed to the principal that sent it, and is stored in the room that the sender
+    /// intended.
     fn check_intent(&self, sent: &SentText, actor: Actor, room: RoomId) -> Result<(), String> {
         let since_sent = || self.models(sent.sender.applied, self.index);
         let is_sender = sent.sender.credentials.iter().any(|presented| match (*presented, &sent.target) {
@@ -194,7 +197,8 @@ impl Checker {
         let is_meant = match &sent.target {
             Target::Id(id) => *id == room,
             Target::Name(name, committed) => {
-                // An account may mean a private room that a lagging server does not know yet.
+                // A user with an account may be referring to a private room that the server does not know about yet
+                // because it is lagging.
                 let since = if actor.account.is_some() { *committed } else { sent.sender.applied };
                 self.models(since, self.index)
                     .any(|model| names::means(model, actor.credential, name, room, actor.context))

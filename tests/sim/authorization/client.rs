@@ -1,6 +1,8 @@
-//! The client's side of a connection: it records what it sends, and turns responses into reads to be checked.
+//! The client side of a connection. It records the requests that it sends, and converts responses into `Read`s for the
+//! checker.
 //!
-//! It does not use the client library, which never reuses an id and never pipelines conflicting requests.
+//! The client library is not used here, because the workload needs to reuse request ids and pipeline conflicting
+//! requests, which the library never does.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +22,7 @@ pub enum Protocol {
     Http,
 }
 
-/// The requests that share an id. They are forgotten when all of them have a response.
+/// Pending requests that share a request id. They are dropped once all of them have received a response.
 #[derive(Default)]
 struct Pending {
     requests: Vec<(LogIndex, Request)>,
@@ -30,7 +32,7 @@ struct Pending {
 pub struct Client {
     pub protocol: Protocol,
     pub sender: Sender,
-    /// The key and secret with which it opens its session.
+    /// The key that the client uses to open its session, together with `secret`.
     pub key: KeyNumber,
     pub secret: [u8; 16],
     pub session: Option<Session>,
@@ -62,7 +64,7 @@ impl Client {
         }
     }
 
-    /// Sends a request. Returns false if the protocol does not have it.
+    /// Sends a request. Returns false if the client's protocol does not support the request.
     pub fn send(&mut self, request: &Request) -> bool {
         if self.protocol == Protocol::Native {
             encode_request(request, &mut self.sent);
@@ -71,7 +73,7 @@ impl Client {
         codecs::encode_websocket(request).map(|frame| self.sent.extend(frame)).is_some()
     }
 
-    /// Sends a request whose response repeats `id`.
+    /// Sends a request and records it under `id`, the request id that the response will carry.
     pub fn query(&mut self, id: u64, request: Request, requests: &mut Requests) {
         if !self.send(&request) {
             return;
@@ -85,7 +87,8 @@ impl Client {
         self.pending.entry(id).or_default().requests.push((self.sender.applied, request));
     }
 
-    /// Sends an operation if a session is open, under the session's name unless `user` gives another.
+    /// Sends an operation if a session is open. The author name is `user` if given, and the session's user name
+    /// otherwise.
     pub fn operate(&mut self, operation: Operation<'static>, user: Option<&str>, requests: &mut Requests) {
         let Some(session) = self.session.clone() else { return };
         if let Operation::Post { room, .. } | Operation::Notify { room, .. } | Operation::Amend { room, .. } =
@@ -118,7 +121,8 @@ impl Client {
             let pending = self.pending.entry(id).or_default();
             reads.extend(disclosures.into_iter().map(|disclosure| {
                 let (credentials, requests) = (self.sender.credentials.clone(), pending.requests.clone());
-                // A search collects its hits over several turns.
+                // A search collects its hits over several loop iterations, so a hit may reflect any state since the
+                // request was sent.
                 let is_hit = matches!(disclosure, Disclosure::Text { is_search_hit: true, .. });
                 let search = requests.iter().find(|(_, request)| is_hit && matches!(request, Request::Search { .. }));
                 let applied = (search.map_or(applied.0, |(sent, _)| *sent), applied.1);

@@ -1,4 +1,4 @@
-//! The client's side of the native, WebSocket and HTTP protocols.
+//! Client-side encoding and decoding for the native, WebSocket and HTTP protocols.
 
 use serde_json::{Value, json};
 use syncnet::model::{
@@ -24,11 +24,11 @@ pub struct Session {
 #[derive(Debug)]
 pub enum Decoded {
     Opened(Session),
-    /// The session was rejected or has lost operations.
+    /// The server rejected the session, or asked the client to resend operations.
     SessionFailed,
-    /// A response to the request with this id, or to none if it is 0.
+    /// A response to the request with this id. The id is 0 if the data does not belong to a request.
     Data(u64, Vec<Disclosure>),
-    /// Native only: an event, and the end of a bounded subscription.
+    /// A room event. This variant and `End` (the end of a bounded subscription) occur only in the native protocol.
     Event(RoomEvent<'static>),
     End(RoomId),
 }
@@ -85,7 +85,7 @@ fn native_response(response: Response) -> Decoded {
     Decoded::Data(id, disclosures)
 }
 
-/// Encodes a request as a WebSocket frame. Returns `None` if the JSON protocol does not have it.
+/// Encodes a request as a WebSocket frame. Returns `None` if the request has no JSON encoding here.
 pub fn encode_websocket(request: &Request) -> Option<Vec<u8>> {
     let text = request_json(request)?.to_string();
     let mut frame = vec![0x81];

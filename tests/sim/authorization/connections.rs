@@ -1,4 +1,5 @@
-//! The server's side of the workload's connections: what the event loop does between sockets, codecs and the node.
+//! The server side of the workload's connections. Like the real event loop, it passes data between sockets, codecs and
+//! the node.
 
 use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
@@ -21,12 +22,12 @@ static ACCESS: LazyLock<Arc<http::HttpAccess>> = LazyLock::new(|| {
 pub struct Connection {
     pub client: Client,
     pub server: usize,
-    /// The server process that accepted it.
+    /// The incarnation of the server process that accepted the connection.
     pub life: u64,
     pub address: IpAddr,
-    /// The client has started an HTTP stream and sends nothing more.
+    /// Whether the client has started an HTTP stream, after which it sends no more requests.
     pub is_streaming: bool,
-    /// Either side has ended it. The server still consumes what the client has sent.
+    /// Whether either side has closed the connection. The server still processes data that the client has already sent.
     pub is_closing: bool,
     pub conversation: ClientProtocol,
 }

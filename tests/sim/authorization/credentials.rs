@@ -9,7 +9,7 @@ use super::model::{Account, Context, Credential, Invitation, Key, Model, Permiss
 use super::requests::{Requests, key_number};
 use crate::sim::server::password_hash;
 
-/// Applies the change to the model and returns the name under which it is counted.
+/// Checks an account change and applies it to the model. Returns the name of the coverage counter to increment.
 pub fn apply(
     model: &mut Model,
     requests: &Requests,
@@ -34,13 +34,13 @@ pub fn apply(
     Err(error.unwrap_or_else(|| format!("no client with {credential:?} requested this change")))
 }
 
-/// Returns whether the change in the log is what the request asks for.
+/// Returns true if `change`, taken from the log, matches `request`.
 fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> bool {
     let is_key = |offer: &KeySpec, key: &NewKey| *offer.label == *key.label && key_id(&offer.secret.0) == key.id;
     let is_hash = |password: &SecretString, hash: &Option<PasswordHash>| {
         *hash == (!password.0.is_empty()).then(|| password_hash(password))
     };
-    // A change of an account that was deleted in the meantime has no effect.
+    // Any name matches an account that has since been deleted, because changing such an account has no effect.
     let is_named = |name: &str, id| model.accounts.get(id).is_none_or(|account| account.name == name.to_lowercase());
     match (request, change) {
         (AccountRequest::Login { name, key: offer, .. }, Change::AddKey { account, key, .. }) => {
@@ -100,7 +100,8 @@ fn authorize(
     sent_at: LogIndex,
 ) -> Result<(), String> {
     let require = |permission| model.require(credential, permission, context);
-    // Look-alikes are rejected at admission, so the rule does not hold against concurrent account changes.
+    // Servers check for confusable names before a request enters the log, so the check can miss concurrent account
+    // changes. Compare only with accounts that the server knew when the request was sent.
     let is_free = |name: &str| {
         let mut known =
             model.accounts.range(..=AccountId(sent_at.0)).filter(|_| model.last_account_deletion <= sent_at);
@@ -113,7 +114,7 @@ fn authorize(
         (AccountRequest::Register { name, invitation, key, .. }, _) => {
             let holder = model.keys.get(&key.secret.0[0]).map(|key| key.account);
             if holder.is_some() && holder == model.account_named(name) {
-                // A retry by the account's own key, which changes nothing.
+                // The key already belongs to this account, so this is a retry and changes nothing.
                 return Ok(());
             }
             let invitation = model.invitations.get(&invitation.0);
@@ -242,7 +243,7 @@ fn issue(model: &mut Model, account: AccountId, offer: &KeySpec, issuer: Credent
     ensure!(!model.revoked.contains(&number), "the revoked key {number} belongs to an account again");
     if let Some(existing) = model.keys.get(&number) {
         ensure!(existing.account == account, "key {number} already belongs to another account");
-        // Its rights stay as they are, so any use beyond them fails a later check.
+        // Leave the key's permissions unchanged. If the server extended them, a later check fails when they are used.
         return Ok(if issuer == Credential::Anonymous { "logins" } else { "existing keys added again" });
     }
     let mut key = Key {

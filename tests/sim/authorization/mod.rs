@@ -1,4 +1,4 @@
-//! The authorization mix: random requests of many principals, checked against a reference model.
+//! The authorization mix: many principals send random requests, and the results are checked against a reference model.
 //!
 //! | module | job |
 //! |---|---|
@@ -6,10 +6,10 @@
 //! | `checker`, `credentials`, `operations` | check each successful command at its log position |
 //! | `reads` | checks each response at the serving server's applied position |
 //! | `workload`, `requests` | generate and record requests |
-//! | `client`, `codecs`, `connections` | carry them through the server's real codecs |
+//! | `client`, `codecs`, `connections` | send the requests through the server's real codecs |
 //!
-//! The checks cover safety: whatever succeeded must have been permitted. `coverage_minimums` requires that enough
-//! succeeded.
+//! These checks cover only safety: every request that succeeded must have been permitted. `coverage_minimums` ensures
+//! that enough requests succeed for this to be meaningful.
 
 /// Returns the formatted error unless the condition holds.
 macro_rules! ensure {
@@ -54,8 +54,9 @@ use reads::Read;
 use requests::Sender;
 use workload::Workload;
 
-/// Each phase's duration and mean time between two client steps, in milliseconds. Reminders of the first phase fire
-/// after a minute. The total is below the two minutes for which servers recognize a retried account change.
+/// For each phase, its duration and the mean time between client steps, both in milliseconds. The phases last long
+/// enough for reminders set in the first phase to fire, which takes a minute. The total stays below two minutes, which
+/// is how long servers recognize a retried account change.
 const PHASES: [(u64, u64); 3] = [(18_000, 18), (50_000, 2_000), (12_000, 60)];
 const CONNECTIONS: u64 = 12;
 const HASH_DELAY: Delay = Delay { low: 1_000, high: 80_000, slow: 10 };
@@ -64,10 +65,10 @@ const AUTHS: [AuthMode; 5] = [AuthMode::Open, AuthMode::Open, AuthMode::Open, Au
 pub struct Authorization {
     rng: Rng,
     checker: Checker,
-    /// The `auth` in each server's configuration file.
+    /// The `auth` setting in each server's configuration file.
     file_auths: Vec<AuthMode>,
     connections: BTreeMap<ConnId, Connection>,
-    /// Reads that wait until the checker has reached their position.
+    /// Reads that cannot be checked until the checker has reached their log position.
     reads: Vec<(ConnId, Read)>,
 }
 
@@ -99,7 +100,7 @@ pub fn run(world: &mut World) {
     for (duration, pace) in PHASES {
         let end = world.now.after(Span::from_ms(duration));
         while world.now < end && world.run_for(Span(rng.below(2_000 * pace))) {
-            // Steps at the same instant race each other into the log.
+            // Sometimes run several steps at the same instant, so that their requests race to enter the log.
             for _ in 0..if rng.chance(10) { 4 } else { 1 } {
                 step(world, &mut rng);
             }
@@ -166,7 +167,7 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
     Some(())
 }
 
-/// Connects a new client, or one that resumes a session with its key, secret and id.
+/// Connects a new client. If `resumed` holds a key, secret and session id, the client resumes that session.
 fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16], SessionId)>) -> Option<()> {
     let Authorization { connections, checker, file_auths, .. } = world.authorization.as_mut()?;
     let server = rng.pick(&world.servers)?;
@@ -176,7 +177,8 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
         5..7 => Protocol::WebSocket,
         _ => Protocol::Http,
     };
-    // Only a value for the codec: nothing is sent to it. Many networks keep the rate limits out of the way.
+    // The address is only passed to the codec; nothing is sent to it. Using many different addresses avoids hitting the
+    // rate limits.
     let address = IpAddr::from(if rng.chance(30) { [127, 0, 0, 1] } else { [192, 0, 2, rng.between(1, 30) as u8] });
     world.conn_count += 1;
     let sender =

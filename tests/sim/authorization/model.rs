@@ -1,20 +1,21 @@
 //! The reference model: accounts, credentials, rooms, roles, and what each principal is permitted to do.
 //!
-//! It is written from the manual and uses only plain value types of the library. To add a permission, add a variant to
-//! [`Permission`] and an arm to [`Model::permits`], and require it in `operations`, `credentials` or `reads`.
+//! The model is based on the manual and uses nothing from the library except plain value types. To add a permission,
+//! add a variant to [`Permission`] and an arm to [`Model::permits`], and require it in `operations`, `credentials` or
+//! `reads`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::model::{AccountRole, AuthMode, RoomRole, Scope};
 use syncnet::types::{AccountId, LogIndex, RoomId};
 
-/// A key of the workload's pool. Its secret is this byte, repeated.
+/// Identifies a key in the workload's key pool. The key's secret is this byte repeated 32 times.
 pub type KeyNumber = u8;
 
-/// What a client has presented.
+/// A credential that a client has presented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Credential {
-    /// Nothing, on an interface that admits guests.
+    /// No credential, on an interface that allows guests.
     Anonymous,
     /// A key that identifies a guest unless it belongs to an account.
     Key(KeyNumber),
@@ -22,7 +23,7 @@ pub enum Credential {
     Bearer(KeyNumber),
     ClusterToken,
     Operator,
-    /// A wrong token, or none where one is required.
+    /// A wrong token, or a missing token where one is required.
     Invalid,
 }
 
@@ -45,7 +46,7 @@ pub enum Permission<'a> {
 /// Where and when a permission is evaluated.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
-    /// The `auth` in the configuration file of the server that handles the request.
+    /// The `auth` setting in the configuration file of the server that handles the request.
     pub file_auth: AuthMode,
     pub time_ms: u64,
 }
@@ -53,7 +54,7 @@ pub struct Context {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Account {
     pub name: String,
-    /// Empty if the account has none.
+    /// The password, or an empty string if the account has none.
     pub password: String,
     pub rank: AccountRole,
     pub is_suspended: bool,
@@ -63,12 +64,13 @@ pub struct Account {
 pub struct Key {
     pub account: AccountId,
     pub scope: Scope,
-    /// The room names that it is bound to, each with the room that it is pinned to. Empty: all rooms.
+    /// The room names that the key is restricted to. Each maps to a room id once the name has been resolved (pinned).
+    /// If the map is empty, the key is valid for all rooms.
     pub rooms: BTreeMap<String, Option<RoomId>>,
-    /// `u64::MAX` if it never expires.
+    /// The expiry timestamp, or `u64::MAX` if the key never expires.
     pub expires_ms: u64,
     pub is_token: bool,
-    /// The token that issued it, and with which it is revoked.
+    /// The token that issued this key. Revoking the parent also revokes this key.
     pub parent: Option<KeyNumber>,
 }
 
@@ -86,7 +88,8 @@ pub struct Room {
     pub kind: RoomKind,
     pub is_archived: bool,
     pub roles: BTreeMap<AccountId, RoomRole>,
-    /// Members who got the room's current name from another user, and have not posted in it since.
+    /// Members for whom the room's current name was introduced by another user, through an invitation or a rename, and
+    /// who have not posted in the room since.
     pub unconfirmed: BTreeSet<AccountId>,
     /// Accounts that have posted in the room.
     pub users: BTreeSet<AccountId>,
@@ -120,7 +123,7 @@ pub struct Invitation {
 /// The state at one log position.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Model {
-    /// The replicated `auth`.
+    /// The `auth` setting in the replicated state.
     pub auth: AuthMode,
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
@@ -128,20 +131,23 @@ pub struct Model {
     /// Keys that must never belong to an account again, oldest first.
     pub revoked: Vec<KeyNumber>,
     pub revoked_tokens: BTreeSet<KeyNumber>,
-    /// For each former login key, its account and that account's `private_names` at the time when it was removed.
+    /// For each removed login key, the account that it belonged to and a copy of that account's `private_names` at the
+    /// time of removal.
     pub former_logins: BTreeMap<KeyNumber, (AccountId, BTreeMap<String, RoomId>)>,
     pub invitations: BTreeMap<String, Invitation>,
     pub rooms: BTreeMap<RoomId, Room>,
-    /// The rooms in the order in which they got their names. A room's last entry counts.
+    /// Rooms in the order in which they were created or renamed. If a room appears more than once, only its last entry
+    /// is used.
     pub naming_order: Vec<RoomId>,
-    /// The private room that a name means, or last meant, for an account.
+    /// For each account and room name, the private room that the name refers to or last referred to.
     pub private_names: BTreeMap<(AccountId, String), RoomId>,
-    /// Names that public rooms had. An invitation does not take them over.
+    /// Former names of public rooms. An invitation to a private room with such a name does not make the name refer to
+    /// the private room.
     pub former_public_names: BTreeSet<String>,
 }
 
 impl Model {
-    /// Evaluates the authorization table.
+    /// Returns true if `credential` has `permission`. This is the model's authorization table.
     pub fn permits(&self, credential: Credential, permission: Permission<'_>, context: Context) -> bool {
         let key = self.key(credential, context);
         let Some(scope) = self.scope(credential, context) else { return false };
@@ -165,7 +171,7 @@ impl Model {
         }
     }
 
-    /// Returns an error unless the model permits it.
+    /// Returns an error unless `credential` has `permission`.
     pub fn require(&self, credential: Credential, permission: Permission<'_>, context: Context) -> Result<(), String> {
         ensure!(self.permits(credential, permission, context), "{credential:?} lacks {permission:?} in {context:?}");
         Ok(())
@@ -175,7 +181,7 @@ impl Model {
         self.auth.max(context.file_auth)
     }
 
-    /// Returns the unexpired account key that the credential stands for.
+    /// Returns the account key that the credential refers to, unless the key has expired.
     pub fn key(&self, credential: Credential, context: Context) -> Option<&Key> {
         let (Credential::Key(number) | Credential::Bearer(number)) = credential else { return None };
         self.keys.get(&number).filter(|key| context.time_ms < key.expires_ms)
@@ -191,7 +197,7 @@ impl Model {
             return (!self.accounts[&key.account].is_suspended).then_some(key.scope);
         }
         match (credential, self.effective_auth(context)) {
-            // A revoked or expired token is not a guest.
+            // A revoked or expired token does not fall back to guest access.
             (Credential::Key(number), _)
                 if self.revoked_tokens.contains(&number) || self.keys.contains_key(&number) =>
             {
@@ -220,7 +226,8 @@ impl Model {
         }
     }
 
-    /// Removes a key of the account and the tokens derived from it. Only a login key that logs out may return.
+    /// Removes one of the account's keys and all tokens derived from it. A removed key can never be added again, unless
+    /// it is a login key that was removed by logging out.
     pub fn remove_key(&mut self, account: AccountId, number: KeyNumber, is_logout: bool) {
         let Some(key) = self.keys.get(&number).filter(|key| key.account == account).cloned() else { return };
         self.keys.remove(&number);
@@ -237,7 +244,7 @@ impl Model {
         }
     }
 
-    /// Revokes the account's present and former keys.
+    /// Revokes the account's current and former keys.
     pub fn revoke_all(&mut self, account: AccountId) {
         self.revoked.extend(self.former_logins.iter().filter(|(_, it)| it.0 == account).map(|(number, _)| *number));
         for number in 0..=KeyNumber::MAX {
@@ -254,8 +261,8 @@ impl Model {
         }
     }
 
-    /// Sets or removes a role. A private room is deleted with its last member. If it loses its last owner, the oldest
-    /// account among those with the highest role becomes the owner.
+    /// Sets or removes a role. A private room is deleted when its last member is removed. If a private room loses its
+    /// last owner, the member with the highest role becomes the owner, with ties going to the oldest account.
     pub fn assign(&mut self, id: RoomId, account: AccountId, role: Option<RoomRole>) {
         let Some(room) = self.rooms.get_mut(&id) else { return };
         match role {

@@ -1,4 +1,5 @@
-//! The model's rules for room names: which room a sender means, and which room a token is pinned to.
+//! The model's rules for resolving room names: which room a sender's name refers to, and which room a token is pinned
+//! to.
 
 use syncnet::types::{AccountId, RoomId};
 
@@ -9,9 +10,10 @@ pub enum Resolution {
     Room(RoomId),
     /// No room has the name, and a sender may create one.
     Unused,
-    /// The name meant a private room and no longer does.
+    /// The name used to refer to a private room, but the account can no longer see that room under this name.
     Moved,
-    /// Another user gave the account a private room of this name, and a second room has or had it too.
+    /// Another user made the account a member of a private room with this name, and a second room has or had the same
+    /// name.
     Ambiguous,
 }
 
@@ -38,7 +40,7 @@ pub fn resolve(model: &Model, account: Option<AccountId>, name: &str) -> Resolut
     }
 }
 
-/// Returns whether a request that names a room may be directed to `room`.
+/// Returns true if a request that uses the room name `name` may be routed to `room`.
 pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, context: Context) -> bool {
     let (name, key) = (name.to_lowercase(), model.key(credential, context));
     let has_name = model.rooms.get(&room).is_some_and(|room| room.name == name);
@@ -47,22 +49,22 @@ pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, co
     }) || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
 }
 
-/// Returns whether the credential is a former login key that knew the name as a private room, as its account still
-/// does.
+/// Returns true if the credential is a removed login key for which `name` referred to a private room, and the name
+/// still refers to that room for the key's former account.
 pub fn meant_private_room(model: &Model, credential: Credential, name: &str) -> bool {
     let Credential::Key(number) = credential else { return false };
     let (Some((account, known)), name) = (model.former_logins.get(&number), name.to_lowercase()) else { return false };
     known.get(&name).is_some_and(|room| model.private_names.get(&(*account, name)) == Some(room))
 }
 
-/// Frees a name, because the account is about to give it to a room explicitly.
+/// Clears the account's mapping for `name`, because the account is about to assign the name to a room explicitly.
 pub fn reclaim(model: &mut Model, account: Option<AccountId>, name: &str) {
     if let Some(id) = account {
         model.private_names.remove(&(id, name.to_string()));
     }
 }
 
-/// Records that a private room has appeared under its current name for a member, by an operation of `actor`.
+/// Records that an operation by `actor` made a private room visible to `member` under the room's current name.
 pub fn introduce(model: &mut Model, id: RoomId, member: AccountId, actor: Option<AccountId>) {
     let Some(room) = model.rooms.get_mut(&id).filter(|room| room.kind == RoomKind::Private) else { return };
     let name = room.name.clone();
@@ -75,12 +77,14 @@ pub fn introduce(model: &mut Model, id: RoomId, member: AccountId, actor: Option
     if visible_rooms(model, Some(member), &name) == [id] && !model.former_public_names.contains(&name) {
         model.private_names.entry((member, name)).or_insert(id);
     } else if resolve(model, Some(member), &name) == Resolution::Ambiguous {
-        // Only the account itself can make a rejected name usable.
+        // Keep the name blocked. Only an explicit action by the account itself can make it usable again.
         model.private_names.entry((member, name)).or_insert(RoomId(0));
     }
 }
 
-/// Blocks the name of an unused public room for an account that was invited to a private room that had the name first.
+/// Handles an invitation to a private room that has the same name as a public room. The name is blocked for `member` if
+/// the private room had it first (or is what `inviter` means by it), and the public room was renamed or `member` has
+/// never posted there.
 pub fn contest(model: &mut Model, id: RoomId, member: AccountId, inviter: Option<AccountId>) {
     let name = model.rooms[&id].name.clone();
     let order = |room| model.naming_order.iter().rposition(|other| *other == room);
@@ -93,7 +97,8 @@ pub fn contest(model: &mut Model, id: RoomId, member: AccountId, inviter: Option
     }
 }
 
-/// Records that the account has posted in the room or issued a token for it. That does not resolve an ambiguity.
+/// Marks the room's name as confirmed by the account, which has posted in the room or issued a token for it. Does
+/// nothing if the name is ambiguous.
 pub fn confirm(model: &mut Model, room: RoomId, account: AccountId) {
     if resolve(model, Some(account), &model.rooms[&room].name) != Resolution::Ambiguous
         && let Some(room) = model.rooms.get_mut(&room)
@@ -102,7 +107,7 @@ pub fn confirm(model: &mut Model, room: RoomId, account: AccountId) {
     }
 }
 
-/// Pins every room-bound token whose name now resolves to a room.
+/// For every token that is restricted to room names, pins each unpinned name that now resolves to a room.
 pub fn pin_tokens(model: &mut Model) {
     let mut keys = std::mem::take(&mut model.keys);
     for key in keys.values_mut() {

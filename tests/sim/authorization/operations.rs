@@ -6,7 +6,7 @@ use syncnet::types::{AccountId, RoomId};
 use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::names::{self, Resolution};
 
-/// The principal of an operation at its log position.
+/// The principal that performs an operation, as of the operation's log position.
 #[derive(Clone, Copy, Debug)]
 pub struct Actor {
     pub credential: Credential,
@@ -24,7 +24,7 @@ impl Actor {
     }
 }
 
-/// Applies an operation other than a message or amendment, and returns the name under which it is counted.
+/// Applies an operation other than a message or amendment. Returns the name of the coverage counter to increment.
 pub fn apply(
     model: &mut Model,
     actor: Actor,
@@ -132,7 +132,7 @@ fn assign_role(
         _ => Permission::ManageRoom(id),
     };
     actor.require(model, permission)?;
-    // A member who leaves a direct message returns with the next one.
+    // A member who leaves a direct message conversation is added back when the conversation is opened again.
     model.assign(id, account, role.or((room.kind == RoomKind::Direct).then_some(RoomRole::Banned)));
     if role <= Some(RoomRole::Banned) {
         return Ok("members removed");

@@ -9,7 +9,7 @@ use super::model::{Context, Credential, Model, Permission};
 use super::names;
 use super::timeline::DELETED;
 
-/// A fact in a response, independent of the protocol.
+/// A piece of information that a response reveals, independent of the protocol.
 #[derive(Clone, Debug)]
 pub enum Disclosure {
     /// The room exists, or something has happened in it.
@@ -22,7 +22,7 @@ pub enum Disclosure {
         text: String,
         is_search_hit: bool,
     },
-    /// A room's events from the first one on.
+    /// A room's events, starting with the first.
     History(RoomId, Vec<RoomEvent<'static>>),
     /// A non-empty response to `who`.
     Members,
@@ -42,13 +42,15 @@ pub struct Read {
     pub disclosure: Disclosure,
     pub credentials: Vec<Credential>,
     pub context: Context,
-    /// The applied positions between which the server produced the response. Equal for streamed events.
+    /// The range of applied log positions during which the server produced the response. For streamed events, both ends
+    /// are equal.
     pub applied: (LogIndex, LogIndex),
-    /// The pending requests that have the response's id, each with the applied position when it was sent.
+    /// The pending requests with the same id as the response, each with the server's applied position at the time it
+    /// was sent.
     pub requests: Vec<(LogIndex, Request)>,
 }
 
-/// Checks a read and returns the name under which it is counted.
+/// Checks a read. Returns the name of the coverage counter to increment.
 pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     let context = read.context;
     let holds_since = |from, rule: &dyn Fn(&Model, Credential) -> bool| {
@@ -104,7 +106,8 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             ("key lists read", is_own || permits(Permission::Administer))
         }
         Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
-        // Effects are checked in the log. These two must fail for a wrong password even if they have no effect.
+        // The effects of account requests are checked through the log. A login or a `user add` with a wrong password
+        // must fail even if it would have no effect, so check those two requests here.
         Disclosure::Success => {
             let is_plausible = account_requests.any(|(sent, request)| match request {
                 AccountRequest::Login { name, password, .. } => {
@@ -126,7 +129,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     Ok(kind)
 }
 
-/// Checks that a text is hidden exactly if its message is deleted, and returns its room.
+/// Checks that a text is hidden if and only if its message is deleted. Returns the message's room.
 fn check_text(
     checker: &Checker,
     lamport: Lamport,

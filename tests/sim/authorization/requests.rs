@@ -1,4 +1,5 @@
-//! What clients have sent. The checks take passwords, credentials and intended rooms from here, not from the log.
+//! A record of the requests that clients have sent. The checks take passwords, credentials and intended rooms from this
+//! record instead of trusting the log.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ pub const KEYS: KeyNumber = 16;
 /// Who sent a request, and to which server.
 #[derive(Clone, Debug)]
 pub struct Sender {
-    /// Everything that the connection has presented. Over HTTP, the credential of this request only.
+    /// All credentials presented on the connection. For HTTP, only the credential of this request.
     pub credentials: Vec<Credential>,
     pub file_auth: AuthMode,
     /// The server's applied position when the request was sent.
@@ -25,7 +26,7 @@ pub struct Sender {
 #[derive(Clone, Debug)]
 pub enum Target {
     Id(RoomId),
-    /// With the last position that any server had applied when the request was sent.
+    /// A room name, and the highest log position that any server had applied when the request was sent.
     Name(String, LogIndex),
 }
 
@@ -34,14 +35,14 @@ pub enum Target {
 pub struct SentText {
     pub sender: Sender,
     pub target: Target,
-    /// Empty if it replaces nothing.
+    /// The replacement key, or an empty string if the message has none.
     pub replacement_key: String,
 }
 
 #[derive(Default)]
 pub struct Requests {
     pub accounts: Vec<(Sender, AccountRequest)>,
-    /// By text, which is unique.
+    /// The messages and edits that were sent, keyed by their text. Every text is unique.
     pub texts: BTreeMap<String, SentText>,
 }
 

@@ -9,7 +9,7 @@ use syncnet::types::{AccountId, LogIndex, Position, Seq};
 use super::model::{Context, Credential, Key, KeyNumber, Model, Permission};
 use super::operations::Actor;
 
-/// What readers get instead of a deleted text.
+/// The placeholder that readers receive instead of a deleted text.
 pub const DELETED: &str = "(deleted)";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,19 +32,21 @@ pub struct Message {
     key: String,
     /// The original text and every edit.
     texts: BTreeMap<Position, String>,
-    /// The versions that it replaces, and those that replace it.
+    /// Links to other versions of this message: those that it replaces and those that replace it.
     links: Vec<(Seq, Link)>,
     /// The position from which clients show a later version instead.
     replaced_at: Option<Position>,
-    /// The message that it repeats, if a reminder posted it.
+    /// If a reminder posted this message, the original message that it repeats.
     repeats: Option<Seq>,
-    /// The last entry that has one of its texts.
+    /// The index of the last log entry that contains any of this message's texts.
     quoted_at: LogIndex,
-    /// Retention has removed all such entries, so servers may have forgotten its links to other versions.
+    /// Whether retention has removed all log entries up to `quoted_at`. If so, servers may have forgotten the message's
+    /// links to other versions.
     is_trimmed: bool,
-    /// From here on it must be hidden.
+    /// The log index from which the message must be hidden.
     pub deleted_at: Option<LogIndex>,
-    /// From here on it may be hidden. This is earlier if a version was deleted whose link is not certain.
+    /// The log index from which the message may be hidden. It can precede `deleted_at` if a version connected through a
+    /// `Link::Possible` was deleted.
     pub maybe_deleted_at: Option<LogIndex>,
 }
 
@@ -80,14 +82,16 @@ impl Message {
 #[derive(Clone, Debug)]
 struct Reminder {
     creator: Actor,
-    /// The key that it was created with.
+    /// The key that was used to create the reminder.
     key: Option<(KeyNumber, Key)>,
-    /// What it may post: one text, unless a version with an uncertain link has changed.
+    /// The texts that the reminder may post. There is more than one only if a version connected through a
+    /// `Link::Possible` has changed the text.
     texts: Vec<String>,
     is_text_updated: bool,
 }
 
-/// Whether deletions and reminders must follow a link between two versions, or only may.
+/// The strength of a link between two versions of a message. Deletions and reminder updates must propagate across a
+/// `Certain` link, and may propagate across a `Possible` link.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Link {
     Certain,
@@ -101,7 +105,7 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    /// Adds a message, and checks which earlier ones the real client would replace with it.
+    /// Adds a message, and checks that the real client would replace the correct earlier messages with it.
     pub fn post(&mut self, mut message: Message) -> Result<&'static str, String> {
         let mut same_name = self.messages.values().filter(|earlier| earlier.item.user == message.item.user);
         let is_name_shared = same_name.any(|earlier| earlier.author != message.author);
@@ -111,7 +115,8 @@ impl Timeline {
             let is_addressed = earlier.item.user == message.item.user
                 && (earlier.key == message.key || Some(earlier.item.lamport.0) == id);
             let is_own = earlier.author == message.author;
-            // A known limitation: a reminder keeps its user name, whose next holder can replace its repetitions.
+            // Known limitation: a reminder keeps posting under the original user name, so the next user who takes that
+            // name can replace the reminder's messages.
             if (earlier.is_trimmed || earlier.repeats.is_some()) && !is_own {
                 if replaces(&message.item, &earlier.item) {
                     earlier.replaced_at.get_or_insert(message.item.position);
@@ -123,8 +128,8 @@ impl Timeline {
                 ensure!(is_own, "{:?} replaced another author's message: {earlier:?}", message.author);
                 ensure!(is_addressed, "the key {} replaced an unrelated message: {earlier:?}", message.key);
                 earlier.replaced_at.get_or_insert(message.item.position);
-                // A known limitation: servers find a message without a key by its id only if an account posted it,
-                // and only for the first name under which the account refers to it.
+                // Known limitation: servers can look up a message without a replacement key by its id only if an
+                // account posted it, and only for the first user name under which the account refers to that message.
                 let is_tracked = !earlier.key.is_empty()
                     || (matches!(earlier.author, Author::Account(_))
                         && earlier.repeats.is_none()
@@ -132,7 +137,7 @@ impl Timeline {
                 message.link(earlier, if is_tracked { Link::Certain } else { Link::Possible });
                 kind = "messages replaced";
             } else if is_own && Some(earlier.item.lamport.0) == id {
-                // The author used another name, so clients show both.
+                // The author used a different user name, so clients show both messages.
                 message.link(earlier, Link::Possible);
             } else if is_addressed && !is_own {
                 kind = "replacements of another author's message prevented";
@@ -150,7 +155,8 @@ impl Timeline {
         Ok(kind)
     }
 
-    /// Returns the message and all that are linked to it by replacement.
+    /// Returns the message `seq` and all of its other versions, following links that are at least as strong as
+    /// `weakest`.
     fn versions(&self, seq: Seq, weakest: Link) -> BTreeSet<Seq> {
         let counts = |message: &Message| weakest == Link::Possible || !message.is_trimmed;
         let (mut versions, mut pending) = (BTreeSet::from([seq]), vec![seq]);
@@ -194,7 +200,8 @@ impl Timeline {
             _ => actor.require(model, Permission::Write(item.room))?,
         }
         if let Amendment::Text(_) | Amendment::Reminder { .. } = amendment {
-            // Retention frees the record of a deletion. Texts added after that are new, and are not hidden.
+            // Retention eventually removes the record of a deletion. Texts added after that point are treated as new
+            // and are not hidden.
             ensure!(message.deleted_at.take().is_none() || message.is_trimmed, "a deleted message was amended");
             message.quoted_at = index;
         }
@@ -241,7 +248,7 @@ impl Timeline {
         }
     }
 
-    /// Checks a repetition of the message `seq`, and adds it.
+    /// Checks a message posted by the reminder on message `seq`, and adds it to the timeline.
     pub fn remind(
         &mut self,
         model: &Model,
@@ -252,7 +259,8 @@ impl Timeline {
         let Reminder { creator, key, texts, is_text_updated } =
             self.reminders.get(&seq).ok_or("a reminder fired after it had ended")?;
         let mut model = model.clone();
-        // A reminder outlives the login key that created it, but not a token.
+        // A reminder keeps firing after the login key that created it is gone. A reminder created by a token ends with
+        // the token.
         if let Some((number, key)) =
             key.clone().filter(|(_, key)| !key.is_token && model.accounts.contains_key(&key.account))
         {
@@ -270,14 +278,15 @@ impl Timeline {
         Ok(if *is_text_updated { "reminders fired with an updated text" } else { "reminders fired" })
     }
 
-    /// Folds a history that starts at the room's first event with the real client, and compares the result.
+    /// Passes a room's history, starting at the first event, through the real client's `Backlog`, which merges edits
+    /// and replacements. Checks that the resulting messages match the model.
     pub fn check_folded(&self, history: &[RoomEvent<'static>]) -> Result<(), String> {
         let end = history.last().map_or(Position(0), |item| item.position);
         let mut past = Backlog::new(end);
         let shown = history.iter().flat_map(|item| past.push(item.clone())).filter(|item| item.what.is_message());
         let shown: BTreeMap<Seq, RoomEvent<'_>> = shown.map(|item| (item.seq, item)).collect();
         let messages = self.messages.iter().filter(|(_, message)| message.item.position <= end);
-        // Deleted texts are checked event by event, at the position at which each was read.
+        // Skip deleted messages. Their texts are checked per event, at the log position at which each event was read.
         for (seq, message) in messages.filter(|(_, message)| message.maybe_deleted_at.is_none() && !message.is_trimmed)
         {
             let is_replaced = message.replaced_at.is_some_and(|position| position <= end);

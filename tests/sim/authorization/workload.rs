@@ -1,5 +1,5 @@
-//! Random requests. All values come from tiny pools, so that they collide. The model only biases the choice towards
-//! requests that can succeed; any client may send any request.
+//! Generates random requests. All values come from very small pools, so that collisions are frequent. The model is used
+//! only to bias the choice toward requests that can succeed; any client may send any request.
 
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, IdempotencyKey, KeySecret, KeySpec, Notice,
@@ -23,7 +23,8 @@ const PASSWORDS: &[&str] = &["password-1", "password-2", "password-3"];
 const INVITATIONS: &[&str] = &["invitation-1", "invitation-2"];
 const REPLACEMENT_KEYS: &[&str] = &["k1", "k2"];
 const WORDS: &[&str] = &["red", "green", "blue", "black"];
-/// Larger than any operation number, which a rejection also reports as its id.
+/// The request ids. They are larger than any operation's sequence number, because a rejected operation reports its
+/// sequence number in the same id field.
 const REQUEST_IDS: &[u64] = &[100_001, 100_002, 100_003];
 
 /// Generates the next requests of one client.
@@ -39,7 +40,7 @@ impl Workload<'_> {
         self.rng.pick(pool).expect("a non-empty pool").clone()
     }
 
-    /// Picks mostly from `likely`, otherwise from `all`.
+    /// Picks a value from `likely` most of the time, and from `all` otherwise.
     fn prefer<T: Clone>(&mut self, likely: &[T], all: &[T]) -> T {
         if !likely.is_empty() && self.rng.chance(85) { self.pick(likely) } else { self.pick(all) }
     }
@@ -52,9 +53,11 @@ impl Workload<'_> {
         self.client.sender.credentials.iter().any(|it| self.checker.model.permits(*it, permission, self.context()))
     }
 
-    /// Picks a key that probably does, or does not, belong to an account.
+    /// Picks a key. Most of the time, the key belongs to an account if `is_in_use` is true, and is unassigned
+    /// otherwise.
     pub fn key(&mut self, is_in_use: bool) -> KeyNumber {
-        // Revoked keys are useless, so the pool moves on. The last ones are still tried.
+        // Revoked keys can never be used again, so fresh keys replace them in the pool. The most recently revoked keys
+        // are still tried occasionally.
         let revoked = &self.checker.model.revoked;
         let mut likely: Vec<_> = (1..=KeyNumber::MAX).filter(|it| !revoked.contains(it)).take(KEYS.into()).collect();
         let all: Vec<KeyNumber> = likely.iter().chain(revoked.iter().rev().take(8)).copied().collect();
@@ -62,8 +65,8 @@ impl Workload<'_> {
         self.prefer(&likely, &all)
     }
 
-    /// Picks one of two names. The pool moves on, or public rooms would soon hold every name. Private rooms draw
-    /// `ahead`, so that they often have a name first.
+    /// Picks one of two room names. The names change over time, because otherwise public rooms would soon hold all of
+    /// them. `ahead` selects upcoming names, so that a private room often gets a name before a public room does.
     fn room_name(&mut self, ahead: u64) -> String {
         format!("{}{}", self.prefer(&["pay"], &["Pay"]), (self.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
     }
@@ -76,7 +79,7 @@ impl Workload<'_> {
         self.prefer(&likely, &all)
     }
 
-    /// Picks a recent message, mostly one that was posted under the client's name.
+    /// Picks a recent message, usually one that was posted under the client's name.
     fn message(&mut self, room: RoomId) -> Option<&Message> {
         let messages = self.checker.timelines.get(&room)?.messages.values().rev();
         let name = self.client.session.as_ref().map(|session| &*session.name).filter(|_| self.rng.chance(70));
@@ -92,7 +95,7 @@ impl Workload<'_> {
         SecretString(self.pick(PASSWORDS).to_string())
     }
 
-    /// The label identifies the request in the log. Only retries share it.
+    /// Builds a `KeySpec` whose label identifies the request in the log. Only retries of a request have the same label.
     fn offer(&self, key: KeyNumber) -> KeySpec {
         let label = format!("label-{}", self.checker.requests.accounts.len());
         KeySpec { secret: KeySecret([key; 32]), label, ..KeySpec::default() }
@@ -111,7 +114,7 @@ impl Workload<'_> {
     /// Sends a few native or WebSocket requests in one write.
     pub fn send_requests(&mut self) {
         if self.rng.chance(2) {
-            // Subscriptions and the session stay while the connection changes its identity.
+            // Switch the connection to another identity while keeping its session and subscriptions.
             let key = self.key(true);
             self.client.present(Credential::Key(key));
             self.client.send(&Request::Identify { key: KeySecret([key; 32]) });
@@ -129,7 +132,8 @@ impl Workload<'_> {
                     roll if roll < if has_account { 90 } else { 25 } => self.own_account_request(),
                     _ => self.login_or_registration(),
                 };
-                // The pool moves on, or a remembered result would answer most requests.
+                // Change the `once` values over time. Otherwise servers would treat most requests as retries and return
+                // the stored result.
                 let once = self.time_ms / 2_000 + self.rng.below(2);
                 self.client.query(id, Request::Account { id, once, ask: ask.into() }, &mut self.checker.requests);
             } else if self.client.session.is_some() && self.rng.chance(78) {
@@ -274,7 +278,8 @@ impl Workload<'_> {
         }
     }
 
-    /// Sends an HTTP request with a credential of its own. Returns true if it starts a stream, which must be the last.
+    /// Sends an HTTP request with a randomly chosen credential. Returns true if the request starts a stream, in which
+    /// case no further request may be sent on the connection.
     pub fn send_http_request(&mut self, is_local: bool) -> bool {
         let (key, name) = (self.key(true), self.room_name(0));
         let bound: Vec<String> =
