@@ -68,7 +68,7 @@ fn fill(cluster: &Cluster) -> (Vec<String>, Running) {
     let mut sender = cluster.spawn_syncnet(&["send", "--json", "--timeout", "0", "ops"]);
     sender.write_stdin(&lines.join("\n"));
     wait_until("the server logs that the disk is full", || {
-        log(cluster).contains("this server acknowledges no writes until disk space is freed")
+        log(cluster).contains("this server will not acknowledge writes until disk space is freed")
     });
     (lines, sender)
 }

@@ -146,7 +146,7 @@ impl StorageWorkers {
             return Some(match self.workers.answers.try_recv() {
                 Ok(LogResponse::Full { what }) => {
                     log::error!(
-                        "{what}: this server acknowledges no writes until disk space is freed; reads still \
+                        "{what}: this server will not acknowledge writes until disk space is freed; reads still \
                              work"
                     );
                     continue;
