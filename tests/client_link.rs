@@ -204,7 +204,7 @@ fn a_protocol_error_only_closes_the_connection() {
     client.open().unwrap();
     let server = std::thread::spawn(move || {
         let mut peer = MockConnection::accept(&first);
-        peer.stream.write_all(b"HTTP/1.1 400 Bad Ask\r\n\r\n").unwrap();
+        peer.stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n").unwrap();
         let mut peer = MockConnection::accept(&second);
         peer.greet();
         assert!(matches!(peer.read(), Request::Open { .. }));

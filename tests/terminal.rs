@@ -202,7 +202,7 @@ fn assert_survives_crash_of(server: &str) {
     let mut ann = start_chat(&cluster, "ann", &["-s", &address, "ops"]);
     ann.expect_text("you are in ops");
     ann.enter("/whereami");
-    ann.expect_text(&format!("on {server} ({address}) of test"));
+    ann.expect_text(&format!("on {server} ({address}) in cluster test"));
     ann.enter("before");
     ann.type_text("while it ");
     cluster.kill(server);

@@ -42,7 +42,7 @@ impl ClientCore {
             return;
         };
         if !available && self.session.is_requested() {
-            // The server may have failed only the pending open request, so try opening the session again later.
+            // This notice may only mean that the request to open the session failed, so repeat that request later.
             self.quorum_search.inferred = true;
             self.session.rewind();
         }

@@ -285,7 +285,7 @@ fn corrupt_download_is_discarded_and_restarted() {
     ours.flip_bit(&name, 70_000, 4);
     assert!(matches!(checkpoints.complete(&id), Err(FileError::Damaged { .. })));
     assert_eq!(checkpoints.store(&id, 0, &[]).unwrap(), 0);
-    // A different checkpoint does not resume the download, and only one download is kept.
+    // Downloading a different checkpoint starts from scratch and discards the previous partial download.
     assert_eq!(checkpoints.store(&id, 0, &snapshot[..10]).unwrap(), 10);
     let other = CheckpointId { digest: 5, ..id };
     assert_eq!(checkpoints.store(&other, 10, &snapshot[10..]).unwrap(), 0);

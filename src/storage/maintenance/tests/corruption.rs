@@ -228,7 +228,7 @@ fn scrub_of_many_short_segments_finishes_within_its_period() {
             break;
         }
     }
-    // The scrub starts with the first step and reaches this segment last.
+    // The scrub starts immediately and checks this segment last.
     assert!(slept > PERIOD.0 / 2 && slept <= PERIOD.0, "corruption was found after {slept} of {}", PERIOD.0);
 }
 

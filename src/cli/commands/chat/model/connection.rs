@@ -48,12 +48,12 @@ impl ChatConnection {
             (None, false) => Some("connected to"),
         };
         let change = verb.map(|verb| {
-            let of = if endpoint.cluster.is_empty() {
+            let cluster = if endpoint.cluster.is_empty() {
                 String::new()
             } else {
-                format!(" of {}", sanitize(&endpoint.cluster))
+                format!(" in cluster {}", sanitize(&endpoint.cluster))
             };
-            format!("{verb} {} ({}){of}", endpoint.server, sanitize(&endpoint.address))
+            format!("{verb} {} ({}){cluster}", endpoint.server, sanitize(&endpoint.address))
         });
         self.current = Some(endpoint);
         self.was_connected = true;
@@ -92,7 +92,7 @@ impl ChatConnection {
     /// Describes the server and the leader for `/whereami`.
     pub fn describe(&self) -> String {
         let endpoint = match &self.current {
-            Some(endpoint) => format!("on {} ({}) of {}", endpoint.server, endpoint.address, endpoint.cluster),
+            Some(endpoint) => format!("on {} ({}) in cluster {}", endpoint.server, endpoint.address, endpoint.cluster),
             None => "not connected".to_string(),
         };
         match self.leader {

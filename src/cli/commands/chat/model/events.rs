@@ -131,10 +131,10 @@ impl ChatModel {
         self.requests.remove(&ticket);
         let leader = row.leader.map_or_else(|| "unknown".to_string(), |leader| leader.to_string());
         self.note(&format!(
-            "{}: {} is {:?}, up {} s, {} other clients, {} messages; leader {leader}, term {}",
+            "{}: {} ({}), uptime {} s, other clients: {}, messages: {}; leader {leader}, term {}",
             render::sanitize(cluster),
             row.id,
-            row.role,
+            row.role.name(),
             row.uptime_ms / 1000,
             row.clients,
             row.messages,
@@ -428,7 +428,7 @@ impl ChatModel {
         let name = render::sanitize(&info.name);
         match info.privacy {
             Privacy::Direct => self.note(&format!("new direct message: {name}")),
-            _ => self.note(&format!("you were invited to {name}; /join {name} opens it")),
+            _ => self.note(&format!("you were invited to {name}; type /join {name} to open it")),
         }
         if info.privacy == Privacy::Direct {
             self.follow_direct_unread(&info);

@@ -402,7 +402,7 @@ impl ChatModel {
             Some(current) if current.to_lowercase() == name.to_lowercase() => self.change_room(RoomChange::Deleted),
             Some(current) => {
                 let current = render::sanitize(&current);
-                self.note(&format!("you are in {current}; /delete {current} deletes it and all its messages"));
+                self.note(&format!("you are in {current}; type /delete {current} to delete it and all its messages"));
             }
             None => self.report_no_room(None),
         }
@@ -489,7 +489,7 @@ impl ChatModel {
         self.note(match is_own {
             Some(true) => "you have no recent message in this room",
             Some(false) => "no recent message from another user in this room",
-            None => "no matching message has been shown; /history 200 loads more",
+            None => "no matching message has been shown; type /history 200 to load more",
         });
         None
     }
