@@ -138,8 +138,8 @@ fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Regist
     // Failing to bind the HTTP port is not fatal. The first release ignored `http_port`, so existing configurations may
     // name a port that is unavailable.
     let http = own.http_port.and_then(|port| {
-        let door = bind(listen, port, "http_port", registry, HTTP_LISTENER);
-        door.map_err(|error| log::warn!("HTTP is disabled: {error}")).ok()
+        let listener = bind(listen, port, "http_port", registry, HTTP_LISTENER);
+        listener.map_err(|error| log::warn!("HTTP is disabled: {error}")).ok()
     });
     let peer = bind(listen, own.peer_port, "peer_port", registry, PEER_LISTENER)?;
     Ok(Listeners { peer, client: Some(client), http })
