@@ -26,7 +26,8 @@ impl Connector {
     pub fn open(&self) -> Result<Connection, Error> {
         let options = Options { secret: key::session_secret(), ..self.options.clone() };
         let (link, events) = link::Client::start(options, self.trust.clone()).map_err(Error::Io)?;
-        Ok(Connection { link, events, failure: None, untrusted: Some(BTreeSet::new()), is_connected: false })
+        let untrusted = Some(BTreeSet::new());
+        Ok(Connection { link, events, is_connected: false, has_session: false, failure: None, untrusted })
     }
 
     pub fn deadline(&self) -> Option<Instant> {
@@ -39,6 +40,8 @@ pub(super) struct Connection {
     link: link::Client,
     events: Receiver<Event>,
     is_connected: bool,
+    /// Whether a session was opened and has not expired. Operations are sent only within a session.
+    has_session: bool,
     /// Why the last connection attempt failed.
     failure: Option<String>,
     /// The addresses of servers that failed TLS verification. Set to `None` once any connection succeeds or fails for
@@ -59,7 +62,12 @@ impl Connection {
         let submitted = self.link.submit(operation, deadline).map_err(Error::stopped)?;
         loop {
             // The client core enforces the deadline, because only it knows whether the operation was sent.
-            match self.next_event(None)? {
+            let event = match self.next_event(None) {
+                // A server refused to resume the session, but the operation may have been sent and applied before.
+                Err(Error::Rejected { .. }) if self.has_session => return Err(Error::Unacknowledged),
+                event => event?,
+            };
+            match event {
                 Some(Event::Done { ticket, outcome, .. }) if ticket == submitted => return Ok(outcome),
                 Some(Event::Unknown { ticket }) if ticket == submitted => return Err(Error::Unacknowledged),
                 Some(Event::TimedOut { ticket, fate }) if ticket == submitted => {
@@ -102,6 +110,8 @@ impl Connection {
         };
         match &event {
             Event::Connected { .. } => (self.is_connected, self.untrusted) = (true, None),
+            Event::Opened { .. } => self.has_session = true,
+            Event::Expired => self.has_session = false,
             Event::Disconnected { address, reason } | Event::Unreachable { address, reason } => {
                 self.record_failure(address, reason)?;
             }
