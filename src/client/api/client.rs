@@ -8,7 +8,8 @@ use super::connection::{Connection, Connector};
 use super::error::Error;
 use super::post::{Post, Receipt};
 use super::subscription::{Start, Subscription};
-use crate::client::core::calls::{Query, room_name};
+use crate::chat::admission::fold_room;
+use crate::client::core::calls::Query;
 use crate::limits;
 use crate::model::{AccountRequest, ErrorCode, Operation, Outcome};
 use crate::types::RoomId;
@@ -76,16 +77,16 @@ impl Client {
     /// Subscribes to an existing room. The subscription has its own connection, so the client stays usable.
     ///
     /// # Errors
-    /// [`Error::Rejected`] with the code `no_such_room` if the room does not exist or is private, or a connection
-    /// error.
+    /// [`Error::Rejected`] with the code `no_such_room` if the room does not exist or is a private room that the
+    /// user is not a member of, or a connection error.
     pub fn subscribe(&self, room: &str, start: Start) -> Result<Subscription, Error> {
-        check_room_name(room)?;
+        fold_room(room).map_err(Error::rejected)?;
         Subscription::open(&self.connector, room, start)
     }
 
     fn find_or_create(&mut self, name: &str, deadline: Option<Instant>) -> Result<RoomId, Error> {
-        check_room_name(name)?;
-        match self.submit(Operation::Create { room: room_name(name), or_find: true }, deadline) {
+        let room = fold_room(name).map_err(Error::rejected)?;
+        match self.submit(Operation::Create { room, or_find: true }, deadline) {
             Ok(Outcome::Room { room, .. }) => {
                 self.rooms.insert(name.to_string(), room);
                 Ok(room)
@@ -131,10 +132,6 @@ fn verify_token(connection: &mut Connection, deadline: Option<Instant>) -> Resul
             (result, _) => return result.map(drop),
         }
     }
-}
-
-fn check_room_name(name: &str) -> Result<(), Error> {
-    crate::chat::admission::fold_room(name).map(drop).map_err(Error::rejected)
 }
 
 fn rejection(outcome: &Outcome) -> Error {
