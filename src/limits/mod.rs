@@ -2,12 +2,15 @@
 //! here.
 
 mod access;
+mod alerts;
 mod client;
 mod requests;
 mod users;
 
 use crate::types::tick::Span;
 pub(crate) use access::*;
+#[allow(unused_imports)]
+pub(crate) use alerts::*;
 pub use client::*;
 pub(crate) use requests::*;
 pub use users::*;

@@ -20,6 +20,7 @@ mod history;
 mod name;
 mod notice;
 mod operation;
+mod report;
 mod request;
 mod response;
 mod room;
@@ -35,6 +36,7 @@ pub use history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerAc
 pub use name::Name;
 pub use notice::Notice;
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
+pub use report::{AlertGroup, GroupMember, Report};
 pub use request::{Request, StartAt, StopAt};
 pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow};
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};

@@ -143,6 +143,7 @@ impl HttpClient {
         let notice = Notice { title, text, ..Notice::default() };
         // All HTTP clients share one proxy session.
         ProxyMessage {
+            report: None,
             author: "web",
             room: "calls".to_string(),
             notice,

@@ -159,8 +159,15 @@ mod tests {
     /// Posts a message that is never acknowledged, and returns what the server is asked to do.
     fn post(pool: &mut ProxyPool, key: u8, origin: Origin, account: Option<u64>, bytes: usize) -> Option<ProxyAction> {
         let notice = Notice { text: "x".repeat(bytes).into(), ..Notice::default() };
-        let message =
-            ProxyMessage { author: "web", room: "ops".into(), notice, dedup: None, key: KeySecret([key; 32]), origin };
+        let message = ProxyMessage {
+            author: "web",
+            room: "ops".into(),
+            notice,
+            report: None,
+            dedup: None,
+            key: KeySecret([key; 32]),
+            origin,
+        };
         pool.post_as(Tick(0), ConnId(1), message, account.map(AccountId));
         std::iter::from_fn(|| pool.poll()).last().map(|(_, action)| action)
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use super::ClientCore;
 use super::calls::{Call, DeliveryStatus, Event, Input, Options, Output, Query, Ticket, room_name};
 use crate::limits;
-use crate::model::{Ack, ErrorCode, IdempotencyKey, KeySecret, Notice, Operation, Outcome, Request, Response};
+use crate::model::{Ack, ErrorCode, IdempotencyKey, KeySecret, Notice, Operation, Outcome, Report, Request, Response};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
 /// A message from a client that has no outbox. Its room is created if it does not exist.
@@ -17,6 +17,8 @@ pub struct ProxyMessage {
     pub author: &'static str,
     pub room: String,
     pub notice: Notice<'static>,
+    /// The alerts that the notice describes, or its version, if it comes from a webhook.
+    pub report: Option<Box<Report>>,
     /// The idempotency key. Messages with the same key are posted only once, regardless of which server receives them.
     pub dedup: Option<IdempotencyKey>,
     /// The key that the client authenticated with. The name of its account is used as the author. All zeros if the
@@ -506,6 +508,7 @@ mod tests {
         fn post(&mut self, text: &'static str) {
             let notice = Notice { text: text.into(), ..Notice::default() };
             let message = ProxyMessage {
+                report: None,
                 author: "web",
                 room: "ops".to_string(),
                 notice,

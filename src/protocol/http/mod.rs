@@ -449,8 +449,15 @@ impl HttpProtocol {
                     return Ok(stage_after(responder));
                 };
                 let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
-                let posting =
-                    ProxyMessage { author: sender.name(), room: publish::room(room)?, notice, dedup, key, origin };
+                let posting = ProxyMessage {
+                    author: sender.name(),
+                    room: publish::room(room)?,
+                    notice,
+                    report: delivery.report,
+                    dedup,
+                    key,
+                    origin,
+                };
                 self.outgoing.push_back(ClientMessage::Post(posting.into()));
                 return Ok(HttpStage::Waiting(responder, PendingResponse::Webhook));
             }

@@ -60,7 +60,8 @@ impl PendingResponse {
         let Some(Ack { outcome, .. }) = acks.first() else { return false };
         match (outcome, self) {
             (Outcome::Refused(code), _) => responder.error(&HttpError::from_code(*code, &code.to_string()), out),
-            (Outcome::Posted { .. }, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
+            // `Done` means that the notice was outdated, and that a newer one is stored.
+            (Outcome::Posted { .. } | Outcome::Done, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
             (&Outcome::Posted { room, seq, position, lamport, time_ms }, PendingResponse::Message(posting, author)) => {
                 let ProxyMessage { room: name, notice, .. } = &**posting;
                 let to_json = |notice: &Notice<'_>| {

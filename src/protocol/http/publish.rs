@@ -144,6 +144,7 @@ fn posting(request: &HttpRequest, room: &str, mut notice: Notice<'static>) -> Re
     // Include the content, so that a key reused for a different message is not mistaken for a retry.
     let dedup = key.map(|key| idempotency_key(&["request", &key, room, &notice.key, &notice.plain()]));
     Ok(ProxyMessage {
+        report: None,
         author: AUTHOR,
         room: self::room(room)?,
         notice,

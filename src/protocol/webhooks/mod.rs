@@ -16,7 +16,7 @@ mod text;
 #[cfg(test)]
 mod tests;
 
-use crate::model::Notice;
+use crate::model::{Notice, Report};
 
 /// The service that sends a webhook. Its name is the path segment after `/hooks/` and the author of its notices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -57,6 +57,8 @@ pub struct WebhookDelivery {
     pub notice: Option<Notice<'static>>,
     /// The idempotency key. Retries of this delivery have the same key, and every other delivery has a different one.
     pub once: Option<String>,
+    /// The alerts that the notice describes, or its version.
+    pub report: Option<Box<Report>>,
 }
 
 /// Parses a webhook request. `header` looks up a header case-insensitively, and `bytes_max` is the message size limit.
@@ -82,7 +84,7 @@ pub fn read(
     if notice.as_ref().is_some_and(Notice::is_empty) {
         return Err("the payload has no displayable content: check the sender's template".to_string());
     }
-    Ok(WebhookDelivery { notice, once: delivery_id(sender, header, body) })
+    Ok(WebhookDelivery { notice, once: delivery_id(sender, header, body), report: None })
 }
 
 /// Returns the unique ID of a delivery, if the sender provides one.
