@@ -6,6 +6,7 @@ mod alerts;
 mod client;
 mod requests;
 mod users;
+mod webhooks;
 
 use crate::types::tick::Span;
 pub(crate) use access::*;
@@ -14,6 +15,7 @@ pub(crate) use alerts::*;
 pub use client::*;
 pub(crate) use requests::*;
 pub use users::*;
+pub(crate) use webhooks::*;
 
 released_paths!(limits);
 

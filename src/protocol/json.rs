@@ -3,6 +3,7 @@
 //! `serde_json::Value` needs over 600 bytes for each small object. This module uses serde_json to parse into three flat
 //! buffers instead, which use at most eight times the size of the input, regardless of its structure.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use serde::de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor};
@@ -135,6 +136,15 @@ impl<'a> Json<'a> {
     pub fn as_str(self) -> Option<&'a str> {
         let Node::String { start, end } = self.node() else { return None };
         self.document.strings.get(start as usize..end as usize)
+    }
+
+    /// Formats a string, number or boolean as text. Any other value is empty.
+    pub fn to_text(self) -> Cow<'a, str> {
+        match self.node() {
+            Node::String { .. } => self.as_str().unwrap_or_default().into(),
+            Node::Null | Node::Array { .. } | Node::Object { .. } => "".into(),
+            _ => serde_json::to_string(&self).unwrap_or_default().into(),
+        }
     }
 
     pub fn as_u64(self) -> Option<u64> {

@@ -3,9 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use super::Post;
+use super::members::{Members, member};
 use super::payload::{first, list, scalar, text};
 use super::text::{SUMMARY_BYTES_MAX, duration, key, line, link, priority, seconds_between};
-use crate::model::Notice;
+use crate::model::{Notice, Report};
 use crate::protocol::json::Json;
 
 /// Maximum alerts listed individually. More would push other messages out of view.
@@ -23,12 +25,16 @@ const HIDDEN: [&str; 3] = ["severity", "grafana_folder", "prometheus"];
 ///
 /// # Errors
 /// Fails if the payload is not an alert group.
-pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+pub fn read(json: Json<'_>) -> Result<Option<Post>, String> {
     if !json.get("alerts").is_array() {
         return Err("missing `alerts` field: expected an Alertmanager webhook payload".to_string());
     }
     let group = Group::new(json);
-    Ok((group.count > 0).then(|| group.notice()))
+    let mut members = Members::default();
+    for alert in list(json, "alerts") {
+        members.add(alert, member(alert, !is_resolved(json, alert)));
+    }
+    Ok((group.count > 0).then(|| Post { notice: group.notice(), report: Some(Report::Alerts(members.finish(json))) }))
 }
 
 /// The labels or annotations that all alerts have in common. Non-string values are stored as empty strings.
@@ -50,11 +56,12 @@ fn common<'a>(json: Json<'a>, of_group: &str, of_alert: &str) -> Common<'a> {
 
 /// Returns the resolved alerts if `resolved` is true, and the firing alerts otherwise.
 fn alerts(json: Json<'_>, resolved: bool) -> impl Iterator<Item = Json<'_>> {
-    let default = text(json, "status");
-    list(json, "alerts").filter(move |alert| {
-        let status = alert.get("status").as_str().filter(|status| !status.is_empty());
-        (status.unwrap_or(default) == "resolved") == resolved
-    })
+    list(json, "alerts").filter(move |alert| is_resolved(json, *alert) == resolved)
+}
+
+fn is_resolved(json: Json<'_>, alert: Json<'_>) -> bool {
+    let status = alert.get("status").as_str().filter(|status| !status.is_empty());
+    status.unwrap_or(text(json, "status")).eq_ignore_ascii_case("resolved")
 }
 
 struct Group<'a> {
@@ -86,19 +93,32 @@ impl<'a> Group<'a> {
         self.annotations.get(name).copied().unwrap_or_default()
     }
 
+    /// Senders compute `status` after truncation, so a truncated group may be firing whatever its status.
+    fn is_firing(&self) -> bool {
+        self.firing > 0 || self.truncated > 0 || text(self.json, "status").eq_ignore_ascii_case("firing")
+    }
+
     fn notice(&self) -> Notice<'static> {
-        let is_firing = self.firing > 0;
-        let severities =
-            alerts(self.json, !is_firing).map(|alert| alert.get("labels").get("severity").as_str().unwrap_or_default());
+        let is_firing = self.is_firing();
+        let severities = alerts(self.json, self.firing == 0)
+            .map(|alert| alert.get("labels").get("severity").as_str().unwrap_or_default());
         let severity = severities.max_by_key(|severity| priority(severity)).unwrap_or_default();
         let state = if is_firing { "firing" } else { "resolved" };
         let priority = if is_firing { priority(severity) } else { priority(severity).min(Notice::DEFAULT_PRIORITY) };
         let tags =
             if severity.is_empty() { state.to_string() } else { format!("{state},{}", severity.replace(',', " ")) };
-        // Without a group key, later requests cannot be matched to this group. The organization is included because
         // Grafana groups in different organizations can have the same key.
-        let group = text(self.json, "groupKey");
-        let key = if group.is_empty() { String::new() } else { key(&["alerts", group, &scalar(self.json, "orgId")]) };
+        let organization = scalar(self.json, "orgId");
+        let key = match (text(self.json, "groupKey"), self.json.get("groupLabels")) {
+            ("", labels) if labels.members().next().is_some() => {
+                key(&["labels", &serde_json::to_string(&labels).unwrap_or_default(), &organization])
+            }
+            ("", _) => {
+                let names = list(self.json, "alerts").map(|alert| text(alert, "labels.alertname"));
+                key(&["name", names.min().unwrap_or_default(), &organization])
+            }
+            (group, _) => key(&["alerts", group, &organization]),
+        };
         Notice {
             title: self.title().into(),
             text: self.text().into(),
@@ -116,12 +136,13 @@ impl<'a> Group<'a> {
         // The state of the alerts that the sender left out is unknown, so mark the count as a lower bound.
         let more = if self.truncated > 0 { "+" } else { "" };
         let count = match (self.firing, resolved) {
+            (0, resolved) if self.is_firing() => format!(" ({resolved} resolved, others not listed)"),
             (1, 0) | (0, 1) if more.is_empty() => String::new(),
             (firing, 0) => format!(" ({firing}{more})"),
-            (0, resolved) => format!(" ({resolved}{more})"),
+            (0, resolved) => format!(" ({resolved})"),
             (firing, resolved) => format!(" ({firing}{more}, {resolved} resolved)"),
         };
-        if self.firing > 0 {
+        if self.is_firing() {
             return format!("FIRING: {name}{count}");
         }
         let after = self.duration().map(|seconds| format!(", after {}", duration(seconds))).unwrap_or_default();
@@ -172,6 +193,10 @@ impl<'a> Group<'a> {
             _ => {}
         }
         lines.extend((!is_single).then(|| self.differences()));
+        lines.extend(
+            (self.truncated > 0)
+                .then(|| format!("The sender left out {} more, which may still be firing.", self.truncated)),
+        );
         let runbook = ["runbook_url", "runbook"].map(|name| self.annotation(name));
         let runbook = link(runbook.into_iter().find(|runbook| !runbook.trim().is_empty()));
         lines.extend((self.firing > 0 && !runbook.is_empty()).then(|| format!("runbook: {runbook}")));
@@ -205,10 +230,10 @@ impl<'a> Group<'a> {
             words.extend(values(alert));
             has_description |= !own.is_empty();
             let colon = if own.is_empty() || words.is_empty() { "" } else { ": " };
-            let state = if n >= self.firing && self.firing > 0 { "resolved: " } else { "" };
+            let state = if n >= self.firing && self.is_firing() { "resolved: " } else { "" };
             alerts.push(format!("{state}{}{colon}{own}", words.join(", ")));
         }
-        let more = (self.count - alerts.len()).saturating_add(self.truncated);
+        let more = self.count - alerts.len();
         alerts.retain(|alert| !alert.is_empty());
         alerts.extend((more > 0).then(|| format!("and {more} more")));
         alerts.join(if has_description { "\n" } else { "; " })

@@ -1,7 +1,10 @@
 //! Notices shared by GitHub and GitLab: user activity, pushes and builds.
 
-use super::text::{SUMMARY_BYTES_MAX, duration, line};
-use crate::model::Notice;
+use super::Post;
+use super::payload::text;
+use super::text::{SUMMARY_BYTES_MAX, duration, line, time_ms};
+use crate::model::{Notice, Report};
+use crate::protocol::json::Json;
 
 /// Maximum number of commit subject lines shown for a push.
 const COMMITS_SHOWN: usize = 3;
@@ -104,32 +107,52 @@ pub struct Build<'a> {
     /// Whether a failure affects the whole team. True for the default branch, for example, but not for a personal
     /// branch.
     pub is_shared: bool,
+    /// When the build entered this state, as Unix time in milliseconds.
+    pub time_ms: Option<u64>,
+    /// A number that grows with each retry.
+    pub attempt: u64,
+}
+
+/// Returns the latest of the timestamps at these paths.
+pub fn latest(json: Json<'_>, paths: &[&str]) -> Option<u64> {
+    paths.iter().filter_map(|path| time_ms(text(json, path))).max()
 }
 
 impl Build<'_> {
-    /// Returns `None` for a queued or skipped build.
-    pub fn notice(self) -> Option<Notice<'static>> {
+    /// Returns `None` for a queued build.
+    pub fn post(self) -> Option<Post> {
         let (state, tag, priority) = match self.state {
             "in_progress" | "running" => ("is running", "running", 2),
             "success" | "neutral" => ("succeeded", "succeeded", 2),
             "failure" | "failed" | "error" | "timed_out" | "startup_failure" => {
                 ("failed", "failed", if self.is_shared { 4 } else { 3 })
             }
-            "cancelled" | "canceled" | "stale" => ("was cancelled", "cancelled", 2),
-            "action_required" | "manual" => ("waits for somebody", "waiting", 3),
+            "cancelled" | "canceled" | "stale" => ("was canceled", "cancelled", 2),
+            "skipped" => ("was skipped", "skipped", 1),
+            "completed" => ("finished", "finished", 2),
+            "action_required" | "manual" => ("needs manual action", "waiting", 3),
             _ => return None,
         };
         let branch = if self.branch.is_empty() { String::new() } else { format!(" on {}", self.branch) };
         let seconds = self.seconds.filter(|seconds| *seconds > 0);
         let after = seconds.map(|seconds| format!(" after {}", duration(seconds))).unwrap_or_default();
-        Some(Notice {
+        // Timestamps often have a resolution of one second, so the attempt and the stage break ties.
+        let stage = match tag {
+            "running" => 0,
+            "waiting" => 1,
+            _ => 2,
+        };
+        let version = |time_ms: u64| time_ms.min(u64::MAX >> 16) << 16 | self.attempt.min(0x3FFF) << 2 | stage;
+        let report = self.time_ms.map(version).map(Report::Version);
+        let notice = Notice {
             title: format!("{}: {} {state}{branch}{after}", self.place, self.name).into(),
             text: self.text.into(),
             link: self.link.to_string().into(),
             tags: tag.into(),
             key: self.key.into(),
             priority,
-        })
+        };
+        Some(Post { notice, report })
     }
 }
 

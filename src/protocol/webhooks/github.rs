@@ -1,7 +1,8 @@
 //! GitHub webhooks. Gitea and Forgejo use the same format. Users often choose GitHub's "Send me everything" option, so
 //! this module filters out events that a team would consider noise.
 
-use super::code_host::{Build, Push, activity, excerpt, newest, subject};
+use super::Post;
+use super::code_host::{Build, Push, activity, excerpt, latest, newest, subject};
 use super::payload::{at, first, list, scalar, text};
 use super::text::{SUMMARY_BYTES_MAX, key, line, priority, seconds_between};
 use crate::model::Notice;
@@ -11,7 +12,7 @@ use crate::protocol::json::Json;
 ///
 /// # Errors
 /// Fails if the request is not a GitHub event.
-pub fn read(event: &str, json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+pub fn read(event: &str, json: Json<'_>) -> Result<Option<Post>, String> {
     if event.is_empty() {
         return Err("missing `X-GitHub-Event` header: expected a GitHub webhook".to_string());
     }
@@ -21,7 +22,7 @@ pub fn read(event: &str, json: Json<'_>) -> Result<Option<Notice<'static>>, Stri
         return Err(format!("missing `repository` field: expected a GitHub `{}` event", line(event, 40)));
     }
     let place = first(json, &["repository.full_name", "organization.login"]);
-    Ok(GithubEvent { json, place, who: text(json, "sender.login"), action: text(json, "action") }.notice(event))
+    Ok(GithubEvent { json, place, who: text(json, "sender.login"), action: text(json, "action") }.post(event))
 }
 
 struct GithubEvent<'a> {
@@ -32,6 +33,16 @@ struct GithubEvent<'a> {
 }
 
 impl GithubEvent<'_> {
+    fn post(&self, event: &str) -> Option<Post> {
+        match event {
+            "workflow_run" => self.workflow_run(),
+            "check_run" | "check_suite" => self.check(event),
+            "status" => self.status(),
+            "deployment_status" => self.deployment(),
+            _ => self.notice(event).map(Post::from),
+        }
+    }
+
     fn notice(&self, event: &str) -> Option<Notice<'static>> {
         match event {
             "push" => self.push(),
@@ -45,11 +56,6 @@ impl GithubEvent<'_> {
                 Some(self.activity_on("opened discussion", "discussion", &excerpt(text(self.json, "discussion.body"))))
             }
             "release" => self.release(),
-            "workflow_run" => self.workflow_run(),
-            "check_run" => self.check("check_run"),
-            "check_suite" => self.check("check_suite"),
-            "status" => self.status(),
-            "deployment_status" => self.deployment(),
             "dependabot_alert" | "code_scanning_alert" | "secret_scanning_alert" => self.security_alert(event),
             // Ignore events that duplicate others: `create` and `delete` are reported as a push, `workflow_job` as its
             // workflow run, and `pull_request_review_comment` as its review. Also ignore unknown events and those that
@@ -88,7 +94,7 @@ impl GithubEvent<'_> {
         let (verb, body) = match self.action {
             "opened" if is("draft") => ("opened draft", body),
             "opened" => ("opened", body),
-            "ready_for_review" => ("asks for a review of", body),
+            "ready_for_review" => ("requested a review of", body),
             "reopened" => ("reopened", String::new()),
             "closed" if is("merged") => ("merged", String::new()),
             "closed" => ("closed", String::new()),
@@ -127,7 +133,7 @@ impl GithubEvent<'_> {
         let verb = match text(self.json, "review.state") {
             _ if self.action != "submitted" => return None,
             "approved" => "approved",
-            "changes_requested" => "asks for changes to",
+            "changes_requested" => "requested changes to",
             // A review without a body has only line comments, which concern just the author and the reviewer.
             "commented" if !body.is_empty() => "reviewed",
             _ => return None,
@@ -148,7 +154,7 @@ impl GithubEvent<'_> {
         (self.action == "published").then(|| activity(self.place, self.who, &what, body, text(release, "html_url")))
     }
 
-    fn workflow_run(&self) -> Option<Notice<'static>> {
+    fn workflow_run(&self) -> Option<Post> {
         let run = self.json.get("workflow_run");
         let is_completed = self.action == "completed";
         let branch = text(run, "head_branch");
@@ -161,14 +167,16 @@ impl GithubEvent<'_> {
             text: line(first(run, &["display_title", "head_commit.message"]), SUMMARY_BYTES_MAX),
             link: text(run, "html_url"),
             key: self.key("run", &scalar(run, "id")),
+            time_ms: latest(run, &["created_at", "run_started_at", "updated_at"]),
+            attempt: run.get("run_attempt").as_u64().unwrap_or(0),
             is_shared: self.is_main(branch),
         };
-        build.notice()
+        build.post()
     }
 
     /// Reports a third-party check. Checks from GitHub Actions are skipped, because its `workflow_run` event has more
     /// detail.
-    fn check(&self, kind: &str) -> Option<Notice<'static>> {
+    fn check(&self, kind: &str) -> Option<Post> {
         let check = self.json.get(kind);
         if text(check, "app.slug") == "github-actions" {
             return None;
@@ -183,13 +191,15 @@ impl GithubEvent<'_> {
             text: line(first(check, &["output.title", "head_commit.message"]), SUMMARY_BYTES_MAX),
             link: first(check, &["details_url", "html_url"]),
             key: self.key(kind, &scalar(check, "id")),
+            time_ms: latest(check, &["started_at", "completed_at", "updated_at"]),
+            attempt: 0,
             is_shared: self.is_main(branch),
         };
-        build.notice()
+        build.post()
     }
 
     /// Reports a legacy commit status, as one notice per context and commit.
-    fn status(&self) -> Option<Notice<'static>> {
+    fn status(&self) -> Option<Post> {
         let context = text(self.json, "context");
         let branch = list(self.json, "branches").next().map(|branch| text(branch, "name")).unwrap_or_default();
         let build = Build {
@@ -203,13 +213,14 @@ impl GithubEvent<'_> {
             text: line(text(self.json, "description"), SUMMARY_BYTES_MAX),
             link: first(self.json, &["target_url", "commit.html_url"]),
             key: self.key(context, text(self.json, "sha")),
+            time_ms: latest(self.json, &["created_at", "updated_at"]),
             is_shared: self.is_main(branch),
             ..Build::default()
         };
-        build.notice()
+        build.post()
     }
 
-    fn deployment(&self) -> Option<Notice<'static>> {
+    fn deployment(&self) -> Option<Post> {
         let status = self.json.get("deployment_status");
         let environment = first(self.json, &["deployment_status.environment", "deployment.environment"]);
         let build = Build {
@@ -222,10 +233,11 @@ impl GithubEvent<'_> {
             ),
             link: first(status, &["environment_url", "target_url", "log_url"]),
             key: self.key("deployment", &scalar(self.json, "deployment.id")),
+            time_ms: latest(status, &["created_at", "updated_at"]),
             is_shared: environment.to_ascii_lowercase().starts_with("prod"),
             ..Build::default()
         };
-        build.notice()
+        build.post()
     }
 
     /// Reports a security alert about the code or its dependencies.

@@ -1,7 +1,8 @@
 //! GitLab webhooks. GitLab only sends event types that the user has explicitly enabled, so almost every event is
 //! posted, in some cases as just one short line.
 
-use super::code_host::{Build, Push, activity, excerpt, newest, subject};
+use super::Post;
+use super::code_host::{Build, Push, activity, excerpt, latest, newest, subject};
 use super::github::is_null_hash;
 use super::payload::{first, list, scalar, text};
 use super::text::{SUMMARY_BYTES_MAX, key, line};
@@ -15,14 +16,14 @@ const JOBS_SHOWN: usize = 5;
 ///
 /// # Errors
 /// Fails if the payload is not a GitLab event.
-pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+pub fn read(json: Json<'_>) -> Result<Option<Post>, String> {
     let kind = first(json, &["object_kind", "event_name"]);
     if kind.is_empty() {
         return Err("missing `object_kind` or `event_name` field: expected a GitLab webhook payload".to_string());
     }
     let place = first(json, &["project.path_with_namespace", "project_name", "group.full_path", "group_path"]);
     let who = first(json, &["user.username", "user_username", "user.name", "user_name"]);
-    Ok(GitlabEvent { json, kind, place, who, action: first(json, &["object_attributes.action", "action"]) }.notice())
+    Ok(GitlabEvent { json, kind, place, who, action: first(json, &["object_attributes.action", "action"]) }.post())
 }
 
 struct GitlabEvent<'a> {
@@ -34,15 +35,21 @@ struct GitlabEvent<'a> {
 }
 
 impl GitlabEvent<'_> {
+    fn post(&self) -> Option<Post> {
+        match self.kind {
+            "pipeline" => self.pipeline(),
+            "build" => self.job(),
+            "deployment" => self.deployment(),
+            _ => self.notice().map(Post::from),
+        }
+    }
+
     fn notice(&self) -> Option<Notice<'static>> {
         match self.kind {
             "push" | "tag_push" => self.push(),
             "merge_request" => self.merge_request(),
             "issue" | "work_item" => self.issue(),
             "note" => self.note(),
-            "pipeline" => self.pipeline(),
-            "build" => self.job(),
-            "deployment" => self.deployment(),
             "release" => self.release(),
             // Ignore emoji reactions, which only interest the author.
             "emoji" => None,
@@ -91,13 +98,13 @@ impl GitlabEvent<'_> {
         let (verb, body) = match self.action {
             "open" if self.json.get("object_attributes").get("draft") == true => ("opened draft", body),
             "open" => ("opened", body),
-            "update" if is_ready => ("asks for a review of", body),
+            "update" if is_ready => ("requested a review of", body),
             "reopen" => ("reopened", String::new()),
             "merge" => ("merged", String::new()),
             "close" => ("closed", String::new()),
             // GitLab sends `approval` when more approvals are still required, and `approved` for the final one.
             "approval" | "approved" => ("approved", String::new()),
-            "unapproval" | "unapproved" => ("took back the approval of", String::new()),
+            "unapproval" | "unapproved" => ("revoked approval of", String::new()),
             // Ignore new commits, labels and assignments.
             _ => return None,
         };
@@ -135,7 +142,7 @@ impl GitlabEvent<'_> {
         Some(activity(self.place, self.who, &format!("commented on {subject}"), body, text(note, "url")))
     }
 
-    fn pipeline(&self) -> Option<Notice<'static>> {
+    fn pipeline(&self) -> Option<Post> {
         let pipeline = self.json.get("object_attributes");
         let (id, branch) = (scalar(pipeline, "id"), text(pipeline, "ref"));
         let has_failed = |job: &Json<'_>| text(*job, "status") == "failed" && job.get("allow_failure") != true;
@@ -145,6 +152,9 @@ impl GitlabEvent<'_> {
         let mut body = vec![line(commit, SUMMARY_BYTES_MAX)];
         body.extend((!failed.is_empty()).then(|| format!("failed: {}", failed.join(", "))));
         body.retain(|body| !body.is_empty());
+        // A pipeline has no time of its last change. When it is retried, only its jobs have new times.
+        let times = list(self.json, "builds").chain([pipeline]);
+        let time_ms = times.filter_map(|part| latest(part, &["created_at", "started_at", "finished_at"])).max();
         let page = format!("{}/-/pipelines/{id}", text(self.json, "project.web_url"));
         let build = Build {
             place: self.place,
@@ -155,14 +165,21 @@ impl GitlabEvent<'_> {
             text: body.join("\n"),
             link: Some(text(pipeline, "url")).filter(|url| !url.is_empty()).unwrap_or(&page),
             key: self.key("pipeline", &id),
+            time_ms,
+            attempt: 0,
             is_shared: pipeline.get("tag") == true || self.is_main(branch),
         };
-        build.notice()
+        build.post()
     }
 
     /// Reports a job. A retry updates the same notice.
-    fn job(&self) -> Option<Notice<'static>> {
+    fn job(&self) -> Option<Post> {
         let (name, branch) = (text(self.json, "build_name"), text(self.json, "ref"));
+        // Every failure skips the jobs of all later stages. They never started, so there is no notice to replace.
+        let has = |name: &str| !text(self.json, name).is_empty();
+        if text(self.json, "build_status") == "skipped" && has("build_created_at") && !has("build_started_at") {
+            return None;
+        }
         let is_needed = self.json.get("build_allow_failure") != true;
         let page = format!("{}/-/jobs/{}", text(self.json, "project.web_url"), scalar(self.json, "build_id"));
         let build = Build {
@@ -174,12 +191,14 @@ impl GitlabEvent<'_> {
             text: line(text(self.json, "commit.message"), SUMMARY_BYTES_MAX),
             link: &page,
             key: self.key(name, &scalar(self.json, "pipeline_id")),
+            time_ms: latest(self.json, &["build_created_at", "build_started_at", "build_finished_at"]),
+            attempt: self.json.get("retries_count").as_u64().unwrap_or(0),
             is_shared: is_needed && self.is_main(branch),
         };
-        build.notice()
+        build.post()
     }
 
-    fn deployment(&self) -> Option<Notice<'static>> {
+    fn deployment(&self) -> Option<Post> {
         let environment = text(self.json, "environment");
         let build = Build {
             place: self.place,
@@ -188,10 +207,11 @@ impl GitlabEvent<'_> {
             text: line(text(self.json, "commit_title"), SUMMARY_BYTES_MAX),
             link: first(self.json, &["deployable_url", "environment_external_url", "commit_url"]),
             key: self.key("deployment", &scalar(self.json, "deployment_id")),
+            time_ms: latest(self.json, &["status_changed_at"]),
             is_shared: text(self.json, "environment_tier") == "production",
             ..Build::default()
         };
-        build.notice()
+        build.post()
     }
 
     fn release(&self) -> Option<Notice<'static>> {

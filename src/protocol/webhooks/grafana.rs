@@ -1,10 +1,10 @@
 //! Grafana's webhook contact point. Since version 9, it sends a superset of Alertmanager's format. Legacy alerting sent
 //! one rule per request.
 
-use super::alertmanager;
 use super::payload::{list, scalar, text};
-use super::text::{SUMMARY_BYTES_MAX, key, line, priority};
-use crate::model::Notice;
+use super::text::{SUMMARY_BYTES_MAX, hash, key, line, priority};
+use super::{Post, alertmanager};
+use crate::model::{AlertGroup, GroupMember, Notice, Report};
 use crate::protocol::json::Json;
 
 /// Maximum series shown for a legacy alert.
@@ -14,7 +14,7 @@ const SERIES_SHOWN: usize = 5;
 ///
 /// # Errors
 /// Fails if the payload is not a Grafana notification.
-pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
+pub fn read(json: Json<'_>) -> Result<Option<Post>, String> {
     if !json.get("alerts").is_array() {
         let rule = text(json, "ruleName");
         if rule.is_empty() {
@@ -22,7 +22,11 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
         }
         return Ok(Some(legacy_notice(json, rule)));
     }
-    let Some(mut notice) = alertmanager::read(json)? else { return Ok(None) };
+    let Some(Post { mut notice, report }) = alertmanager::read(json)? else { return Ok(None) };
+    // Templates see only the listed alerts, so they would announce that a truncated group is resolved.
+    if matches!(&report, Some(Report::Alerts(group)) if group.firing == 0 && (group.is_firing || group.truncated > 0)) {
+        return Ok(Some(Post { notice, report }));
+    }
     // Use the title and message only if they are customized. Grafana's default template repeats every label on its own
     // line.
     let (title, message) = (text(json, "title").trim(), text(json, "message").trim());
@@ -32,15 +36,16 @@ pub fn read(json: Json<'_>) -> Result<Option<Notice<'static>>, String> {
     if !message.is_empty() && !["**Firing**", "**Resolved**"].iter().any(|usual| message.starts_with(usual)) {
         notice.text = message.to_string().into();
     }
-    Ok(Some(notice))
+    Ok(Some(Post { notice, report }))
 }
 
 /// Converts a legacy notification (before version 9).
-fn legacy_notice(json: Json<'_>, rule: &str) -> Notice<'static> {
+fn legacy_notice(json: Json<'_>, rule: &str) -> Post {
     let (state, tag) = match text(json, "state") {
         "ok" => ("RESOLVED".to_string(), "resolved"),
         "alerting" | "" => ("FIRING".to_string(), "firing"),
-        // `no_data`, `pending`, `paused`.
+        "no_data" => ("NO DATA".to_string(), "firing"),
+        // `pending`, `paused`.
         other => (line(other, 20).replace('_', " ").to_uppercase(), ""),
     };
     let series = list(json, "evalMatches").take(SERIES_SHOWN).filter(|series| !series.get("metric").is_null());
@@ -50,12 +55,27 @@ fn legacy_notice(json: Json<'_>, rule: &str) -> Notice<'static> {
     let parts = [text(json, "message").trim().to_string(), series.join(", ")];
     let parts: Vec<String> = parts.into_iter().filter(|parts| !parts.is_empty()).collect();
     let severity = priority(text(json, "tags.severity"));
-    Notice {
+    let id = Some(scalar(json, "ruleId")).filter(|id| !id.is_empty()).unwrap_or_else(|| rule.to_string());
+    // Other states have their own key, so that they do not replace a firing alert.
+    let key = key(&[if tag.is_empty() { "rule state" } else { "rule" }, &scalar(json, "orgId"), &id]);
+    // Rule IDs are only unique per Grafana server.
+    let site = hash(text(json, "ruleUrl").split('/').take(3));
+    let is_firing = tag == "firing";
+    let group = AlertGroup {
+        members: vec![GroupMember { fingerprint: hash([&key, &site.to_string()]), is_firing, time_ms: 0 }],
+        firing: is_firing.into(),
+        resolved: (!is_firing).into(),
+        is_firing,
+        site,
+        ..AlertGroup::default()
+    };
+    let notice = Notice {
         title: format!("{state}: {rule}").into(),
         text: parts.join("\n").into(),
         link: text(json, "ruleUrl").to_string().into(),
         tags: tag.into(),
-        key: key(&["rule", &scalar(json, "orgId"), &scalar(json, "ruleId")]).into(),
+        key: key.into(),
         priority: if tag == "resolved" { severity.min(Notice::DEFAULT_PRIORITY) } else { severity },
-    }
+    };
+    Post { notice, report: (!tag.is_empty()).then_some(Report::Alerts(group)) }
 }

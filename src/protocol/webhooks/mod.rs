@@ -9,6 +9,7 @@ mod code_host;
 mod github;
 mod gitlab;
 mod grafana;
+mod members;
 mod payload;
 mod slack;
 mod text;
@@ -61,6 +62,18 @@ pub struct WebhookDelivery {
     pub report: Option<Box<Report>>,
 }
 
+/// The result of converting an event.
+struct Post {
+    notice: Notice<'static>,
+    report: Option<Report>,
+}
+
+impl From<Notice<'static>> for Post {
+    fn from(notice: Notice<'static>) -> Post {
+        Post { notice, report: None }
+    }
+}
+
 /// Parses a webhook request. `header` looks up a header case-insensitively, and `bytes_max` is the message size limit.
 ///
 /// # Errors
@@ -73,33 +86,33 @@ pub fn read(
 ) -> Result<WebhookDelivery, String> {
     let document = payload::parse(body)?;
     let json = document.root();
-    let notice = match sender {
+    let post = match sender {
         WebhookSender::Alertmanager => alertmanager::read(json)?,
         WebhookSender::Grafana => grafana::read(json)?,
         WebhookSender::Github => github::read(&header("X-GitHub-Event").unwrap_or_default(), json)?,
         WebhookSender::Gitlab => gitlab::read(json)?,
-        WebhookSender::Slack => Some(slack::read(json)?),
+        WebhookSender::Slack => Some(slack::read(json)?.into()),
     };
-    let notice = notice.map(|notice| text::fit(&notice, bytes_max));
+    let notice = post.as_ref().map(|post| text::fit(&post.notice, bytes_max));
+    let report = post.and_then(|post| post.report).map(Box::new);
     if notice.as_ref().is_some_and(Notice::is_empty) {
         return Err("the payload has no displayable content: check the sender's template".to_string());
     }
-    Ok(WebhookDelivery { notice, once: delivery_id(sender, header, body), report: None })
+    Ok(WebhookDelivery { notice, once: delivery_id(sender, header, body), report })
 }
 
 /// Returns the unique ID of a delivery, if the sender provides one.
 fn delivery_id(sender: WebhookSender, header: &dyn Fn(&str) -> Option<String>, body: &[u8]) -> Option<String> {
     let named = |name: &str| header(name).filter(|value| !value.is_empty());
     match sender {
-        WebhookSender::Github => named("X-GitHub-Delivery"),
+        WebhookSender::Github => named("Idempotency-Key").or_else(|| named("X-GitHub-Delivery")),
         // GitLab sends `Idempotency-Key` since version 17.4. Older versions only send an ID that is shared by all
         // events caused by the same request, so combine that ID with the body.
         WebhookSender::Gitlab => named("Idempotency-Key").or_else(|| {
             let event = named("X-Gitlab-Event-UUID")?;
             Some(text::key(&[&event, &String::from_utf8_lossy(body)]))
         }),
-        // These services deliberately resend identical payloads as reminders, which must not be dropped as retries. A
-        // repeated alert has the same replacement key, so it replaces the earlier notice.
-        WebhookSender::Alertmanager | WebhookSender::Grafana | WebhookSender::Slack => None,
+        // These services deliberately resend identical payloads as reminders, so the body cannot identify a delivery.
+        WebhookSender::Alertmanager | WebhookSender::Grafana | WebhookSender::Slack => named("Idempotency-Key"),
     }
 }

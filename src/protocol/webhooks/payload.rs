@@ -96,12 +96,7 @@ pub fn list<'a>(json: Json<'a>, path: &str) -> impl Iterator<Item = Json<'a>> + 
 
 /// Formats the scalar at a path as text. Returns an empty string for anything else.
 pub fn scalar(json: Json<'_>, path: &str) -> String {
-    let value = at(json, path);
-    match value.as_str() {
-        Some(text) => text.to_string(),
-        None if value.is_null() || value.is_array() || value.is_object() => String::new(),
-        None => serde_json::to_string(&value).unwrap_or_default(),
-    }
+    at(json, path).to_text().into_owned()
 }
 
 #[cfg(test)]

@@ -101,20 +101,40 @@ pub fn priority(severity: &str) -> u8 {
 
 /// Hashes `names` into a fixed-length replacement key. A notice replaces an earlier notice with the same key.
 pub fn key(names: &[&str]) -> String {
+    format!("hook-{}", hex::encode(&digest(names)[..16]))
+}
+
+/// Hashes `names` into a number. The result is stored in the log, so it must not change between versions.
+pub fn hash(names: impl IntoIterator<Item = impl AsRef<str>>) -> u64 {
+    digest(names)[..8].iter().fold(0, |hash, byte| hash << 8 | u64::from(*byte))
+}
+
+fn digest(names: impl IntoIterator<Item = impl AsRef<str>>) -> [u8; 32] {
     let mut hash = Sha256::new();
     for name in names {
-        hash.update(name);
+        hash.update(name.as_ref());
         // 0xFF never occurs in UTF-8, so "a", "bc" differs from "ab", "c".
         hash.update([0xFF]);
     }
-    let hex = hex::encode(&hash.finalize()[..16]);
-    format!("hook-{hex}")
+    hash.finalize().into()
 }
 
-/// Returns the seconds between two RFC 3339 timestamps, or `None` if either is invalid or they are out of order.
+/// Parses an RFC 3339 timestamp, or GitLab's `2026-03-01 10:00:00 UTC` or `2026-03-01 11:00:00 +0100`, into Unix time
+/// in milliseconds. Returns `None` for times before 1970, such as Go's zero time, which means unset.
+pub fn time_ms(time: &str) -> Option<u64> {
+    if time.is_empty() {
+        return None;
+    }
+    let time: Timestamp = match time.rsplit_once(' ').filter(|(local, _)| local.contains(':')) {
+        Some((local, zone)) => format!("{local}{}", if zone == "UTC" { "Z" } else { zone }).parse().ok()?,
+        None => time.parse().ok()?,
+    };
+    u64::try_from(time.as_millisecond()).ok()
+}
+
+/// Returns the seconds between two timestamps, or `None` if either is invalid or they are out of order.
 pub fn seconds_between(start: &str, end: &str) -> Option<u64> {
-    let second = |time: &str| time.parse::<Timestamp>().ok().map(Timestamp::as_second);
-    u64::try_from(second(end)?.checked_sub(second(start)?)?).ok()
+    (time_ms(end)? / 1000).checked_sub(time_ms(start)? / 1000)
 }
 
 /// Formats a duration in at most two units: `45s`, `12m`, `2h 5m`, `3d 4h`.

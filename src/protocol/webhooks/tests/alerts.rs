@@ -90,7 +90,7 @@ pub const GRAFANA: &[Sample] = &[
         "tags": {}}]}"#,
         "!! FIRING: Load: Too much to do\nload=92.5 <https://grafana.example.org/d/d1?tab=alert> #firing",
     ),
-    ("", r#"{"ruleId": 7, "ruleName": "Load", "state": "no_data", "evalMatches": null}"#, "NO DATA: Load"),
+    ("", r#"{"ruleId": 7, "ruleName": "Load", "state": "no_data", "evalMatches": null}"#, "NO DATA: Load #firing"),
 ];
 
 #[test]
@@ -129,5 +129,8 @@ fn large_groups_are_summarized() {
     json["truncatedAlerts"] = json!(20);
     let notice = notice(WebhookSender::Alertmanager, "", &json);
     assert_eq!(notice.title, "FIRING: Down (100+)");
-    assert_eq!(notice.text, "db0; db1; db2; db3; db4; and 115 more");
+    assert_eq!(
+        notice.text,
+        "db0; db1; db2; db3; db4; and 95 more\nThe sender left out 20 more, which may still be firing."
+    );
 }

@@ -141,7 +141,7 @@ pub const GITLAB: &[Sample] = &[
         "",
         r#"{"object_kind": "merge_request", "user": {"username": "bob"}, "project": {"path_with_namespace": "acme/shop"}, "changes": {"draft":
         {"previous": true, "current": false}}, "object_attributes": {"iid": 12, "title": "Fix the login", "action": "update"}}"#,
-        "acme/shop: bob asks for a review of !12 Fix the login",
+        "acme/shop: bob requested a review of !12 Fix the login",
     ),
     (
         "",

@@ -3,6 +3,7 @@
 
 mod alerts;
 mod code_hosts;
+mod reports;
 mod slack;
 
 use serde_json::{Value, json};
@@ -107,7 +108,11 @@ fn retries_share_a_delivery_id_but_reminders_have_none() {
     assert!(once(WebhookSender::Gitlab, &gitlab[..1], push).is_some());
     assert_eq!(once(WebhookSender::Gitlab, &gitlab[..1], push), once(WebhookSender::Gitlab, &gitlab[..1], push));
     assert_ne!(once(WebhookSender::Gitlab, &gitlab[..1], push), once(WebhookSender::Gitlab, &gitlab[..1], tag));
-    assert_eq!(once(WebhookSender::Alertmanager, &gitlab, r#"{"alerts": []}"#), None);
+    let body = r#"{"alerts": [], "text": "a", "action": "a", "object_kind": "a"}"#;
+    assert_eq!(once(WebhookSender::Alertmanager, &gitlab[..1], body), None);
+    for sender in WebhookSender::ALL {
+        assert_eq!(once(sender, &[github[0], ("idempotency-key", "k")], body).as_deref(), Some("k"), "{sender:?}");
+    }
 }
 
 /// Returns a value of an unexpected type or with awkward content.
