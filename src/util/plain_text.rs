@@ -104,6 +104,30 @@ pub fn is_blank(text: &str) -> bool {
     text.chars().all(|c| c.is_whitespace() || matches!(c, '\u{200B}'..='\u{200F}' | '\u{2060}' | BYTE_ORDER_MARK))
 }
 
+/// Converts any text into valid message text, for senders that cannot act on an error. Terminal control sequences and
+/// control characters are removed, every kind of line break becomes a newline, and the result is trimmed.
+pub(crate) fn repair(text: &str) -> String {
+    let text = without_sequences(text);
+    let mut repaired = String::with_capacity(text.len());
+    let mut rest = text.as_str();
+    while let Some((at, control)) = rest.char_indices().find(|&(_, c)| c.is_control() && c != '\t' && c != '\n') {
+        repaired.push_str(&rest[..at]);
+        rest = &rest[at + control.len_utf8()..];
+        if matches!(control, '\x0b' | '\x0c' | '\u{85}') || control == '\r' && !rest.starts_with(['\r', '\n']) {
+            repaired.push('\n');
+        }
+    }
+    (repaired + rest).trim_start_matches(BYTE_ORDER_MARK).trim().to_string()
+}
+
+/// Converts any text into a single line, like [`repair`]. Line breaks and tabs become spaces.
+pub(crate) fn repair_line(text: &str) -> String {
+    let text = repair(text);
+    let mut parts = text.split(['\n', '\t']).map(str::trim).filter(|part| !part.is_empty());
+    let first = parts.next().unwrap_or_default().to_string();
+    parts.fold(first, |line, part| line + " " + part)
+}
+
 /// The warning to print if control sequences were removed. It is printed only once, regardless of how many lines are
 /// affected.
 pub const SEQUENCES_REMOVED: &str = "colors and other terminal control sequences were removed from the text";
@@ -185,6 +209,13 @@ mod tests {
         for blank in ["", "  \t", "\u{FEFF}", "\u{200B}", "\x1b[0m \x1b[K"] {
             assert!(PlainText::read(blank.into()).unwrap().is_blank(), "{blank:?}");
         }
+    }
+
+    #[test]
+    fn repair_keeps_every_visible_character() {
+        let text = "\u{FEFF} 10%\r50%\r\r\n\x1b[1mC:\x08ackup\x1b[0m\x0c\tend\0\x1b";
+        assert_eq!(repair(text), "10%\n50%\nC:ackup\n\tend");
+        assert_eq!(repair_line(text), "10% 50% C:ackup end");
     }
 
     #[test]

@@ -1,0 +1,148 @@
+//! Converts the parts of an ntfy message to a notice. Whatever does not fit the notice's title, tags or single link
+//! moves to its text.
+
+use super::actions::{self, Action};
+use crate::limits;
+use crate::model::Notice;
+use crate::protocol::http::error::HttpError;
+use crate::util::plain_text::{InvalidText, repair, repair_line};
+
+/// The text that is substituted for an empty message, as in ntfy.
+const TRIGGERED: &str = "triggered";
+
+/// A message as the sender wrote it. Empty fields are unset.
+#[derive(Debug)]
+pub struct Draft {
+    pub title: String,
+    pub message: String,
+    pub priority: String,
+    pub tags: String,
+    pub click: String,
+    /// The replacement key.
+    pub key: String,
+    pub actions: Vec<Action>,
+    /// The URL of an attachment.
+    pub attach: String,
+    pub filename: String,
+}
+
+impl Draft {
+    /// Returns the size of everything that the notice will show, in bytes.
+    fn len(&self) -> usize {
+        let fields = [&self.title, &self.message, &self.tags, &self.click, &self.key, &self.attach, &self.filename];
+        let actions = self.actions.iter().flat_map(|action| [&action.label, &action.url]);
+        fields.into_iter().chain(actions).map(String::len).sum()
+    }
+
+    /// Returns true if the message can grow by `bytes` and still be within the default size limit.
+    pub fn has_room_for(&self, bytes: usize) -> bool {
+        self.len() + bytes <= limits::PUBLISH_FILE_TEXT_BYTES_MAX
+    }
+
+    /// # Errors
+    /// Fails if the priority is invalid, or if the key or the whole message is too long.
+    pub fn into_notice(self) -> Result<Notice<'static>, HttpError> {
+        if self.len() > limits::PUBLISH_TEXT_BYTES_MAX {
+            return Err(rejection(InvalidText::TooLong));
+        }
+        let (key, key_max) = (self.key.trim(), limits::NOTICE_KEY_BYTES_MAX);
+        if key.len() > key_max {
+            let text = format!("`key` is {} bytes long, which exceeds the limit of {key_max}", key.len());
+            return Err(HttpError::new(413, "text_too_long", &text));
+        }
+        let mut lines = Vec::new();
+        let title = title(&self.title, &mut lines);
+        lines.push(repair(&self.message));
+        if title.is_empty() && lines.iter().all(String::is_empty) {
+            lines.push(self.attachment().map_or(TRIGGERED.to_string(), |file| format!("File: {}", file.label)));
+        }
+        let link = self.link(&mut lines);
+        let tags = tags(&self.tags, &mut lines);
+        lines.retain(|line| !line.is_empty());
+        let notice = Notice {
+            title: title.into(),
+            text: lines.join("\n").into(),
+            link: link.into(),
+            tags: tags.into(),
+            key: key.to_string().into(),
+            priority: priority(&self.priority)?,
+        };
+        // A longer message would not fit in a frame. The node applies the configured limit.
+        if notice.len() > limits::MESSAGE_BYTES_CEILING {
+            return Err(rejection(InvalidText::TooLong));
+        }
+        Ok(notice)
+    }
+
+    /// Returns the attachment as a link that is labeled with the file name.
+    fn attachment(&self) -> Option<Action> {
+        let url = actions::web_url(&self.attach)?;
+        let path = url.split(['?', '#']).next().unwrap_or_default();
+        let names = [&*self.filename, path.split('/').skip(3).last().unwrap_or_default()].map(repair_line);
+        let label = names.into_iter().find(|name| !name.is_empty()).unwrap_or_else(|| "attachment".to_string());
+        Some(Action { label, url, is_view: true })
+    }
+
+    /// Returns the notice's link: the click URL, or else the first page that a button or the attachment opens. If that
+    /// leaves out any URL, lists the buttons and the attachment in `lines`.
+    fn link(&self, lines: &mut Vec<String>) -> String {
+        let attachment = self.attachment();
+        let buttons = self.actions.iter().chain(&attachment);
+        let click = repair_line(&self.click);
+        // The URL of an `http` action is never the link, because opening a notification must not trigger the action.
+        let pages = buttons.clone().filter(|button| button.is_view).map(|button| &button.url);
+        let fits = |url: &&String| (1..=limits::NOTICE_LINK_BYTES_MAX).contains(&url.len());
+        let link = [&click].into_iter().chain(pages).find(fits).cloned().unwrap_or_default();
+        if click != link {
+            lines.push(click);
+        }
+        if buttons.clone().any(|button| button.url != link) {
+            lines.extend(buttons.map(|button| match repair_line(&button.label) {
+                label if label.is_empty() => button.url.clone(),
+                label => format!("{label}: {}", button.url),
+            }));
+        }
+        link
+    }
+}
+
+/// Returns the title as one line. If it has to be truncated, adds all of it to `lines`.
+fn title(title: &str, lines: &mut Vec<String>) -> String {
+    let line = repair_line(title);
+    if line.len() <= limits::NOTICE_LINE_BYTES_MAX {
+        return line;
+    }
+    lines.push(repair(title));
+    let end = (0..=limits::NOTICE_LINE_BYTES_MAX - '…'.len_utf8()).rfind(|&end| line.is_char_boundary(end));
+    format!("{}…", &line[..end.unwrap_or_default()])
+}
+
+/// Returns as many whole tags as fit in a notice, and adds the others to `lines`.
+fn tags(tags: &str, lines: &mut Vec<String>) -> String {
+    let mut tags = repair_line(tags);
+    if tags.len() > limits::NOTICE_LINE_BYTES_MAX {
+        let end = tags.bytes().take(limits::NOTICE_LINE_BYTES_MAX + 1).rposition(|byte| byte == b',');
+        let others = tags.split_off(end.unwrap_or_default());
+        lines.push(format!("Tags: {}", others.trim_start_matches([',', ' '])));
+    }
+    tags
+}
+
+fn priority(text: &str) -> Result<u8, HttpError> {
+    Ok(match text.trim().to_lowercase().as_str() {
+        "" | "0" | "3" | "default" => 3,
+        "1" | "min" => 1,
+        "2" | "low" => 2,
+        "4" | "high" => 4,
+        "5" | "max" | "urgent" => 5,
+        _ => {
+            let text: String = text.chars().take(40).collect();
+            let text = format!("invalid priority \"{text}\": use 1 to 5, min, low, default, high or urgent");
+            return Err(HttpError::new(400, "bad_priority", &text));
+        }
+    })
+}
+
+pub fn rejection(invalid: InvalidText) -> HttpError {
+    HttpError::from_code(invalid.code(), &invalid.to_string())
+}

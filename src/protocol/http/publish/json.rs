@@ -1,0 +1,85 @@
+//! Reads a message that is posted as a JSON object.
+
+use super::draft::Draft;
+use super::parameters::UNSUPPORTED;
+use super::{actions, charset};
+use crate::limits;
+use crate::protocol::http::error::HttpError;
+use crate::protocol::json::{Document, Json};
+
+const EXAMPLE: &str = r#"{"topic": "ROOM", "message": "TEXT"}"#;
+
+/// Overwrites the parts of `draft` that the JSON sets, and returns the room name. As in ntfy, field names are
+/// case-insensitive, have no aliases, and are ignored if unknown.
+///
+/// # Errors
+/// Fails if the body is not JSON, names no room, or uses an unsupported feature.
+pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
+    let bad = |text: &str| HttpError::new(400, "bad_json", text);
+    let document = parse(&charset::decode(body))
+        .map_err(|error| bad(&format!("post to /ROOM, or send a JSON body like {EXAMPLE}: {error}")))?;
+    let message = document.root();
+    let room = text(field(message, "topic"));
+    if room.is_empty() {
+        return Err(bad(&format!("`topic` is missing: set it to the room name, as in {EXAMPLE}")));
+    }
+    for feature in &UNSUPPORTED {
+        feature.field.map_or(Ok(()), |name| feature.check(&text(field(message, name))))?;
+    }
+    for (name, part) in [
+        ("title", &mut draft.title),
+        ("message", &mut draft.message),
+        ("priority", &mut draft.priority),
+        ("tags", &mut draft.tags),
+        ("click", &mut draft.click),
+        ("sequence_id", &mut draft.key),
+        ("attach", &mut draft.attach),
+        ("filename", &mut draft.filename),
+    ] {
+        let value = text(field(message, name));
+        // Senders that always write every field use priority 0 for "not set".
+        if !(value.trim().is_empty() || name == "priority" && value == "0") {
+            *part = value;
+        }
+    }
+    let given = field(message, "actions");
+    let given = given.as_str().map_or_else(|| actions::from_json(given), actions::parse);
+    if !given.is_empty() {
+        draft.actions = given;
+    }
+    Ok(room)
+}
+
+pub fn parse(text: &str) -> serde_json::Result<Document> {
+    Document::parse(text.as_bytes(), limits::JSON_VALUES_MAX)
+}
+
+/// Returns a member of an object. An exact match of the name is preferred to one in another case.
+pub fn field<'a>(object: Json<'a>, name: &str) -> Json<'a> {
+    let exact = object.get(name);
+    if !exact.is_null() {
+        return exact;
+    }
+    object.members().find(|(other, _)| other.eq_ignore_ascii_case(name)).map_or(exact, |(_, value)| value)
+}
+
+/// Formats a value as it would be written in a header: an array is a comma-separated list.
+fn text(value: Json<'_>) -> String {
+    let mut text = Vec::new();
+    append_text(value, &mut text);
+    String::from_utf8(text).unwrap_or_default()
+}
+
+fn append_text(value: Json<'_>, out: &mut Vec<u8>) {
+    if let Some(text) = value.as_str() {
+        out.extend_from_slice(text.as_bytes());
+    } else if value.is_array() {
+        for (n, element) in value.elements().enumerate() {
+            out.extend((n > 0).then_some(b','));
+            append_text(element, out);
+        }
+    } else if !value.is_null() && value != false {
+        // Writing to a vector cannot fail.
+        let _ = serde_json::to_writer(out, &value);
+    }
+}

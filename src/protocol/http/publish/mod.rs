@@ -1,0 +1,89 @@
+//! Parses publish requests in ntfy's two formats. Either the body is the message text and the parameters are in headers
+//! or the query string, or the body is a JSON object that contains both.
+//!
+//! A message is never rejected for its decoration, and its content is never dropped silently. `parameters`, `json` and
+//! `body` read the request into a `Draft`, which `draft` converts to a notice.
+
+mod actions;
+mod body;
+mod charset;
+mod draft;
+mod json;
+mod parameters;
+#[cfg(test)]
+mod tests;
+
+use sha2::{Digest, Sha256};
+
+use super::error::HttpError;
+use super::request::HttpRequest;
+use crate::client::core::proxy_session::ProxyMessage;
+use crate::model::{IdempotencyKey, KeySecret, Notice};
+use crate::types::Origin;
+pub(super) use parameters::{MESSAGE, PRIORITY, TAGS, TITLE, parameter};
+
+/// The author of messages posted without an account.
+pub(crate) const AUTHOR: &str = "web";
+
+/// Parses a message to post to `room`. `key` is the optional replacement key from the URL path: a message replaces an
+/// earlier one with the same key.
+///
+/// # Errors
+/// Fails if the message is invalid or uses an unsupported feature.
+pub fn read(request: &HttpRequest, room: &str, key: Option<&str>) -> Result<ProxyMessage, HttpError> {
+    let mut draft = parameters::read(request)?;
+    if let Some(key) = key {
+        draft.key = key.to_string();
+    }
+    body::read(request, &mut draft)?;
+    posting(request, room, draft.into_notice()?)
+}
+
+/// Parses a JSON message, which includes its room. Headers and query parameters supply the fields that it lacks.
+///
+/// # Errors
+/// Fails if the message is invalid or uses an unsupported feature.
+pub fn read_json(request: &HttpRequest) -> Result<ProxyMessage, HttpError> {
+    let mut draft = parameters::read(request)?;
+    let room = json::read(&request.body, &mut draft)?;
+    posting(request, &room, draft.into_notice()?)
+}
+
+fn posting(request: &HttpRequest, room: &str, notice: Notice<'static>) -> Result<ProxyMessage, HttpError> {
+    let key = request.header("Idempotency-Key").filter(|key| !key.is_empty());
+    // Include the content, so that a key reused for a different message is not mistaken for a retry.
+    let dedup = key.map(|key| idempotency_key(&["request", &key, room, &notice.key, &notice.plain()]));
+    Ok(ProxyMessage {
+        report: None,
+        author: AUTHOR,
+        room: self::room(room)?,
+        notice,
+        dedup,
+        key: KeySecret::default(),
+        origin: Origin(0),
+    })
+}
+
+/// Validates the name of a room to post to.
+///
+/// # Errors
+/// Fails if the name contains a comma, because such a room could not be read over HTTP.
+pub fn room(name: &str) -> Result<String, HttpError> {
+    if name.contains(',') {
+        let text = format!("cannot post to several rooms at once (\"{name}\"): send one request per room");
+        return Err(HttpError::new(400, "bad_room_name", &text));
+    }
+    Ok(name.to_string())
+}
+
+/// Derives an idempotency key from `parts`. The result is the same on every server.
+#[must_use]
+pub fn idempotency_key(parts: &[&str]) -> IdempotencyKey {
+    let mut hash = Sha256::new_with_prefix(b"syncnet idempotency ");
+    for part in parts {
+        hash.update((part.len() as u64).to_le_bytes());
+        hash.update(part);
+    }
+    let hash = hash.finalize();
+    IdempotencyKey(std::array::from_fn(|n| hash[n]))
+}
