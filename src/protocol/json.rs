@@ -37,7 +37,7 @@ enum Node {
     },
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(in crate::protocol) struct Document {
     /// All nodes, in document order.
     nodes: Vec<Node>,
@@ -45,6 +45,8 @@ pub(in crate::protocol) struct Document {
     /// One lookup table per object: the number of members, followed by the node indexes of the member names, sorted by
     /// name and without duplicates.
     tables: Vec<u32>,
+    /// Scratch space for [`Builder::names`].
+    names: Vec<u32>,
 }
 
 /// Returns an upper bound for the number of values and names in a JSON text.
@@ -56,16 +58,28 @@ impl Document {
     /// Parses JSON text that has at most `values_max` values. Exceeding a limit yields an error in serde_json's `Data`
     /// category.
     pub fn parse(text: &[u8], values_max: usize) -> serde_json::Result<Document> {
+        let mut document = Document::default();
+        document.replace(text, values_max)?;
+        Ok(document)
+    }
+
+    /// Like [`Document::parse`], but reuses the buffers of this document. After an error, the document is empty.
+    pub fn replace(&mut self, text: &[u8], values_max: usize) -> serde_json::Result<()> {
         if u32::try_from(text.len()).is_err() {
             return Err(de::Error::custom("the input is larger than 4 GiB"));
         }
-        let nodes = Vec::with_capacity(nodes_at_most(text).min(2 * values_max + 1));
-        let document = Document { nodes, strings: String::with_capacity(text.len()), tables: Vec::new() };
-        let mut builder = Builder { document, names: Vec::new(), values: 1, values_max };
+        let mut document = std::mem::take(self);
+        document.nodes.clear();
+        document.nodes.reserve_exact(nodes_at_most(text).min(2 * values_max + 1));
+        document.strings.clear();
+        document.strings.reserve_exact(text.len());
+        document.tables.clear();
+        let mut builder = Builder { names: std::mem::take(&mut document.names), document, values: 1, values_max };
         let mut parser = serde_json::Deserializer::from_slice(text);
         builder.deserialize(&mut parser)?;
         parser.end()?;
-        Ok(builder.document)
+        *self = Document { names: builder.names, ..builder.document };
+        Ok(())
     }
 
     pub fn root(&self) -> Json<'_> {

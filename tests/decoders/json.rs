@@ -8,6 +8,7 @@ use stats_alloc::Region;
 use syncnet::limits::{CLIENT_FRAME_BYTES_MAX, HTTP_BODY_BYTES_MAX};
 use syncnet::model::AuthMode;
 use syncnet::protocol::http::HttpProtocol;
+use syncnet::protocol::webhooks::{self, WebhookSender};
 use syncnet::protocol::websocket::{WebSocketState, requests};
 use syncnet::protocol::{ClientMessage, DecodeResult};
 use syncnet::types::Origin;
@@ -84,9 +85,27 @@ fn ordinary_bodies_of_the_largest_size_are_posted() {
         let (title, allocated) = post(path, &body);
         assert!(title.is_some() && allocated <= 5 * body.len(), "{template}: {title:?}, {allocated}");
         if path.contains("alertmanager") {
-            assert_eq!(title, Some(format!("FIRING: Disk ({})", body.matches("db1").count())));
+            assert_eq!(title, Some(format!("FIRING: Disk on db1 ({})", body.matches("db1").count())));
         }
     }
+}
+
+#[test]
+fn a_storm_needs_far_less_memory_than_its_size() {
+    let _guard = SERIAL.lock().unwrap_or_else(PoisonError::into_inner);
+    let text = "The disk is almost full. ".repeat(40);
+    let alert = |n| {
+        format!(
+            r#"{{"status":"firing","labels":{{"alertname":"Disk","pod":"p{n}"}},"annotations":{{"summary":"{text}"}}}}"#
+        )
+    };
+    let alerts: Vec<String> = (0..10_000).map(alert).collect();
+    let body = format!(r#"{{"alerts":[{}],"unused":"{}"}}"#, alerts.join(","), text.repeat(10_000));
+    let region = Region::new(ALLOCATOR);
+    let delivery = webhooks::read(WebhookSender::Grafana, &|_| None, body.as_bytes(), 4096).unwrap();
+    let allocated = region.change().bytes_allocated;
+    assert_eq!(delivery.notice.unwrap().title, "FIRING: Disk (10000)");
+    assert!(body.len() > 20_000_000 && allocated < 2_000_000, "{allocated} bytes for a body of {}", body.len());
 }
 
 #[test]

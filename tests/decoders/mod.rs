@@ -18,6 +18,7 @@ use syncnet::consensus::members::{decode_members, encode_members};
 use syncnet::limits;
 use syncnet::model::{AuthMode, ErrorCode, Response};
 use syncnet::protocol::native::{RequestFrame, ResponseFrame};
+use syncnet::protocol::webhooks::{self, WebhookSender};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::protocol::wire::{checkpoint as portable, command, datagram, entry as wire_entry, peer};
 use syncnet::protocol::{DecodeResult, http, native};
@@ -62,6 +63,7 @@ pub const ALL: &[Decoder] = &[
     decoder("response", response, 4 * KIB, 512),
     // Webhooks parse JSON.
     decoder("http", http, 8 * KIB, 64),
+    decoder("webhook", webhook, 32 * KIB, 512),
     decoder("command", command, 4 * KIB, 64),
     decoder("entry", entry, 4 * KIB, 64),
     decoder("handshake", handshake, 4 * KIB, 16),
@@ -169,6 +171,14 @@ pub fn http(bytes: &[u8]) -> bool {
         conversation.write_response(&Response::Refused { id: 0, code: ErrorCode::Busy, text: String::new() }, &mut out);
     }
     found
+}
+
+/// Reads a body as a webhook of every sender, and checks that each notice is within the size limit.
+pub fn webhook(bytes: &[u8]) -> bool {
+    let header = |name: &str| (name == "X-GitHub-Event").then(|| "push".to_string());
+    let notices =
+        WebhookSender::ALL.into_iter().filter_map(|sender| webhooks::read(sender, &header, bytes, KIB).ok()?.notice);
+    notices.inspect(|notice| assert!(!notice.is_empty() && notice.len() <= KIB)).count() > 0
 }
 
 /// Decodes a command as clients send it.

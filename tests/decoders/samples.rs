@@ -52,6 +52,12 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
             b"POST / HTTP/1.1\r\nContent-Length: 66\r\n\r\n\
               {\"topic\":\"ops\",\"tags\":[\"a\",1.5],\"message\":{\"b\":null,\"a\":\"\\u00e9\"}}".to_vec(),
         ],
+        "webhook" => [
+            r#"{"alerts":[{"labels":{"pod":"a\u00e9"},"values":{"A":1}},{"status":"resolved","x":[[1]]}],"truncatedAlerts":1}"#,
+            r#"{"object_kind":"push","sender":{},"ref":"main","commits":[{"message":"a\nb","added":["c"]}]}"#,
+            r#"payload={"text":"a+%26+:x:","blocks":[{"type":"table","rows":[[1,"<http://a|b>"]]}]}"#,
+            "--x\r\nContent-Disposition: form-data; name=\"payload\"\r\n\r\n{\"text\":\"a\n\\ud83d\"}\r\n--x--\r\n",
+        ].map(Vec::from).into(),
         "command" => commands().iter().map(|command| command::encode(command).to_vec()).collect(),
         "entry" => commands().iter().map(entry).chain([batch_entry()]).collect(),
         "handshake" => handshakes(),

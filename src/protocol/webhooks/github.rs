@@ -2,9 +2,10 @@
 //! this module filters out events that a team would consider noise.
 
 use super::Post;
-use super::code_host::{Build, Push, activity, excerpt, latest, newest, subject};
+use super::code_host::{Build, Commits, Push, activity, excerpt, latest, subject};
 use super::payload::{at, first, list, scalar, text};
-use super::text::{SUMMARY_BYTES_MAX, key, line, priority, seconds_between};
+use super::text::{key, line, priority, seconds_between};
+use crate::limits::WEBHOOK_SUMMARY_BYTES_MAX;
 use crate::model::Notice;
 use crate::protocol::json::Json;
 
@@ -12,7 +13,7 @@ use crate::protocol::json::Json;
 ///
 /// # Errors
 /// Fails if the request is not a GitHub event.
-pub fn read(event: &str, json: Json<'_>) -> Result<Option<Post>, String> {
+pub fn read(event: &str, json: Json<'_>, commits: &Commits) -> Result<Option<Post>, String> {
     if event.is_empty() {
         return Err("missing `X-GitHub-Event` header: expected a GitHub webhook".to_string());
     }
@@ -22,11 +23,12 @@ pub fn read(event: &str, json: Json<'_>) -> Result<Option<Post>, String> {
         return Err(format!("missing `repository` field: expected a GitHub `{}` event", line(event, 40)));
     }
     let place = first(json, &["repository.full_name", "organization.login"]);
-    Ok(GithubEvent { json, place, who: text(json, "sender.login"), action: text(json, "action") }.post(event))
+    Ok(GithubEvent { json, commits, place, who: text(json, "sender.login"), action: text(json, "action") }.post(event))
 }
 
 struct GithubEvent<'a> {
     json: Json<'a>,
+    commits: &'a Commits,
     place: &'a str,
     who: &'a str,
     action: &'a str,
@@ -73,16 +75,18 @@ impl GithubEvent<'_> {
     }
 
     fn push(&self) -> Option<Notice<'static>> {
-        let commits = list(self.json, "commits");
         let is = |name: &str| self.json.get(name) == true;
         let push = Push {
             place: self.place,
             who: first(self.json, &["sender.login", "pusher.name"]),
             reference: text(self.json, "ref"),
-            is_deleted: is("deleted") || is_null_hash(text(self.json, "after")),
+            before: text(self.json, "before"),
+            after: text(self.json, "after"),
+            is_deleted: is("deleted"),
             is_forced: is("forced"),
-            commits: commits.clone().count(),
-            messages: newest(commits.map(|commit| text(commit, "message"))),
+            commits: self.commits,
+            // Gitea and Forgejo list only a few commits.
+            total: self.json.get("total_commits").as_u64(),
             link: first(self.json, &["compare", "compare_url", "repository.html_url"]),
         };
         push.notice()
@@ -164,7 +168,7 @@ impl GithubEvent<'_> {
             branch,
             state: state(run),
             seconds: seconds_between(text(run, "run_started_at"), text(run, "updated_at")).filter(|_| is_completed),
-            text: line(first(run, &["display_title", "head_commit.message"]), SUMMARY_BYTES_MAX),
+            text: line(first(run, &["display_title", "head_commit.message"]), WEBHOOK_SUMMARY_BYTES_MAX),
             link: text(run, "html_url"),
             key: self.key("run", &scalar(run, "id")),
             time_ms: latest(run, &["created_at", "run_started_at", "updated_at"]),
@@ -188,7 +192,10 @@ impl GithubEvent<'_> {
             branch,
             state: state(check),
             seconds: seconds_between(text(check, "started_at"), text(check, "completed_at")),
-            text: line(first(check, &["output.title", "head_commit.message"]), SUMMARY_BYTES_MAX),
+            text: line(
+                first(check, &["output.title", "output.summary", "head_commit.message"]),
+                WEBHOOK_SUMMARY_BYTES_MAX,
+            ),
             link: first(check, &["details_url", "html_url"]),
             key: self.key(kind, &scalar(check, "id")),
             time_ms: latest(check, &["started_at", "completed_at", "updated_at"]),
@@ -210,7 +217,7 @@ impl GithubEvent<'_> {
                 "pending" => "running",
                 state => state,
             },
-            text: line(text(self.json, "description"), SUMMARY_BYTES_MAX),
+            text: line(text(self.json, "description"), WEBHOOK_SUMMARY_BYTES_MAX),
             link: first(self.json, &["target_url", "commit.html_url"]),
             key: self.key(context, text(self.json, "sha")),
             time_ms: latest(self.json, &["created_at", "updated_at"]),
@@ -229,7 +236,7 @@ impl GithubEvent<'_> {
             state: text(status, "state"),
             text: line(
                 first(self.json, &["deployment_status.description", "deployment.description"]),
-                SUMMARY_BYTES_MAX,
+                WEBHOOK_SUMMARY_BYTES_MAX,
             ),
             link: first(status, &["environment_url", "target_url", "log_url"]),
             key: self.key("deployment", &scalar(self.json, "deployment.id")),
@@ -249,13 +256,16 @@ impl GithubEvent<'_> {
         let what =
             first(alert, &["security_advisory.summary", "rule.description", "secret_type_display_name", "secret_type"]);
         let severity = first(alert, &["security_advisory.severity", "rule.security_severity_level", "rule.severity"]);
+        let details = [
+            "dependency.package.name",
+            "dependency.manifest_path",
+            "most_recent_instance.location.path",
+            "security_advisory.cve_id",
+        ];
+        let details: Vec<&str> = details.iter().map(|path| text(alert, path)).filter(|text| !text.is_empty()).collect();
         Some(Notice {
             title: format!("{}: {}: {what}", self.place, event.replace('_', " ")).into(),
-            text: line(
-                first(alert, &["dependency.package.name", "most_recent_instance.location.path"]),
-                SUMMARY_BYTES_MAX,
-            )
-            .into(),
+            text: line(&details.join(", "), WEBHOOK_SUMMARY_BYTES_MAX).into(),
             link: first(self.json, &["alert.html_url", "repository.html_url"]).to_string().into(),
             tags: severity.replace(',', " ").into(),
             // Cap the priority at 4 (high), so that a security alert does not page anyone.
@@ -277,9 +287,4 @@ impl GithubEvent<'_> {
 /// Returns the run's conclusion, or its status if it has not finished.
 fn state(run: Json<'_>) -> &str {
     if at(run, "conclusion").as_str().is_some() { text(run, "conclusion") } else { text(run, "status") }
-}
-
-/// Returns true for the all-zero hash, which means no commit.
-pub fn is_null_hash(hash: &str) -> bool {
-    !hash.is_empty() && hash.bytes().all(|digit| digit == b'0')
 }

@@ -2,32 +2,31 @@
 //! posted, in some cases as just one short line.
 
 use super::Post;
-use super::code_host::{Build, Push, activity, excerpt, latest, newest, subject};
-use super::github::is_null_hash;
+use super::code_host::{Build, Commits, Push, activity, excerpt, is_null_hash, latest, subject};
 use super::payload::{first, list, scalar, text};
-use super::text::{SUMMARY_BYTES_MAX, key, line};
+use super::text::{and_more, key, line};
+use crate::limits::{WEBHOOK_ITEMS_SHOWN, WEBHOOK_SUMMARY_BYTES_MAX};
 use crate::model::Notice;
 use crate::protocol::json::Json;
-
-/// Maximum failed jobs listed for a pipeline.
-const JOBS_SHOWN: usize = 5;
 
 /// Converts an event into a notice. Returns `None` if it is filtered out.
 ///
 /// # Errors
 /// Fails if the payload is not a GitLab event.
-pub fn read(json: Json<'_>) -> Result<Option<Post>, String> {
+pub fn read(json: Json<'_>, commits: &Commits) -> Result<Option<Post>, String> {
     let kind = first(json, &["object_kind", "event_name"]);
     if kind.is_empty() {
         return Err("missing `object_kind` or `event_name` field: expected a GitLab webhook payload".to_string());
     }
     let place = first(json, &["project.path_with_namespace", "project_name", "group.full_path", "group_path"]);
     let who = first(json, &["user.username", "user_username", "user.name", "user_name"]);
-    Ok(GitlabEvent { json, kind, place, who, action: first(json, &["object_attributes.action", "action"]) }.post())
+    Ok(GitlabEvent { json, commits, kind, place, who, action: first(json, &["object_attributes.action", "action"]) }
+        .post())
 }
 
 struct GitlabEvent<'a> {
     json: Json<'a>,
+    commits: &'a Commits,
     kind: &'a str,
     place: &'a str,
     who: &'a str,
@@ -74,18 +73,18 @@ impl GitlabEvent<'_> {
         } else {
             format!("{project}/-/compare/{before}...{after}")
         };
-        let commits = list(self.json, "commits");
-        // GitLab includes at most 20 commits in the list, so prefer the total count.
-        let count = self.json.get("total_commits_count").as_u64().and_then(|count| usize::try_from(count).ok());
         let push = Push {
             place: self.place,
             who: self.who,
             reference,
-            is_deleted: is_null_hash(after),
+            before,
+            after,
+            is_deleted: false,
             // GitLab does not report this.
             is_forced: false,
-            commits: count.unwrap_or(commits.clone().count()),
-            messages: newest(commits.map(|commit| text(commit, "message"))),
+            commits: self.commits,
+            // GitLab lists at most 20 commits.
+            total: self.json.get("total_commits_count").as_u64(),
             link: if is_null_hash(after) { project } else { &link },
         };
         push.notice()
@@ -146,10 +145,12 @@ impl GitlabEvent<'_> {
         let pipeline = self.json.get("object_attributes");
         let (id, branch) = (scalar(pipeline, "id"), text(pipeline, "ref"));
         let has_failed = |job: &Json<'_>| text(*job, "status") == "failed" && job.get("allow_failure") != true;
-        let failed = list(self.json, "builds").filter(has_failed).take(JOBS_SHOWN);
-        let failed: Vec<String> = failed.map(|job| line(text(job, "name"), 80)).collect();
+        let failed = list(self.json, "builds").filter(has_failed);
+        let more = and_more(failed.clone().count().saturating_sub(WEBHOOK_ITEMS_SHOWN));
+        let failed: Vec<String> =
+            failed.take(WEBHOOK_ITEMS_SHOWN).map(|job| line(text(job, "name"), 80)).chain(more).collect();
         let commit = text(self.json, "commit.message").trim().lines().next().unwrap_or_default();
-        let mut body = vec![line(commit, SUMMARY_BYTES_MAX)];
+        let mut body = vec![line(commit, WEBHOOK_SUMMARY_BYTES_MAX)];
         body.extend((!failed.is_empty()).then(|| format!("failed: {}", failed.join(", "))));
         body.retain(|body| !body.is_empty());
         // A pipeline has no time of its last change. When it is retried, only its jobs have new times.
@@ -180,6 +181,12 @@ impl GitlabEvent<'_> {
         if text(self.json, "build_status") == "skipped" && has("build_created_at") && !has("build_started_at") {
             return None;
         }
+        let mut body = line(text(self.json, "commit.message"), WEBHOOK_SUMMARY_BYTES_MAX);
+        // GitLab sends `unknown_failure` for jobs that have not failed, too.
+        match text(self.json, "build_failure_reason") {
+            "" | "unknown_failure" => {}
+            reason => body += &format!("\nreason: {}", line(reason, 80).replace('_', " ")),
+        }
         let is_needed = self.json.get("build_allow_failure") != true;
         let page = format!("{}/-/jobs/{}", text(self.json, "project.web_url"), scalar(self.json, "build_id"));
         let build = Build {
@@ -188,7 +195,7 @@ impl GitlabEvent<'_> {
             branch,
             state: text(self.json, "build_status"),
             seconds: seconds(self.json.get("build_duration")),
-            text: line(text(self.json, "commit.message"), SUMMARY_BYTES_MAX),
+            text: body,
             link: &page,
             key: self.key(name, &scalar(self.json, "pipeline_id")),
             time_ms: latest(self.json, &["build_created_at", "build_started_at", "build_finished_at"]),
@@ -204,7 +211,7 @@ impl GitlabEvent<'_> {
             place: self.place,
             name: &format!("deployment to {}", line(environment, 80)),
             state: text(self.json, "status"),
-            text: line(text(self.json, "commit_title"), SUMMARY_BYTES_MAX),
+            text: line(text(self.json, "commit_title"), WEBHOOK_SUMMARY_BYTES_MAX),
             link: first(self.json, &["deployable_url", "environment_external_url", "commit_url"]),
             key: self.key("deployment", &scalar(self.json, "deployment_id")),
             time_ms: latest(self.json, &["status_changed_at"]),
@@ -215,10 +222,15 @@ impl GitlabEvent<'_> {
     }
 
     fn release(&self) -> Option<Notice<'static>> {
-        let who = first(self.json, &["commit.author.name"]);
-        let what = format!("published release {}", first(self.json, &["name", "tag"]));
-        let body = excerpt(text(self.json, "description"));
-        (self.action == "create").then(|| activity(self.place, who, &what, body, text(self.json, "url")))
+        // The event does not name the publisher.
+        let (tag, name) = (text(self.json, "tag"), text(self.json, "name"));
+        let name = if name.contains(tag) { name.to_string() } else { format!("{tag} {name}") };
+        (self.action == "create").then(|| Notice {
+            title: format!("{}: release {name} was published", self.place).into(),
+            text: excerpt(text(self.json, "description")).into(),
+            link: text(self.json, "url").to_string().into(),
+            ..Notice::default()
+        })
     }
 
     /// Reports events without a dedicated format: wiki pages, milestones, feature flags, expiring tokens,

@@ -1,22 +1,25 @@
 //! Converts webhooks from monitoring and code hosting services into notices. This module does no I/O and knows nothing
 //! about rooms or connections.
 //!
+//! `reader` drives the conversion: `body` unwraps forms, and `splitter` hands out alerts and commits one at a time.
 //! There is one submodule per service, which decides which events are worth posting. All of them use `payload` to read
 //! untrusted JSON and `text` to sanitize and truncate text. GitHub and GitLab also share `code_host`.
 
-mod alertmanager;
+mod alerts;
+mod body;
 mod code_host;
 mod github;
 mod gitlab;
-mod grafana;
-mod members;
 mod payload;
+mod reader;
 mod slack;
+mod splitter;
 mod text;
 
 #[cfg(test)]
 mod tests;
 
+pub(crate) use self::reader::WebhookReader;
 use crate::model::{Notice, Report};
 
 /// The service that sends a webhook. Its name is the path segment after `/hooks/` and the author of its notices.
@@ -84,35 +87,5 @@ pub fn read(
     body: &[u8],
     bytes_max: usize,
 ) -> Result<WebhookDelivery, String> {
-    let document = payload::parse(body)?;
-    let json = document.root();
-    let post = match sender {
-        WebhookSender::Alertmanager => alertmanager::read(json)?,
-        WebhookSender::Grafana => grafana::read(json)?,
-        WebhookSender::Github => github::read(&header("X-GitHub-Event").unwrap_or_default(), json)?,
-        WebhookSender::Gitlab => gitlab::read(json)?,
-        WebhookSender::Slack => Some(slack::read(json)?.into()),
-    };
-    let notice = post.as_ref().map(|post| text::fit(&post.notice, bytes_max));
-    let report = post.and_then(|post| post.report).map(Box::new);
-    if notice.as_ref().is_some_and(Notice::is_empty) {
-        return Err("the payload has no displayable content: check the sender's template".to_string());
-    }
-    Ok(WebhookDelivery { notice, once: delivery_id(sender, header, body), report })
-}
-
-/// Returns the unique ID of a delivery, if the sender provides one.
-fn delivery_id(sender: WebhookSender, header: &dyn Fn(&str) -> Option<String>, body: &[u8]) -> Option<String> {
-    let named = |name: &str| header(name).filter(|value| !value.is_empty());
-    match sender {
-        WebhookSender::Github => named("Idempotency-Key").or_else(|| named("X-GitHub-Delivery")),
-        // GitLab sends `Idempotency-Key` since version 17.4. Older versions only send an ID that is shared by all
-        // events caused by the same request, so combine that ID with the body.
-        WebhookSender::Gitlab => named("Idempotency-Key").or_else(|| {
-            let event = named("X-Gitlab-Event-UUID")?;
-            Some(text::key(&[&event, &String::from_utf8_lossy(body)]))
-        }),
-        // These services deliberately resend identical payloads as reminders, so the body cannot identify a delivery.
-        WebhookSender::Alertmanager | WebhookSender::Grafana | WebhookSender::Slack => named("Idempotency-Key"),
-    }
+    WebhookReader::new(sender, header, bytes_max).read(body)
 }

@@ -1,75 +1,71 @@
 //! Parses webhook bodies and looks up their fields. A field that is missing, null or of the wrong type reads as empty,
 //! because senders omit fields freely and an incomplete notice is better than none.
 
+use std::borrow::Cow;
+use std::fmt::Write;
+
 use crate::limits;
 use crate::protocol::json::{Document, Json};
 
-/// Parses a body as JSON, or as a form with JSON in its `payload` field. The format is detected from the content,
-/// because scripts often send the wrong content type.
+/// Parses JSON into `document`, tolerating the mistakes that scripts commonly make.
 ///
 /// # Errors
-/// Fails if the body contains no valid JSON.
-pub fn parse(body: &[u8]) -> Result<Document, String> {
-    // Decode lossily, so that an invalid byte garbles one value instead of causing the whole notice to be rejected.
-    let body = String::from_utf8_lossy(body);
-    let body = body.trim_start_matches('\u{FEFF}').trim();
-    if body.is_empty() {
-        return Err("the body is empty: send a JSON payload".to_string());
+/// Returns a message without a subject, such as `is not valid JSON`.
+pub fn parse(text: &[u8], document: &mut Document) -> Result<(), String> {
+    let mut result = document.replace(text, limits::JSON_VALUES_MAX);
+    if result.as_ref().is_err_and(serde_json::Error::is_syntax) {
+        result = document.replace(repair(&decode(text)).as_bytes(), limits::JSON_VALUES_MAX);
     }
-    let is_field = |before: &str| before.is_empty() || before.ends_with('&');
-    match body.split_once("payload=") {
-        Some((before, rest)) if !body.starts_with('{') && is_field(before) => form(rest),
-        _ => json(body),
-    }
-}
-
-/// Parses the JSON in the form field at the start of `rest`.
-fn form(rest: &str) -> Result<Document, String> {
-    // `curl -d 'payload={…}'` does not encode anything, so `&`, `+` and `%` are literal.
-    if rest.starts_with('{')
-        && let Ok(value) = Document::parse(rest.as_bytes(), limits::JSON_VALUES_MAX)
-    {
-        return Ok(value);
-    }
-    json(&decoded(rest.split('&').next().unwrap_or(rest)))
-}
-
-/// Decodes a form field. Invalid escapes are left unchanged.
-fn decoded(field: &str) -> String {
-    percent_encoding::percent_decode_str(&field.replace('+', " ")).decode_utf8_lossy().into_owned()
-}
-
-fn json(text: &str) -> Result<Document, String> {
-    let parse = |text: &str| Document::parse(text.as_bytes(), limits::JSON_VALUES_MAX);
-    let read = match parse(text) {
-        Err(error) if error.is_data() => {
-            return Err(format!("the JSON body is too large ({error}): send a smaller payload"));
+    result.map_err(|error| match error.is_data() {
+        true => format!("is too large ({error}): send a smaller payload"),
+        false => {
+            format!("is not valid JSON ({error}): if it comes from a script or template, check for unescaped quotes")
         }
-        Err(error) if text.contains("\\u") => parse(&replace_lone_surrogates(text)).map_err(|_| error),
-        read => read,
-    };
-    let hint = "if it comes from a script or template, check for unescaped quotes";
-    read.map_err(|error| format!("the body is not valid JSON ({error}): {hint}"))
+    })
 }
 
-/// Replaces unpaired surrogates with U+FFFD. Scripts produce them by truncating text inside an emoji, and a strict
-/// parser then rejects the whole document.
-fn replace_lone_surrogates(text: &str) -> String {
+/// Decodes UTF-8, and reads any invalid bytes as Latin-1.
+pub fn decode(bytes: &[u8]) -> Cow<'_, str> {
+    str::from_utf8(bytes).map_or_else(
+        |_| {
+            let mut text = String::with_capacity(bytes.len());
+            for chunk in bytes.utf8_chunks() {
+                text.push_str(chunk.valid());
+                text.extend(chunk.invalid().iter().copied().map(char::from));
+            }
+            text.into()
+        },
+        Cow::Borrowed,
+    )
+}
+
+/// Escapes control characters in strings, where shell scripts put raw line breaks. Also replaces unpaired surrogates
+/// with U+FFFD, which scripts produce by truncating text inside an emoji.
+pub fn repair(text: &str) -> String {
     let unit = |escape: &str| u16::from_str_radix(escape.strip_prefix("\\u")?.get(..4)?, 16).ok();
     let mut repaired = String::with_capacity(text.len());
-    let mut rest = text;
-    while let Some(at) = rest.find('\\') {
-        let (before, escape) = rest.split_at(at);
+    let (mut rest, mut is_in_string) = (text, false);
+    while let Some(at) = rest.bytes().position(|byte| byte == b'"' || is_in_string && (byte == b'\\' || byte < b' ')) {
+        let (before, special) = rest.split_at(at);
         repaired.push_str(before);
-        let is_pair = || matches!(escape.get(6..).and_then(unit), Some(0xDC00..=0xDFFF));
-        let (kept, taken) = match unit(escape) {
-            Some(0xD800..=0xDBFF) if is_pair() => (&escape[..12], 12),
-            Some(0xD800..=0xDFFF) => ("\u{FFFD}", 6),
+        let is_pair = || matches!(special.get(6..).and_then(unit), Some(0xDC00..=0xDFFF));
+        let (kept, taken) = match (special.as_bytes()[0], unit(special)) {
+            (b'"', _) => {
+                is_in_string = !is_in_string;
+                ("\"", 1)
+            }
+            (b'\n', _) => ("\\n", 1),
+            (control @ ..b' ', _) => {
+                let _ = write!(repaired, "\\u{control:04x}");
+                ("", 1)
+            }
+            (_, Some(0xD800..=0xDBFF)) if is_pair() => (&special[..12], 12),
+            (_, Some(0xD800..=0xDFFF)) => ("\u{FFFD}", 6),
             // A backslash and the escaped character, which may be another backslash.
-            _ => escape.char_indices().nth(2).map_or((escape, escape.len()), |(end, _)| (&escape[..end], end)),
+            _ => special.char_indices().nth(2).map_or((special, special.len()), |(end, _)| (&special[..end], end)),
         };
         repaired.push_str(kept);
-        rest = &escape[taken..];
+        rest = &special[taken..];
     }
     repaired + rest
 }
@@ -104,9 +100,12 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::protocol::webhooks::body::{json_text, trim_start};
 
     fn parse(body: &[u8]) -> Result<serde_json::Value, String> {
-        super::parse(body).map(|document| json!(document.root()))
+        let mut document = Document::default();
+        super::parse(&json_text(trim_start(body))?, &mut document)?;
+        Ok(json!(document.root()))
     }
 
     #[test]
@@ -119,10 +118,24 @@ mod tests {
             ("token=x&payload=%7b%22text%22:%22%C3%A9%22%7d&more=y", "é"),
             (r#"payload={"text": "100% & 1+1"}"#, "100% & 1+1"),
             (r#"payload={"text": "a"}&token=x"#, "a"),
+            (r#"payload={"text":"a+%26+b"}"#, "a & b"),
+            (r#"payload={"text": "a %26 b"}"#, "a & b"),
+            (r#"payload={"text":"disk+full"}"#, "disk full"),
+            (r#"payload={"text":"a&b"}"#, "a&b"),
+            (r#"payload={"text":"http://db1/?q=%22a%22"}"#, "http://db1/?q=%22a%22"),
+            ("{\n\"text\": \"a\r\n\tb \\\" c\n\"\n}", "a\r\n\tb \" c\n"),
+            ("payload={\"text\": \"a\n& b\"}", "a\n& b"),
+            (
+                "--x\r\nContent-Disposition: form-data; name=\"other\"; filename=\"payload\"\r\n\r\n1\r\n\
+                 --x\r\nContent-Disposition: form-data; name=\"payload\"\r\n\r\n{\"text\": \"1+1 --x\"}\r\n--x--\r\n",
+                "1+1 --x",
+            ),
         ] {
             assert_eq!(text(body).as_deref(), Ok(wanted), "{body}");
         }
-        assert_eq!(parse(b"{\"text\": \"Gr\xF6\xDFe\"}"), Ok(json!({"text": "Gr\u{FFFD}\u{FFFD}e"})));
+        assert_eq!(parse(b"{\"text\": \"Gr\xF6\xDFe\"}"), Ok(json!({"text": "Größe"})));
+        let utf16: Vec<u8> = "\u{FEFF}{\"text\": \"🚀\"}".encode_utf16().flat_map(u16::to_le_bytes).collect();
+        assert_eq!(parse(&utf16), Ok(json!({"text": "🚀"})));
     }
 
     #[test]
@@ -144,7 +157,7 @@ mod tests {
 
     #[test]
     fn missing_fields_read_as_empty() {
-        let document = super::parse(br#"{"a": {"b": null, "c": "text", "d": 7, "e": [1, 2]}}"#).unwrap();
+        let document = Document::parse(br#"{"a": {"b": null, "c": "text", "d": 7, "e": [1, 2]}}"#, 99).unwrap();
         let json = document.root();
         assert_eq!(
             (text(json, "a.c"), text(json, "a.b"), text(json, "x.y.z"), text(json, "a.c.d")),

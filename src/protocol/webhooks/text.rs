@@ -1,47 +1,57 @@
 //! Sanitizes, truncates and formats untrusted text for notices.
 
+use std::borrow::Cow;
+
 use jiff::Timestamp;
 use sha2::{Digest, Sha256};
 
-use crate::limits;
+use crate::limits::{WEBHOOK_LINK_BYTES_MAX, WEBHOOK_TAGS_BYTES_MAX, WEBHOOK_TITLE_BYTES_MAX};
 use crate::model::Notice;
 use crate::util::plain_text::without_sequences;
 
-/// Maximum lengths of a notice's single-line fields, in bytes. A title should be readable at a glance.
-const TITLE_BYTES_MAX: usize = 256;
-const LINK_BYTES_MAX: usize = 2048;
-const TAGS_BYTES_MAX: usize = 128;
-/// Maximum length of the text of one alert, comment or description, in bytes.
-pub const SUMMARY_BYTES_MAX: usize = 320;
-
-const _: () =
-    assert!(TITLE_BYTES_MAX <= limits::NOTICE_LINE_BYTES_MAX && LINK_BYTES_MAX <= limits::NOTICE_LINK_BYTES_MAX);
+/// Ends a text that exceeded the message size limit.
+const TRUNCATED: &str = " [truncated]";
 
 /// Sanitizes and truncates a notice so that it fits in `bytes_max` bytes. Otherwise the cluster would reject an
 /// overlong alert, and the alert would be lost. The notice's key is not truncated, so it must come from [`key`].
 pub fn fit(notice: &Notice<'_>, bytes_max: usize) -> Notice<'static> {
     let mut fit = Notice {
-        title: line(&without_sequences(&notice.title), TITLE_BYTES_MAX).into(),
+        title: line(&notice.title, WEBHOOK_TITLE_BYTES_MAX).into(),
         text: "".into(),
         link: link([&*notice.link]).to_string().into(),
-        tags: line(&notice.tags, TAGS_BYTES_MAX).into(),
+        tags: line(&notice.tags, WEBHOOK_TAGS_BYTES_MAX).into(),
         key: notice.key.to_string().into(),
         priority: notice.priority.clamp(1, 5),
     };
-    // Reserve space for separators, because clusters that do not support notices receive all fields as a single text,
-    // joined by a colon and spaces.
-    let others = |fit: &Notice<'_>| fit.len() + ":  ".len();
-    if others(&fit) > bytes_max {
+    // The text is more important than the link.
+    let is_link_omitted = fit.link.len() > bytes_max / 2 || notice.link.len() > WEBHOOK_LINK_BYTES_MAX;
+    if is_link_omitted {
         fit.link = "".into();
     }
-    fit.text = lines(&without_sequences(&notice.text), bytes_max.saturating_sub(others(&fit))).into();
+    // Reserve space for separators, because clusters that do not support notices receive all fields as a single text,
+    // joined by a colon and spaces.
+    let room = bytes_max.saturating_sub(fit.len() + ":  ".len());
+    // A title that was truncated is repeated in full.
+    let title = Some(line(&notice.title, bytes_max)).filter(|title| *title != fit.title).unwrap_or_default();
+    let note = if is_link_omitted { "[link omitted: too long]" } else { "" };
+    let parts = [title.as_str(), notice.text.trim(), note];
+    let whole: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+    // The margin tells a text that fits exactly from one that was truncated.
+    let mut text = lines(&whole.join("\n"), room.saturating_add(8));
+    if text.len() > room {
+        text = match room.checked_sub(TRUNCATED.len()) {
+            Some(room) => lines(&text, room) + TRUNCATED,
+            None => lines(&text, room),
+        };
+    }
+    fit.text = text.into();
     fit
 }
 
 /// Collapses a text into one line of at most `bytes_max` bytes.
 pub fn line(text: &str, bytes_max: usize) -> String {
     let mut line = String::new();
-    for c in text.trim().chars() {
+    for c in uncolored(text).trim().chars() {
         let c = if c.is_whitespace() { ' ' } else { c };
         if c.is_control() || c == ' ' && line.ends_with(' ') {
             continue;
@@ -53,15 +63,30 @@ pub fn line(text: &str, bytes_max: usize) -> String {
     line
 }
 
-/// Truncates a text to `bytes_max` bytes, preserving line breaks.
+/// Truncates a text to `bytes_max` bytes, preserving line breaks of any kind.
 pub fn lines(text: &str, bytes_max: usize) -> String {
-    let mut lines = String::new();
-    for c in text.trim().chars().filter(|c| !c.is_control() || matches!(c, '\t' | '\n')) {
+    let (mut lines, mut previous) = (String::new(), ' ');
+    for c in uncolored(text).trim().chars() {
+        let c = match (std::mem::replace(&mut previous, c), c) {
+            ('\r', '\n') => continue,
+            (_, '\n' | '\r' | '\x0b' | '\x0c' | '\u{85}') => '\n',
+            _ if c.is_control() && c != '\t' => continue,
+            _ => c,
+        };
         if !push(&mut lines, c, bytes_max) {
             break;
         }
     }
     lines
+}
+
+fn uncolored(text: &str) -> Cow<'_, str> {
+    if text.contains('\x1b') || text.contains('\u{9b}') { without_sequences(text).into() } else { text.into() }
+}
+
+/// Says how many items a list leaves out, if any.
+pub fn and_more(count: usize) -> Option<String> {
+    (count > 0).then(|| format!("and {count} more"))
 }
 
 /// Appends a character. If it does not fit, ends the text with `…` and returns false.
@@ -81,7 +106,7 @@ fn push(text: &mut String, c: char, bytes_max: usize) -> bool {
 pub fn link<'a>(links: impl IntoIterator<Item = &'a str>) -> &'a str {
     let is_link = |link: &&str| {
         (link.starts_with("http://") || link.starts_with("https://"))
-            && link.len() <= LINK_BYTES_MAX
+            && link.len() <= WEBHOOK_LINK_BYTES_MAX
             && !link.contains(|c: char| c.is_whitespace() || c.is_control())
     };
     links.into_iter().find(is_link).unwrap_or_default()
@@ -89,7 +114,7 @@ pub fn link<'a>(links: impl IntoIterator<Item = &'a str>) -> &'a str {
 
 /// Maps a severity to a notice priority.
 pub fn priority(severity: &str) -> u8 {
-    match severity.to_ascii_lowercase().as_str() {
+    match severity.trim().to_ascii_lowercase().as_str() {
         "critical" | "page" | "emergency" | "disaster" | "fatal" | "p1" => 5,
         "error" | "high" | "major" | "p2" => 4,
         "info" | "information" | "informational" | "notice" | "low" => 2,
@@ -101,22 +126,39 @@ pub fn priority(severity: &str) -> u8 {
 
 /// Hashes `names` into a fixed-length replacement key. A notice replaces an earlier notice with the same key.
 pub fn key(names: &[&str]) -> String {
-    format!("hook-{}", hex::encode(&digest(names)[..16]))
+    KeyHasher::new(names).key()
 }
 
 /// Hashes `names` into a number. The result is stored in the log, so it must not change between versions.
 pub fn hash(names: impl IntoIterator<Item = impl AsRef<str>>) -> u64 {
-    digest(names)[..8].iter().fold(0, |hash, byte| hash << 8 | u64::from(*byte))
+    KeyHasher::new(names).0.finalize()[..8].iter().fold(0, |hash, byte| hash << 8 | u64::from(*byte))
 }
 
-fn digest(names: impl IntoIterator<Item = impl AsRef<str>>) -> [u8; 32] {
-    let mut hash = Sha256::new();
-    for name in names {
-        hash.update(name.as_ref());
-        // 0xFF never occurs in UTF-8, so "a", "bc" differs from "ab", "c".
-        hash.update([0xFF]);
+/// Computes a [`key`] whose last name arrives in pieces.
+pub struct KeyHasher(Sha256);
+
+impl KeyHasher {
+    pub fn new(names: impl IntoIterator<Item = impl AsRef<str>>) -> KeyHasher {
+        let mut hasher = KeyHasher(Sha256::new());
+        for name in names {
+            hasher.update(name.as_ref().as_bytes());
+            hasher.end_name();
+        }
+        hasher
     }
-    hash.finalize().into()
+
+    pub fn update(&mut self, piece: &[u8]) {
+        self.0.update(piece);
+    }
+
+    pub fn end_name(&mut self) {
+        // 0xFF never occurs in UTF-8, so "a", "bc" differs from "ab", "c".
+        self.0.update([0xFF]);
+    }
+
+    pub fn key(self) -> String {
+        format!("hook-{}", hex::encode(&self.0.finalize()[..16]))
+    }
 }
 
 /// Parses an RFC 3339 timestamp, or GitLab's `2026-03-01 10:00:00 UTC` or `2026-03-01 11:00:00 +0100`, into Unix time
@@ -158,8 +200,9 @@ mod tests {
         assert_eq!(line("four", 4), "four");
         assert_eq!(line("fours", 4), "f…");
         assert_eq!(line("ééééé", 8), "éé…");
-        assert_eq!(line(" two\r\n\t lines\u{7}\u{1b}[0m ", 40), "two lines[0m");
+        assert_eq!(line(" two\r\n\t lines\u{7}\u{1b}[0m ", 40), "two lines");
         assert_eq!(lines("two\r\n\tlines\u{9b}", 99), "two\n\tlines");
+        assert_eq!(lines("a\rb\x0cc", 99), "a\nb\nc");
         assert_eq!((lines("éé", 3).as_str(), lines("éé", 2).as_str()), ("…", ""));
     }
 
@@ -177,15 +220,27 @@ mod tests {
     }
 
     #[test]
+    fn a_fitted_notice_says_what_is_missing() {
+        let fit = |title: &str, text: &str, link: &str| {
+            fit(&Notice { title: title.into(), text: text.into(), link: link.into(), ..Notice::default() }, 1000).text
+        };
+        let long = "x".repeat(997);
+        assert_eq!(fit("", &long, ""), long);
+        assert!(fit("", &format!("{long}x"), "").ends_with("x… [truncated]"));
+        assert_eq!(fit(&long[..300], "text", ""), format!("{}\ntext", &long[..300]));
+        assert_eq!(fit("", "text", &format!("http://db1/{long}")), "text\n[link omitted: too long]");
+    }
+
+    #[test]
     fn invalid_or_overlong_links_are_dropped() {
-        let long = format!("http://db1/{}", "x".repeat(LINK_BYTES_MAX));
+        let long = format!("http://db1/{}", "x".repeat(WEBHOOK_LINK_BYTES_MAX));
         assert_eq!(link(["", "javascript:alert(1)", "http://a b", &long, "https://db1/"]), "https://db1/");
         assert_eq!(link([&*long]), "");
     }
 
     #[test]
     fn keys_are_short_and_unambiguous() {
-        assert!(key(&[&"x".repeat(9999)]).len() <= limits::NOTICE_KEY_BYTES_MAX);
+        assert!(key(&[&"x".repeat(9999)]).len() <= crate::limits::NOTICE_KEY_BYTES_MAX);
         assert_eq!(key(&["a", "bc"]), key(&["a", "bc"]));
         assert_ne!(key(&["a", "bc"]), key(&["ab", "c"]));
     }

@@ -1,7 +1,7 @@
 //! Converts Slack's markup to plain text.
 
 use crate::protocol::json::Json;
-use crate::protocol::webhooks::payload::{first, list, text};
+use crate::protocol::webhooks::payload::{first, list, scalar, text};
 use crate::protocol::webhooks::text::link;
 
 /// Converts Slack markup to plain text. If `main_link` is empty, it receives the URL of the first link that has a
@@ -29,7 +29,7 @@ pub fn plain(markup: &str, main_link: &mut String) -> String {
         rest = tail;
     }
     plain.push_str(rest);
-    unescaped(&plain)
+    super::emoji::replace(&unescaped(&plain))
 }
 
 /// Appends the plain text of a reference, which is the part between `<` and `>`.
@@ -64,6 +64,11 @@ fn append_reference(inside: &str, plain: &mut String, main_link: &mut String) {
     }
 }
 
+/// Turns plain text into markup.
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
+}
+
 fn unescaped(text: &str) -> String {
     text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
 }
@@ -71,7 +76,7 @@ fn unescaped(text: &str) -> String {
 /// Appends the markup of a `rich_text` block or element. The JSON parser's depth limit bounds the recursion.
 pub fn rich(part: Json<'_>, markup: &mut String) {
     match text(part, "type") {
-        "text" => markup.push_str(text(part, "text")),
+        "text" | "raw_text" | "raw_number" => markup.push_str(&escaped(&scalar(part, "text"))),
         "link" => markup.push_str(&format!("<{}|{}>", text(part, "url"), text(part, "text"))),
         "emoji" => markup.push_str(&format!(":{}:", text(part, "name"))),
         "broadcast" => markup.push_str(&format!("<!{}>", text(part, "range"))),

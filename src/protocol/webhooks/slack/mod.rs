@@ -1,163 +1,87 @@
 //! The format of Slack's incoming webhooks, which many tools can send: the Slack receivers of Alertmanager and Grafana,
 //! Uptime Kuma, and any script that posts `{"text": "…"}`.
 
+mod blocks;
+mod builder;
+mod emoji;
 mod markup;
 
-use super::payload::{list, text};
-use super::text::{line, lines, link};
+use jiff::Timestamp;
+
+use self::builder::NoticeBuilder;
+use super::payload::{first, list, scalar, text};
+use super::text::{and_more, link};
 use crate::limits;
 use crate::model::Notice;
 use crate::protocol::json::Json;
 
-/// Maximum text parts processed per message. Slack itself allows fifty blocks.
-const PARTS_MAX: usize = 100;
-
 /// Converts a message into a notice.
 ///
 /// # Errors
-/// Fails if the message has no text.
+/// Fails if the message has no content.
 pub fn read(json: Json<'_>) -> Result<Notice<'static>, String> {
     let attachments = list(json, "attachments").take(limits::SLACK_ATTACHMENTS_MAX);
-    let mut builder = NoticeBuilder {
-        link: link(attachments.clone().map(|part| text(part, "title_link"))).to_string(),
-        ..NoticeBuilder::default()
-    };
-    for block in list(json, "blocks") {
-        builder.block(block);
+    // Slack also accepts the fields of an attachment at the top level.
+    let all = std::iter::once(json).chain(attachments.clone());
+    let has_title = |part: &Json<'_>| !scalar(*part, "title").trim().is_empty();
+    // The title of one attachment among several does not describe the whole message.
+    let has_one_title = all.clone().filter(has_title).count() <= 1;
+    let has_blocks = all.clone().any(|part| list(part, "blocks").next().is_some());
+    let mut builder = NoticeBuilder::new(link(all.clone().map(|part| text(part, "title_link"))));
+    attachment(&mut builder, json, !has_blocks, true);
+    for part in attachments {
+        attachment(&mut builder, part, true, has_one_title);
     }
-    // If there are blocks, `text` is only a fallback for notifications and repeats their content.
-    if builder.paragraphs.is_empty() && builder.title.is_empty() {
-        builder.add_text(text(json, "text"));
+    if has_blocks {
+        builder.prepend_unless_repeated(&scalar(json, "text"));
     }
-    for attachment in attachments {
-        builder.attachment(attachment);
-    }
-    if builder.paragraphs.is_empty() && builder.title.is_empty() {
+    if builder.size() == 0 {
         return Err("no text in `text`, `blocks` or `attachments`: expected a Slack webhook payload".to_string());
     }
-    Ok(builder.notice(text(json, "username")))
+    let more = and_more(list(json, "attachments").count().saturating_sub(limits::SLACK_ATTACHMENTS_MAX));
+    builder.add_text(&more.map(|more| more + " attachments").unwrap_or_default());
+    let is_alarm = all.into_iter().any(|part| is_red(text(part, "color")));
+    Ok(builder.notice(text(json, "username"), if is_alarm { 4 } else { Notice::DEFAULT_PRIORITY }))
 }
 
-#[derive(Default)]
-struct NoticeBuilder {
-    title: String,
-    /// The paragraphs of the body. Each is limited to the maximum message size.
-    paragraphs: Vec<String>,
-    parts: usize,
-    link: String,
-    is_alarm: bool,
-}
-
-impl NoticeBuilder {
-    /// Converts Slack markup to plain text and appends it, unless it duplicates earlier text. Some senders include the
-    /// same text several times, for different kinds of Slack client.
-    fn add_text(&mut self, markup: &str) {
-        if markup.trim().is_empty() || self.parts == PARTS_MAX {
-            return;
-        }
-        self.parts += 1;
-        let plain = lines(&markup::plain(markup, &mut self.link), limits::MESSAGE_BYTES_CEILING);
-        // Stop adding text at the maximum message size, since the rest would be truncated anyway.
-        let is_full = self.paragraphs.iter().map(String::len).sum::<usize>() >= limits::MESSAGE_BYTES_CEILING;
-        let framed = format!("\n{plain}\n");
-        let (first, last) = (&framed[1..], &framed[..framed.len() - 1]);
-        let is_duplicate =
-            |body: &String| *body == plain || body.starts_with(first) || body.ends_with(last) || body.contains(&framed);
-        if !is_full && !plain.is_empty() && plain != self.title && !self.paragraphs.iter().any(is_duplicate) {
-            self.paragraphs.push(plain);
-        }
+/// Appends an attachment, in the order in which Slack displays its parts.
+fn attachment(builder: &mut NoticeBuilder, json: Json<'_>, has_text: bool, can_be_title: bool) {
+    let before = builder.size();
+    for block in list(json, "blocks") {
+        blocks::block(builder, block);
     }
-
-    /// Uses the first title as the notice's title, and appends later ones to the body.
-    fn add_title(&mut self, markup: &str) {
-        if self.title.is_empty() {
-            self.title = line(&markup::plain(markup, &mut self.link), 1024);
-        } else {
-            self.add_text(markup);
-        }
+    builder.add_text(&scalar(json, "pretext"));
+    builder.add_linked(&scalar(json, "author_name"), text(json, "author_link"));
+    let (title, body) = (scalar(json, "title"), if has_text { scalar(json, "text") } else { String::new() });
+    let title = builder.linked(&title, text(json, "title_link"));
+    if can_be_title && builder.set_title(&title) {
+        builder.add_text(&body);
+    } else {
+        builder.add_field(&title, &body);
     }
-
-    /// Appends a name-value field.
-    fn field(&mut self, name: &str, value: &str) {
-        let parts = self.paragraphs.len();
-        self.add_text(value);
-        // Add the name only if the value was not dropped.
-        if self.paragraphs.len() > parts && !name.trim().is_empty() {
-            let name = line(name, 80);
-            let value = &mut self.paragraphs[parts];
-            *value = format!("{}: {value}", name.trim_matches(['*', ':', ' ']));
-        }
+    for field in list(json, "fields") {
+        let value = field.get("value");
+        let is_nested = value.is_array() || value.is_object();
+        let value = if is_nested { serde_json::to_string(&value).unwrap_or_default().into() } else { value.to_text() };
+        builder.add_field(&scalar(field, "title"), &value);
     }
-
-    fn block(&mut self, block: Json<'_>) {
-        match text(block, "type") {
-            "header" => self.add_title(text(block, "text.text")),
-            "section" => {
-                self.section(text(block, "text.text"));
-                for field in list(block, "fields") {
-                    self.section(text(field, "text"));
-                }
-                self.button(block.get("accessory"));
-            }
-            "context" => {
-                for element in list(block, "elements") {
-                    self.add_text(text(element, "text"));
-                }
-            }
-            "rich_text" => {
-                let mut markup = String::new();
-                markup::rich(block, &mut markup);
-                self.add_text(&markup);
-            }
-            "markdown" => self.add_text(text(block, "text")),
-            "actions" => list(block, "elements").for_each(|element| self.button(element)),
-            // Ignore other blocks, such as images and dividers.
-            _ => {}
-        }
+    // Slack shows the fallback only in notifications, so it is needed only if there is no other text.
+    if builder.size() == before
+        && (has_text || text(json, "text").is_empty())
+        && list(json, "attachments").next().is_none()
+    {
+        builder.add_text(text(json, "fallback"));
     }
-
-    /// Appends a section. If its first line is bold, as in `*Status*` followed by `down`, it is treated as a name-value
-    /// field.
-    fn section(&mut self, markup: &str) {
-        match markup.split_once('\n') {
-            Some((name, value)) if name.len() > 2 && name.starts_with('*') && name.trim_end().ends_with('*') => {
-                self.field(name, value);
-            }
-            _ => self.add_text(markup),
-        }
+    builder.add_image("", first(json, &["image_url", "thumb_url"]));
+    for button in list(json, "actions") {
+        builder.add_button(text(button, "text"), text(button, "url"));
     }
-
-    fn button(&mut self, button: Json<'_>) {
-        if self.link.is_empty() {
-            self.link = link([text(button, "url")]).to_string();
-        }
-    }
-
-    fn attachment(&mut self, attachment: Json<'_>) {
-        self.is_alarm |= is_red(text(attachment, "color"));
-        let before = (self.title.len(), self.paragraphs.len());
-        for block in list(attachment, "blocks") {
-            self.block(block);
-        }
-        self.add_text(text(attachment, "pretext"));
-        self.add_title(text(attachment, "title"));
-        self.add_text(text(attachment, "text"));
-        for field in list(attachment, "fields") {
-            self.field(text(field, "title"), text(field, "value"));
-        }
-        if before == (self.title.len(), self.paragraphs.len()) {
-            self.add_text(text(attachment, "fallback"));
-        }
-    }
-
-    fn notice(self, username: &str) -> Notice<'static> {
-        let body = self.paragraphs.join("\n");
-        // All Slack-format notices have the author `slack`, so without a title, show the payload's username to identify
-        // the sender.
-        let title = if self.title.is_empty() { line(username, 80) } else { self.title };
-        let body = body.strip_prefix(&title).filter(|rest| rest.starts_with('\n')).unwrap_or(&body).to_string();
-        let priority = if self.is_alarm { 4 } else { Notice::DEFAULT_PRIORITY };
-        Notice { title: title.into(), text: body.into(), link: self.link.into(), priority, ..Notice::default() }
+    let seconds = json.get("ts").as_f64().or_else(|| text(json, "ts").parse().ok());
+    let time = seconds.and_then(|seconds| Timestamp::from_second(seconds as i64).ok());
+    let footer = scalar(json, "footer");
+    match time.filter(|_| builder.size() > before).map(|time| time.strftime("%F %T UTC").to_string()) {
+        Some(time) if !footer.is_empty() => builder.add_text(&format!("{footer}, {time}")),
+        time => builder.add_text(&time.unwrap_or(footer)),
     }
 }
 

@@ -31,13 +31,20 @@ pub const GITHUB: &[Sample] = &[
         r#"{"ref": "refs/heads/old", "deleted": true, "commits": [], "repository": {"full_name": "acme/shop"}}"#,
         "",
     ),
+    // A force-push that rewinds a branch has no commits.
+    (
+        "push",
+        r#"{"ref": "refs/heads/main", "before": "b2", "after": "a1", "forced": true, "commits": [], "sender": {"login": "ann"}}"#,
+        "ann force-pushed to main: No new commits, moved from b2 to a1",
+    ),
+    ("push", r#"{"ref": "refs/heads/new", "before": "0000", "after": "a1", "commits": [], "sender": {}}"#, ""),
     ("create", r#"{"ref": "old", "ref_type": "branch", "repository": {"full_name": "acme/shop"}}"#, ""),
     (
         "pull_request",
         r#"{"action": "opened", "number": 12, "repository": {"full_name": "acme/shop"}, "sender": {"login": "ann"}, "pull_request": {
         "number": 12, "title": "Fix the login", "html_url": "https://github.com/acme/shop/pull/12", "draft": false, "merged": false,
         "body": "<!-- What does it do? -->\r\n## Why\r\n\r\nNobody could\r\nlog in.\r\n\r\nCloses #4."}}"#,
-        "acme/shop: ann opened #12 Fix the login: Nobody could log in. <https://github.com/acme/shop/pull/12>",
+        "acme/shop: ann opened #12 Fix the login: Nobody could log in. … <https://github.com/acme/shop/pull/12>",
     ),
     (
         "pull_request",
@@ -119,6 +126,14 @@ pub const GITHUB: &[Sample] = &[
 pub const GITLAB: &[Sample] = &[
     (
         "",
+        r#"{"object_kind": "build", "build_name": "test", "build_status": "failed", "build_failure_reason": "runner_system_failure",
+        "project_name": "shop"}"#,
+        "shop: job test failed: reason: runner system failure #failed",
+    ),
+    // A job of a later stage, which never started.
+    ("", r#"{"object_kind": "build", "build_status": "skipped", "build_created_at": "2026-03-01 10:00:00 UTC"}"#, ""),
+    (
+        "",
         r#"{"object_kind": "push", "before": "a1", "after": "b2", "ref": "refs/heads/main", "user_name": "Ann", "user_username": "ann",
         "project": {"path_with_namespace": "acme/shop", "web_url": "https://gitlab.example.org/acme/shop"}, "total_commits_count": 21,
         "commits": [{"message": "One\n", "title": "One"}, {"message": "Two\n\nMore.", "title": "Two"}]}"#,
@@ -186,7 +201,7 @@ pub const GITLAB: &[Sample] = &[
         "",
         r#"{"object_kind": "release", "action": "create", "name": "v1.2", "tag": "v1.2", "description": "Faster.", "project": {
         "path_with_namespace": "acme/shop"}, "commit": {"author": {"name": "Ann"}}, "url": "https://gitlab.example.org/acme/shop/-/releases/v1.2"}"#,
-        "acme/shop: Ann published release v1.2: Faster. <https://gitlab.example.org/acme/shop/-/releases/v1.2>",
+        "acme/shop: release v1.2 was published: Faster. <https://gitlab.example.org/acme/shop/-/releases/v1.2>",
     ),
     (
         "",

@@ -3,6 +3,7 @@
 
 mod alerts;
 mod code_hosts;
+mod reader;
 mod reports;
 mod slack;
 
@@ -82,7 +83,7 @@ fn unexpected_payloads_are_rejected_with_a_hint() {
         (WebhookSender::Gitlab, "", "GitLab"),
         (WebhookSender::Slack, "", "Slack"),
     ] {
-        for body in ["{}", "[]", "7", r#"{"hello": "world", "alerts": null, "text": 5}"#] {
+        for body in ["{}", "[]", "7", r#"{"hello": "world", "alerts": null, "text": {}}"#] {
             let error = deliver(sender, event, body.as_bytes()).unwrap_err();
             assert!(error.contains(wanted), "{sender:?} {body}: {error}");
         }
@@ -209,7 +210,7 @@ fn fuzzed_payloads_yield_only_valid_notices() {
 /// behavior would take minutes.
 #[test]
 fn the_largest_request_is_read_quickly() {
-    let fill = |piece: &str| piece.repeat(limits::HTTP_BODY_BYTES_MAX / piece.len());
+    let fill = |piece: &str| piece.repeat((limits::HTTP_BODY_BYTES_MAX - 200) / piece.len());
     let list = |piece: &str| fill(&format!("{piece},")).trim_end_matches(',').to_string();
     let alert = r#"{"status": "firing", "labels": {"instance": "db1", "a": "b"}, "annotations": {"summary": "full"}}"#;
     let bodies = [

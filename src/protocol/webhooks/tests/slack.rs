@@ -9,7 +9,7 @@ pub const SLACK: &[Sample] = &[
     (
         "",
         r##"{"channel": "#ops", "username": "backup", "icon_emoji": ":floppy_disk:", "text": "<!here> <@U1|ann>: 3 &lt; 4 :tada:"}"##,
-        "backup: @here @ann: 3 < 4 :tada:",
+        "backup: @here @ann: 3 < 4 🎉",
     ),
     // Alertmanager.
     (
@@ -18,14 +18,14 @@ pub const SLACK: &[Sample] = &[
         "title_link": "http://alerts.example.org/#/alerts?receiver=chat", "pretext": "", "text": "", "fallback": "[FIRING:1] DiskFull | http://x",
         "callback_id": "", "footer": "", "color": "danger", "mrkdwn_in": ["fallback", "pretext", "text"], "fields": [{"title": "Severity",
         "value": "critical", "short": true}]}]}"##,
-        "! [FIRING:1] DiskFull (db1 critical): Severity: critical <http://alerts.example.org/#/alerts?receiver=chat>",
+        "! [FIRING:1] DiskFull (db1 critical): Severity: critical\nfrom Alertmanager <http://alerts.example.org/#/alerts?receiver=chat>",
     ),
     // Grafana.
     (
         "",
         r##"{"channel": "ops", "username": "Grafana", "attachments": [{"title": "[RESOLVED] High CPU", "title_link":
         "https://grafana.example.org/alerting/list", "fallback": "[RESOLVED] High CPU", "footer": "Grafana v12", "color": "#36a64f", "ts": 1}]}"##,
-        "[RESOLVED] High CPU <https://grafana.example.org/alerting/list>",
+        "[RESOLVED] High CPU: Grafana v12, 1970-01-01 00:00:01 UTC <https://grafana.example.org/alerting/list>",
     ),
     // Uptime Kuma.
     (
@@ -36,7 +36,7 @@ pub const SLACK: &[Sample] = &[
         {"type": "mrkdwn", "text": "*Time (UTC)*\n2026-03-01 10:00:00"}]},
         {"type": "actions", "elements": [{"type": "button", "text": {"type": "plain_text", "text": "Visit Uptime Kuma"}, "value": "Uptime-Kuma",
         "url": "https://status.example.org/dashboard/3"}]}]}]}"##,
-        "! Uptime Kuma Alert: [shop] [🔴 Down] timeout @channel\nTime (UTC): 2026-03-01 10:00:00 <https://status.example.org/dashboard/3>",
+        "! Uptime Kuma Alert: Message: [shop] [🔴 Down] timeout @channel\nTime (UTC): 2026-03-01 10:00:00 <https://status.example.org/dashboard/3>",
     ),
     // Blocks with a fallback text for notifications.
     (
@@ -47,15 +47,55 @@ pub const SLACK: &[Sample] = &[
         {"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": [{"type": "text", "text": "New:"}]}, {"type":
         "rich_text_list", "style": "bullet", "elements": [{"type": "rich_text_section", "elements": [{"type": "text", "text": "faster "}, {"type":
         "emoji", "name": "rocket"}]}, {"type": "rich_text_section", "elements": [{"type": "link", "url": "http://db1/"}]}]}]}]}"##,
-        "Version 2: See the notes and questions (https://example.org/faq)\nby ann\nNew:\n• faster :rocket:\n• http://db1/ \
+        "Version 2: New version\nSee the notes and questions (https://example.org/faq)\nby ann\nNew:\n• faster 🚀\n• http://db1/ \
          <https://example.org/v2>",
     ),
     ("", r##"{"attachments": [{"fallback": "only this", "color": "warning"}]}"##, "only this"),
+    // Repeated texts belong to different attachments.
+    (
+        "",
+        r#"{"attachments": [{"title": "db1", "text": "down", "title_link": "http://db1/"}, {"title": "db2", "text": "down",
+        "title_link": "http://db2/"}, {"title": "db3", "text": "up"}]}"#,
+        "db1: down\ndb2 (http://db2/): down\ndb3: up <http://db1/>",
+    ),
+    // The fields of an attachment at the top level, with values of any type.
+    (
+        "",
+        r#"{"text": 0, "color": "danger", "fields": [{"title": "Errors", "value": 17}, {"title": "Retries", "value": 17},
+        {"title": "Done", "value": false}, {"title": "Hosts", "value": ["db1"]}, {"title": "Empty"}]}"#,
+        "! 0\nErrors: 17\nRetries: 17\nDone: false\nHosts: [\"db1\"]\nEmpty",
+    ),
+    (
+        "",
+        r#"{"attachments": [{"author_name": "ann", "author_link": "http://ann/", "title": "Deployed", "footer": "CI", "image_url":
+        "http://ci/a.png", "actions": [{"text": "Open", "url": "http://ci/1"}, {"text": "Undo", "url": "http://ci/2"}]}]}"#,
+        "Deployed: ann (http://ann/)\nimage: http://ci/a.png\nUndo: http://ci/2\nCI <http://ci/1>",
+    ),
+    (
+        "",
+        r#"{"blocks": [{"type": "image", "image_url": "http://db1/a.png", "alt_text": "Load"}]}"#,
+        "Load: http://db1/a.png",
+    ),
+    (
+        "",
+        r#"{"text": "db1", "blocks": [{"type": "table", "rows": [[{"type": "raw_text", "text": "Host"}, {"type": "raw_text", "text":
+        "State"}], [{"type": "raw_text", "text": "db1"}, {"type": "rich_text", "elements": [{"type": "rich_text_section", "elements":
+        [{"type": "text", "text": "<!down>"}]}]}]]}]}"#,
+        "Host | State\ndb1 | <!down>",
+    ),
+    ("", r#"{"text": "\u001b[31mFAILED\u001b[0m a\rb"}"#, "FAILED a\nb"),
 ];
 
 #[test]
 fn slack_messages_are_rendered_as_plain_text() {
     check(WebhookSender::Slack, SLACK);
+}
+
+#[test]
+fn many_parts_are_kept_until_the_message_is_full() {
+    let text = |count| notice(WebhookSender::Slack, "", &json!({"fields": vec![json!({"value": "up"}); count]})).text;
+    assert_eq!(text(500).lines().count(), 500);
+    assert!(text(5000).ends_with("… [truncated]"));
 }
 
 #[test]

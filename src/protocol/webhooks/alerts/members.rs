@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use super::payload::{scalar, text};
-use super::text::{hash, time_ms};
 use crate::limits::{REPORT_FILTER_BITS, REPORT_MEMBERS_MAX};
 use crate::model::{AlertGroup, GroupMember};
 use crate::protocol::json::Json;
+use crate::protocol::webhooks::payload::{scalar, text};
+use crate::protocol::webhooks::text::{hash, time_ms};
 
 /// Returns the identity, state and time of an alert.
-pub fn member(alert: Json<'_>, is_firing: bool) -> GroupMember {
+fn member(alert: Json<'_>, is_firing: bool) -> GroupMember {
     // Senders compute `fingerprint` in different ways, and scripts omit it.
     let fingerprint = match alert.get("labels").members().next() {
         Some(_) => hash_labels(alert, &[]),
@@ -38,7 +38,8 @@ pub struct Members {
 }
 
 impl Members {
-    pub fn add(&mut self, alert: Json<'_>, member: GroupMember) {
+    pub fn add(&mut self, alert: Json<'_>, is_firing: bool) {
+        let member = member(alert, is_firing);
         self.site_labels.get_or_insert_with(|| hash_labels(alert, &["instance", "pod"]));
         self.time_ms = self.time_ms.max(member.time_ms);
         if !member.is_firing {
