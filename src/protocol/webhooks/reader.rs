@@ -137,8 +137,8 @@ impl WebhookReader {
         deliver(Some(slack::read(document.root())?.into()), self.id, self.message_bytes_max)
     }
 
-    fn finish_streamed(mut self) -> Result<WebhookDelivery, String> {
-        let envelope = self.splitter.finish(&mut |element| self.elements.add(element))?;
+    fn finish_streamed(self) -> Result<WebhookDelivery, String> {
+        let envelope = self.splitter.finish()?;
         let json = envelope.root();
         let post = match (self.elements, self.sender) {
             (Elements::Alerts(fold), WebhookSender::Grafana) => alerts::grafana::read(json, *fold)?,

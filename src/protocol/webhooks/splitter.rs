@@ -81,13 +81,14 @@ impl Splitter {
     ///
     /// # Errors
     /// Fails if the envelope is invalid or incomplete.
-    pub fn finish(mut self, each: &mut dyn FnMut(Json<'_>)) -> Result<Document, String> {
+    pub fn finish(mut self) -> Result<Document, String> {
         payload::parse(&self.envelope, &mut self.document).map_err(|error| match self.elements {
             0 => format!("the body {error}"),
             _ => format!("the body, not counting the contents of `{}`, {error}", self.name),
         })?;
-        // The array was not recognized if its name is written with escapes.
-        self.document.root().get(self.name).elements().take(WEBHOOK_SMALL_ELEMENTS_MAX).for_each(each);
+        if self.document.root().get(self.name).elements().next().is_some() {
+            return Err(format!("the field name `{}` is written with escapes: write it literally", self.name));
+        }
         Ok(self.document)
     }
 

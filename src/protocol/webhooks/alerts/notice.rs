@@ -105,6 +105,8 @@ impl<'a> Group<'a> {
     fn name(&self) -> String {
         let labels = &self.summary.labels;
         let grouping = Fields::labels(self.payload.get("groupLabels"));
+        // The alerts that the sender left out are only known to share the grouping labels.
+        let shared = if self.report.truncated > 0 { &grouping } else { labels };
         let grouping: Vec<&str> = grouping.iter().map(|(_, value)| value).collect();
         let name = match (labels.get("alertname"), labels.get("rulename")) {
             (Some(name), Some(rule)) if !is_measured(labels) => format!("{name} for {rule}"),
@@ -114,7 +116,7 @@ impl<'a> Group<'a> {
             _ => self.main().listed.iter().find_map(|alert| alert.labels.get("alertname")).unwrap_or("alert").into(),
         };
         let place = |preposition: &str, names: &[&str]| {
-            let value = names.iter().find_map(|name| labels.get(name));
+            let value = names.iter().find_map(|name| shared.get(name));
             value.map(|value| format!(" {preposition} {}", line(value, NAME_BYTES_MAX * 3 / 4))).unwrap_or_default()
         };
         format!("{}{}{}", line(&name, NAME_BYTES_MAX * 3 / 2), place("on", &HOST_LABELS), place("in", &SITE_LABELS))

@@ -180,6 +180,14 @@ fn omitted_labels_are_counted_and_never_include_the_host() {
 }
 
 #[test]
+fn the_title_of_a_truncated_group_does_not_name_one_host() {
+    let mut json = group("a", 1, 0);
+    assert_eq!(notice(WebhookSender::Alertmanager, "", &json).title, "FIRING: Down on db0");
+    (json["truncatedAlerts"], json["groupLabels"]) = (json!(2), json!({"env": "staging"}));
+    assert_eq!(notice(WebhookSender::Alertmanager, "", &json).title, "FIRING: Down in staging (1+)");
+}
+
+#[test]
 fn large_groups_are_summarized() {
     let mut json = group("a", 100, 0);
     json["truncatedAlerts"] = json!(20);

@@ -77,7 +77,7 @@ fn empty_nested_arrays(json: &mut Value, depth: usize) {
 fn split(text: &str) -> Result<Value, String> {
     let (mut splitter, mut elements) = (Splitter::new("alerts"), Vec::new());
     splitter.feed(text.as_bytes(), &mut |element| elements.push(json!(element)))?;
-    let mut json = json!(splitter.finish(&mut |_| {})?.root());
+    let mut json = json!(splitter.finish()?.root());
     if !elements.is_empty() {
         assert_eq!(json["alerts"], json!([]));
         json["alerts"] = elements.into();
@@ -95,6 +95,7 @@ fn the_parts_add_up_to_what_serde_json_reads() {
         empty_nested_arrays(&mut json, 0);
         assert_eq!(split(&text), Ok(json), "seed {seed}");
     }
+    assert!(split(r#"{"\u0061lerts": [1]}"#).unwrap_err().contains("escapes"));
     for invalid in ["[1,]}", "[,1]}", "[1 2]}", "[1}}", "[{]]}", "[1]", "[1", "[1]}}", "[\"]}"] {
         assert!(split(&format!("{{\"alerts\": {invalid}")).unwrap_err().contains("not valid JSON"), "{invalid}");
     }
@@ -113,8 +114,8 @@ fn long_strings_are_truncated_between_characters() {
 fn a_storm_is_posted_as_a_summary() {
     let alert = |n: usize| {
         let (status, namespace) =
-            (if n < 9000 { "firing" } else { "resolved" }, if n % 3 == 0 { "mail" } else { "shop" });
-        let node = if n % 2 == 0 { "n0".to_string() } else { format!("n{n}") };
+            (if n < 9000 { "firing" } else { "resolved" }, if n.is_multiple_of(3) { "mail" } else { "shop" });
+        let node = if n.is_multiple_of(2) { "n0".to_string() } else { format!("n{n}") };
         format!(
             r#"{{"status":"{status}","labels":{{"alertname":"Down","namespace":"{namespace}","node":"{node}","pod":"p{n}"}}}}"#
         )
