@@ -8,6 +8,8 @@ pub(crate) const JSON_VALUES_MAX: usize = super::HTTP_BODY_BYTES_MAX / 8;
 pub(crate) const JSON_MEMBERS_MAX: usize = 4096;
 /// Maximum attachments read from a Slack message, at eight lookups each. At most 100 of their texts are shown.
 pub(crate) const SLACK_ATTACHMENTS_MAX: usize = 4096;
+/// Maximum action buttons read from a published message, each of which adds a line to its text. ntfy allows three.
+pub(crate) const PUBLISH_ACTIONS_MAX: usize = 16;
 /// Maximum size of a published text before it is decoded and its control sequences are removed, in bytes. This allows
 /// the largest message in UTF-16. Anything longer is rejected, or treated as a file, without being scanned.
 pub(crate) const PUBLISH_TEXT_BYTES_MAX: usize = 2 * super::MESSAGE_BYTES_CEILING;

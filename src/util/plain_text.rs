@@ -2,6 +2,7 @@
 //! control sequences are removed. What remains must be valid UTF-8 without control characters other than tabs and
 //! newlines.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use crate::limits;
@@ -106,26 +107,38 @@ pub fn is_blank(text: &str) -> bool {
 
 /// Converts any text into valid message text, for senders that cannot act on an error. Terminal control sequences and
 /// control characters are removed, every kind of line break becomes a newline, and the result is trimmed.
-pub(crate) fn repair(text: &str) -> String {
-    let text = without_sequences(text);
+pub(crate) fn repair(text: &str) -> Cow<'_, str> {
+    let is_invalid = |c: char| c.is_control() && c != '\t' && c != '\n';
+    let trimmed = text.trim_start_matches(BYTE_ORDER_MARK).trim();
+    if !trimmed.contains(is_invalid) {
+        return trimmed.into();
+    }
+    let text = without_sequences(trimmed);
     let mut repaired = String::with_capacity(text.len());
-    let mut rest = text.as_str();
-    while let Some((at, control)) = rest.char_indices().find(|&(_, c)| c.is_control() && c != '\t' && c != '\n') {
-        repaired.push_str(&rest[..at]);
-        rest = &rest[at + control.len_utf8()..];
-        if matches!(control, '\x0b' | '\x0c' | '\u{85}') || control == '\r' && !rest.starts_with(['\r', '\n']) {
-            repaired.push('\n');
+    let mut chars = text.trim().chars();
+    while let Some(c) = chars.next() {
+        match c {
+            '\r' if chars.as_str().starts_with(['\r', '\n']) => {}
+            '\r' | '\x0b' | '\x0c' | '\u{85}' => repaired.push('\n'),
+            _ if is_invalid(c) => {}
+            _ => repaired.push(c),
         }
     }
-    (repaired + rest).trim_start_matches(BYTE_ORDER_MARK).trim().to_string()
+    repaired.trim().to_string().into()
 }
 
 /// Converts any text into a single line, like [`repair`]. Line breaks and tabs become spaces.
-pub(crate) fn repair_line(text: &str) -> String {
+pub(crate) fn repair_line(text: &str) -> Cow<'_, str> {
     let text = repair(text);
-    let mut parts = text.split(['\n', '\t']).map(str::trim).filter(|part| !part.is_empty());
-    let first = parts.next().unwrap_or_default().to_string();
-    parts.fold(first, |line, part| line + " " + part)
+    if !text.contains(['\n', '\t']) {
+        return text;
+    }
+    let mut line = String::with_capacity(text.len() + 1);
+    for part in text.split(['\n', '\t']).map(str::trim).filter(|part| !part.is_empty()) {
+        line.extend([part, " "]);
+    }
+    line.pop();
+    line.into()
 }
 
 /// The warning to print if control sequences were removed. It is printed only once, regardless of how many lines are

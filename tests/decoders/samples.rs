@@ -51,6 +51,9 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
               X-Forwarded-For: 192.0.2.7, ::1\r\nX-Real-IP: 192.0.2.7\r\n\r\n".to_vec(),
             b"POST / HTTP/1.1\r\nContent-Length: 66\r\n\r\n\
               {\"topic\":\"ops\",\"tags\":[\"a\",1.5],\"message\":{\"b\":null,\"a\":\"\\u00e9\"}}".to_vec(),
+            b"PUT /ops?f=a.log&m=x HTTP/1.1\r\nTitle: =?iso-8859-1?q?B=FCro?= =?utf-8?B?w6k=?=\r\n\
+              Actions: view, 'a, b', http://a/; action=http, url=http://u:p@b/1,2, body=\"c\"\r\n\
+              Content-Type: text/plain; charset=latin1\r\nContent-Length: 5\r\n\r\n\xfc\r\x1b[m".to_vec(),
         ],
         "webhook" => [
             r#"{"alerts":[{"labels":{"pod":"a\u00e9"},"values":{"A":1}},{"status":"resolved","x":[[1]]}],"truncatedAlerts":1}"#,

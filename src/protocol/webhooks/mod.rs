@@ -19,6 +19,7 @@ mod text;
 #[cfg(test)]
 mod tests;
 
+pub(in crate::protocol) use self::payload::repair as repair_json;
 pub(crate) use self::reader::WebhookReader;
 use crate::model::{Notice, Report};
 

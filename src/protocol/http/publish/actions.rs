@@ -2,6 +2,7 @@
 //! body may hold credentials. An action that is malformed or has no web URL is skipped.
 
 use super::json::{self, field};
+use crate::limits;
 use crate::protocol::json::Json;
 
 /// A button that has an HTTP or HTTPS URL.
@@ -34,12 +35,13 @@ pub fn web_url(url: &str) -> Option<String> {
 
 /// Parses the `Actions` parameter: a JSON array, or the short format, `view, LABEL, URL; http, LABEL, url=URL`.
 pub fn parse(text: &str) -> Vec<Action> {
-    let mut rest = text.trim();
+    // Only a string in a JSON message can be longer than a header.
+    let mut rest = if text.len() > limits::HTTP_HEAD_BYTES_MAX { "" } else { text.trim() };
     if rest.starts_with(['[', '{']) {
-        return json::parse(rest).map(|document| from_json(document.root())).unwrap_or_default();
+        return json::parse(rest.as_bytes()).map(|document| from_json(document.root())).unwrap_or_default();
     }
     let mut actions = Vec::new();
-    while !rest.is_empty() {
+    while !rest.is_empty() && actions.len() < limits::PUBLISH_ACTIONS_MAX {
         // After a quoting error, it is unknown which parts are headers or a body.
         let Some((action, after)) = short_action(rest) else { break };
         actions.extend(action);
@@ -54,7 +56,7 @@ pub fn from_json(actions: Json<'_>) -> Vec<Action> {
         let text = |name: &str| field(action, name).as_str().unwrap_or_default();
         Action::new(text("action"), text("label"), text("url"))
     };
-    actions.elements().chain([actions]).filter(|action| action.is_object()).filter_map(read).collect()
+    actions.elements().take(limits::PUBLISH_ACTIONS_MAX).chain([actions]).filter_map(read).collect()
 }
 
 /// Parses one action in the short format, and returns it with the text after it. Returns `None` after a quoting error.
@@ -136,6 +138,14 @@ mod tests {
             ("[{", &[]),
         ] {
             assert_eq!(links(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_number_of_actions_is_limited() {
+        let action = json!({"action": "view", "url": "http://a/"});
+        for text in ["view, A, http://a/;".repeat(99), json!(vec![action; 99]).to_string()] {
+            assert_eq!(parse(&text).len(), limits::PUBLISH_ACTIONS_MAX);
         }
     }
 

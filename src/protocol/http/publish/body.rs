@@ -13,7 +13,7 @@ use crate::util::plain_text::{self, InvalidText};
 /// Fails if the body cannot be shown as text, and there is no message, title or file name to post instead.
 pub fn read(request: &HttpRequest, draft: &mut Draft) -> Result<(), HttpError> {
     // With `Attach`, the file name belongs to that URL.
-    let filename = if draft.attach.is_empty() { plain_text::repair_line(&draft.filename) } else { String::new() };
+    let filename = if draft.attach.is_empty() { plain_text::repair_line(&draft.filename) } else { "".into() };
     let (is_named, has_message) = (!filename.is_empty(), !draft.message.trim().is_empty());
     if request.body.is_empty() && !is_named {
         return Ok(());
@@ -49,7 +49,7 @@ fn text(request: &HttpRequest) -> Result<String, InvalidText> {
         return Err(InvalidText::TooLong);
     }
     match charset::decode_body(body, &request.header("Content-Type").unwrap_or_default()) {
-        Some(text) => Ok(plain_text::repair(&text)),
+        Some(text) => Ok(plain_text::repair(&text).into_owned()),
         None if body.contains(&0) => Err(InvalidText::Utf16),
         None => Err(InvalidText::NotUtf8),
     }

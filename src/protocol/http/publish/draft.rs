@@ -39,6 +39,8 @@ impl Draft {
         self.len() + bytes <= limits::PUBLISH_FILE_TEXT_BYTES_MAX
     }
 
+    /// Builds a notice that the cluster accepts, if it is within the configured size limit.
+    ///
     /// # Errors
     /// Fails if the priority is invalid, or if the key or the whole message is too long.
     pub fn into_notice(self) -> Result<Notice<'static>, HttpError> {
@@ -50,18 +52,17 @@ impl Draft {
             let text = format!("`key` is {} bytes long, which exceeds the limit of {key_max}", key.len());
             return Err(HttpError::new(413, "text_too_long", &text));
         }
-        let mut lines = Vec::new();
-        let title = title(&self.title, &mut lines);
-        lines.push(repair(&self.message));
-        if title.is_empty() && lines.iter().all(String::is_empty) {
-            lines.push(self.attachment().map_or(TRIGGERED.to_string(), |file| format!("File: {}", file.label)));
+        let mut text = String::new();
+        let title = title(&self.title, &mut text);
+        add_line(&mut text, &[&repair(&self.message)]);
+        if title.is_empty() && text.is_empty() {
+            text = self.attachment().map_or(TRIGGERED.to_string(), |file| format!("File: {}", file.label));
         }
-        let link = self.link(&mut lines);
-        let tags = tags(&self.tags, &mut lines);
-        lines.retain(|line| !line.is_empty());
+        let link = self.link(&mut text);
+        let tags = tags(&self.tags, &mut text);
         let notice = Notice {
             title: title.into(),
-            text: lines.join("\n").into(),
+            text: text.into(),
             link: link.into(),
             tags: tags.into(),
             key: key.to_string().into(),
@@ -79,53 +80,62 @@ impl Draft {
         let url = actions::web_url(&self.attach)?;
         let path = url.split(['?', '#']).next().unwrap_or_default();
         let names = [&*self.filename, path.split('/').skip(3).last().unwrap_or_default()].map(repair_line);
-        let label = names.into_iter().find(|name| !name.is_empty()).unwrap_or_else(|| "attachment".to_string());
+        let label = names.into_iter().find(|name| !name.is_empty()).unwrap_or("attachment".into()).into_owned();
         Some(Action { label, url, is_view: true })
     }
 
     /// Returns the notice's link: the click URL, or else the first page that a button or the attachment opens. If that
-    /// leaves out any URL, lists the buttons and the attachment in `lines`.
-    fn link(&self, lines: &mut Vec<String>) -> String {
+    /// leaves out any URL, lists the buttons and the attachment in `text`.
+    fn link(&self, text: &mut String) -> String {
         let attachment = self.attachment();
         let buttons = self.actions.iter().chain(&attachment);
-        let click = repair_line(&self.click);
+        let click = repair_line(&self.click).into_owned();
         // The URL of an `http` action is never the link, because opening a notification must not trigger the action.
         let pages = buttons.clone().filter(|button| button.is_view).map(|button| &button.url);
         let fits = |url: &&String| (1..=limits::NOTICE_LINK_BYTES_MAX).contains(&url.len());
         let link = [&click].into_iter().chain(pages).find(fits).cloned().unwrap_or_default();
         if click != link {
-            lines.push(click);
+            add_line(text, &[&click]);
         }
         if buttons.clone().any(|button| button.url != link) {
-            lines.extend(buttons.map(|button| match repair_line(&button.label) {
-                label if label.is_empty() => button.url.clone(),
-                label => format!("{label}: {}", button.url),
-            }));
+            for button in buttons {
+                let label = repair_line(&button.label);
+                add_line(text, &[&label, if label.is_empty() { "" } else { ": " }, &button.url]);
+            }
         }
         link
     }
 }
 
-/// Returns the title as one line. If it has to be truncated, adds all of it to `lines`.
-fn title(title: &str, lines: &mut Vec<String>) -> String {
+/// Appends the concatenation of `parts` as a new line, unless it is empty.
+fn add_line(text: &mut String, parts: &[&str]) {
+    if !text.is_empty() && parts.iter().any(|part| !part.is_empty()) {
+        text.push('\n');
+    }
+    text.extend(parts.iter().copied());
+}
+
+/// Returns the title as one line. If it has to be truncated, adds all of it to `text`.
+fn title(title: &str, text: &mut String) -> String {
     let line = repair_line(title);
     if line.len() <= limits::NOTICE_LINE_BYTES_MAX {
-        return line;
+        return line.into_owned();
     }
-    lines.push(repair(title));
+    add_line(text, &[&repair(title)]);
     let end = (0..=limits::NOTICE_LINE_BYTES_MAX - '…'.len_utf8()).rfind(|&end| line.is_char_boundary(end));
     format!("{}…", &line[..end.unwrap_or_default()])
 }
 
-/// Returns as many whole tags as fit in a notice, and adds the others to `lines`.
-fn tags(tags: &str, lines: &mut Vec<String>) -> String {
-    let mut tags = repair_line(tags);
-    if tags.len() > limits::NOTICE_LINE_BYTES_MAX {
-        let end = tags.bytes().take(limits::NOTICE_LINE_BYTES_MAX + 1).rposition(|byte| byte == b',');
-        let others = tags.split_off(end.unwrap_or_default());
-        lines.push(format!("Tags: {}", others.trim_start_matches([',', ' '])));
+/// Returns as many whole tags as fit in a notice, and adds the others to `text`.
+fn tags(tags: &str, text: &mut String) -> String {
+    let tags = repair_line(tags);
+    if tags.len() <= limits::NOTICE_LINE_BYTES_MAX {
+        return tags.into_owned();
     }
-    tags
+    let end = tags.bytes().take(limits::NOTICE_LINE_BYTES_MAX + 1).rposition(|byte| byte == b',');
+    let (kept, others) = tags.split_at(end.unwrap_or_default());
+    add_line(text, &["Tags: ", others.trim_start_matches([',', ' '])]);
+    kept.to_string()
 }
 
 fn priority(text: &str) -> Result<u8, HttpError> {

@@ -6,6 +6,7 @@ use super::{actions, charset};
 use crate::limits;
 use crate::protocol::http::error::HttpError;
 use crate::protocol::json::{Document, Json};
+use crate::protocol::webhooks::repair_json;
 
 const EXAMPLE: &str = r#"{"topic": "ROOM", "message": "TEXT"}"#;
 
@@ -16,8 +17,8 @@ const EXAMPLE: &str = r#"{"topic": "ROOM", "message": "TEXT"}"#;
 /// Fails if the body is not JSON, names no room, or uses an unsupported feature.
 pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
     let bad = |text: &str| HttpError::new(400, "bad_json", text);
-    let document = parse(&charset::decode(body))
-        .map_err(|error| bad(&format!("post to /ROOM, or send a JSON body like {EXAMPLE}: {error}")))?;
+    let document =
+        parse(body).map_err(|error| bad(&format!("post to /ROOM, or send a JSON body like {EXAMPLE}: {error}")))?;
     let message = document.root();
     let room = text(field(message, "topic"));
     if room.is_empty() {
@@ -50,8 +51,16 @@ pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
     Ok(room)
 }
 
-pub fn parse(text: &str) -> serde_json::Result<Document> {
-    Document::parse(text.as_bytes(), limits::JSON_VALUES_MAX)
+/// Parses JSON. Tolerates other encodings, unpaired surrogates and raw line breaks, unless the text is too long to scan
+/// again.
+pub fn parse(text: &[u8]) -> serde_json::Result<Document> {
+    let parse = |text: &[u8]| Document::parse(text, limits::JSON_VALUES_MAX);
+    match parse(text) {
+        Err(error) if !error.is_data() && text.len() <= limits::PUBLISH_TEXT_BYTES_MAX => {
+            parse(repair_json(&charset::decode(text)).as_bytes())
+        }
+        result => result,
+    }
 }
 
 /// Returns a member of an object. An exact match of the name is preferred to one in another case.

@@ -102,6 +102,13 @@ fn json_wins_over_headers_and_headers_over_the_query() {
 }
 
 #[test]
+fn json_with_the_usual_mistakes_of_scripts_is_read() {
+    let body = b"{\"topic\":\"ops\",\"title\":\"B\xfcro\",\"message\":\"raw\ncut \\ud83d\"}".to_vec();
+    let notice = read_json(&HttpRequest { body, ..HttpRequest::default() }).unwrap().notice;
+    assert_eq!((&*notice.title, &*notice.text), ("Büro", "raw\ncut \u{FFFD}"));
+}
+
+#[test]
 fn buttons_and_attachments_become_links() {
     let view = json!({"action": "view", "label": "Open", "url": "http://db1/"});
     let http = json!({"action": "http", "label": "Stop", "url": "http://db1/stop", "headers": {"a": "b"}, "body": "c"});
