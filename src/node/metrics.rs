@@ -14,7 +14,7 @@ use crate::types::{LogIndex, Tick};
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeCounters {
     acknowledged: u64,
-    rejected: BTreeMap<&'static str, u64>,
+    rejected: BTreeMap<String, u64>,
     pub leader_changes: u64,
     /// The number of log entries that are currently unreadable. `lost` and `repaired` count all entries that have
     /// become unreadable and that have been repaired, respectively.
@@ -27,15 +27,16 @@ pub(super) struct NodeCounters {
 }
 
 impl NodeCounters {
-    /// Counts a response to a client.
-    pub fn count_response(&mut self, response: &Response) {
+    /// Counts a response to a client. Rejections count only for native clients, because the HTTP listener reports its
+    /// own.
+    pub fn count_response(&mut self, response: &Response, is_native: bool) {
         let code = match response {
             Response::Acks(acks) => {
                 for ack in acks {
                     match &ack.outcome {
-                        Outcome::Refused(code) => self.count_rejection(*code),
+                        Outcome::Refused(code) if is_native => self.count_rejection(code.name()),
                         Outcome::Posted { .. } => self.acknowledged += 1,
-                        Outcome::Room { .. } | Outcome::Done => {}
+                        Outcome::Refused(_) | Outcome::Room { .. } | Outcome::Done => {}
                     }
                 }
                 return;
@@ -44,8 +45,8 @@ impl NodeCounters {
             _ => return,
         };
         // A `NotYet` rejection is reported again as the command's outcome, so do not count it twice.
-        if code != ErrorCode::NotYet {
-            self.count_rejection(code);
+        if is_native && code != ErrorCode::NotYet {
+            self.count_rejection(code.name());
         }
     }
 
@@ -54,8 +55,8 @@ impl NodeCounters {
         self.acknowledged
     }
 
-    fn count_rejection(&mut self, code: ErrorCode) {
-        *self.rejected.entry(code.name()).or_default() += 1;
+    pub fn count_rejection(&mut self, reason: &str) {
+        *self.rejected.entry(reason.to_string()).or_default() += 1;
     }
 }
 

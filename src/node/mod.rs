@@ -537,7 +537,7 @@ impl Node {
     }
 
     fn reply(&mut self, conn: ConnId, response: Response) {
-        self.counters.count_response(&response);
+        self.counters.count_response(&response, self.is_native(conn));
         self.track_rejection(conn, &response);
         self.effects.push_back(Effect::Reply(conn, response));
     }

@@ -6,6 +6,7 @@ use super::{LogLevel, Node};
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{AuthMode, ErrorCode, Response};
+use crate::protocol::Codec;
 use crate::types::{ConnId, Network, Origin, Span};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -96,5 +97,9 @@ impl Node {
             LogLevel::Warn,
             format!("credential rejected: kind={kind} source={source} suppressed={suppressed}"),
         );
+    }
+
+    pub(super) fn is_native(&self, conn: ConnId) -> bool {
+        self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, Some(Codec::Native(_))))
     }
 }
