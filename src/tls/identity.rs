@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
 use rustls::server::NoServerSessionStorage;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rustls::{Error, InconsistentKeys, ServerConfig, version};
+use rustls::{Error, InconsistentKeys, ServerConfig, SupportedProtocolVersion, version};
 
 use super::pin::Pin;
 use super::{pem, provider};
@@ -25,6 +25,9 @@ const DAY: i64 = 24 * 3600;
 #[derive(Clone, Debug)]
 pub struct TlsIdentity {
     pub config: Arc<ServerConfig>,
+    /// The configuration for the HTTP port, which also offers TLS 1.2. nginx before 1.23.4 and Android before 10 do not
+    /// use 1.3 by default.
+    pub(crate) http_config: Arc<ServerConfig>,
     pub pin: Pin,
     /// The validity period (not before, not after), in seconds since the Unix epoch.
     valid: (i64, i64),
@@ -58,17 +61,10 @@ impl TlsIdentity {
         let (pin, valid) = first
             .and_then(|leaf| Pin::of(leaf).zip(validity(leaf)))
             .ok_or_else(|| error("cannot parse the certificate: invalid public key or validity period".to_string()))?;
-        let builder = ServerConfig::builder_with_provider(provider()).with_protocol_versions(&[&version::TLS13]);
-        let builder = builder.map_err(|cause| error(cause.to_string()))?;
         let resolver = Arc::new(SingleCertAndKey::from(certified));
-        let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
-        // This applies only to clients that offer ALPN. Native clients do not.
-        config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        // Disable resumption: a handshake takes under a millisecond, and tickets would add memory to every idle
-        // connection.
-        config.session_storage = Arc::new(NoServerSessionStorage {});
-        config.send_tls13_tickets = 0;
-        Ok(TlsIdentity { config: Arc::new(config), pin, valid })
+        let config = server_config(&[&version::TLS13], &resolver).map_err(error)?;
+        let http_config = server_config(&[&version::TLS13, &version::TLS12], &resolver).map_err(error)?;
+        Ok(TlsIdentity { config, http_config, pin, valid })
     }
 
     /// Returns the problem with the certificate's validity period at `now`, if any.
@@ -85,6 +81,21 @@ impl TlsIdentity {
             None
         }
     }
+}
+
+fn server_config(
+    versions: &[&'static SupportedProtocolVersion],
+    resolver: &Arc<SingleCertAndKey>,
+) -> Result<Arc<ServerConfig>, String> {
+    let builder = ServerConfig::builder_with_provider(provider()).with_protocol_versions(versions);
+    let builder = builder.map_err(|cause| cause.to_string())?;
+    let mut config = builder.with_no_client_auth().with_cert_resolver(resolver.clone());
+    // This applies only to clients that offer ALPN. Native clients do not.
+    config.alpn_protocols = vec![b"http/1.1".to_vec(), b"http/1.0".to_vec()];
+    // Disable resumption: a handshake takes under a millisecond, and tickets would add memory to every idle connection.
+    config.session_storage = Arc::new(NoServerSessionStorage {});
+    config.send_tls13_tickets = 0;
+    Ok(Arc::new(config))
 }
 
 /// A problem with a certificate's validity period.

@@ -1,5 +1,5 @@
-//! TLS 1.3 between clients and servers, based on `rustls`. No other module uses `rustls` connections directly. Depends
-//! only on the configuration and basic utilities.
+//! TLS between clients and servers, based on `rustls`: version 1.3, and on the HTTP port also 1.2. No other module uses
+//! `rustls` connections directly. Depends only on the configuration and basic utilities.
 //!
 //! [`stream`] wraps a client or server socket. [`identity`] loads the server's certificate, using `pem` to parse it.
 //! [`trust`] verifies the certificate on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates

@@ -24,6 +24,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub struct Certificates {
     encryption: TlsSettings,
+    http_encryption: TlsSettings,
     /// Channels for reload requests and reloaded certificates. `None` without TLS.
     watch: Option<(Sender<()>, Receiver<TlsIdentity>)>,
 }
@@ -35,11 +36,13 @@ impl Certificates {
     /// Returns [`ServerError::Misconfigured`] if the certificate is unusable.
     pub fn load(config: &TlsConfig) -> Result<Certificates, ServerError> {
         let Some(files) = config.files.clone() else {
-            return Ok(Certificates { encryption: TlsSettings { identity: None, plain: config.plain }, watch: None });
+            let encryption = TlsSettings { identity: None, plain: config.plain };
+            return Ok(Certificates { http_encryption: encryption.clone(), encryption, watch: None });
         };
         let before = stamps(&files);
         let identity = TlsIdentity::load(&files).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
         let encryption = TlsSettings { identity: Some(identity.config.clone()), plain: config.plain };
+        let http_encryption = TlsSettings { identity: Some(identity.http_config.clone()), plain: config.plain };
         let (reload_sender, reload_requests) = bounded(1);
         let (identity_sender, reloaded) = bounded(1);
         log::info!("TLS enabled; certificate key fingerprint {}", identity.pin);
@@ -62,15 +65,26 @@ impl Certificates {
                 }
             })
             .map_err(|error| ServerError::Failed(format!("cannot spawn certificate reload thread: {error}")))?;
-        Ok(Certificates { encryption, watch: Some((reload_sender, reloaded)) })
+        Ok(Certificates { encryption, http_encryption, watch: Some((reload_sender, reloaded)) })
     }
 
-    /// Returns the TLS settings for the next client connection.
+    /// Returns the TLS settings for the next connection to the client port.
     pub fn encryption(&mut self) -> &TlsSettings {
+        self.install_reloaded();
+        &self.encryption
+    }
+
+    /// Returns the TLS settings for the next connection to the HTTP port.
+    pub(crate) fn http_encryption(&mut self) -> &TlsSettings {
+        self.install_reloaded();
+        &self.http_encryption
+    }
+
+    fn install_reloaded(&mut self) {
         while let Some(identity) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
             self.encryption.identity = Some(identity.config);
+            self.http_encryption.identity = Some(identity.http_config);
         }
-        &self.encryption
     }
 
     /// Requests an immediate reload.
