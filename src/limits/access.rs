@@ -11,10 +11,10 @@ pub(crate) const READ_WITHOUT_QUORUM_DEFAULT: Span = Span::from_ms(24 * 3_600_00
 pub(crate) const CONTACT_STAMPS_PER_PERIOD: u64 = 24;
 /// Minimum interval between the timestamps that an idle cluster writes, because each costs a disk sync on every server.
 pub(crate) const CONTACT_STAMP_INTERVAL_MIN: Span = Span::from_ms(10_000);
-/// Minimum interval between log lines about rejected credentials, per credential kind and network.
+/// Minimum interval between log lines about rejected credentials or requests, per reason and network.
 pub(crate) const REJECTION_LOG_INTERVAL: Span = Span::from_ms(10_000);
-/// Maximum log lines about rejected credentials per `REJECTION_LOG_INTERVAL`, across all networks. Keeps a client with
-/// many addresses from flooding the log.
+/// Maximum log lines about rejected credentials per `REJECTION_LOG_INTERVAL`, across all networks. Rejected requests
+/// have a separate budget of the same size. Keeps a client with many addresses from flooding the log.
 pub(crate) const REJECTION_LOG_LINES: u64 = 20;
 /// Maximum proxy sessions per account or cluster token on one server. Lets all keys of an account post at once.
 pub(crate) const PROXY_SESSIONS_PER_OWNER_MAX: usize = KEYS_PER_ACCOUNT_MAX;

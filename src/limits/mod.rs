@@ -476,17 +476,17 @@ pub const HTTP_HEADERS_MAX: usize = 64;
 /// Maximum size of an HTTP request body, in bytes. Fits an Alertmanager payload with a thousand alerts. An incomplete
 /// body counts toward `CLIENTS_INPUT_BYTES_MAX`.
 pub const HTTP_BODY_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Maximum chunks in a chunked body, at 16 bytes of overhead each. `HTTP_CHUNK_HEAD_BYTES_MAX` limits the length of a
-/// chunk-size line.
-pub const HTTP_CHUNKS_MAX: usize = 4096;
+/// Maximum chunks in a chunked body. A message of the default size fits even if it is sent one byte at a time, and
+/// joining the chunks takes about a millisecond. `HTTP_CHUNK_HEAD_BYTES_MAX` limits the length of a chunk-size line.
+pub const HTTP_CHUNKS_MAX: usize = MESSAGE_BYTES_DEFAULT;
 pub const HTTP_CHUNK_HEAD_BYTES_MAX: usize = 1024;
-/// Maximum size of a frame from a WebSocket client, in bytes.
+/// Maximum size of a message from a WebSocket subscriber, in bytes. Such messages are ignored.
 pub const WEBSOCKET_FRAME_BYTES_MAX: usize = 64 * 1024;
 /// Idle timeout of an HTTP connection, and the time allowed for the rest of a request. Longer than most clients keep
 /// idle connections.
 pub const HTTP_TIMEOUT: Span = Span::from_ms(75_000);
-/// Timer interval for HTTP subscriptions. If a client subscribes to a room that does not exist yet, delivery starts
-/// within this time after the room is created.
+/// Timer interval for HTTP subscriptions. If a subscriber gains access to an existing room, for example by an
+/// invitation, delivery starts within this time.
 pub const KEEPALIVE_TICK: Span = Span::from_ms(5_000);
 /// Maximum rooms per HTTP subscription.
 pub const HTTP_ROOMS_MAX: usize = 64;

@@ -33,3 +33,13 @@ pub(crate) const SCANNED_PER_MESSAGE: usize = 16;
 /// When a room is renamed or deleted, updating the name index for one member costs about as much as applying this many
 /// messages.
 pub(crate) const MESSAGES_PER_MEMBER: usize = 2;
+/// Maximum bytes of chunk-size lines in one chunked body. They stay in the input buffer until the body is complete.
+pub(crate) const HTTP_CHUNK_FRAMING_BYTES_MAX: usize = 8 * super::HTTP_CHUNKS_MAX;
+/// Maximum length of a line in a JSON stream for clients that need long messages split. ntfy's CLI stops reading at a
+/// line of 64 KiB.
+pub(crate) const STREAM_LINE_BYTES_MAX: usize = 63 * 1024;
+/// Bytes of shared room events that are rewritten at a time for one subscriber, rounded up to a whole event. This is
+/// what a subscriber that stops reading can hold in its output buffer.
+pub(crate) const STREAM_REWRITE_BYTES: usize = 16 * 1024;
+/// Maximum characters of an error message in a log line. The message can quote the request.
+pub(crate) const LOGGED_ERROR_CHARS_MAX: usize = 240;

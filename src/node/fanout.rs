@@ -12,6 +12,7 @@
 
 mod block;
 mod cursor;
+mod delivery;
 mod stream;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -430,12 +431,18 @@ impl Fanout {
     /// Returns the slice that [`Fanout::offer`] found.
     #[must_use]
     pub fn offered(&self) -> Option<&[u8]> {
+        self.offered_with_room().map(|(bytes, _)| bytes)
+    }
+
+    /// Like [`Fanout::offered`], but also returns the room's id and the name that its events were encoded with.
+    fn offered_with_room(&self) -> Option<(&[u8], (RoomId, &str))> {
         let offer = self.offer.as_ref()?;
+        let stream = self.streams.get(&offer.channel)?;
         let bytes = match offer.source {
             SliceSource::Gap => &self.cursor(offer)?.gap.as_ref()?.frame,
-            _ => &self.block(offer)?.bytes,
+            source => &stream.block(source)?.bytes,
         };
-        bytes.get(offer.from..offer.to)
+        Some((bytes.get(offer.from..offer.to)?, (offer.channel.0, &stream.name)))
     }
 
     /// Returns whether a read can be started or a subscription has ended.

@@ -498,6 +498,7 @@ impl Server {
                 self.apply_effect(effect)?;
             }
             self.sync_http_auth();
+            self.clients.wake_subscribers(&self.node);
             self.disk.submit_queued();
             self.peers.flush(context!(self));
             let sender = self.node.sender();
@@ -585,7 +586,7 @@ impl Server {
             Effect::Datagram(datagram) => self.datagrams.send(datagram, self.node.sender(), self.now.tick),
             Effect::Reply(conn, response) => {
                 if let Some(response) = self.proxy_sessions.on_response(self.now.tick, conn, response) {
-                    self.clients.reply(conn, &response);
+                    self.clients.reply_from_node(conn, &response, &self.node);
                 }
             }
             Effect::Usage(conn, id) => {

@@ -8,7 +8,7 @@ use crate::model::ErrorCode;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpError {
     pub status: u16,
-    /// A stable, machine-readable error code.
+    /// A stable, machine-readable error code. It is also a metric label, so it never contains input.
     pub code: String,
     /// A description of the problem and how to fix it.
     pub text: String,
@@ -16,7 +16,7 @@ pub struct HttpError {
 
 impl HttpError {
     #[must_use]
-    pub fn new(status: u16, code: &str, text: &str) -> HttpError {
+    pub fn new(status: u16, code: &'static str, text: &str) -> HttpError {
         HttpError { status, code: code.to_string(), text: text.to_string() }
     }
 

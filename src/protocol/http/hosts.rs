@@ -36,16 +36,17 @@ impl AllowedHosts {
     /// # Errors
     /// Fails if the request may have been made by a browser on behalf of another site.
     pub fn check(&self, request: &HttpRequest) -> Result<(), HttpError> {
-        // The liveness endpoint is exempt: it is public, and web UIs loaded from other servers probe it cross-origin.
-        if request.path == ["livez"] {
+        // These endpoints are public. Web UIs loaded from other servers probe them cross-origin, and load balancers use
+        // any host name.
+        if request.path == ["livez"] || request.path == ["readyz"] {
             return Ok(());
         }
         let host = request.header("Host").unwrap_or_default();
         if !host.is_empty() && !self.is_allowed(without_port(&host)) {
             let name = without_port(&host);
             let text = format!(
-                "unknown host name {name}: use an IP address, or add it to `names` in the [http] section of the \
-                 server configuration"
+                "unknown host name {name}: add it to `names` in the [http] section of the server configuration, use \
+                 an IP address, or send a valid token as `Authorization: Bearer TOKEN`"
             );
             return Err(HttpError::new(421, "unknown_name", &text));
         }
@@ -58,7 +59,8 @@ impl AllowedHosts {
         let is_navigation =
             request.header("Sec-Fetch-Mode").is_some_and(|mode| mode == "navigate") && request.method == "GET";
         if (!origin.is_empty() && !is_own) || (is_cross_site && !is_navigation && !is_own) {
-            return Err(HttpError::new(403, "foreign_page", "cross-site requests are not allowed"));
+            let text = "a cross-site request needs a valid token, as `Authorization: Bearer TOKEN` or `?token=TOKEN`";
+            return Err(HttpError::new(403, "foreign_page", text));
         }
         Ok(())
     }

@@ -2,18 +2,31 @@
 //! or as [webhooks], and the server posts them on the client's behalf through a proxy session. Subscribers receive room
 //! events through the same mechanism as all other clients.
 //!
-//! The `request` module parses requests, and `routes` maps them to endpoints. `publish` and `subscribe` interpret their
-//! parameters. `reply` and `stream` write the responses.
+//! This file holds the state machine of a connection. A request passes through these modules:
+//!
+//! - `request`, `chunked`: parsing.
+//! - `routes`: from the path to an endpoint.
+//! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
+//! - `endpoints`: what each endpoint does, with the parameters from `publish` and `subscribe`.
+//! - `authorizing`, `pending`: waiting for the node.
+//! - `reply`, `stream`, `rewrite`: the response. `upgrade`, `chat`: WebSockets.
+//! - `rejected`: what is counted and logged about a rejection.
 
+mod admission;
 pub mod assets;
 mod authorizing;
+mod chat;
+mod chunked;
+mod endpoints;
 mod error;
 mod hosts;
 mod monitoring;
 mod pending;
 mod publish;
+mod rejected;
 mod reply;
 mod request;
+mod rewrite;
 mod routes;
 mod source;
 mod stream;
@@ -24,6 +37,7 @@ mod upgrade;
 pub(crate) use error::HttpError;
 pub use hosts::AllowedHosts;
 pub(crate) use publish::AUTHOR;
+pub(crate) use rejected::RejectedRequest;
 pub(crate) use source::{Gate, RequestSource};
 pub use stream::StreamFormat;
 pub use tokens::Tokens;
@@ -32,21 +46,25 @@ use core::net::IpAddr;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::client::core::proxy_session::ProxyMessage;
 use crate::config::HttpTrust;
 use crate::limits;
-use crate::model::{AccountInfo, AccountRequest, AccountResponse, AuthMode, ErrorCode, KeySecret, Request, Response};
-use crate::protocol::websocket::frame::{self, Incoming};
-use crate::protocol::websocket::{WebSocketState, requests, responses};
-use crate::protocol::{ClientMessage, Codec, DecodeResult, TimeoutAction, webhooks};
-use crate::types::{Origin, ServerId};
+use crate::model::{AuthMode, KeySecret, Request, Response};
+use crate::protocol::websocket::frame::{self, Incoming, MessageReader, Violation};
+use crate::protocol::{ClientMessage, Codec, DecodeResult, TimeoutAction};
+use crate::types::{Origin, RoomId, ServerId};
+use admission::{Authenticating, Credential};
 use authorizing::Authorizing;
+use chat::ChatSocket;
+use endpoints::Call;
 use pending::PendingResponse;
 use reply::Responder;
 use request::{HttpParser, HttpRequest, ParseResult};
-use routes::{METHODS, Route, route};
+use rewrite::Rewriter;
+use routes::{Route, route};
 use subscribe::HttpSubscriber;
-use tokens::TokenId;
+
+/// Messages queued for the node.
+type Outgoing = VecDeque<ClientMessage<'static>>;
 
 /// Access control settings and the message size limit of the HTTP API.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,20 +107,17 @@ pub struct HttpProtocol {
     /// Whether the node may still associate this connection with the identity from an earlier request.
     is_known_to_node: bool,
     parser: HttpParser,
+    frames: MessageReader,
     stage: HttpStage,
-    /// Messages queued for the node.
-    outgoing: VecDeque<ClientMessage<'static>>,
+    outgoing: Outgoing,
     /// Whether the deadline for the incomplete request has already been extended.
     was_extended: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Credential {
-    /// No credential was needed, because the route is public or the client is local.
-    None,
-    ClusterToken(TokenId),
-    /// An account key, which the node verifies.
-    Key,
+    /// The latest known time, in Unix milliseconds.
+    now_ms: u64,
+    /// The name of the current request's endpoint, for the log.
+    endpoint: &'static str,
+    /// Rejections that the server has not collected yet.
+    rejected: Vec<RejectedRequest>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -117,21 +132,9 @@ enum HttpStage {
     Waiting(Responder, PendingResponse),
     Streaming(HttpSubscriber),
     /// Upgraded to the WebSocket chat protocol.
-    Chatting(Box<WebSocketState>),
+    Chatting(Box<ChatSocket>),
     /// The connection closes once its output is sent.
     Finished,
-}
-
-/// A request whose account key is being verified.
-#[derive(Clone, Debug)]
-struct Authenticating {
-    request: HttpRequest,
-    responder: Responder,
-    key: KeySecret,
-    now_ms: u64,
-    /// The number of `Welcome` responses received so far. The node sends the first in reply to the hello, and the
-    /// second once it has accepted the key.
-    welcomes: u8,
 }
 
 impl HttpProtocol {
@@ -148,7 +151,11 @@ impl HttpProtocol {
             parser,
             stage,
             outgoing,
+            frames: MessageReader::default(),
             was_extended: false,
+            now_ms: 0,
+            endpoint: NO_ENDPOINT,
+            rejected: Vec::new(),
         }
     }
 
@@ -221,21 +228,43 @@ impl HttpProtocol {
         }
     }
 
-    /// Handles a timer tick: sends keepalives to subscribers and looks up subscribed rooms that did not exist yet.
+    /// Sets the time for responses that precede the first request.
+    pub(crate) fn set_time(&mut self, now_ms: u64) {
+        self.now_ms = now_ms;
+    }
+
+    /// Handles a timer tick: sends keepalives to subscribers and looks up subscribed rooms that were not found.
     pub fn keepalive_tick(&mut self, now_ms: u64, out: &mut Vec<u8>) {
-        if let HttpStage::Chatting(state) = &mut self.stage
-            && state.keepalive_tick()
-        {
-            frame::ping(out);
-        }
-        let HttpStage::Streaming(subscriber) = &mut self.stage else { return };
-        if subscriber.keepalive_tick() {
-            subscriber.form.encode_control("keepalive", &subscriber.rooms, now_ms, out);
-            if subscriber.form == StreamFormat::Socket {
-                frame::ping(out);
+        self.now_ms = now_ms;
+        match &mut self.stage {
+            HttpStage::Chatting(chat) => chat.keepalive_tick(out),
+            HttpStage::Streaming(subscriber) => {
+                subscriber.keepalive_tick(now_ms, out);
+                self.look_up_missing_rooms();
             }
+            _ => {}
         }
-        self.outgoing.extend(subscriber.next_lookups().into_iter().map(ClientMessage::Ask));
+    }
+
+    /// Returns the subscription, if the current request is one.
+    pub(crate) fn subscriber(&mut self) -> Option<&mut HttpSubscriber> {
+        match &mut self.stage {
+            HttpStage::Authorizing(authorizing) => authorizing.subscriber(),
+            HttpStage::Streaming(subscriber) => Some(subscriber),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn look_up_missing_rooms(&mut self) {
+        let lookups = self.subscriber().map(HttpSubscriber::next_lookups).unwrap_or_default();
+        self.outgoing.extend(lookups.into_iter().map(ClientMessage::Ask));
+    }
+
+    /// Returns a rewriter unless `length` bytes of a room's shared events can be sent unchanged. `name` is the room name
+    /// that they were encoded with.
+    pub(crate) fn rewriter<'a>(&'a self, (room, name): (RoomId, &'a str), length: usize) -> Option<Rewriter<'a>> {
+        let HttpStage::Streaming(subscriber) = &self.stage else { return None };
+        subscriber.encoding.rewriter(name, subscriber.topic(room).unwrap_or(name), length)
     }
 
     pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> DecodeResult<'a> {
@@ -257,135 +286,93 @@ impl HttpProtocol {
             }
             return DecodeResult::Complete(Some(message), 0);
         }
-        match &mut self.stage {
-            HttpStage::Idle => match self.parser.read(bytes) {
-                Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
-                Ok(ParseResult::ExpectsContinue) => {
-                    out.extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
-                    DecodeResult::Incomplete
-                }
-                Ok(ParseResult::Complete(request, used)) => {
-                    self.was_extended = false;
-                    let responder = Responder::for_request(&request);
-                    self.stage =
-                        self.handle_request(&request, responder, now_ms, gate, out).unwrap_or_else(|rejection| {
-                            responder.error(&rejection, out);
-                            stage_after(responder)
-                        });
-                    DecodeResult::Complete(None, used)
-                }
-                Err(rejection) => {
-                    Responder::default().error(&rejection, out);
-                    self.stage = HttpStage::Finished;
-                    DecodeResult::Complete(None, bytes.len())
-                }
-            },
+        self.now_ms = now_ms;
+        match &self.stage {
+            HttpStage::Idle => self.read_request(bytes, gate, out),
             // Pipelined requests wait for the current response.
             HttpStage::Authenticating(_) | HttpStage::Authorizing(_) | HttpStage::Waiting(..) => DecodeResult::Busy,
-            HttpStage::Streaming(subscriber) if subscriber.form == StreamFormat::Socket => {
-                match frame::read_control(bytes) {
-                    Ok(Incoming::Incomplete) => DecodeResult::Incomplete,
-                    Ok(Incoming::Ignored(used) | Incoming::Text(_, used)) => DecodeResult::Complete(None, used),
-                    Ok(Incoming::Ping(payload, used)) => {
-                        frame::pong(&payload, out);
-                        DecodeResult::Complete(None, used)
-                    }
-                    Ok(Incoming::Close) => {
-                        out.extend_from_slice(&frame::close_frame(frame::NORMAL));
-                        self.stage = HttpStage::Finished;
-                        DecodeResult::Complete(None, bytes.len())
-                    }
-                    Err(close_frame) => {
-                        out.extend_from_slice(&close_frame);
-                        self.stage = HttpStage::Finished;
-                        DecodeResult::Complete(None, bytes.len())
-                    }
-                }
+            HttpStage::Chatting(_) => self.read_frames(bytes, limits::CLIENT_FRAME_BYTES_MAX, out),
+            HttpStage::Streaming(subscriber) if subscriber.encoding.format == StreamFormat::Socket => {
+                self.read_frames(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX, out)
             }
-            HttpStage::Chatting(state) => match frame::read_message(bytes) {
-                Ok(Incoming::Incomplete) => DecodeResult::Incomplete,
-                Ok(Incoming::Text(text, used)) => match requests::read(&text, state) {
-                    Ok(message) => {
-                        state.on_request(&message);
-                        DecodeResult::Complete(Some(message), used)
-                    }
-                    Err(text) => {
-                        let refused = Response::Refused { id: 0, code: ErrorCode::Malformed, text };
-                        responses::encode_response(&refused, &[], out);
-                        DecodeResult::Complete(None, used)
-                    }
-                },
-                Ok(Incoming::Ping(payload, used)) => {
-                    frame::pong(&payload, out);
-                    DecodeResult::Complete(None, used)
-                }
-                Ok(Incoming::Ignored(used)) => DecodeResult::Complete(None, used),
-                Ok(Incoming::Close) => {
-                    out.extend_from_slice(&frame::close_frame(frame::NORMAL));
-                    self.stage = HttpStage::Finished;
-                    DecodeResult::Complete(None, bytes.len())
-                }
-                Err(close_frame) => {
-                    out.extend_from_slice(&close_frame);
-                    self.stage = HttpStage::Finished;
-                    DecodeResult::Complete(None, bytes.len())
-                }
-            },
             // Input on a one-way stream is ignored.
             HttpStage::Streaming(_) | HttpStage::Finished => DecodeResult::Complete(None, bytes.len()),
         }
+    }
+
+    fn read_request(&mut self, bytes: &[u8], gate: &mut dyn Gate, out: &mut Vec<u8>) -> DecodeResult<'static> {
+        self.endpoint = NO_ENDPOINT;
+        match self.parser.read(bytes) {
+            Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
+            Ok(ParseResult::ExpectsContinue) => {
+                out.extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
+                DecodeResult::Incomplete
+            }
+            Ok(ParseResult::Complete(request, used)) => {
+                self.was_extended = false;
+                let mut responder = Responder::for_request(&request, self.now_ms);
+                let handled = self.handle_request(&request, &mut responder, gate, out);
+                self.stage = handled.unwrap_or_else(|rejection| self.reject(responder, rejection, out));
+                DecodeResult::Complete(None, used)
+            }
+            Err(rejection) => {
+                self.stage = self.abort(Responder::without_request(self.now_ms), rejection, out);
+                DecodeResult::Complete(None, bytes.len())
+            }
+        }
+    }
+
+    fn read_frames(&mut self, bytes: &[u8], bytes_max: usize, out: &mut Vec<u8>) -> DecodeResult<'static> {
+        let ending = match (self.frames.read(bytes, bytes_max, out), &mut self.stage) {
+            (Ok(Incoming::Incomplete), _) => return DecodeResult::Incomplete,
+            (Ok(Incoming::Text(text, used)), HttpStage::Chatting(chat)) => {
+                let message = chat.read(&text, out).map_err(|rejection| self.record(rejection));
+                return DecodeResult::Complete(message.ok(), used);
+            }
+            (Ok(Incoming::Binary(_)), HttpStage::Chatting(_)) => {
+                Err(Violation { status: frame::UNSUPPORTED_DATA, reason: "requests must be text messages" })
+            }
+            // A subscriber's messages are ignored.
+            (Ok(Incoming::Control(used) | Incoming::Text(_, used) | Incoming::Binary(used)), _) => {
+                return DecodeResult::Complete(None, used);
+            }
+            (Ok(Incoming::Close(status)), _) => Ok(status),
+            (Err(violation), _) => Err(violation),
+        };
+        match ending {
+            Ok(status) => out.extend_from_slice(&frame::close_frame(status)),
+            Err(violation) => {
+                violation.write(out);
+                self.record(HttpError::new(violation.status, "bad_frame", violation.reason));
+            }
+        }
+        self.stage = HttpStage::Finished;
+        DecodeResult::Complete(None, bytes.len())
     }
 
     /// Authenticates and routes a request, then responds or forwards it to the node.
     fn handle_request(
         &mut self,
         request: &HttpRequest,
-        responder: Responder,
-        now_ms: u64,
+        responder: &mut Responder,
         gate: &mut dyn Gate,
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
         let source = RequestSource::of(request, self.peer, &self.access.trust);
-        gate.admit(&source)?;
-        self.origin = source.origin;
-        self.access.names.check(request)?;
-        if request.header("Content-Encoding").is_some_and(|encoding| !matches!(&*encoding, "" | "identity")) {
-            return Err(HttpError::new(415, "compressed", "compressed bodies are not supported: disable compression"));
-        }
-        let route = route(request)?;
-        let is_local = source.is_local;
-        // By default, only local clients can load the web UI, because its content security policy reveals the addresses
-        // of all servers.
-        if matches!(route, Route::WebUi | Route::File(_) | Route::Chat) && !is_local && !self.access.has_remote_page {
-            let text = "the web UI is only available on the server's own machine: to allow remote browsers, set \
-                        `remote_page = true` in the [http] section of the server configuration";
-            return Err(HttpError::new(403, "local_page", text));
-        }
-        // If the request includes an account key, use it even if authentication is optional.
-        let is_open = route.is_public(is_local, self.auth);
-        let uses_credentials = !is_open || route.accesses_rooms();
-        let hello = ClientMessage::Hello(Codec::Web(if let Route::Subscribe(form, _) = route {
-            form
-        } else {
-            StreamFormat::LAST
-        }));
-        if let Some(key) = tokens::key(request).filter(|_| uses_credentials) {
-            (self.credential, self.is_known_to_node) = (Credential::Key, true);
+        let route = route(request);
+        (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
+        let admitted = admission::admit(request, route, &source, (&self.access, self.auth), gate)?;
+        (self.origin, self.credential) = (admitted.origin, admitted.credential);
+        let format = if let Route::Subscribe(format, _) = admitted.route { format } else { StreamFormat::LAST };
+        let hello = ClientMessage::Hello(Codec::Web(format));
+        if let Some(key) = admitted.key {
+            self.is_known_to_node = true;
             self.outgoing.extend([hello, ClientMessage::Ask(Request::Identify { key })]);
-            let authenticating = Authenticating { request: request.clone(), responder, key, now_ms, welcomes: 0 };
+            let authenticating = Authenticating::new(request.clone(), *responder, key, admitted.guard);
             return Ok(HttpStage::Authenticating(authenticating.into()));
         }
-        self.credential = match uses_credentials.then(|| self.access.tokens.find(request)).flatten() {
-            Some(id) => Credential::ClusterToken(id),
-            None if is_open && !(uses_credentials && tokens::claims_account(request)) => Credential::None,
-            None => {
-                if tokens::is_presented(request) {
-                    gate.token_rejected(self.origin);
-                }
-                return Err(self.access.tokens.rejection());
-            }
-        };
-        let stage = self.serve(request, route, (KeySecret::default(), ""), responder, now_ms, out)?;
+        responder.is_cross_origin = admitted.guard.is_some();
+        let stage = self.serve(request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
         // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
         // over the same connection.
         if matches!(stage, HttpStage::Authorizing(_))
@@ -397,102 +384,51 @@ impl HttpProtocol {
         Ok(stage)
     }
 
-    /// Serves an authenticated request. `key` is the client's account key and `account` is the account name. Both are
-    /// empty if the client is not using an account.
+    /// Serves an authenticated request. `key` and `account` are empty if the client is not using an account.
     fn serve(
         &mut self,
         request: &HttpRequest,
         route: Route<'_>,
         (key, account): (KeySecret, &str),
         responder: Responder,
-        now_ms: u64,
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
-        // All requests that use the same cluster token share one quota, regardless of the client address.
-        let origin = if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin };
-        match route {
-            Route::Text(text) => responder.text(200, text, out),
-            Route::WebUi => responder.file(assets::document(), &assets::policy(&self.access.servers), out),
-            // Files need the policy too, because browsers apply the policy that a service worker was served with, not
-            // the page's policy.
-            Route::File(file) => responder.file(file, &assets::policy(&self.access.servers), out),
-            Route::Chat => {
-                out.extend_from_slice(upgrade::accept(request)?.as_bytes());
-                self.outgoing.push_back(ClientMessage::Hello(Codec::WebUi));
-                return Ok(HttpStage::Chatting(Box::default()));
-            }
-            Route::Json(json) => responder.json(200, json, out),
-            Route::Options => responder.text(200, METHODS, out),
-            Route::Status(page) => {
-                self.outgoing.push_back(ClientMessage::Ask(Request::Status { id: 0 }));
-                return Ok(HttpStage::Waiting(responder, page));
-            }
-            Route::Metrics => {
-                self.outgoing.push_back(ClientMessage::Metrics);
-                return Ok(HttpStage::Waiting(responder, PendingResponse::Metrics));
-            }
-            Route::CheckAccess(rooms) => return Ok(self.authorize(Authorizing::probe(responder, rooms)?)),
-            Route::Publish(room, of) => {
-                let posting = ProxyMessage { key, origin, ..publish::read(request, room, of)? };
-                return Ok(self.post(responder, posting, account));
-            }
-            Route::PublishJson => {
-                let posting = ProxyMessage { key, origin, ..publish::read_json(request)? };
-                return Ok(self.post(responder, posting, account));
-            }
-            Route::Webhook(sender, room) => {
-                let bytes_max = self.access.message_bytes_max;
-                let read = webhooks::read(sender, &|name| request.header(name), &request.body, bytes_max);
-                let delivery = read.map_err(|text| HttpError::new(400, "bad_hook", &text))?;
-                let Some(notice) = delivery.notice else {
-                    responder.bytes(PLAIN, OK, out);
-                    return Ok(stage_after(responder));
-                };
-                let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
-                let posting = ProxyMessage {
-                    author: sender.name(),
-                    room: publish::room(room)?,
-                    notice,
-                    report: delivery.report,
-                    dedup,
-                    key,
-                    origin,
-                };
-                self.outgoing.push_back(ClientMessage::Post(posting.into()));
-                return Ok(HttpStage::Waiting(responder, PendingResponse::Webhook));
-            }
-            Route::Subscribe(form, rooms) => {
-                return Ok(self.authorize(Authorizing::stream(request, form, rooms, now_ms)?));
-            }
-        }
-        Ok(stage_after(responder))
+        let (access, credential, origin) = (&*self.access, self.credential, self.origin);
+        Call { request, responder, access, credential, key, account, origin }.serve(route, &mut self.outgoing, out)
     }
 
-    fn authorize(&mut self, (authorizing, lookups): (Authorizing, Vec<Request>)) -> HttpStage {
-        self.outgoing.extend(lookups.into_iter().map(ClientMessage::Ask));
-        HttpStage::Authorizing(authorizing.into())
+    /// Writes an error response. Every HTTP error passes through here, so that it is counted and logged.
+    fn reject(&mut self, responder: Responder, rejection: HttpError, out: &mut Vec<u8>) -> HttpStage {
+        responder.error(&rejection, out);
+        self.record(rejection);
+        stage_after(responder)
     }
 
-    /// Rejects a request and closes the connection, because more node responses for it may still arrive.
-    fn abort(&mut self, mut responder: Responder, rejection: &HttpError, out: &mut Vec<u8>) -> HttpStage {
+    /// Rejects a request and closes the connection, because more input or node responses for it may still arrive.
+    fn abort(&mut self, mut responder: Responder, rejection: HttpError, out: &mut Vec<u8>) -> HttpStage {
         responder.keep_alive = false;
-        responder.error(rejection, out);
         self.outgoing.clear();
-        HttpStage::Finished
+        self.reject(responder, rejection, out)
     }
 
-    fn post(&mut self, responder: Responder, posting: ProxyMessage, account: &str) -> HttpStage {
-        let author = if account.is_empty() { posting.author } else { account };
-        let page = PendingResponse::Message(posting.clone().into(), author.into());
-        self.outgoing.push_back(ClientMessage::Post(posting.into()));
-        HttpStage::Waiting(responder, page)
+    fn record(&mut self, error: HttpError) {
+        self.rejected.push(RejectedRequest::new(error, self.endpoint, self.origin, Arc::clone(&self.access)));
+    }
+
+    /// Records that the connection ends because of a TLS error, such as an unsupported version.
+    pub(crate) fn record_tls_failure(&mut self, error: &str) {
+        self.record(HttpError::new(rejected::NO_STATUS, "tls_failed", error));
+    }
+
+    /// Removes and returns the requests that were rejected since the last call.
+    pub(crate) fn take_rejected(&mut self) -> Vec<RejectedRequest> {
+        std::mem::take(&mut self.rejected)
     }
 
     /// Appends an error response telling the client that TLS is required.
     pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
         let text = "this server requires TLS for remote clients: use https:// or wss://";
-        Responder::default().error(&HttpError::new(403, "tls_only", text), out);
-        self.stage = HttpStage::Finished;
+        self.stage = self.abort(Responder::without_request(self.now_ms), HttpError::new(403, "tls_only", text), out);
     }
 
     /// Appends the response to a metrics request.
@@ -504,93 +440,61 @@ impl HttpProtocol {
     }
 
     pub fn write_response(&mut self, response: &Response, out: &mut Vec<u8>) {
-        match std::mem::take(&mut self.stage) {
-            HttpStage::Authenticating(mut authenticating) => {
-                let responder = authenticating.responder;
-                self.stage = match response {
-                    Response::Account { told: AccountResponse::Account(AccountInfo { name, .. }), .. } => {
-                        let Authenticating { request, key, now_ms, .. } = *authenticating;
-                        let served = route(&request)
-                            .and_then(|route| self.serve(&request, route, (key, name), responder, now_ms, out));
-                        served.unwrap_or_else(|rejection| {
-                            responder.error(&rejection, out);
-                            stage_after(responder)
-                        })
-                    }
-                    Response::Refused { code, text, .. } => {
-                        self.abort(responder, &HttpError::from_code(*code, text), out)
-                    }
-                    Response::Fatal { text } => {
-                        self.abort(Responder::default(), &HttpError::new(503, "busy", text), out)
-                    }
-                    Response::Welcome { .. } => {
-                        authenticating.welcomes += 1;
-                        if authenticating.welcomes == 2 {
-                            self.outgoing.push_back(ClientMessage::Ask(Request::Account {
-                                id: 0,
-                                once: 0,
-                                ask: AccountRequest::Whoami.into(),
-                            }));
-                        }
-                        HttpStage::Authenticating(authenticating)
-                    }
-                    _ => HttpStage::Authenticating(authenticating),
-                };
-            }
-            HttpStage::Authorizing(mut authorizing) => match authorizing.record(response) {
-                Ok(false) => self.stage = HttpStage::Authorizing(authorizing),
-                Ok(true) => {
-                    let (stage, rooms) = authorizing.accept(out);
-                    self.stage = stage;
-                    rooms.iter().for_each(|room| self.write_response(room, out));
+        self.stage = match (std::mem::take(&mut self.stage), response) {
+            (HttpStage::Authenticating(mut waiting), _) => match waiting.record(response, &mut self.outgoing) {
+                Ok(None) => HttpStage::Authenticating(waiting),
+                Ok(Some(account)) => {
+                    let Authenticating { request, responder, key, .. } = &*waiting;
+                    route(request)
+                        .and_then(|route| self.serve(request, route, (*key, account), *responder, out))
+                        .unwrap_or_else(|rejection| self.reject(*responder, rejection, out))
                 }
-                Err(rejection) => self.stage = self.abort(authorizing.responder, &rejection, out),
+                Err(rejection) => self.abort(waiting.responder, rejection, out),
             },
-            HttpStage::Waiting(responder, page) => {
-                self.stage = match response {
-                    Response::Fatal { text } => {
-                        Responder::default().error(&HttpError::new(503, "busy", text), out);
-                        HttpStage::Finished
-                    }
-                    _ if page.respond(responder, response, out) => stage_after(responder),
-                    _ => HttpStage::Waiting(responder, page),
-                };
+            (HttpStage::Authorizing(mut waiting), _) => match waiting.record(response, &mut self.outgoing) {
+                Ok(false) => HttpStage::Authorizing(waiting),
+                Ok(true) => waiting.accept(out),
+                Err(rejection) => self.abort(waiting.responder, rejection, out),
+            },
+            (HttpStage::Waiting(responder, _), Response::Fatal { text }) => {
+                self.abort(responder, HttpError::new(503, "busy", text), out)
             }
-            HttpStage::Streaming(mut subscriber) => {
-                let (requests, is_done) = subscriber.on_response(response);
-                self.outgoing.extend(requests.into_iter().map(ClientMessage::Ask));
-                // After a rejected subscription request, the stream would silently miss messages. Close the connection
-                // so that the client reconnects.
-                let is_broken = matches!(response, Response::Fatal { .. } | Response::Refused { .. });
-                match subscriber.form {
-                    StreamFormat::Socket if is_done || is_broken => {
-                        out.extend_from_slice(&frame::close_frame(frame::NORMAL))
-                    }
-                    _ if is_done => out.extend_from_slice(stream::END),
-                    _ => {}
-                }
-                self.stage = if is_done || is_broken { HttpStage::Finished } else { HttpStage::Streaming(subscriber) };
+            (HttpStage::Waiting(responder, pending), _) => match pending.respond(responder, response, out) {
+                Ok(false) => HttpStage::Waiting(responder, pending),
+                Ok(true) => stage_after(responder),
+                Err(rejection) => self.reject(responder, rejection, out),
+            },
+            (HttpStage::Streaming(subscriber), _) => self.continue_stream(subscriber, response, out),
+            (HttpStage::Chatting(mut chat), _) => {
+                chat.write(response, &self.access.servers, out).into_iter().for_each(|error| self.record(error));
+                if matches!(response, Response::Fatal { .. }) { HttpStage::Finished } else { HttpStage::Chatting(chat) }
             }
-            HttpStage::Chatting(mut state) => {
-                state.on_response(response);
-                responses::encode_response(response, &self.access.servers, out);
-                let is_finished = matches!(response, Response::Fatal { .. });
-                if is_finished {
-                    out.extend_from_slice(&frame::close_frame(frame::NORMAL));
-                }
-                self.stage = if is_finished { HttpStage::Finished } else { HttpStage::Chatting(state) };
+            (HttpStage::Idle, Response::Fatal { text }) => {
+                let status = if self.parser.has_started() { 408 } else { 503 };
+                self.abort(Responder::without_request(self.now_ms), HttpError::new(status, "closed", text), out)
             }
-            HttpStage::Idle => {
-                if let Response::Fatal { text } = response {
-                    let status = if self.parser.has_started() { 408 } else { 503 };
-                    Responder::default().error(&HttpError::new(status, "closed", text), out);
-                    self.stage = HttpStage::Finished;
-                }
-            }
-            HttpStage::Finished => self.stage = HttpStage::Finished,
+            (stage @ (HttpStage::Idle | HttpStage::Finished), _) => stage,
+        };
+    }
+
+    fn continue_stream(&mut self, mut subscriber: HttpSubscriber, response: &Response, out: &mut Vec<u8>) -> HttpStage {
+        let (requests, is_done) = subscriber.on_response(response);
+        self.outgoing.extend(requests.into_iter().map(ClientMessage::Ask));
+        if let Response::Refused { code, text, .. } = response {
+            self.record(HttpError::new(rejected::NO_STATUS, code.name(), text));
         }
+        // After a rejected subscription request, the stream would silently miss messages. Close the connection so that
+        // the client reconnects.
+        if is_done || matches!(response, Response::Fatal { .. } | Response::Refused { .. }) {
+            subscriber.encoding.write_end(is_done, out);
+            return HttpStage::Finished;
+        }
+        HttpStage::Streaming(subscriber)
     }
 }
+
+/// The endpoint name of a request that has no route.
+const NO_ENDPOINT: &str = "none";
 
 const PLAIN: &str = "text/plain; charset=utf-8";
 /// The Prometheus text format.

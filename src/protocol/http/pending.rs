@@ -4,7 +4,7 @@ use super::error::HttpError;
 use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
 use crate::client::core::proxy_session::ProxyMessage;
-use crate::model::{Ack, EventKind, Notice, Outcome, Response, RoomEvent, StatusRow};
+use crate::model::{EventKind, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
 
 /// The ntfy CLI reads at most this many bytes of a response and treats a longer one as a failure.
@@ -14,6 +14,8 @@ const RESPONSE_BYTES_MAX: usize = 4096;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum PendingResponse {
     Ready,
+    /// A fixed text, if the server is ready. Health checks are often aimed at paths that were not meant for them.
+    TextIfReady(&'static str),
     Health,
     /// A health check in ntfy's format.
     Healthy,
@@ -27,15 +29,23 @@ pub(super) enum PendingResponse {
 
 impl PendingResponse {
     /// Writes the HTTP response if `response` completes the request. Returns false for unsolicited messages.
-    pub(super) fn respond(&self, responder: Responder, response: &Response, out: &mut Vec<u8>) -> bool {
+    ///
+    /// # Errors
+    /// Returns the error response if the request was rejected.
+    pub(super) fn respond(
+        &self,
+        responder: Responder,
+        response: &Response,
+        out: &mut Vec<u8>,
+    ) -> Result<bool, HttpError> {
         match response {
-            Response::Status { row, .. } => self.write_health(responder, row, out),
-            Response::Acks(acks) => self.write_post_result(responder, acks, out),
-            Response::Refused { code, text, .. } => {
-                responder.error(&HttpError::from_code(*code, text), out);
-                true
-            }
-            _ => false,
+            Response::Status { row, .. } => Ok(self.write_health(responder, row, out)),
+            Response::Acks(acks) => match acks.first().map(|ack| &ack.outcome) {
+                Some(Outcome::Refused(code)) => Err(HttpError::from_code(*code, &code.to_string())),
+                outcome => Ok(outcome.is_some_and(|outcome| self.write_post_result(responder, outcome, out))),
+            },
+            Response::Refused { code, text, .. } => Err(HttpError::from_code(*code, text)),
+            _ => Ok(false),
         }
     }
 
@@ -43,11 +53,10 @@ impl PendingResponse {
     fn write_health(&self, responder: Responder, row: &StatusRow, out: &mut Vec<u8>) -> bool {
         let problem = monitoring::not_ready_reason(row);
         let status = if problem.is_none() { 200 } else { 503 };
+        let if_ready = |text: &str| problem.map_or(text.to_string(), |why| format!("not ready: {why}"));
         match self {
-            PendingResponse::Ready => {
-                let text = problem.map_or("ready".to_string(), |why| format!("not ready: {why}"));
-                responder.text(status, &text, out);
-            }
+            PendingResponse::Ready => responder.text(status, &if_ready("ready"), out),
+            PendingResponse::TextIfReady(text) => responder.text(status, &if_ready(text), out),
             PendingResponse::Health => responder.json(status, &monitoring::health(row), out),
             PendingResponse::Healthy => responder.json(status, &format!(r#"{{"healthy":{}}}"#, problem.is_none()), out),
             PendingResponse::Metrics | PendingResponse::Message(..) | PendingResponse::Webhook => return false,
@@ -55,11 +64,9 @@ impl PendingResponse {
         true
     }
 
-    /// Writes the result of posting a message. Returns false if `acks` does not answer this request.
-    fn write_post_result(&self, responder: Responder, acks: &[Ack], out: &mut Vec<u8>) -> bool {
-        let Some(Ack { outcome, .. }) = acks.first() else { return false };
+    /// Writes the result of posting a message. Returns false if `outcome` does not answer this request.
+    fn write_post_result(&self, responder: Responder, outcome: &Outcome, out: &mut Vec<u8>) -> bool {
         match (outcome, self) {
-            (Outcome::Refused(code), _) => responder.error(&HttpError::from_code(*code, &code.to_string()), out),
             // `Done` means that the notice was outdated, and that a newer one is stored.
             (Outcome::Posted { .. } | Outcome::Done, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
             (&Outcome::Posted { room, seq, position, lamport, time_ms }, PendingResponse::Message(posting, author)) => {

@@ -1,7 +1,14 @@
-//! Writes fixed-length responses: text, JSON, or a minimal HTML page for browsers.
+//! Writes responses: text, JSON, a minimal HTML page for browsers, or the head of a stream.
+
+use jiff::Timestamp;
+use jiff::fmt::rfc2822::DateTimePrinter;
 
 use super::error::HttpError;
+use super::publish::parameter;
 use super::request::HttpRequest;
+use super::routes::METHODS;
+use super::stream::StreamFormat;
+use super::subscribe::POLL;
 
 /// Writes a response in the format that the request's method, HTTP version and headers require.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,17 +21,37 @@ pub struct Responder {
     is_http_10: bool,
     /// Whether the client is a browser that accepts HTML.
     wants_html: bool,
+    is_options: bool,
+    /// Whether the client is an `EventSource` that is reconnecting.
+    is_sse_reconnect: bool,
+    /// Whether a page of any origin may read the response. Set only for a request with an explicit valid token.
+    pub is_cross_origin: bool,
+    /// The time of the request, in Unix milliseconds.
+    pub now_ms: u64,
 }
 
 impl Responder {
+    /// Returns a responder for input that is not a valid request. It closes the connection.
     #[must_use]
-    pub fn for_request(request: &HttpRequest) -> Responder {
+    pub fn without_request(now_ms: u64) -> Responder {
+        Responder { now_ms, ..Responder::default() }
+    }
+
+    #[must_use]
+    pub fn for_request(request: &HttpRequest, now_ms: u64) -> Responder {
         let accepts = request.header("Accept").unwrap_or_default();
         Responder {
             is_head: request.method == "HEAD",
             keep_alive: request.stays,
             is_http_10: !request.is_modern,
             wants_html: accepts.contains("text/html"),
+            is_options: request.method == "OPTIONS",
+            is_sse_reconnect: accepts == "text/event-stream"
+                && request.method == "GET"
+                && request.header("Last-Event-ID").is_some()
+                && parameter(request, POLL).is_none(),
+            is_cross_origin: false,
+            now_ms,
         }
     }
 
@@ -55,6 +82,11 @@ impl Responder {
     }
 
     pub fn error(self, rejection: &HttpError, out: &mut Vec<u8>) {
+        // An `EventSource` gives up for good after any error status, but reconnects after an empty stream.
+        if self.is_sse_reconnect && rejection.status == 503 {
+            let body = format!(": {}\nretry: 1000\n\n", rejection.json());
+            return self.write(200, StreamFormat::Sse.content_type(), &body, out);
+        }
         if self.wants_html {
             return self.text(rejection.status, &rejection.text, out);
         }
@@ -65,17 +97,50 @@ impl Responder {
         self.write_with_policy("default-src 'none'; style-src 'unsafe-inline'", (status, content_type), body, out);
     }
 
-    fn write_with_policy(self, policy: &str, (status, content_type): (u16, &str), body: &str, out: &mut Vec<u8>) {
+    /// Writes the head of a response whose length is unknown. For HTTP/1.0, the body ends with the connection.
+    pub fn stream_head(self, content_type: &str, out: &mut Vec<u8>) {
+        self.start(200, content_type, out);
+        if !self.is_http_10 {
+            write_header("Transfer-Encoding", "chunked", out);
+        }
+        out.extend_from_slice(b"X-Accel-Buffering: no\r\nConnection: close\r\n\r\n");
+    }
+
+    /// Writes the status line and the headers that every response has.
+    fn start(self, status: u16, content_type: &str, out: &mut Vec<u8>) {
         out.extend_from_slice(format!("HTTP/1.1 {status} {}\r\n", reason(status)).as_bytes());
-        let mut header = |name: &str, value: &str| out.extend_from_slice(format!("{name}: {value}\r\n").as_bytes());
-        header("Content-Type", content_type);
+        let now = Timestamp::from_second((self.now_ms / 1000).cast_signed());
+        if let Ok(date) = now.and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now)) {
+            write_header("Date", &date, out);
+        }
+        write_header("Content-Type", content_type, out);
+        write_header("Cache-Control", "no-store", out);
+        write_header("X-Content-Type-Options", "nosniff", out);
+        if self.is_cross_origin {
+            // Browsers do not apply these wildcards to requests with cached credentials.
+            write_header("Access-Control-Allow-Origin", "*", out);
+            if self.is_options {
+                write_header("Access-Control-Allow-Methods", METHODS, out);
+                write_header("Access-Control-Allow-Headers", "*, Authorization", out);
+            }
+        }
+    }
+
+    fn write_with_policy(self, policy: &str, (status, content_type): (u16, &str), body: &str, out: &mut Vec<u8>) {
+        self.start(status, content_type, out);
+        let mut header = |name: &str, value: &str| write_header(name, value, out);
         header("Content-Length", &body.len().to_string());
-        header("Cache-Control", "no-store");
-        header("X-Content-Type-Options", "nosniff");
         header("Content-Security-Policy", policy);
+        if self.is_options || status == 405 {
+            header("Allow", METHODS);
+        }
         match status {
             401 => header("WWW-Authenticate", "Basic realm=\"SyncNet\""),
-            405 => header("Allow", super::METHODS),
+            426 => {
+                header("Upgrade", "websocket");
+                header("Connection", "Upgrade");
+                header("Sec-WebSocket-Version", "13");
+            }
             // Keep the delay short, because alerting tools give up after a few attempts.
             503 => header("Retry-After", "1"),
             _ => {}
@@ -92,14 +157,21 @@ impl Responder {
     }
 }
 
+fn write_header(name: &str, value: &str, out: &mut Vec<u8>) {
+    [name, ": ", value, "\r\n"].iter().for_each(|part| out.extend_from_slice(part.as_bytes()));
+}
+
+/// Returns the reason phrase, which may be empty.
 fn reason(status: u16) -> &'static str {
     match status {
         200 => "OK",
+        400 => "Bad Request",
         401 => "Unauthorized",
         403 => "Forbidden",
         404 => "Not Found",
         405 => "Method Not Allowed",
         408 => "Request Timeout",
+        409 => "Conflict",
         413 => "Content Too Large",
         415 => "Unsupported Media Type",
         421 => "Misdirected Request",
@@ -108,6 +180,6 @@ fn reason(status: u16) -> &'static str {
         501 => "Not Implemented",
         503 => "Service Unavailable",
         505 => "HTTP Version Not Supported",
-        _ => "Bad Request",
+        _ => "",
     }
 }

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::chunked::ChunkedBody;
 use super::error::HttpError;
 use crate::limits;
 
@@ -68,13 +69,7 @@ struct Head {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Body {
     Sized(Range<usize>),
-    /// A chunked body. `chunks` holds the byte ranges received so far, `next` is the offset of the next chunk, and
-    /// `bytes` is the body length so far.
-    Chunked {
-        chunks: Vec<Range<usize>>,
-        next: usize,
-        bytes: usize,
-    },
+    Chunked(ChunkedBody),
 }
 
 impl HttpParser {
@@ -92,8 +87,10 @@ impl HttpParser {
     pub fn read(&mut self, bytes: &[u8]) -> Result<ParseResult, HttpError> {
         if self.head.is_none() {
             let Some(head) = self.read_head(bytes)? else { return Ok(ParseResult::Incomplete) };
-            let expects_continue =
-                head.request.header_contains("Expect", "100-continue") && !head.body.is_received(bytes);
+            // HTTP/1.0 has no interim responses.
+            let expects_continue = head.request.is_modern
+                && head.request.header_contains("Expect", "100-continue")
+                && !head.body.is_received(bytes);
             self.head = Some(head);
             if expects_continue {
                 return Ok(ParseResult::ExpectsContinue);
@@ -104,7 +101,7 @@ impl HttpParser {
         let mut request = std::mem::take(&mut head.request);
         request.body = match &head.body {
             Body::Sized(range) => bytes[range.clone()].to_vec(),
-            Body::Chunked { chunks, .. } => chunks.iter().flat_map(|chunk| &bytes[chunk.clone()]).copied().collect(),
+            Body::Chunked(body) => body.join(bytes),
         };
         *self = HttpParser::default();
         Ok(ParseResult::Complete(request, end))
@@ -135,7 +132,9 @@ impl HttpParser {
         let (path, query) =
             request.path.unwrap_or_default().split_once('?').unwrap_or((request.path.unwrap_or(""), ""));
         // Proxies may send an absolute URL.
-        let path = path.split_once("://").map_or(path, |(_, rest)| rest.find('/').map_or("/", |at| &rest[at..]));
+        let absolute = path.split_once("://").filter(|_| !path.starts_with('/'));
+        let absolute = absolute.map(|(_, rest)| rest.split_once('/').unwrap_or((rest, "")));
+        let path = absolute.map_or(path, |(_, path)| path);
         let decode = |part: &str| {
             percent_encoding::percent_decode_str(part).decode_utf8().map(String::from).map_err(|_| {
                 HttpError::new(400, "not_utf8", &format!("path segment \"{part}\" does not decode to valid UTF-8"))
@@ -156,9 +155,26 @@ impl HttpParser {
         } else {
             parsed.header_contains("Connection", "keep-alive")
         };
+        resolve_host(&mut parsed, absolute.map(|(authority, _)| authority))?;
         let body = body_of(&parsed, length)?;
         Ok(Some(Head { request: parsed, body }))
     }
+}
+
+/// Validates the `Host` header. The `authority` of an absolute URL replaces it (RFC 9112, section 3.2).
+fn resolve_host(request: &mut HttpRequest, authority: Option<&str>) -> Result<(), HttpError> {
+    let mut hosts = request.headers.iter_mut().filter(|(name, _)| name.eq_ignore_ascii_case("Host"));
+    let Some((_, host)) = hosts.next() else { return Ok(()) };
+    if hosts.next().is_some() {
+        return Err(HttpError::new(400, "bad_host", "the request has more than one Host header"));
+    }
+    if let Some(authority) = authority {
+        *host = authority.into();
+    }
+    if host.trim_ascii().iter().any(|byte| byte.is_ascii_whitespace() || b"/\\?#@\"<>".contains(byte)) {
+        return Err(HttpError::new(400, "bad_host", "the Host header must be a host name or address, and a port"));
+    }
+    Ok(())
 }
 
 /// Determines where the body ends, from `Content-Length` or `Transfer-Encoding`. Ambiguous headers are rejected to
@@ -173,7 +189,7 @@ fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
     match (&encodings[..], &lengths[..]) {
         ([], []) => Ok(Body::Sized(head..head)),
         ([encoding], []) if request.is_modern && encoding.trim_ascii().eq_ignore_ascii_case(b"chunked") => {
-            Ok(Body::Chunked { chunks: Vec::new(), next: head, bytes: 0 })
+            Ok(Body::Chunked(ChunkedBody::starting_at(head)))
         }
         ([], [length]) => {
             let length = length.trim_ascii();
@@ -194,7 +210,7 @@ fn head_too_large(text: &str) -> HttpError {
     HttpError::new(431, "head_too_long", text)
 }
 
-fn too_long() -> HttpError {
+pub(super) fn too_long() -> HttpError {
     let text = format!("the body exceeds the limit of {} KiB", limits::HTTP_BODY_BYTES_MAX / 1024);
     HttpError::new(413, "body_too_long", &text)
 }
@@ -203,7 +219,7 @@ impl Body {
     fn is_received(&self, bytes: &[u8]) -> bool {
         match self {
             Body::Sized(range) => bytes.len() >= range.end,
-            Body::Chunked { next, .. } => bytes.len() > *next,
+            Body::Chunked(body) => body.has_started(bytes),
         }
     }
 
@@ -211,56 +227,9 @@ impl Body {
     fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, HttpError> {
         match self {
             Body::Sized(range) => Ok((bytes.len() >= range.end).then_some(range.end)),
-            Body::Chunked { chunks, next, bytes: length } => loop {
-                let bad = || HttpError::new(400, "bad_chunk", "invalid chunk size in the request body");
-                let rest = bytes.get(*next..).unwrap_or_default();
-                let (start, size) = match httparse::parse_chunk_size(rest) {
-                    Ok(httparse::Status::Complete((used, size))) => {
-                        (*next + used, usize::try_from(size).unwrap_or(usize::MAX))
-                    }
-                    Ok(httparse::Status::Partial) if rest.len() <= limits::HTTP_CHUNK_HEAD_BYTES_MAX => {
-                        return Ok(None);
-                    }
-                    Ok(httparse::Status::Partial) | Err(_) => return Err(bad()),
-                };
-                if size == 0 {
-                    return trailers_end(bytes, start);
-                }
-                *length = length.saturating_add(size);
-                if *length > limits::HTTP_BODY_BYTES_MAX || chunks.len() >= limits::HTTP_CHUNKS_MAX {
-                    return Err(too_long());
-                }
-                let end = start + size;
-                match bytes.get(end..end + 2) {
-                    Some(b"\r\n") => {
-                        chunks.push(start..end);
-                        *next = end + 2;
-                    }
-                    Some(_) => return Err(bad()),
-                    None => {
-                        *length -= size;
-                        return Ok(None);
-                    }
-                }
-            },
+            Body::Chunked(body) => body.read(bytes),
         }
     }
-}
-
-/// Returns the end offset of the trailers, which are ignored.
-fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, HttpError> {
-    let start = at;
-    while let Some(end) = bytes[at..].iter().position(|byte| *byte == b'\n') {
-        let line = &bytes[at..at + end];
-        at += end + 1;
-        if line.is_empty() || line == b"\r" {
-            return Ok(Some(at));
-        }
-    }
-    if bytes.len() - start > limits::HTTP_HEAD_BYTES_MAX {
-        return Err(HttpError::new(431, "head_too_long", "the request trailers are too large"));
-    }
-    Ok(None)
 }
 
 #[cfg(test)]
@@ -310,6 +279,28 @@ mod tests {
     }
 
     #[test]
+    fn a_message_may_arrive_one_byte_per_chunk() {
+        let post = |chunks: &str| format!("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n{chunks}0\r\n\r\n");
+        let (request, _) = parse_complete(&post(&"1\r\nx\r\n".repeat(limits::MESSAGE_BYTES_DEFAULT))).unwrap();
+        assert_eq!(request.body, vec![b'x'; limits::MESSAGE_BYTES_DEFAULT]);
+        let padded = format!("1;{}\r\nx\r\n", "e".repeat(1000)).repeat(1000);
+        for chunks in ["1\r\nx\r\n".repeat(limits::HTTP_CHUNKS_MAX + 1), padded] {
+            let error = HttpParser::default().read(post(&chunks).as_bytes()).unwrap_err();
+            assert!(error.status == 413 && error.text.contains("larger chunks"), "{error:?}");
+        }
+    }
+
+    #[test]
+    fn the_host_is_unambiguous() {
+        for hosts in ["Host: a\r\nhost: a", "Host: a b", "Host: evil.example/.local"] {
+            assert_eq!(parse_complete(&format!("GET / HTTP/1.1\r\n{hosts}\r\n\r\n")).unwrap_err(), 400, "{hosts}");
+        }
+        let (request, _) = parse_complete("GET http://a:1/ops HTTP/1.1\r\nHost: b\r\n\r\n").unwrap();
+        assert_eq!(request.header("Host").unwrap(), "a:1");
+        assert_eq!(parse_complete("GET /ops/a://b HTTP/1.1\r\n\r\n").unwrap().0.path, ["ops", "a:", "b"]);
+    }
+
+    #[test]
     fn rejects_ambiguous_framing() {
         let with = |headers: &str| parse_complete(&format!("POST /ops HTTP/1.1\r\n{headers}\r\n0\r\n\r\n")).map(|_| ());
         for (headers, status) in [
@@ -350,6 +341,7 @@ mod tests {
     #[test]
     fn sends_100_continue_once() {
         let head = "POST /ops HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n";
+        assert_eq!(HttpParser::default().read(head.replace("1.1", "1.0").as_bytes()), Ok(ParseResult::Incomplete));
         let mut parser = HttpParser::default();
         assert_eq!(parser.read(head.as_bytes()), Ok(ParseResult::ExpectsContinue));
         assert_eq!(parser.read(head.as_bytes()), Ok(ParseResult::Incomplete));

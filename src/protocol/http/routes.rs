@@ -39,6 +39,8 @@ pub enum Route<'a> {
     Options,
     Status(PendingResponse),
     Metrics,
+    /// Describes the caller in the format of ntfy's `/v1/account`.
+    Account,
     /// Checks whether the client may read these rooms.
     CheckAccess(&'a str),
     /// Posts a message to a room, with an optional replacement key.
@@ -49,12 +51,30 @@ pub enum Route<'a> {
 }
 
 impl Route<'_> {
-    /// Returns true if the route posts or reads messages.
-    pub fn accesses_rooms(&self) -> bool {
+    /// Returns the endpoint's name for the log. Paths are not logged, because room names can be private.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Route::Text(_) | Route::Json(_) | Route::Options | Route::Account => "info",
+            Route::WebUi | Route::File(_) => "web_ui",
+            Route::Chat => "chat",
+            Route::Status(_) | Route::Metrics => "monitoring",
+            Route::Publish(..) | Route::PublishJson => "publish",
+            Route::Webhook(sender, _) => sender.name(),
+            Route::CheckAccess(_) | Route::Subscribe(..) => "subscribe",
+        }
+    }
+
+    pub fn is_web_ui(&self) -> bool {
+        matches!(self, Route::WebUi | Route::File(_) | Route::Chat)
+    }
+
+    /// Returns true if the result depends on who the caller is.
+    pub fn depends_on_caller(&self) -> bool {
         match self {
             Route::Text(_) | Route::WebUi | Route::File(_) | Route::Chat => false,
             Route::Json(_) | Route::Options | Route::Status(_) | Route::Metrics => false,
-            Route::CheckAccess(_)
+            Route::Account
+            | Route::CheckAccess(_)
             | Route::Publish(..)
             | Route::PublishJson
             | Route::Webhook(..)
@@ -65,12 +85,13 @@ impl Route<'_> {
     /// Returns true if the route needs no credentials from this client.
     pub fn is_public(&self, is_local: bool, auth: AuthMode) -> bool {
         match self {
-            Route::Text(_) | Route::Json(_) | Route::Options | Route::Status(PendingResponse::Ready) => true,
+            Route::Text(_) | Route::Json(_) | Route::Options => true,
+            Route::Status(PendingResponse::Ready | PendingResponse::TextIfReady(_)) => true,
             // WebSocket clients authenticate inside the protocol, like native clients.
             Route::WebUi | Route::File(_) | Route::Chat => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
-            Route::Subscribe(..) => is_local && auth != AuthMode::Closed,
+            Route::Subscribe(..) | Route::Account => is_local && auth != AuthMode::Closed,
             _ => is_local && auth == AuthMode::Open,
         }
     }
@@ -82,6 +103,11 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
     let is_browser = request.header("Accept").is_some_and(|kinds| kinds.contains("text/html"));
     let not_found = || HttpError::new(404, "no_such_path", "not found: see / for a list of endpoints");
     match request.method.as_str() {
+        // haproxy's health checks use OPTIONS, by default with the path `/`.
+        "GET" | "HEAD" | "OPTIONS" if path == ["readyz"] => Ok(Route::Status(PendingResponse::Ready)),
+        "GET" | "HEAD" | "OPTIONS" if path == ["healthz"] => Ok(Route::Status(PendingResponse::Health)),
+        "GET" | "HEAD" | "OPTIONS" if path == ["v1", "health"] => Ok(Route::Status(PendingResponse::Healthy)),
+        "OPTIONS" if path.len() <= 1 && path != ["livez"] => Ok(Route::Status(PendingResponse::TextIfReady(METHODS))),
         "OPTIONS" => Ok(Route::Options),
         "GET" | "HEAD" => Ok(match path[..] {
             [] | ["cluster"] if is_browser => Route::WebUi,
@@ -92,26 +118,17 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             }
             ["api", "v1", "chat"] => Route::Chat,
             ["livez"] => Route::Text(OK),
-            ["readyz"] => Route::Status(PendingResponse::Ready),
-            ["healthz"] => Route::Status(PendingResponse::Health),
             ["metrics"] => Route::Metrics,
-            ["v1", "health"] => Route::Status(PendingResponse::Healthy),
+            ["v1", "account"] => Route::Account,
             ["api", "openapi.json"] => Route::Json(OPENAPI),
             [rooms, "json"] => Route::Subscribe(StreamFormat::Json, rooms),
             [rooms, "sse"] => Route::Subscribe(StreamFormat::Sse, rooms),
             [rooms, "raw"] => Route::Subscribe(StreamFormat::Raw, rooms),
             [rooms, "ws"] => Route::Subscribe(StreamFormat::Socket, rooms),
             [rooms, "auth"] => Route::CheckAccess(rooms),
-            [room, "publish" | "send" | "trigger"] if request.method == "GET" => {
-                // Reject browsers. Otherwise any website could embed this URL as an image and post through its
-                // visitors' browsers.
-                if request.header("User-Agent").is_some_and(|agent| agent.starts_with("Mozilla/")) {
-                    return Err(HttpError::new(403, "foreign_page", "browsers cannot post with GET: use POST"));
-                }
-                Route::Publish(room, None)
-            }
+            [room, "publish" | "send" | "trigger"] if request.method == "GET" => Route::Publish(room, None),
             [_] if is_browser => Route::WebUi,
-            [_] => Route::Text(HOME),
+            [_] => Route::Status(PendingResponse::TextIfReady(HOME)),
             _ => return Err(not_found()),
         }),
         "POST" | "PUT" => Ok(match path[..] {
@@ -124,10 +141,20 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
                 })?;
                 Route::Webhook(found, room)
             }
-            ["hooks", ..] => {
-                return Err(HttpError::new(404, "no_room", "specify a sender and a room: /hooks/alertmanager/ROOM"));
+            // Such a path is more likely an incomplete webhook URL than a replacement key in the room `hooks`.
+            ["hooks", _, ..] => {
+                let text = "specify a sender and a room, as in /hooks/alertmanager/ROOM. To replace a message in the \
+                            room \"hooks\", post to /hooks with a Sequence-ID header";
+                return Err(HttpError::new(404, "no_room", text));
             }
-            ["livez" | "readyz" | "healthz" | "metrics" | "api" | "v1", ..] => return Err(not_found()),
+            [room @ ("livez" | "readyz" | "healthz" | "metrics"), ..]
+            | [room @ "v1", _, ..]
+            | [room @ "api", "v1" | "openapi.json", ..] => {
+                let text = format!(
+                    "this path is reserved: to post to the room \"{room}\", send JSON with \"topic\": \"{room}\" to /"
+                );
+                return Err(HttpError::new(404, "no_such_path", &text));
+            }
             [room] => Route::Publish(room, None),
             [room, key] => Route::Publish(room, Some(key)),
             [_, _, "clear" | "read"] => return Err(delete_unsupported()),

@@ -28,6 +28,8 @@ pub(crate) struct RequestSource {
 pub(crate) trait Gate {
     /// Decides whether a request from this client is served.
     fn admit(&mut self, source: &RequestSource) -> Result<(), super::HttpError>;
+    /// Returns whether an HTTP/1.1 request without a `Host` header is rejected, as RFC 9112 requires of a server.
+    fn requires_host(&self) -> bool;
     /// Records that a request carried a wrong cluster token or signature.
     fn token_rejected(&mut self, origin: Origin);
 }
@@ -38,6 +40,10 @@ pub(super) struct NoGate;
 impl Gate for NoGate {
     fn admit(&mut self, _: &RequestSource) -> Result<(), super::HttpError> {
         Ok(())
+    }
+
+    fn requires_host(&self) -> bool {
+        false
     }
 
     fn token_rejected(&mut self, _: Origin) {}

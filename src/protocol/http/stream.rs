@@ -64,17 +64,22 @@ impl StreamFormat {
     /// Appends an event if it is a message or an edit.
     pub fn encode_event(self, room: &str, item: &RoomEvent<'_>, out: &mut Vec<u8>) {
         let Some(text) = item.what.text() else { return };
-        if self == StreamFormat::Raw {
-            return match &item.what {
-                EventKind::Notice(notice) => raw(&notice.plain(), out),
-                _ => raw(text, out),
-            };
+        match (self, &item.what) {
+            (StreamFormat::Json, _) => chunk(&[&*json(room, item), "\n"], out),
+            (StreamFormat::Sse, _) => chunk(&["id: ", &item.id(), "\ndata: ", &json(room, item), "\n\n"], out),
+            (StreamFormat::Raw, EventKind::Notice(notice)) => raw(&notice.plain(), out),
+            (StreamFormat::Raw, _) => raw(text, out),
+            (StreamFormat::Socket, _) => frame::text(json(room, item).as_bytes(), out),
         }
-        self.frame(("id", &item.id()), &json(room, item), out);
     }
 
     /// Appends a control event: `open` at the start of the stream, then a periodic `keepalive`.
     pub fn encode_control(self, event: &str, rooms: &str, now_ms: u64, out: &mut Vec<u8>) {
+        self.wrap(self.control(event, rooms, now_ms).as_bytes(), out);
+    }
+
+    /// Returns a control event without its chunk or frame header.
+    pub(super) fn control(self, event: &str, rooms: &str, now_ms: u64) -> String {
         let sent = NtfyEvent {
             id: event,
             time: now_ms / 1000,
@@ -89,17 +94,27 @@ impl StreamFormat {
             user: "",
             edited: false,
         };
-        self.frame(("event", event), &text(&sent), out);
+        match self {
+            StreamFormat::Json => text(&sent) + "\n",
+            StreamFormat::Sse => format!("event: {event}\ndata: {}\n\n", text(&sent)),
+            StreamFormat::Raw => "\n".to_string(),
+            StreamFormat::Socket => text(&sent),
+        }
     }
 
-    /// Appends a JSON object. For server-sent events, `field` and `value` precede it.
-    fn frame(self, (field, value): (&str, &str), json: &str, out: &mut Vec<u8>) {
-        match self {
-            StreamFormat::Json => chunk(&[json, "\n"], out),
-            StreamFormat::Sse => chunk(&[field, ": ", value, "\ndata: ", json, "\n\n"], out),
-            StreamFormat::Raw => chunk(&["\n"], out),
-            StreamFormat::Socket => frame::text(json.as_bytes(), out),
+    /// Appends a payload as one chunk or WebSocket frame.
+    pub(super) fn wrap(self, payload: &[u8], out: &mut Vec<u8>) {
+        if self == StreamFormat::Socket { frame::text(payload, out) } else { chunk(&[payload], out) }
+    }
+
+    /// Returns the payload of the first encoded event, and the bytes that follow the event.
+    pub(super) fn split_first(self, events: &[u8]) -> Option<(&[u8], &[u8])> {
+        if self == StreamFormat::Socket {
+            return frame::split_first(events);
         }
+        let Ok(httparse::Status::Complete((start, length))) = httparse::parse_chunk_size(events) else { return None };
+        let (payload, rest) = events.get(start..)?.split_at_checked(usize::try_from(length).ok()?)?;
+        Some((payload, rest.strip_prefix(b"\r\n")?))
     }
 }
 
@@ -132,14 +147,14 @@ fn text(sent: &NtfyEvent<'_>) -> String {
 }
 
 fn raw(text: &str, out: &mut Vec<u8>) {
-    chunk(&[&text.replace('\n', " "), "\n"], out);
+    chunk(&[&*text.replace('\n', " "), "\n"], out);
 }
 
 /// Appends one chunk of a chunked body.
-fn chunk(parts: &[&str], out: &mut Vec<u8>) {
-    let length: usize = parts.iter().map(|part| part.len()).sum();
+fn chunk(parts: &[impl AsRef<[u8]>], out: &mut Vec<u8>) {
+    let length: usize = parts.iter().map(|part| part.as_ref().len()).sum();
     out.extend_from_slice(format!("{length:x}\r\n").as_bytes());
-    parts.iter().for_each(|part| out.extend_from_slice(part.as_bytes()));
+    parts.iter().for_each(|part| out.extend_from_slice(part.as_ref()));
     out.extend_from_slice(b"\r\n");
 }
 

@@ -4,21 +4,32 @@
 use super::error::HttpError;
 use super::publish::{self, parameter};
 use super::request::HttpRequest;
+use super::rewrite::{StreamEncoding, part_of};
 use super::stream::StreamFormat;
 use crate::limits;
-use crate::model::{Request, Response, StartAt, StopAt};
-use crate::types::{Lamport, RoomId, Seq, Span};
+use crate::model::{Request, Response, RoomInfo, StartAt, StopAt};
+use crate::protocol::websocket::frame;
+use crate::types::{Lamport, Position, RoomId, Seq, Span};
 
 /// Timer ticks between keepalives. ntfy clients expect one every 45 seconds.
 const KEEPALIVE_TICKS: u8 = 9;
 
+/// The start of a room.
+const ALL: StartAt = StartAt::AfterSeq(Seq(0));
+
+pub(super) const POLL: &[&str] = &["x-poll", "poll", "po"];
+
 /// The state of a connection that subscribes to rooms.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpSubscriber {
-    pub form: StreamFormat,
+    pub(super) encoding: StreamEncoding,
     /// The comma-separated room names, as requested.
-    pub rooms: Box<str>,
+    rooms: Box<str>,
     from: StartAt,
+    /// The time of the request, in Unix milliseconds.
+    started_ms: u64,
+    /// The cluster's Lamport time when the first of the initial lookups was answered.
+    clock: Option<Lamport>,
     /// Whether the response ends after the existing messages.
     is_poll: bool,
     /// Indexes into `rooms` of the rooms that have not been found yet.
@@ -27,8 +38,10 @@ pub struct HttpSubscriber {
     lookups_in_flight: u8,
     /// Whether any lookup in the current batch was answered from state that may be out of date.
     is_stale: bool,
+    /// Whether a missing room may have been created since the lookups in flight were sent.
+    needs_retry: bool,
     /// The rooms found so far, without duplicates.
-    found: Vec<RoomId>,
+    found: Vec<FoundRoom>,
     /// The number of rooms in `found` that have not been subscribed to yet. All subscriptions start together after the
     /// last lookup finishes, so that events from different rooms are merged in order.
     unsubscribed: u8,
@@ -39,6 +52,16 @@ pub struct HttpSubscriber {
     ticks: u8,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct FoundRoom {
+    id: RoomId,
+    /// The index of its name in the request.
+    name: u8,
+    /// The position of its last event at the time of the lookup.
+    last: Position,
+    has_messages: bool,
+}
+
 const _: () = assert!(limits::HTTP_ROOMS_MAX <= u8::MAX as usize);
 
 impl HttpSubscriber {
@@ -46,9 +69,14 @@ impl HttpSubscriber {
     ///
     /// # Errors
     /// Fails if a parameter is invalid or unsupported.
-    pub fn new(request: &HttpRequest, form: StreamFormat, rooms: &str) -> Result<HttpSubscriber, HttpError> {
+    pub(super) fn new(
+        request: &HttpRequest,
+        form: StreamFormat,
+        rooms: &str,
+        now_ms: u64,
+    ) -> Result<HttpSubscriber, HttpError> {
         let get = |names: &[&str]| parameter(request, names).unwrap_or_default();
-        let is_poll = matches!(&*get(&["x-poll", "poll", "po"]).to_lowercase(), "1" | "yes" | "true");
+        let is_poll = matches!(&*get(POLL).to_lowercase(), "1" | "yes" | "true");
         for (names, what) in [
             (&["x-id", "id"][..], "id"),
             (publish::MESSAGE, "message"),
@@ -67,9 +95,12 @@ impl HttpSubscriber {
         let count = count_rooms(rooms)?;
         let from = parse_since(&since, is_poll)?;
         Ok(HttpSubscriber {
-            form,
+            encoding: StreamEncoding::for_request(request, form),
             rooms: rooms.into(),
             from,
+            started_ms: now_ms,
+            clock: None,
+            needs_retry: false,
             is_poll,
             missing: (0..count as u8).collect(),
             lookups_in_flight: 0,
@@ -88,9 +119,31 @@ impl HttpSubscriber {
         self.is_poll
     }
 
-    /// Returns lookups for the missing rooms, unless lookups are already in flight.
+    /// Returns true once the initial lookups have been answered from up-to-date state.
+    pub(super) fn is_initialized(&self) -> bool {
+        self.is_initialized
+    }
+
+    /// Records the cluster's Lamport time. Call it before passing on the result of a lookup.
+    pub(crate) fn observe_clock(&mut self, clock: Lamport) {
+        self.clock.get_or_insert(clock);
+    }
+
+    /// Returns the name in a lookup, if the subscriber will wait for a missing room of that name.
+    pub(crate) fn awaited_name(&self, lookup: u64) -> Option<&str> {
+        room_names(&self.rooms).nth(usize::try_from(lookup).ok()?).filter(|_| !self.is_poll)
+    }
+
+    /// Returns a room's name as the client spelled it.
+    pub(super) fn topic(&self, room: RoomId) -> Option<&str> {
+        let found = self.found.iter().find(|found| found.id == room)?;
+        room_names(&self.rooms).nth(found.name.into())
+    }
+
+    /// Returns lookups for the missing rooms. If lookups are in flight, the new ones follow when those are answered.
     pub fn next_lookups(&mut self) -> Vec<Request> {
-        if self.lookups_in_flight > 0 {
+        self.needs_retry = self.lookups_in_flight > 0;
+        if self.needs_retry {
             return Vec::new();
         }
         let missing = (0..).zip(room_names(&self.rooms)).filter(|(index, _)| self.missing.contains(index));
@@ -107,33 +160,14 @@ impl HttpSubscriber {
     pub fn on_response(&mut self, response: &Response) -> (Vec<Request>, bool) {
         match response {
             Response::Room { id, room, fresh } => {
-                self.lookups_in_flight = self.lookups_in_flight.saturating_sub(1);
-                // Without a quorum, the result may be stale. A poll accepts a stale result if the room was found, and
-                // returns the messages that this server has. In all other cases, retry until the result is fresh,
-                // because the server may have just started replaying its log.
-                self.is_stale |= !(*fresh || (self.is_poll && room.is_some()));
-                if let Some(info) = room {
-                    self.missing.retain(|&index| u64::from(index) != *id);
-                    if !self.found.contains(&info.room) {
-                        self.found.push(info.room);
-                        self.unsubscribed += 1;
-                    }
-                }
+                self.record_lookup(*id, room.as_ref(), *fresh);
                 if self.lookups_in_flight > 0 {
                     return (Vec::new(), false);
                 }
-                if std::mem::take(&mut self.is_stale) && !self.is_initialized {
-                    let all = (0..room_names(&self.rooms).count() as u8).collect();
-                    (self.missing, self.found, self.unsubscribed) = (all, Vec::new(), 0);
-                    return (Vec::new(), false);
-                }
-                let new = usize::from(std::mem::take(&mut self.unsubscribed));
-                self.open += new as u8;
-                let requests = self.found.iter().rev().take(new).map(|&room| self.subscribe(room)).collect();
-                self.is_initialized = true;
+                let requests = self.finish_lookups();
                 // A poll ends immediately if none of its rooms exist. A stream stays open and waits for them to be
                 // created.
-                (requests, self.is_poll && self.open == 0)
+                (requests, self.is_poll && self.is_initialized && self.open == 0)
             }
             Response::End { .. } if self.is_poll => {
                 self.open = self.open.saturating_sub(1);
@@ -143,17 +177,93 @@ impl HttpSubscriber {
         }
     }
 
-    fn subscribe(&self, room: RoomId) -> Request {
-        // A room created after the subscription started contains only new messages.
-        let from = if self.is_initialized { StartAt::AfterSeq(Seq(0)) } else { self.from };
-        // `StopAt::Here` is sufficient for a poll, because the lookup already waited for this server to catch up.
-        Request::Subscribe { id: 0, room, from, until: if self.is_poll { StopAt::Here } else { StopAt::Forever } }
+    fn record_lookup(&mut self, lookup: u64, room: Option<&RoomInfo>, is_fresh: bool) {
+        self.lookups_in_flight = self.lookups_in_flight.saturating_sub(1);
+        self.is_stale |= !is_fresh;
+        let Some(info) = room else { return };
+        let name = lookup as u8;
+        self.missing.retain(|&index| index != name);
+        if self.found.iter().all(|found| found.id != info.room) {
+            self.found.push(FoundRoom { id: info.room, name, last: info.position, has_messages: info.seq > Seq(0) });
+            self.unsubscribed += 1;
+        }
     }
 
-    /// Counts a timer tick. Returns true if a keepalive is due.
-    pub fn keepalive_tick(&mut self) -> bool {
-        self.ticks = if self.ticks == KEEPALIVE_TICKS { 1 } else { self.ticks + 1 };
-        self.ticks == KEEPALIVE_TICKS
+    /// Returns the requests that follow a complete batch of lookups.
+    fn finish_lookups(&mut self) -> Vec<Request> {
+        let is_stale = std::mem::take(&mut self.is_stale);
+        // Without a quorum, the results may be stale. A poll accepts them if all its rooms were found, and returns the
+        // messages that this server has. A stream retries until they are fresh, because the server may have just
+        // started replaying its log.
+        if is_stale && !self.is_initialized && !(self.is_poll && self.missing.is_empty()) {
+            let all = (0..room_names(&self.rooms).count() as u8).collect();
+            (self.missing, self.found, self.unsubscribed, self.clock) = (all, Vec::new(), 0, None);
+            if self.from == StartAt::Last(0) {
+                // Messages that are posted before the next attempt are new to this client.
+                self.from = StartAt::Time(self.started_ms);
+            }
+            return Vec::new();
+        }
+        // An id that this cluster has not issued yet comes from another cluster, so the client has no messages of this
+        // one.
+        if matches!((self.from, self.clock), (StartAt::After(id), Some(clock)) if id > clock && !is_stale) {
+            self.from = ALL;
+        }
+        let new = std::mem::take(&mut self.unsubscribed);
+        self.open += new;
+        let mut requests: Vec<_> = self.found.iter().rev().take(new.into()).map(|room| self.subscribe(room)).collect();
+        self.is_initialized = true;
+        if self.needs_retry && !self.is_poll {
+            requests.extend(self.next_lookups());
+        }
+        requests
+    }
+
+    fn subscribe(&self, room: &FoundRoom) -> Request {
+        let from = match self.from {
+            // A room created after the subscription started contains only new messages.
+            _ if self.is_initialized => ALL,
+            // The client is told that the stream is open before the node handles this request.
+            StartAt::Last(0) => StartAt::Position(room.last.next()),
+            from => from,
+        };
+        // `StopAt::Here` is sufficient for a poll, because the lookup already waited for this server to catch up.
+        let until = if self.is_poll { StopAt::Here } else { StopAt::Forever };
+        Request::Subscribe { id: 0, room: room.id, from, until }
+    }
+
+    /// Appends the `open` event.
+    pub(super) fn write_open(&self, now_ms: u64, out: &mut Vec<u8>) {
+        let format = self.encoding.format;
+        let id = self.resume_id().filter(|_| format == StreamFormat::Sse);
+        let id = id.map_or(String::new(), |id| format!("id: {id}\n"));
+        self.encoding.write((id + &format.control("open", &self.rooms, now_ms)).as_bytes(), out);
+    }
+
+    /// Returns a `since` value that denotes the start of this stream, whenever it is used. An SSE client that reconnects
+    /// before it has received a message sends it back.
+    fn resume_id(&self) -> Option<String> {
+        match self.from {
+            // The first message follows at once and has an id of its own.
+            StartAt::Last(1..) if self.found.iter().any(|room| room.has_messages) => None,
+            StartAt::Last(_) => self.clock.map(Lamport::message_id),
+            StartAt::Ago(ms) => Some((self.started_ms.saturating_sub(ms) / 1000).to_string()),
+            StartAt::Time(ms) => Some((ms / 1000).to_string()),
+            StartAt::After(id) => Some(id.message_id()),
+            StartAt::AfterSeq(_) | StartAt::Position(_) => Some(Lamport(0).message_id()),
+        }
+    }
+
+    /// Counts a timer tick, and appends a keepalive if one is due.
+    pub(super) fn keepalive_tick(&mut self, now_ms: u64, out: &mut Vec<u8>) {
+        self.ticks = (self.ticks + 1) % KEEPALIVE_TICKS;
+        if self.ticks == 0 {
+            let format = self.encoding.format;
+            self.encoding.write(format.control("keepalive", &self.rooms, now_ms).as_bytes(), out);
+            if format == StreamFormat::Socket {
+                frame::ping(out);
+            }
+        }
     }
 }
 
@@ -176,15 +286,22 @@ pub(super) fn room_names(rooms: &str) -> impl Iterator<Item = &str> {
 fn parse_since(since: &str, is_poll: bool) -> Result<StartAt, HttpError> {
     let is_number = !since.is_empty() && since.bytes().all(|byte| byte.is_ascii_digit());
     let number = || since.parse::<u64>().unwrap_or(u64::MAX);
+    let is_ntfy_id =
+        since.len() == 12 && since.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    if let Some(id) = part_of(since) {
+        return Ok(StartAt::After(Lamport(id.0.saturating_sub(1))));
+    }
     Ok(match since {
-        "" if is_poll => StartAt::AfterSeq(Seq(0)),
+        "" if is_poll => ALL,
         "" | "none" => StartAt::Last(0),
-        "all" => StartAt::AfterSeq(Seq(0)),
+        "all" => ALL,
         "latest" => StartAt::Last(1),
         // Message IDs have at least 12 digits, whereas Unix timestamps in seconds will stay shorter for thousands of
         // years.
         _ if is_number && since.len() >= 12 => StartAt::After(Lamport(number())),
         _ if is_number => StartAt::Time(number().saturating_mul(1000)),
+        // The client last talked to an ntfy server at this address, so it has none of this cluster's messages.
+        _ if is_ntfy_id && Span::parse(since).is_none() => ALL,
         _ => StartAt::Ago(Span::parse(since).map(Span::as_ms).ok_or_else(|| {
             let text = format!(
                 "invalid `since` \"{since}\": use all, latest, none, a message ID, a Unix timestamp, or a duration \
@@ -196,108 +313,4 @@ fn parse_since(since: &str, is_poll: bool) -> Result<StartAt, HttpError> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::model::RoomInfo;
-    use crate::types::Position;
-
-    fn request(query: &[(&str, &str)]) -> HttpRequest {
-        let query = query.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-        HttpRequest { query, ..HttpRequest::default() }
-    }
-
-    fn found(id: u64, room: u64) -> Response {
-        let (name, topic) = ("x".to_string(), String::new());
-        let room = RoomInfo {
-            room: RoomId(room),
-            name,
-            topic,
-            members: 0,
-            position: Position(9),
-            seq: Seq(9),
-            ..RoomInfo::default()
-        };
-        Response::Room { id, room: Some(room), fresh: true }
-    }
-
-    #[test]
-    fn parses_all_ntfy_since_values() {
-        for (since, wanted) in [
-            ("", StartAt::Last(0)),
-            ("all", StartAt::AfterSeq(Seq(0))),
-            ("latest", StartAt::Last(1)),
-            ("000000070000", StartAt::After(Lamport(70_000))),
-            ("1795179600", StartAt::Time(1_795_179_600_000)),
-            ("1h30m", StartAt::Ago(5_400_000)),
-            ("0.5s", StartAt::Ago(500)),
-        ] {
-            assert_eq!(parse_since(since, false), Ok(wanted), "{since}");
-        }
-        assert_eq!(parse_since("", true), Ok(StartAt::AfterSeq(Seq(0))));
-        for bad in ["soon", "10", "5x", "m"] {
-            assert_eq!(parse_since(bad, false).is_err(), bad != "10", "{bad}");
-        }
-    }
-
-    #[test]
-    fn a_poll_ends_after_its_last_room() {
-        let mut subscriber =
-            HttpSubscriber::new(&request(&[("poll", "1"), ("since", "latest")]), StreamFormat::Json, "a,b,c,A")
-                .unwrap();
-        let nothing = (Vec::new(), false);
-        assert_eq!(subscriber.next_lookups().len(), 4);
-        assert_eq!(subscriber.on_response(&found(0, 7)), nothing);
-        assert_eq!(subscriber.on_response(&Response::Room { id: 1, room: None, fresh: true }), nothing);
-        // Lookups in flight are not repeated, however long they take.
-        assert!(!subscriber.keepalive_tick() && subscriber.next_lookups().is_empty());
-        assert_eq!(subscriber.on_response(&found(2, 8)), nothing);
-        // The fourth name, `A`, differs from the first only in case and resolves to the same room.
-        let (requests, is_done) = subscriber.on_response(&found(3, 7));
-        let wanted =
-            |room| Request::Subscribe { id: 0, room: RoomId(room), from: StartAt::Last(1), until: StopAt::Here };
-        assert_eq!((requests, is_done), (vec![wanted(8), wanted(7)], false));
-        assert_eq!(subscriber.on_response(&Response::End { room: RoomId(7) }), nothing);
-        assert_eq!(subscriber.on_response(&Response::End { room: RoomId(8) }), (Vec::new(), true));
-    }
-
-    #[test]
-    fn a_room_created_later_is_read_from_the_start() {
-        let mut subscriber = HttpSubscriber::new(&request(&[]), StreamFormat::Json, "a").unwrap();
-        assert_eq!(subscriber.next_lookups().len(), 1);
-        assert_eq!(subscriber.on_response(&Response::Room { id: 0, room: None, fresh: true }), (Vec::new(), false));
-        let keepalives = (0..18).filter(|_| subscriber.keepalive_tick()).count();
-        assert_eq!((keepalives, subscriber.next_lookups().len()), (2, 1));
-        let (requests, _) = subscriber.on_response(&found(0, 7));
-        assert!(matches!(
-            &requests[..],
-            [Request::Subscribe { from: StartAt::AfterSeq(Seq(0)), until: StopAt::Forever, .. }]
-        ));
-        assert_eq!(subscriber.next_lookups(), []);
-    }
-
-    #[test]
-    fn stale_lookups_are_retried() {
-        let since = [("since", "000000000070")];
-        let mut subscriber = HttpSubscriber::new(&request(&since), StreamFormat::Json, "a,b").unwrap();
-        subscriber.next_lookups();
-        assert_eq!(subscriber.on_response(&found(0, 7)), (Vec::new(), false));
-        assert_eq!(subscriber.on_response(&Response::Room { id: 1, room: None, fresh: false }), (Vec::new(), false));
-        assert_eq!(subscriber.next_lookups().len(), 2, "merged rooms must be subscribed together");
-        subscriber.on_response(&found(0, 7));
-        let (requests, _) = subscriber.on_response(&found(1, 8));
-        assert!(
-            matches!(&requests[..], [Request::Subscribe { from: StartAt::After(Lamport(70)), .. }, _]),
-            "{requests:?}"
-        );
-    }
-
-    #[test]
-    fn rejects_filters_and_too_many_rooms() {
-        assert_eq!(
-            HttpSubscriber::new(&request(&[("priority", "5")]), StreamFormat::Json, "a").unwrap_err().code,
-            "not_offered"
-        );
-        let many = vec!["a"; limits::HTTP_ROOMS_MAX + 1].join(",");
-        assert_eq!(HttpSubscriber::new(&request(&[]), StreamFormat::Json, &many).unwrap_err().code, "bad_rooms");
-    }
-}
+mod tests;

@@ -272,7 +272,7 @@ fn the_openapi_document_matches_the_routes() {
         }
     }
     // Expect one entry for each non-error match arm in `route`.
-    assert_eq!(found.len(), 17, "{found:?}");
+    assert_eq!(found.len(), 19, "{found:?}");
 }
 
 #[test]
@@ -329,7 +329,7 @@ fn omitted_notice_fields_have_defaults() {
 
 /// Builds a masked client frame.
 fn masked(text: &str) -> Vec<u8> {
-    let mut frame = vec![0x81, 0x80 | 126, (text.len() >> 8) as u8, text.len() as u8, 1, 2, 3, 4];
+    let mut frame = vec![0x81, 0x80 | u8::try_from(text.len()).unwrap(), 1, 2, 3, 4];
     frame.extend(text.bytes().enumerate().map(|(n, byte)| byte ^ (n % 4 + 1) as u8));
     frame
 }
@@ -391,5 +391,45 @@ fn browsers_get_the_web_ui_and_other_clients_the_endpoint_list() {
     assert!(fetch("*/*", "/").contains("/hooks/alertmanager/ROOM"));
     for file in page.split('"').filter(|part| part.starts_with("/app/")) {
         assert!(fetch("*/*", file).starts_with("HTTP/1.1 200"), "{file}");
+    }
+}
+
+#[test]
+fn responses_have_the_headers_that_the_rfcs_require() {
+    let mut connection = TestConnection::new();
+    connection.send(&get("/ops/ws"));
+    let output = connection.take_output();
+    assert!(output.starts_with("HTTP/1.1 426 Upgrade Required\r\nDate: Fri, 20 Nov 2026 13:00:00 GMT\r\n"), "{output}");
+    for header in ["Upgrade: websocket", "Connection: Upgrade", "Sec-WebSocket-Version: 13"] {
+        assert!(output.contains(&format!("\r\n{header}\r\n")), "{output}");
+    }
+    connection.send(&post("/ops", "", "x"));
+    connection.respond(&Response::Refused { id: 0, code: ErrorCode::RoomMoved, text: String::new() });
+    assert!(connection.take_output().starts_with("HTTP/1.1 409 Conflict\r\n"));
+}
+
+#[test]
+fn a_reconnecting_event_source_is_told_to_retry_instead_of_getting_503() {
+    for (headers, status) in [("Last-Event-ID: 000000000007\r\n", 200), ("", 503)] {
+        let mut connection = TestConnection::new();
+        connection.send(&format!("GET /ops/sse HTTP/1.1\r\nHost: x\r\nAccept: text/event-stream\r\n{headers}\r\n"));
+        connection.respond(&Response::Refused { id: 0, code: ErrorCode::Busy, text: "a\nb".to_string() });
+        let output = connection.take_output();
+        assert!(output.starts_with(&format!("HTTP/1.1 {status} ")) && connection.conversation.is_finished());
+        assert_eq!(output.ends_with("\"a\\nb\"}\nretry: 1000\n\n"), status == 200, "{output}");
+    }
+}
+
+#[test]
+fn rooms_named_like_routes_work_unless_the_path_is_taken() {
+    for (path, room) in [("/api", "api"), ("/api/key", "api"), ("/hooks", "hooks"), ("/v1", "v1")] {
+        let (messages, _) = TestConnection::new().send(&post(path, "", "x"));
+        assert!(matches!(&messages[..], [ClientMessage::Post(posting)] if posting.room == room), "{path}");
+    }
+    for (path, hint) in [("/hooks/ops", "Sequence-ID"), ("/api/v1", "send JSON"), ("/readyz", "send JSON")] {
+        let mut connection = TestConnection::new();
+        connection.send(&post(path, "", "x"));
+        let output = connection.take_output();
+        assert!(output.starts_with("HTTP/1.1 404 ") && output.contains(hint), "{output}");
     }
 }

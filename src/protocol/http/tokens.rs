@@ -13,6 +13,8 @@ use crate::config::Secret;
 use crate::model::KeySecret;
 use crate::types::Origin;
 
+const SIGNATURE: &str = "X-Hub-Signature-256";
+
 /// The cluster's tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tokens(pub Vec<Secret>);
@@ -31,18 +33,28 @@ impl TokenId {
     }
 }
 
+/// The places in a request where a token is accepted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum TokenSources {
+    All,
+    /// Only places that the sender must have filled in itself. This excludes Basic authentication, which a browser
+    /// remembers and adds to the requests of any site.
+    Explicit,
+}
+
 impl Tokens {
     /// Checks that the request has a cluster token.
     ///
     /// # Errors
     /// Fails if the token is missing or unknown.
     pub fn check(&self, request: &HttpRequest) -> Result<(), HttpError> {
-        self.find(request).map(|_| ()).ok_or_else(|| self.rejection())
+        self.find(request, TokenSources::All).map(|_| ()).ok_or_else(|| self.rejection(request))
     }
 
     /// Returns the ID of the cluster token that the request contains, or that was used to sign its body.
-    pub(super) fn find(&self, request: &HttpRequest) -> Option<TokenId> {
-        let candidates: Vec<TokenId> = candidates(request).iter().map(|token| TokenId::of(token.as_bytes())).collect();
+    pub(super) fn find(&self, request: &HttpRequest, sources: TokenSources) -> Option<TokenId> {
+        let candidates: Vec<TokenId> =
+            candidates(request, sources).iter().map(|token| TokenId::of(token.as_bytes())).collect();
         let mut tokens = self.0.iter().map(|token| (TokenId::of(&token.0), token));
         tokens.find(|(id, token)| candidates.contains(id) || is_signed_with(token, request)).map(|(id, _)| id)
     }
@@ -52,27 +64,45 @@ impl Tokens {
     }
 
     /// Returns the response to a request without a valid token.
-    pub(super) fn rejection(&self) -> HttpError {
-        if self.0.is_empty() {
-            let text = "authentication required: use an account token (`syncnet token new`), or set `token_file` in \
-                        the [http] section of the server configuration and use a cluster token";
-            return HttpError::new(403, "no_tokens", text);
+    pub(super) fn rejection(&self, request: &HttpRequest) -> HttpError {
+        let text = if request.header(SIGNATURE).is_some() {
+            "the signature matches no cluster token. An account token cannot be the webhook secret, because the servers \
+             store only its hash: append `?token=TOKEN` to the webhook URL instead"
+        } else if self.0.is_empty() {
+            "authentication required: use an account token (`syncnet token new`), or set `token_file` in the [http] \
+             section of the server configuration and use a cluster token"
+        } else {
+            "authentication required: send an account token or cluster token as `Authorization: Bearer TOKEN`, as the \
+             password with any username, or, for GitHub, as `?token=TOKEN` in the URL"
+        };
+        if self.0.is_empty() { HttpError::new(403, "no_tokens", text) } else { HttpError::new(401, "no_token", text) }
+    }
+
+    /// Removes the cluster tokens, and anything that looks like an account token, from a text.
+    pub(super) fn redact(&self, text: &str) -> String {
+        const REDACTED: &str = "[token]";
+        let tokens = self.0.iter().filter_map(|token| str::from_utf8(&token.0).ok());
+        let text = tokens.fold(text.to_string(), |text, token| text.replace(token, REDACTED));
+        let is_separator = |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '_' | '-');
+        let mut redacted = String::new();
+        for piece in text.split_inclusive(is_separator) {
+            let word = piece.trim_end_matches(is_separator);
+            // An account token is longer than any word in an error message.
+            redacted += if word.len() > size_of::<KeySecret>() { REDACTED } else { word };
+            redacted += &piece[word.len()..];
         }
-        let text = "authentication required: send an account token or cluster token as `Authorization: Bearer \
-                    TOKEN`, as the password with any username, or as the webhook secret";
-        HttpError::new(401, "no_token", text)
+        redacted
     }
 }
 
 /// Returns the account key in the request, if any.
-#[must_use]
-pub fn key(request: &HttpRequest) -> Option<KeySecret> {
-    candidates(request).iter().find_map(|token| KeySecret::from_token(token))
+pub(super) fn key(request: &HttpRequest, sources: TokenSources) -> Option<KeySecret> {
+    candidates(request, sources).iter().find_map(|token| KeySecret::from_token(token))
 }
 
 /// Returns whether the request carries a token or signature, valid or not.
-pub(super) fn is_presented(request: &HttpRequest) -> bool {
-    candidates(request).iter().any(|token| !token.is_empty()) || request.header("X-Hub-Signature-256").is_some()
+pub(super) fn is_presented(request: &HttpRequest, sources: TokenSources) -> bool {
+    candidates(request, sources).iter().any(|token| !token.is_empty()) || request.header(SIGNATURE).is_some()
 }
 
 /// Returns whether the request contains anything that looks like an account token. Such a request must not be served as
@@ -84,7 +114,7 @@ pub(super) fn claims_account(request: &HttpRequest) -> bool {
     let is_credential =
         |name: &str| ["auth", "token", "api"].iter().any(|word| name.to_ascii_lowercase().contains(word));
     let query = request.query.iter().filter(|(name, _)| is_credential(name)).map(|(_, value)| value);
-    candidates(request)
+    candidates(request, TokenSources::All)
         .iter()
         .chain(headers.iter().flatten())
         .chain(query)
@@ -92,15 +122,17 @@ pub(super) fn claims_account(request: &HttpRequest) -> bool {
 }
 
 /// Returns all candidate tokens in a request.
-fn candidates(request: &HttpRequest) -> Vec<String> {
+fn candidates(request: &HttpRequest, sources: TokenSources) -> Vec<String> {
     let in_query = |name: &str| request.query.iter().find(|(other, _)| other == name).map(|(_, value)| value.clone());
     let decoded = |text: &str| {
         let text = text.trim().trim_end_matches('=');
         let bytes = STANDARD_NO_PAD.decode(text).or_else(|_| URL_SAFE_NO_PAD.decode(text)).ok()?;
         String::from_utf8(bytes).ok()
     };
+    let is_bearer = |header: &str| header.split_once(' ').is_some_and(|(kind, _)| kind.eq_ignore_ascii_case("bearer"));
+    let header = request.header("Authorization").filter(|header| sources == TokenSources::All || is_bearer(header));
     // ntfy clients that cannot set headers put the header value in the query string.
-    let header = request.header("Authorization").or_else(|| decoded(&in_query("auth")?));
+    let header = header.or_else(|| decoded(&in_query("auth")?));
     // Query decoding turns an unescaped `+` into a space, so change it back.
     let token = in_query("token").map(|token| token.replace(' ', "+"));
     let mut candidates: Vec<String> = request.header("X-Gitlab-Token").into_iter().chain(token).collect();
@@ -117,7 +149,7 @@ fn candidates(request: &HttpRequest) -> Vec<String> {
 
 /// Returns true if the body has a GitHub-style webhook signature made with `token`.
 fn is_signed_with(token: &Secret, request: &HttpRequest) -> bool {
-    let signature = request.header("X-Hub-Signature-256").unwrap_or_default();
+    let signature = request.header(SIGNATURE).unwrap_or_default();
     let bytes = signature.strip_prefix("sha256=").and_then(|digits| hex::decode(digits).ok());
     let mac = Hmac::<Sha256>::new_from_slice(&token.0).ok();
     let checked = mac.zip(bytes).map(|(mac, bytes)| mac.chain_update(&request.body).verify_slice(&bytes));

@@ -21,7 +21,12 @@ fn is_upgrade(request: &HttpRequest) -> bool {
 /// # Errors
 /// Fails if the request is not a valid handshake.
 pub fn accept(request: &HttpRequest) -> Result<String, HttpError> {
-    if !is_upgrade(request) || !request.header_contains("Connection", "upgrade") {
+    if !request.is_modern {
+        let text = "a WebSocket needs HTTP/1.1: for nginx, set `proxy_http_version 1.1` and pass on the Upgrade and \
+                    Connection headers";
+        return Err(HttpError::new(426, "no_websocket", text));
+    }
+    if request.method != "GET" || !is_upgrade(request) || !request.header_contains("Connection", "upgrade") {
         let text = "this endpoint requires a WebSocket: for plain HTTP, use /json, /sse or /raw";
         return Err(HttpError::new(426, "no_websocket", text));
     }
@@ -47,6 +52,8 @@ mod tests {
             [("Upgrade", "WebSocket"), ("Connection", "keep-alive, Upgrade"), ("Sec-WebSocket-Version", "13")];
         let key = ("Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==");
         let request = |headers: &[(&str, &str)]| HttpRequest {
+            method: "GET".to_string(),
+            is_modern: true,
             headers: headers.iter().map(|(name, value)| (name.to_string(), value.as_bytes().to_vec())).collect(),
             ..HttpRequest::default()
         };

@@ -1,115 +1,187 @@
-//! WebSocket (RFC 6455) framing, without extensions.
+//! WebSocket (RFC 6455) framing, without extensions. Any violation of the RFC ends the connection.
 
 use crate::limits;
 
+const CONTINUATION: u8 = 0;
 const TEXT: u8 = 1;
+const BINARY: u8 = 2;
 const CLOSE: u8 = 8;
 const PING: u8 = 9;
 const PONG: u8 = 10;
 const FIN: u8 = 0x80;
+const MASKED: u8 = 0x80;
+
+/// Close status codes.
+pub const NORMAL: u16 = 1000;
+const PROTOCOL_ERROR: u16 = 1002;
+pub const UNSUPPORTED_DATA: u16 = 1003;
+const INVALID_DATA: u16 = 1007;
+const TOO_LONG: u16 = 1009;
 
 /// The result of reading from a WebSocket client. Each `usize` is the number of bytes consumed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Incoming {
     /// More bytes are needed.
     Incomplete,
-    /// A frame to ignore.
-    Ignored(usize),
-    /// A complete text message.
-    Text(Vec<u8>, usize),
-    /// A ping, whose payload must be echoed in a pong.
-    Ping(Vec<u8>, usize),
-    /// The client is closing the connection.
-    Close,
+    /// A ping, which has been answered, or a pong.
+    Control(usize),
+    Text(String, usize),
+    Binary(usize),
+    /// The client is closing the connection with this status code.
+    Close(u16),
 }
 
-/// Reads the next frame from a subscriber. Data frames are ignored.
-///
-/// # Errors
-/// Returns the close frame to send if the client violated the protocol or a size limit.
-pub fn read_control(bytes: &[u8]) -> Result<Incoming, Vec<u8>> {
-    Ok(match read(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX)? {
-        None => Incoming::Incomplete,
-        Some(WebSocketFrame { kind: CLOSE, .. }) => Incoming::Close,
-        Some(WebSocketFrame { kind: PING, payload, used, .. }) => Incoming::Ping(payload, used),
-        Some(WebSocketFrame { used, .. }) => Incoming::Ignored(used),
-    })
+/// A reason to fail the connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Violation {
+    /// The close status code.
+    pub status: u16,
+    pub reason: &'static str,
 }
 
-/// Reads the next message from a chat client, reassembling fragments.
-///
-/// # Errors
-/// Returns the close frame to send if the client violated the protocol or a size limit.
-pub fn read_message(bytes: &[u8]) -> Result<Incoming, Vec<u8>> {
-    let (mut text, mut at) = (Vec::new(), 0);
-    for _ in 0..limits::WEBSOCKET_FRAGMENTS_MAX {
-        let Some(frame) = read(&bytes[at..], limits::CLIENT_FRAME_BYTES_MAX - text.len())? else {
-            return Ok(Incoming::Incomplete);
-        };
-        let WebSocketFrame { kind, is_last, mut payload, used } = frame;
-        at += used;
-        match kind {
-            CLOSE => return Ok(Incoming::Close),
-            PING if text.is_empty() => return Ok(Incoming::Ping(payload, at)),
-            PONG if text.is_empty() => return Ok(Incoming::Ignored(at)),
-            // Pings between fragments are not answered.
-            PING | PONG => {}
-            _ => {
-                text.append(&mut payload);
-                if is_last {
-                    return Ok(Incoming::Text(text, at));
+impl Violation {
+    /// Appends the close frame.
+    pub fn write(self, out: &mut Vec<u8>) {
+        frame(CLOSE, &[&self.status.to_be_bytes(), self.reason.as_bytes()].concat(), out);
+    }
+}
+
+const NOT_UTF8: Violation = Violation { status: INVALID_DATA, reason: "text must be UTF-8" };
+
+fn protocol_error<T>(reason: &'static str) -> Result<T, Violation> {
+    Err(Violation { status: PROTOCOL_ERROR, reason })
+}
+
+/// Reads a client's messages. Fragments stay in the input until their message is complete, so that they count toward
+/// the server's input limit.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct MessageReader {
+    /// The pings up to this offset in the incomplete message have been answered.
+    answered: u32,
+}
+
+impl MessageReader {
+    /// Reads the next message of at most `bytes_max` bytes. Appends a pong to `out` for each ping.
+    ///
+    /// # Errors
+    /// Fails if the client violated the protocol or a size limit.
+    pub fn read(&mut self, bytes: &[u8], bytes_max: usize, out: &mut Vec<u8>) -> Result<Incoming, Violation> {
+        let answered = std::mem::take(&mut self.answered) as usize;
+        let (mut message, mut kind, mut at, mut valid) = (Vec::new(), None, 0, 0);
+        for _ in 0..limits::WEBSOCKET_FRAGMENTS_MAX {
+            let Some(next) = read_frame(&bytes[at..], kind.is_some(), bytes_max - message.len())? else {
+                self.answered = at as u32;
+                return Ok(Incoming::Incomplete);
+            };
+            at += next.used;
+            match next.opcode {
+                CLOSE => return close_status(&Vec::from_iter(next.payload())).map(Incoming::Close),
+                PING | PONG => {
+                    if next.opcode == PING && at > answered {
+                        frame(PONG, &Vec::from_iter(next.payload()), out);
+                    }
+                    if kind.is_none() {
+                        return Ok(Incoming::Control(at));
+                    }
+                }
+                opcode => {
+                    message.extend(next.payload());
+                    match (*kind.get_or_insert(opcode), next.is_last) {
+                        (TEXT, false) => valid += valid_prefix(&message[valid..])?,
+                        (_, false) => {}
+                        (TEXT, true) => return utf8(message).map(|text| Incoming::Text(text, at)),
+                        (_, true) => return Ok(Incoming::Binary(at)),
+                    }
                 }
             }
         }
+        Err(Violation { status: TOO_LONG, reason: "the message has too many frames" })
     }
-    Err(close_frame(TOO_LONG))
+}
+
+fn utf8(bytes: Vec<u8>) -> Result<String, Violation> {
+    String::from_utf8(bytes).map_err(|_| NOT_UTF8)
+}
+
+/// Returns the length of the complete characters in the start of a text, which may end within a character.
+fn valid_prefix(bytes: &[u8]) -> Result<usize, Violation> {
+    match str::from_utf8(bytes) {
+        Ok(_) => Ok(bytes.len()),
+        Err(error) if error.error_len().is_none() => Ok(error.valid_up_to()),
+        Err(_) => Err(NOT_UTF8),
+    }
+}
+
+/// Validates the payload of a close frame, and returns its status code.
+fn close_status(payload: &[u8]) -> Result<u16, Violation> {
+    let Some((status, reason)) = payload.split_first_chunk() else {
+        return if payload.is_empty() { Ok(NORMAL) } else { protocol_error("the close status is truncated") };
+    };
+    utf8(reason.to_vec())?;
+    match u16::from_be_bytes(*status) {
+        status @ (1000..=1003 | 1007..=1014 | 3000..=4999) => Ok(status),
+        _ => protocol_error("the close status is reserved"),
+    }
 }
 
 /// A client frame.
-struct WebSocketFrame {
-    kind: u8,
+struct WebSocketFrame<'a> {
+    opcode: u8,
     is_last: bool,
-    payload: Vec<u8>,
+    mask: &'a [u8; 4],
+    masked: &'a [u8],
     /// The frame's length on the wire.
     used: usize,
 }
 
-/// Parses the first frame. Returns `None` if it is incomplete.
-fn read(bytes: &[u8], bytes_max: usize) -> Result<Option<WebSocketFrame>, Vec<u8>> {
-    let end = |code| Err(close_frame(code));
-    let [first, second, ..] = *bytes else { return Ok(None) };
-    let (kind, is_masked) = (first & 0x0f, second & 0x80 != 0);
-    if first & 0x70 != 0 || !is_masked || !matches!(kind, 0..=2 | 8..=10) {
-        return end(PROTOCOL_ERROR);
+impl WebSocketFrame<'_> {
+    fn payload(&self) -> impl Iterator<Item = u8> {
+        self.masked.iter().enumerate().map(|(n, byte)| byte ^ self.mask[n % 4])
     }
-    let number = |at: usize, size: usize| {
-        let bytes = bytes.get(at..at + size)?;
-        Some(bytes.iter().fold(0u64, |number, &byte| number << 8 | u64::from(byte)))
-    };
-    let (length, start) = match second & 0x7f {
-        126 => (number(2, 2), 4),
-        127 => (number(2, 8), 10),
-        short => (Some(u64::from(short)), 2),
-    };
-    let Some(length) = length else { return Ok(None) };
-    // Control frames must be short and unfragmented.
-    if kind >= CLOSE && (length > 125 || first & FIN == 0) {
-        return end(PROTOCOL_ERROR);
-    }
-    if length > bytes_max as u64 {
-        return end(TOO_LONG);
-    }
-    let (mask, from) = (start, start + 4);
-    let Some(payload) = bytes.get(from..from + length as usize) else { return Ok(None) };
-    let used = from + payload.len();
-    let payload = payload.iter().enumerate().map(|(n, byte)| byte ^ bytes[mask + n % 4]).collect();
-    Ok(Some(WebSocketFrame { kind, is_last: first & FIN != 0, payload, used }))
 }
 
-/// Close status codes.
-pub const NORMAL: u16 = 1000;
-const PROTOCOL_ERROR: u16 = 1002;
-const TOO_LONG: u16 = 1009;
+/// Parses the first frame. Returns `None` if it is incomplete. `is_continued` is whether a message has been started.
+fn read_frame(bytes: &[u8], is_continued: bool, bytes_max: usize) -> Result<Option<WebSocketFrame<'_>>, Violation> {
+    let [first, second, ..] = *bytes else { return Ok(None) };
+    let (opcode, is_last) = (first & 0x0f, first & FIN != 0);
+    match opcode {
+        _ if first & 0x70 != 0 => return protocol_error("a reserved bit is set"),
+        _ if second & MASKED == 0 => return protocol_error("client frames must be masked"),
+        CONTINUATION if !is_continued => return protocol_error("a continuation frame has no message to continue"),
+        TEXT | BINARY if is_continued => return protocol_error("the previous message is not finished"),
+        CLOSE | PING | PONG if !is_last || second & !MASKED > 125 => {
+            return protocol_error("control frames must be unfragmented and at most 125 bytes long");
+        }
+        CONTINUATION | TEXT | BINARY | CLOSE | PING | PONG => {}
+        _ => return protocol_error("the opcode is reserved"),
+    }
+    let Some((length, start)) = payload_length(bytes) else { return Ok(None) };
+    if matches!((start, length), (4, ..=125) | (10, ..=0xffff)) || length >> 63 != 0 {
+        return protocol_error("the length must use the shortest encoding, and at most 63 bits");
+    }
+    if opcode < CLOSE && length > bytes_max as u64 {
+        return Err(Violation { status: TOO_LONG, reason: "the message is too long" });
+    }
+    let Some((mask, rest)) = bytes[start..].split_first_chunk() else { return Ok(None) };
+    let frame = |masked| WebSocketFrame { opcode, is_last, mask, masked, used: start + 4 + length as usize };
+    Ok(rest.get(..length as usize).map(frame))
+}
+
+/// Returns a frame's payload length, and the offset at which its length field ends.
+fn payload_length(bytes: &[u8]) -> Option<(u64, usize)> {
+    let (second, rest) = bytes.get(1..)?.split_first()?;
+    Some(match second & !MASKED {
+        126 => (u16::from_be_bytes(*rest.first_chunk()?).into(), 4),
+        127 => (u64::from_be_bytes(*rest.first_chunk()?), 10),
+        short => (short.into(), 2),
+    })
+}
+
+/// Returns the payload of the first frame that this server encoded, and the bytes that follow the frame.
+pub fn split_first(frames: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (length, start) = payload_length(frames)?;
+    frames[start..].split_at_checked(usize::try_from(length).ok()?)
+}
 
 /// Returns a close frame.
 #[must_use]
@@ -125,10 +197,6 @@ pub fn text(payload: &[u8], out: &mut Vec<u8>) {
 
 pub fn ping(out: &mut Vec<u8>) {
     frame(PING, b"", out);
-}
-
-pub fn pong(payload: &[u8], out: &mut Vec<u8>) {
-    frame(PONG, payload, out);
 }
 
 fn frame(kind: u8, payload: &[u8], out: &mut Vec<u8>) {
@@ -148,49 +216,4 @@ fn frame(kind: u8, payload: &[u8], out: &mut Vec<u8>) {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn masked(first: u8, payload: &[u8]) -> Vec<u8> {
-        let mut frame = vec![first, 0x80 | payload.len() as u8, 1, 2, 3, 4];
-        frame.extend(payload.iter().enumerate().map(|(n, byte)| byte ^ (n % 4 + 1) as u8));
-        frame
-    }
-
-    #[test]
-    fn endless_empty_fragments_close_the_connection() {
-        let fragments = |count| [&[0x01, 0x81, 0, 0, 0, 0, b'{'], &[0, 0x80, 0, 0, 0, 0].repeat(count)[..]].concat();
-        assert_eq!(read_message(&fragments(100)), Ok(Incoming::Incomplete));
-        assert_eq!(read_message(&fragments(limits::WEBSOCKET_FRAGMENTS_MAX)), Err(close_frame(TOO_LONG)));
-    }
-
-    #[test]
-    fn pings_are_reported_and_subscriber_data_is_ignored() {
-        let ping = masked(FIN | PING, b"hello");
-        for end in 0..ping.len() {
-            assert_eq!(read_control(&ping[..end]), Ok(Incoming::Incomplete));
-        }
-        assert_eq!(read_control(&ping), Ok(Incoming::Ping(b"hello".to_vec(), ping.len())));
-        assert_eq!(read_control(&masked(FIN | TEXT, b"hi")), Ok(Incoming::Ignored(8)));
-        assert_eq!(read_control(&masked(FIN | CLOSE, b"")), Ok(Incoming::Close));
-    }
-
-    #[test]
-    fn protocol_violations_close_the_connection() {
-        let unmasked = [FIN | TEXT, 1, b'x'];
-        let endless = [FIN | TEXT, 0xff, 0xff, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4];
-        let bad = [&unmasked[..], &masked(FIN | 0x40 | TEXT, b""), &masked(FIN | 3, b""), &masked(PING, b""), &endless];
-        for bytes in bad {
-            assert!(read_control(bytes).is_err(), "{bytes:?}");
-        }
-    }
-
-    #[test]
-    fn lengths_use_the_shortest_encoding() {
-        for (length, head) in [(125, 2), (126, 4), (65_535, 4), (65_536, 10)] {
-            let mut out = Vec::new();
-            text(&vec![b'x'; length], &mut out);
-            assert_eq!(out.len(), length + head);
-        }
-    }
-}
+mod tests;

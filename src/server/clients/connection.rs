@@ -2,6 +2,7 @@
 //!
 //! Room events are not copied per connection. They are sent directly from each room's shared buffer of recent events.
 //! If a short write splits an event, the rest of that event is queued here so that it is sent before anything else.
+//! The exception is an HTTP subscriber that needs different bytes: its events are rewritten a few at a time.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::IpAddr;
@@ -9,15 +10,22 @@ use std::net::IpAddr;
 use super::stream::DetectingStream;
 use crate::limits;
 use crate::model::Response;
-use crate::protocol::http::Gate;
+use crate::protocol::http::{Gate, HttpProtocol};
 use crate::protocol::{ClientProtocol, DecodeResult};
 use crate::server::buffer::Buffer;
-use crate::types::{ConnId, Now, Origin};
+use crate::types::{ConnId, Now, Origin, RoomId};
+
+/// The id of a room, and the name that its events were encoded with.
+type EncodedRoom<'a> = (RoomId, &'a str);
 
 /// Supplies the encoded room events for a connection's subscriptions.
 pub trait EventSource {
     /// Returns the next complete events for the connection, if there are any.
     fn pump(&mut self, conn: ConnId) -> Option<&[u8]>;
+    /// Like `pump`, but also returns the room of the events, if the source knows it.
+    fn pump_with_room(&mut self, conn: ConnId) -> Option<(&[u8], Option<EncodedRoom<'_>>)> {
+        self.pump(conn).map(|events| (events, None))
+    }
     /// Records that `n` of the bytes returned by `pump` were sent. If an event was cut off, returns the rest of it.
     fn taken(&mut self, conn: ConnId, n: usize) -> &[u8];
 }
@@ -119,6 +127,11 @@ impl<S: Read + Write> Connection<S> {
         }
     }
 
+    /// Returns the protocol state if this is a connection to the HTTP port.
+    pub(super) fn http(&mut self) -> Option<&mut HttpProtocol> {
+        if let ClientProtocol::Web(http) = &mut self.conversation { Some(http) } else { None }
+    }
+
     /// Records that the socket is writable again.
     pub fn set_writable(&mut self) {
         self.writable = true;
@@ -209,6 +222,9 @@ impl<S: Read + Write> Connection<S> {
             Err(error) if error.kind() == ErrorKind::PermissionDenied => return Err(TlsRequired),
             Err(error) => {
                 log::debug!("client {} disconnected: {error}", self.address);
+                if let Some(http) = self.http().filter(|_| error.kind() == ErrorKind::InvalidData) {
+                    http.record_tls_failure(&error.to_string());
+                }
                 self.mark_ended()
             }
         })
@@ -245,13 +261,26 @@ impl<S: Read + Write> Connection<S> {
             if !self.delivering || self.state != ConnectionState::Open || self.conversation.has_pending() {
                 return SendStatus::All;
             }
+            // Nothing may follow the end of a response or a WebSocket close frame.
+            if self.conversation.is_finished() {
+                self.delivering = false;
+                return SendStatus::All;
+            }
             if budget == 0 {
                 return SendStatus::More;
             }
-            let Some(slice) = source.pump(id) else {
+            let Some((slice, room)) = source.pump_with_room(id) else {
                 self.delivering = false;
                 return SendStatus::All;
             };
+            if let ClientProtocol::Web(http) = &self.conversation
+                && let Some(rewriter) = room.and_then(|room| http.rewriter(room, slice.len()))
+            {
+                let used = rewriter.rewrite(slice, self.output.append_target());
+                budget = budget.saturating_sub(used);
+                source.taken(id, used);
+                continue;
+            }
             match write(&mut self.stream, slice) {
                 Ok(n) => {
                     *total_budget = total_budget.saturating_sub(n);

@@ -4,6 +4,7 @@
 //! The server stops reading from a client if the client does not read its responses, or if the node cannot accept its
 //! commands yet. The kernel's socket buffers then fill up and apply backpressure.
 
+mod awaited_rooms;
 mod budget;
 pub mod connection;
 mod dispatch;
@@ -31,8 +32,9 @@ use crate::limits;
 use crate::model::{AuthMode, Response};
 use crate::node::{BANNED_MESSAGE, Input, Node};
 use crate::protocol::{self, ClientProtocol, TimeoutAction, http};
-use crate::types::{ConnId, Now, Origin, Tick};
+use crate::types::{ConnId, Now, Origin, RoomId, Tick};
 use crate::util::ordered_table::OrderedTable;
+use awaited_rooms::AwaitedRooms;
 pub use budget::SendBudget;
 use budget::{ClientQuota, ReadBudget};
 use dispatch::{Dispatch, dispatch_next};
@@ -77,6 +79,9 @@ pub struct Clients {
     held: ReadyList,
     rate_limiter: ClientRateLimiter,
     proxied: ProxiedClients,
+    awaited_rooms: AwaitedRooms,
+    /// HTTP connections that were rejected on arrival, and that the node has not counted yet.
+    rejected: Vec<http::RejectedRequest>,
     /// Total bytes of responses queued for all clients.
     output: usize,
     /// Total bytes received from all clients and not yet consumed.
@@ -102,6 +107,10 @@ impl EventSource for Node {
         Node::next_delivery(self, conn)
     }
 
+    fn pump_with_room(&mut self, conn: ConnId) -> Option<(&[u8], Option<(RoomId, &str)>)> {
+        self.next_room_delivery(conn).map(|(events, room)| (events, Some(room)))
+    }
+
     fn taken(&mut self, conn: ConnId, n: usize) -> &[u8] {
         Node::consume_delivery(self, conn, n)
     }
@@ -121,6 +130,8 @@ impl Clients {
             held: ReadyList::default(),
             rate_limiter: ClientRateLimiter::new(messages_per_second),
             proxied: ProxiedClients::default(),
+            awaited_rooms: AwaitedRooms::default(),
+            rejected: Vec::new(),
             output: 0,
             input: 0,
             next_scan_at: 0,
@@ -162,12 +173,18 @@ impl Clients {
         node: &Node,
         context: &mut LoopContext<'_>,
     ) {
+        if let ClientProtocol::Web(http) = &mut conversation {
+            http.set_time(context.now.wall_ms);
+        }
         if let Err(text) = self.admit((address.ip(), origin), node, context.now.tick) {
             log::debug!("rejected client {address}: {text}");
             let mut frame = Vec::new();
             conversation.write_response(&Response::Fatal { text }, &mut frame);
             // A single write is enough, because a new socket always has buffer space for a short message.
             let _ = std::io::Write::write(&mut stream, &frame);
+            if let ClientProtocol::Web(http) = &mut conversation {
+                self.rejected.extend(http.take_rejected());
+            }
             return;
         }
         let id = context.ids.allocate();
@@ -177,8 +194,10 @@ impl Clients {
             self.counter.release(address.ip());
             return;
         }
-        set_options(&SockRef::from(&stream), matches!(conversation, ClientProtocol::Native(_)));
-        let stream = DetectingStream::new(stream, address.ip(), self.certificates.encryption());
+        let is_native = matches!(conversation, ClientProtocol::Native(_));
+        set_options(&SockRef::from(&stream), is_native);
+        let encryption = if is_native { self.certificates.encryption() } else { self.certificates.http_encryption() };
+        let stream = DetectingStream::new(stream, address.ip(), encryption);
         let mut conn = Connection::new((address.ip(), origin), stream, conversation);
         reset_timeout(id, &mut conn, context);
         self.table.insert(id, conn);
@@ -384,6 +403,26 @@ impl Clients {
         self.with_output(id, |conn| conn.queue_response(response));
     }
 
+    /// Queues a response of the node. An HTTP subscriber also needs to know the node's state at the time of a lookup.
+    pub(super) fn reply_from_node(&mut self, id: ConnId, response: &Response, node: &Node) {
+        if let Response::Room { id: lookup, room, .. } = response
+            && let Some(subscriber) = self.table.get_mut(&id).and_then(|conn| conn.http()?.subscriber())
+        {
+            subscriber.observe_clock(node.state().clock().lamport);
+            if let Some(name) = subscriber.awaited_name(*lookup).filter(|_| room.is_none()) {
+                self.awaited_rooms.insert(id, name);
+            }
+        }
+        self.reply(id, response);
+    }
+
+    /// Makes HTTP subscribers look up the rooms that they were waiting for, if those have been created.
+    pub(super) fn wake_subscribers(&mut self, node: &Node) {
+        for id in self.awaited_rooms.take_woken(node.state()) {
+            self.with_output(id, |conn| conn.http().map_or((), http::HttpProtocol::look_up_missing_rooms));
+        }
+    }
+
     /// Queues the rendered metrics for the client that requested them.
     pub fn send_metrics(&mut self, id: ConnId, metrics: &str) {
         self.with_output(id, |conn| conn.queue_metrics(metrics));
@@ -489,6 +528,7 @@ impl Clients {
     /// Sends each client its responses, followed by events from its subscribed rooms. Stops when `budget` is exhausted.
     /// The remaining clients are served first in the next iteration.
     pub fn flush(&mut self, node: &mut Node, budget: &mut SendBudget, context: &mut LoopContext<'_>) {
+        self.rejected.drain(..).for_each(|rejected| node.record_rejected_request(context.now.tick, &rejected));
         for _ in 0..self.unsent.len() {
             if budget.bytes == 0 || budget.connections == 0 {
                 break;
@@ -500,6 +540,7 @@ impl Clients {
             if let Some(response) = conn.last_words.take() {
                 conn.queue_response(&response);
             }
+            report_rejected(conn, node, context.now);
             let sent = conn.send(id, node, &mut budget.bytes);
             self.output += conn.queued_bytes();
             match sent {
@@ -537,9 +578,18 @@ impl Clients {
         context.timers.cancel(TimerKey::Linger(id));
         self.counter.release(conn.address);
         self.proxied.leave(id);
+        self.awaited_rooms.forget(id);
+        report_rejected(&mut conn, node, context.now);
         if conn.state != ConnectionState::New {
             node.step(context.now, Input::ClientGone(id));
         }
+    }
+}
+
+/// Passes the rejected requests of an HTTP connection to the node, which counts and logs them.
+fn report_rejected(conn: &mut Connection<TcpStream>, node: &mut Node, now: Now) {
+    for rejected in conn.http().map(http::HttpProtocol::take_rejected).unwrap_or_default() {
+        node.record_rejected_request(now.tick, &rejected);
     }
 }
 

@@ -76,6 +76,10 @@ impl Gate for RequestGate<'_> {
         self.proxied.enter(self.conn, source).map_err(|text| HttpError::new(503, "busy", &text))
     }
 
+    fn requires_host(&self) -> bool {
+        true
+    }
+
     fn token_rejected(&mut self, origin: Origin) {
         self.node.record_rejection(CredentialKind::ClusterToken, Some(origin));
     }

@@ -372,8 +372,10 @@ fn a_large_http_request_is_charged_by_size_and_waits_for_the_budget() {
     let mut client = server.connect_as(ClientProtocol::Web(conversation.into()), from);
     let body = " ".repeat(3 * limits::BYTES_PER_QUERY);
     let token = crate::model::KeySecret([1; 32]).token();
-    let request =
-        format!("POST / HTTP/1.1\r\nAuthorization: Bearer {token}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+    let request = format!(
+        "POST / HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}\r\nContent-Length: {}\r\n\r\n{body}",
+        body.len()
+    );
     client.stream.write_all(request.as_bytes()).unwrap();
     let TestServer { clients: Clients { table, rate_limiter, proxied, .. }, node, now, .. } = &mut server;
     let conn = table.get_mut(&client.id).unwrap();

@@ -1,0 +1,100 @@
+//! The chunked transfer coding of request bodies (RFC 9112, section 7.1).
+
+use std::ops::Range;
+
+use super::error::HttpError;
+use super::request::too_long;
+use crate::limits;
+
+/// Progress through a chunked body. The chunks stay in the input until the body is complete, so this has a fixed size.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ChunkedBody {
+    /// The offset of the first chunk.
+    start: usize,
+    /// The offset of the first chunk that is not complete.
+    next: usize,
+    /// The number of complete chunks, and the total length of their data.
+    chunks: usize,
+    length: usize,
+}
+
+impl ChunkedBody {
+    pub fn starting_at(start: usize) -> ChunkedBody {
+        ChunkedBody { start, next: start, chunks: 0, length: 0 }
+    }
+
+    pub fn has_started(&self, bytes: &[u8]) -> bool {
+        bytes.len() > self.start
+    }
+
+    /// Returns the end offset of the request once it is complete.
+    pub fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, HttpError> {
+        while let Some(data) = chunk_at(bytes, self.next)? {
+            if data.is_empty() {
+                return trailers_end(bytes, data.start);
+            }
+            if data.len() > limits::HTTP_BODY_BYTES_MAX - self.length {
+                return Err(too_long());
+            }
+            let framing = data.start - self.start - self.length;
+            if self.chunks >= limits::HTTP_CHUNKS_MAX || framing > limits::HTTP_CHUNK_FRAMING_BYTES_MAX {
+                let (chunks, kib) = (limits::HTTP_CHUNKS_MAX, limits::HTTP_CHUNK_FRAMING_BYTES_MAX / 1024);
+                let text =
+                    format!("the body exceeds {chunks} chunks or {kib} KiB of chunk headers: send larger chunks");
+                return Err(HttpError::new(413, "body_too_long", &text));
+            }
+            match bytes.get(data.end..).and_then(<[u8]>::first_chunk) {
+                Some(b"\r\n") => {}
+                Some(_) => return Err(bad_chunk()),
+                None => break,
+            }
+            (self.next, self.chunks, self.length) = (data.end + 2, self.chunks + 1, self.length + data.len());
+        }
+        Ok(None)
+    }
+
+    /// Returns the data of the chunks that [`ChunkedBody::read`] has accepted.
+    pub fn join(&self, bytes: &[u8]) -> Vec<u8> {
+        let (mut body, mut at) = (Vec::with_capacity(self.length), self.start);
+        while at < self.next
+            && let Ok(Some(data)) = chunk_at(bytes, at)
+        {
+            at = data.end + 2;
+            body.extend_from_slice(&bytes[data]);
+        }
+        body
+    }
+}
+
+/// Parses the chunk-size line at `at`, if it is complete. Returns the range of the data, which may not have arrived.
+fn chunk_at(bytes: &[u8], at: usize) -> Result<Option<Range<usize>>, HttpError> {
+    let rest = &bytes[at..];
+    let line = &rest[..rest.len().min(limits::HTTP_CHUNK_HEAD_BYTES_MAX)];
+    match httparse::parse_chunk_size(line) {
+        Ok(httparse::Status::Complete((used, size))) if line[0].is_ascii_hexdigit() => {
+            Ok(Some(at + used..(at + used).saturating_add(usize::try_from(size).unwrap_or(usize::MAX))))
+        }
+        Ok(httparse::Status::Partial) if line.len() < limits::HTTP_CHUNK_HEAD_BYTES_MAX => Ok(None),
+        _ => Err(bad_chunk()),
+    }
+}
+
+fn bad_chunk() -> HttpError {
+    HttpError::new(400, "bad_chunk", "invalid chunk size in the request body")
+}
+
+/// Returns the end offset of the trailers, which are ignored.
+fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, HttpError> {
+    let start = at;
+    while let Some(end) = bytes[at..].iter().position(|byte| *byte == b'\n') {
+        let line = &bytes[at..at + end];
+        at += end + 1;
+        if line.is_empty() || line == b"\r" {
+            return Ok(Some(at));
+        }
+    }
+    if bytes.len() - start > limits::HTTP_HEAD_BYTES_MAX {
+        return Err(HttpError::new(431, "head_too_long", "the request trailers are too large"));
+    }
+    Ok(None)
+}

@@ -1,0 +1,122 @@
+//! Serves an admitted request: writes the response at once, or queues what the node must do first.
+
+use serde_json::json;
+
+use super::admission::Credential;
+use super::authorizing::Authorizing;
+use super::error::HttpError;
+use super::pending::PendingResponse;
+use super::reply::Responder;
+use super::request::HttpRequest;
+use super::routes::{METHODS, Route};
+use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, assets, publish, stage_after, upgrade};
+use crate::client::core::proxy_session::ProxyMessage;
+use crate::model::{KeySecret, Request};
+use crate::protocol::webhooks::{self, WebhookSender};
+use crate::protocol::{ClientMessage, Codec};
+use crate::types::Origin;
+
+/// An authenticated request.
+pub(super) struct Call<'a> {
+    pub request: &'a HttpRequest,
+    pub responder: Responder,
+    pub access: &'a HttpAccess,
+    pub credential: Credential,
+    /// The client's account key and account name. Both are empty if the client is not using an account.
+    pub key: KeySecret,
+    pub account: &'a str,
+    /// The client's network.
+    pub origin: Origin,
+}
+
+impl Call<'_> {
+    /// Returns the connection's next stage.
+    pub fn serve(&self, route: Route<'_>, outgoing: &mut Outgoing, out: &mut Vec<u8>) -> Result<HttpStage, HttpError> {
+        let Call { request, responder, access, .. } = *self;
+        match route {
+            Route::Text(text) => responder.text(200, text, out),
+            Route::Json(json) => responder.json(200, json, out),
+            Route::Options => responder.text(200, METHODS, out),
+            Route::Account => responder.json(200, &self.describe_account(), out),
+            Route::WebUi => responder.file(assets::document(), &assets::policy(&access.servers), out),
+            // Files need the policy too, because browsers apply the policy that a service worker was served with, not
+            // the page's policy.
+            Route::File(file) => responder.file(file, &assets::policy(&access.servers), out),
+            Route::Chat => {
+                out.extend_from_slice(upgrade::accept(request)?.as_bytes());
+                outgoing.push_back(ClientMessage::Hello(Codec::WebUi));
+                return Ok(HttpStage::Chatting(Box::default()));
+            }
+            Route::Status(pending) => {
+                return Ok(self.wait_for(ClientMessage::Ask(Request::Status { id: 0 }), pending, outgoing));
+            }
+            Route::Metrics => return Ok(self.wait_for(ClientMessage::Metrics, PendingResponse::Metrics, outgoing)),
+            Route::CheckAccess(rooms) => return Authorizing::probe(responder, rooms, outgoing),
+            Route::Subscribe(format, rooms) => return Authorizing::stream(request, responder, format, rooms, outgoing),
+            Route::Publish(room, key) => return Ok(self.publish(publish::read(request, room, key)?, outgoing)),
+            Route::PublishJson => return Ok(self.publish(publish::read_json(request)?, outgoing)),
+            Route::Webhook(sender, room) => match self.read_webhook(sender, room)? {
+                Some(posting) => {
+                    return Ok(self.wait_for(ClientMessage::Post(posting.into()), PendingResponse::Webhook, outgoing));
+                }
+                None => responder.bytes(PLAIN, OK, out),
+            },
+        }
+        Ok(stage_after(responder))
+    }
+
+    fn wait_for(
+        &self,
+        message: ClientMessage<'static>,
+        pending: PendingResponse,
+        outgoing: &mut Outgoing,
+    ) -> HttpStage {
+        outgoing.push_back(message);
+        HttpStage::Waiting(self.responder, pending)
+    }
+
+    /// Returns whose quota a post counts toward. All requests that use the same cluster token share one quota,
+    /// regardless of the client address.
+    fn quota_owner(&self) -> Origin {
+        if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin }
+    }
+
+    fn publish(&self, posting: ProxyMessage, outgoing: &mut Outgoing) -> HttpStage {
+        let posting = ProxyMessage { key: self.key, origin: self.quota_owner(), ..posting };
+        let author = if self.account.is_empty() { posting.author } else { self.account };
+        let pending = PendingResponse::Message(posting.clone().into(), author.into());
+        self.wait_for(ClientMessage::Post(posting.into()), pending, outgoing)
+    }
+
+    /// Returns the message to post for a webhook, or `None` if its event is not shown.
+    fn read_webhook(&self, sender: WebhookSender, room: &str) -> Result<Option<ProxyMessage>, HttpError> {
+        let (request, bytes_max) = (self.request, self.access.message_bytes_max);
+        let read = webhooks::read(sender, &|name| request.header(name), &request.body, bytes_max);
+        let delivery = read.map_err(|text| HttpError::new(400, "bad_hook", &text))?;
+        let Some(notice) = delivery.notice else { return Ok(None) };
+        let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
+        Ok(Some(ProxyMessage {
+            author: sender.name(),
+            room: publish::room(room)?,
+            notice,
+            report: delivery.report,
+            dedup,
+            key: self.key,
+            origin: self.quota_owner(),
+        }))
+    }
+
+    /// Describes the caller as ntfy does. Home Assistant requires the counters of ntfy's daily quotas. SyncNet has no
+    /// such quotas, so they are zero.
+    fn describe_account(&self) -> String {
+        let (username, role) = match self.credential {
+            Credential::None => ("*", "anonymous"),
+            Credential::ClusterToken(_) => (publish::AUTHOR, "user"),
+            Credential::Key => (self.account, "user"),
+        };
+        let quotas = ["messages", "emails", "calls", "reservations", "attachment_total_size"];
+        let counters = quotas.into_iter().flat_map(|quota| [quota.to_string(), format!("{quota}_remaining")]);
+        let stats: serde_json::Map<_, _> = counters.map(|name| (name, 0.into())).collect();
+        json!({"username": username, "role": role, "stats": stats}).to_string()
+    }
+}
