@@ -1,6 +1,9 @@
-//! Interoperability tests with unmodified third-party HTTP clients: curl, Python's websockets, Apprise, Alertmanager
-//! and promtool. `scripts/check` installs them. Outside CI, a test whose program is missing is skipped with a message.
+//! Interoperability tests with unmodified third-party programs: curl, Python's websockets, Apprise, ntfy's CLI,
+//! Alertmanager, promtool, nginx and haproxy. `scripts/check` installs them. Outside CI, a test whose program is missing
+//! is skipped with a message.
 
+#[path = "foreign/proxies.rs"]
+mod proxies;
 mod support;
 
 use std::fs;
@@ -141,6 +144,35 @@ fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
         (&"db1".into(), &"disk full".into(), &4.into(), &"disk".into()),
         "{posted}"
     );
+}
+
+#[test]
+fn the_ntfy_command_reads_past_a_message_that_exceeds_its_line_limit() {
+    let installed = package_dir().join("target/foreign/ntfy/bin/ntfy");
+    let ntfy = if installed.exists() { installed.to_string_lossy().into_owned() } else { "ntfy".to_string() };
+    if !is_installed(&ntfy, &["--help"]) {
+        return;
+    }
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    let long = vec!["\"ab\""; 10_000].join("\n");
+    for text in ["one", &long, "three"] {
+        cluster.syncnet(&["send", "ops", text], "").code(0);
+    }
+    let server = format!("http://{}", cluster.http("server1"));
+    fs::write(cluster.path("client.yml"), format!("default-host: {server}\n")).unwrap();
+    let mut command = Command::new(&ntfy);
+    command.current_dir(cluster.path("")).env_clear().env("PATH", std::env::var_os("PATH").unwrap_or_default());
+    command.env("HOME", cluster.path("")).args([
+        "subscribe",
+        "--config",
+        "client.yml",
+        "--poll",
+        &format!("{server}/ops"),
+    ]);
+    let texts = run(command, "").code(0).texts("message");
+    assert!(texts.len() == 4 && texts.concat() == format!("one{long}three"), "{} messages", texts.len());
+    // Other clients get the message in one piece.
+    assert_eq!(cluster.get("server1", "/ops/json?poll=1").lines().count(), 3);
 }
 
 /// Returns the command line for Alertmanager, using the copy that `scripts/check` unpacked or else the system's copy.

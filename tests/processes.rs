@@ -25,6 +25,10 @@ mod keys;
 mod malformed_input;
 #[path = "processes/private_rooms.rs"]
 mod private_rooms;
+#[path = "processes/rejections.rs"]
+mod rejections;
+#[path = "processes/subscribers.rs"]
+mod subscribers;
 #[path = "processes/tls.rs"]
 mod tls;
 #[path = "processes/trust.rs"]

@@ -203,8 +203,6 @@ fn bans_apply_to_the_forwarded_address_of_each_request() {
     for (headers, status) in [(PROXIED, 403), ("X-Forwarded-For: 198.51.100.1\r\n", 200), (conflicting, 403)] {
         assert_eq!(reused.get("/ops/publish?message=x", &(bearer(TOKENS[0]) + headers)), status, "{headers}");
     }
-    let old = cluster.http_request("server1", "GET /ops/json HTTP/1.0\r\n");
-    assert!(old.starts_with("HTTP/1.1 505 ") && old.contains("X-Forwarded-For"), "{old}");
 }
 
 #[test]
