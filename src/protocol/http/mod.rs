@@ -2,7 +2,8 @@
 //! or as [webhooks], and the server posts them on the client's behalf through a proxy session. Subscribers receive room
 //! events through the same mechanism as all other clients.
 //!
-//! This file holds the state machine of a connection. A request passes through these modules:
+//! This file holds the state of a connection, which `input` and `output` advance. A request passes through these
+//! modules:
 //!
 //! - `request`, `chunked`: parsing.
 //! - `routes`: from the path to an endpoint.
@@ -20,7 +21,9 @@ mod chunked;
 mod endpoints;
 mod error;
 mod hosts;
+mod input;
 mod monitoring;
+mod output;
 mod pending;
 mod publish;
 mod rejected;
@@ -48,19 +51,17 @@ use std::sync::Arc;
 
 use crate::config::HttpTrust;
 use crate::limits;
-use crate::model::{AuthMode, KeySecret, Request, Response};
-use crate::protocol::websocket::frame::{self, Incoming, MessageReader, Violation};
-use crate::protocol::{ClientMessage, Codec, DecodeResult, TimeoutAction};
+use crate::model::AuthMode;
+use crate::protocol::websocket::frame::MessageReader;
+use crate::protocol::{ClientMessage, TimeoutAction};
 use crate::types::{Origin, RoomId, ServerId};
 use admission::{Authenticating, Credential};
 use authorizing::Authorizing;
 use chat::ChatSocket;
-use endpoints::Call;
 use pending::PendingResponse;
 use reply::Responder;
-use request::{HttpParser, HttpRequest, ParseResult};
+use request::HttpParser;
 use rewrite::Rewriter;
-use routes::{Route, route};
 use subscribe::HttpSubscriber;
 
 /// Messages queued for the node.
@@ -267,136 +268,6 @@ impl HttpProtocol {
         subscriber.encoding.rewriter(name, subscriber.topic(room).unwrap_or(name), length)
     }
 
-    pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> DecodeResult<'a> {
-        self.next_gated(bytes, now_ms, &mut source::NoGate, out)
-    }
-
-    /// Like [`HttpProtocol::next`], but calls `gate` to admit or reject each request before serving it.
-    pub(crate) fn next_gated<'a>(
-        &mut self,
-        bytes: &'a [u8],
-        now_ms: u64,
-        gate: &mut dyn Gate,
-        out: &mut Vec<u8>,
-    ) -> DecodeResult<'a> {
-        if let Some(message) = self.outgoing.pop_front() {
-            if self.outgoing.is_empty() {
-                // Free the queue's memory, because thousands of subscriptions may stay open for days.
-                self.outgoing = VecDeque::new();
-            }
-            return DecodeResult::Complete(Some(message), 0);
-        }
-        self.now_ms = now_ms;
-        match &self.stage {
-            HttpStage::Idle => self.read_request(bytes, gate, out),
-            // Pipelined requests wait for the current response.
-            HttpStage::Authenticating(_) | HttpStage::Authorizing(_) | HttpStage::Waiting(..) => DecodeResult::Busy,
-            HttpStage::Chatting(_) => self.read_frames(bytes, limits::CLIENT_FRAME_BYTES_MAX, out),
-            HttpStage::Streaming(subscriber) if subscriber.encoding.format == StreamFormat::Socket => {
-                self.read_frames(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX, out)
-            }
-            // Input on a one-way stream is ignored.
-            HttpStage::Streaming(_) | HttpStage::Finished => DecodeResult::Complete(None, bytes.len()),
-        }
-    }
-
-    fn read_request(&mut self, bytes: &[u8], gate: &mut dyn Gate, out: &mut Vec<u8>) -> DecodeResult<'static> {
-        self.endpoint = NO_ENDPOINT;
-        match self.parser.read(bytes) {
-            Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
-            Ok(ParseResult::ExpectsContinue) => {
-                out.extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
-                DecodeResult::Incomplete
-            }
-            Ok(ParseResult::Complete(request, used)) => {
-                self.was_extended = false;
-                let mut responder = Responder::for_request(&request, self.now_ms);
-                let handled = self.handle_request(&request, &mut responder, gate, out);
-                self.stage = handled.unwrap_or_else(|rejection| self.reject(responder, rejection, out));
-                DecodeResult::Complete(None, used)
-            }
-            Err(rejection) => {
-                self.stage = self.abort(Responder::without_request(self.now_ms), rejection, out);
-                DecodeResult::Complete(None, bytes.len())
-            }
-        }
-    }
-
-    fn read_frames(&mut self, bytes: &[u8], bytes_max: usize, out: &mut Vec<u8>) -> DecodeResult<'static> {
-        let ending = match (self.frames.read(bytes, bytes_max, out), &mut self.stage) {
-            (Ok(Incoming::Incomplete), _) => return DecodeResult::Incomplete,
-            (Ok(Incoming::Text(text, used)), HttpStage::Chatting(chat)) => {
-                let message = chat.read(&text, out).map_err(|rejection| self.record(rejection));
-                return DecodeResult::Complete(message.ok(), used);
-            }
-            (Ok(Incoming::Binary(_)), HttpStage::Chatting(_)) => {
-                Err(Violation { status: frame::UNSUPPORTED_DATA, reason: "requests must be text messages" })
-            }
-            // A subscriber's messages are ignored.
-            (Ok(Incoming::Control(used) | Incoming::Text(_, used) | Incoming::Binary(used)), _) => {
-                return DecodeResult::Complete(None, used);
-            }
-            (Ok(Incoming::Close(status)), _) => Ok(status),
-            (Err(violation), _) => Err(violation),
-        };
-        match ending {
-            Ok(status) => out.extend_from_slice(&frame::close_frame(status)),
-            Err(violation) => {
-                violation.write(out);
-                self.record(HttpError::new(violation.status, "bad_frame", violation.reason));
-            }
-        }
-        self.stage = HttpStage::Finished;
-        DecodeResult::Complete(None, bytes.len())
-    }
-
-    /// Authenticates and routes a request, then responds or forwards it to the node.
-    fn handle_request(
-        &mut self,
-        request: &HttpRequest,
-        responder: &mut Responder,
-        gate: &mut dyn Gate,
-        out: &mut Vec<u8>,
-    ) -> Result<HttpStage, HttpError> {
-        let source = RequestSource::of(request, self.peer, &self.access.trust);
-        let route = route(request);
-        (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
-        let admitted = admission::admit(request, route, &source, (&self.access, self.auth), gate)?;
-        (self.origin, self.credential) = (admitted.origin, admitted.credential);
-        let format = if let Route::Subscribe(format, _) = admitted.route { format } else { StreamFormat::LAST };
-        let hello = ClientMessage::Hello(Codec::Web(format));
-        if let Some(key) = admitted.key {
-            self.is_known_to_node = true;
-            self.outgoing.extend([hello, ClientMessage::Ask(Request::Identify { key })]);
-            let authenticating = Authenticating::new(request.clone(), *responder, key, admitted.guard);
-            return Ok(HttpStage::Authenticating(authenticating.into()));
-        }
-        responder.is_cross_origin = admitted.guard.is_some();
-        let stage = self.serve(request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
-        // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
-        // over the same connection.
-        if matches!(stage, HttpStage::Authorizing(_))
-            || (self.is_known_to_node && matches!(stage, HttpStage::Waiting(..)))
-        {
-            self.is_known_to_node = true;
-            self.outgoing.push_front(hello);
-        }
-        Ok(stage)
-    }
-
-    /// Serves an authenticated request. `key` and `account` are empty if the client is not using an account.
-    fn serve(
-        &mut self,
-        request: &HttpRequest,
-        route: Route<'_>,
-        (key, account): (KeySecret, &str),
-        responder: Responder,
-        out: &mut Vec<u8>,
-    ) -> Result<HttpStage, HttpError> {
-        let (access, credential, origin) = (&*self.access, self.credential, self.origin);
-        Call { request, responder, access, credential, key, account, origin }.serve(route, &mut self.outgoing, out)
-    }
-
     /// Writes an error response. Every HTTP error passes through here, so that it is counted and logged.
     fn reject(&mut self, responder: Responder, rejection: HttpError, out: &mut Vec<u8>) -> HttpStage {
         responder.error(&rejection, out);
@@ -430,75 +301,12 @@ impl HttpProtocol {
         let text = "this server requires TLS for remote clients: use https:// or wss://";
         self.stage = self.abort(Responder::without_request(self.now_ms), HttpError::new(403, "tls_only", text), out);
     }
-
-    /// Appends the response to a metrics request.
-    pub fn write_metrics(&mut self, metrics: &str, out: &mut Vec<u8>) {
-        if let HttpStage::Waiting(responder, PendingResponse::Metrics) = self.stage {
-            responder.bytes(PROMETHEUS_TEXT, metrics, out);
-            self.stage = stage_after(responder);
-        }
-    }
-
-    pub fn write_response(&mut self, response: &Response, out: &mut Vec<u8>) {
-        self.stage = match (std::mem::take(&mut self.stage), response) {
-            (HttpStage::Authenticating(mut waiting), _) => match waiting.record(response, &mut self.outgoing) {
-                Ok(None) => HttpStage::Authenticating(waiting),
-                Ok(Some(account)) => {
-                    let Authenticating { request, responder, key, .. } = &*waiting;
-                    route(request)
-                        .and_then(|route| self.serve(request, route, (*key, account), *responder, out))
-                        .unwrap_or_else(|rejection| self.reject(*responder, rejection, out))
-                }
-                Err(rejection) => self.abort(waiting.responder, rejection, out),
-            },
-            (HttpStage::Authorizing(mut waiting), _) => match waiting.record(response, &mut self.outgoing) {
-                Ok(false) => HttpStage::Authorizing(waiting),
-                Ok(true) => waiting.accept(out),
-                Err(rejection) => self.abort(waiting.responder, rejection, out),
-            },
-            (HttpStage::Waiting(responder, _), Response::Fatal { text }) => {
-                self.abort(responder, HttpError::new(503, "busy", text), out)
-            }
-            (HttpStage::Waiting(responder, pending), _) => match pending.respond(responder, response, out) {
-                Ok(false) => HttpStage::Waiting(responder, pending),
-                Ok(true) => stage_after(responder),
-                Err(rejection) => self.reject(responder, rejection, out),
-            },
-            (HttpStage::Streaming(subscriber), _) => self.continue_stream(subscriber, response, out),
-            (HttpStage::Chatting(mut chat), _) => {
-                chat.write(response, &self.access.servers, out).into_iter().for_each(|error| self.record(error));
-                if matches!(response, Response::Fatal { .. }) { HttpStage::Finished } else { HttpStage::Chatting(chat) }
-            }
-            (HttpStage::Idle, Response::Fatal { text }) => {
-                let status = if self.parser.has_started() { 408 } else { 503 };
-                self.abort(Responder::without_request(self.now_ms), HttpError::new(status, "closed", text), out)
-            }
-            (stage @ (HttpStage::Idle | HttpStage::Finished), _) => stage,
-        };
-    }
-
-    fn continue_stream(&mut self, mut subscriber: HttpSubscriber, response: &Response, out: &mut Vec<u8>) -> HttpStage {
-        let (requests, is_done) = subscriber.on_response(response);
-        self.outgoing.extend(requests.into_iter().map(ClientMessage::Ask));
-        if let Response::Refused { code, text, .. } = response {
-            self.record(HttpError::new(rejected::NO_STATUS, code.name(), text));
-        }
-        // After a rejected subscription request, the stream would silently miss messages. Close the connection so that
-        // the client reconnects.
-        if is_done || matches!(response, Response::Fatal { .. } | Response::Refused { .. }) {
-            subscriber.encoding.write_end(is_done, out);
-            return HttpStage::Finished;
-        }
-        HttpStage::Streaming(subscriber)
-    }
 }
 
 /// The endpoint name of a request that has no route.
 const NO_ENDPOINT: &str = "none";
 
 const PLAIN: &str = "text/plain; charset=utf-8";
-/// The Prometheus text format.
-const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 /// The exact body that Alertmanager and Slack clients expect on success.
 const OK: &str = "ok";

@@ -2,10 +2,12 @@
 
 use core::net::Ipv4Addr;
 
-use super::routes::{HOME, OPENAPI};
+use super::request::HttpRequest;
+use super::routes::{HOME, OPENAPI, Route, route};
 use super::*;
 use crate::config::Secret;
-use crate::model::{Ack, ErrorCode, Notice, Outcome, Role, RoomInfo, StatusRow};
+use crate::model::{Ack, ErrorCode, Notice, Outcome, Request, Response, Role, RoomInfo, StatusRow};
+use crate::protocol::{Codec, DecodeResult};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, Seq, SessionId};
 
 /// A connection and its output.

@@ -1,0 +1,146 @@
+//! Handles what the client sends: HTTP requests and, after an upgrade, WebSocket frames.
+
+use super::admission::{self, Authenticating};
+use super::endpoints::Call;
+use super::error::HttpError;
+use super::reply::Responder;
+use super::request::{HttpRequest, ParseResult};
+use super::routes::{Route, route};
+use super::source::{self, Gate, RequestSource};
+use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat};
+use crate::limits;
+use crate::model::{KeySecret, Request};
+use crate::protocol::websocket::frame::{self, Incoming, Violation};
+use crate::protocol::{ClientMessage, Codec, DecodeResult};
+
+impl HttpProtocol {
+    pub fn next<'a>(&mut self, bytes: &'a [u8], now_ms: u64, out: &mut Vec<u8>) -> DecodeResult<'a> {
+        self.next_gated(bytes, now_ms, &mut source::NoGate, out)
+    }
+
+    /// Like [`HttpProtocol::next`], but calls `gate` to admit or reject each request before serving it.
+    pub(crate) fn next_gated<'a>(
+        &mut self,
+        bytes: &'a [u8],
+        now_ms: u64,
+        gate: &mut dyn Gate,
+        out: &mut Vec<u8>,
+    ) -> DecodeResult<'a> {
+        if let Some(message) = self.outgoing.pop_front() {
+            if self.outgoing.is_empty() {
+                // Free the queue's memory, because thousands of subscriptions may stay open for days.
+                self.outgoing = Outgoing::new();
+            }
+            return DecodeResult::Complete(Some(message), 0);
+        }
+        self.now_ms = now_ms;
+        match &self.stage {
+            HttpStage::Idle => self.read_request(bytes, gate, out),
+            // Pipelined requests wait for the current response.
+            HttpStage::Authenticating(_) | HttpStage::Authorizing(_) | HttpStage::Waiting(..) => DecodeResult::Busy,
+            HttpStage::Chatting(_) => self.read_frames(bytes, limits::CLIENT_FRAME_BYTES_MAX, out),
+            HttpStage::Streaming(subscriber) if subscriber.encoding.format == StreamFormat::Socket => {
+                self.read_frames(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX, out)
+            }
+            // Input on a one-way stream is ignored.
+            HttpStage::Streaming(_) | HttpStage::Finished => DecodeResult::Complete(None, bytes.len()),
+        }
+    }
+
+    fn read_request(&mut self, bytes: &[u8], gate: &mut dyn Gate, out: &mut Vec<u8>) -> DecodeResult<'static> {
+        self.endpoint = NO_ENDPOINT;
+        match self.parser.read(bytes) {
+            Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
+            Ok(ParseResult::ExpectsContinue) => {
+                out.extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
+                DecodeResult::Incomplete
+            }
+            Ok(ParseResult::Complete(request, used)) => {
+                self.was_extended = false;
+                let mut responder = Responder::for_request(&request, self.now_ms);
+                let handled = self.handle_request(&request, &mut responder, gate, out);
+                self.stage = handled.unwrap_or_else(|rejection| self.reject(responder, rejection, out));
+                DecodeResult::Complete(None, used)
+            }
+            Err(rejection) => {
+                self.stage = self.abort(Responder::without_request(self.now_ms), rejection, out);
+                DecodeResult::Complete(None, bytes.len())
+            }
+        }
+    }
+
+    fn read_frames(&mut self, bytes: &[u8], bytes_max: usize, out: &mut Vec<u8>) -> DecodeResult<'static> {
+        let ending = match (self.frames.read(bytes, bytes_max, out), &mut self.stage) {
+            (Ok(Incoming::Incomplete), _) => return DecodeResult::Incomplete,
+            (Ok(Incoming::Text(text, used)), HttpStage::Chatting(chat)) => {
+                let message = chat.read(&text, out).map_err(|rejection| self.record(rejection));
+                return DecodeResult::Complete(message.ok(), used);
+            }
+            (Ok(Incoming::Binary(_)), HttpStage::Chatting(_)) => {
+                Err(Violation { status: frame::UNSUPPORTED_DATA, reason: "requests must be text messages" })
+            }
+            // A subscriber's messages are ignored.
+            (Ok(Incoming::Control(used) | Incoming::Text(_, used) | Incoming::Binary(used)), _) => {
+                return DecodeResult::Complete(None, used);
+            }
+            (Ok(Incoming::Close(status)), _) => Ok(status),
+            (Err(violation), _) => Err(violation),
+        };
+        match ending {
+            Ok(status) => out.extend_from_slice(&frame::close_frame(status)),
+            Err(violation) => {
+                violation.write(out);
+                self.record(HttpError::new(violation.status, "bad_frame", violation.reason));
+            }
+        }
+        self.stage = HttpStage::Finished;
+        DecodeResult::Complete(None, bytes.len())
+    }
+
+    /// Authenticates and routes a request, then responds or forwards it to the node.
+    fn handle_request(
+        &mut self,
+        request: &HttpRequest,
+        responder: &mut Responder,
+        gate: &mut dyn Gate,
+        out: &mut Vec<u8>,
+    ) -> Result<HttpStage, HttpError> {
+        let source = RequestSource::of(request, self.peer, &self.access.trust);
+        let route = route(request);
+        (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
+        let admitted = admission::admit(request, route, &source, (&self.access, self.auth), gate)?;
+        (self.origin, self.credential) = (admitted.origin, admitted.credential);
+        let format = if let Route::Subscribe(format, _) = admitted.route { format } else { StreamFormat::LAST };
+        let hello = ClientMessage::Hello(Codec::Web(format));
+        if let Some(key) = admitted.key {
+            self.is_known_to_node = true;
+            self.outgoing.extend([hello, ClientMessage::Ask(Request::Identify { key })]);
+            let authenticating = Authenticating::new(request.clone(), *responder, key, admitted.guard);
+            return Ok(HttpStage::Authenticating(authenticating.into()));
+        }
+        responder.is_cross_origin = admitted.guard.is_some();
+        let stage = self.serve(request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
+        // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
+        // over the same connection.
+        if matches!(stage, HttpStage::Authorizing(_))
+            || (self.is_known_to_node && matches!(stage, HttpStage::Waiting(..)))
+        {
+            self.is_known_to_node = true;
+            self.outgoing.push_front(hello);
+        }
+        Ok(stage)
+    }
+
+    /// Serves an authenticated request. `key` and `account` are empty if the client is not using an account.
+    pub(super) fn serve(
+        &mut self,
+        request: &HttpRequest,
+        route: Route<'_>,
+        (key, account): (KeySecret, &str),
+        responder: Responder,
+        out: &mut Vec<u8>,
+    ) -> Result<HttpStage, HttpError> {
+        let (access, credential, origin) = (&*self.access, self.credential, self.origin);
+        Call { request, responder, access, credential, key, account, origin }.serve(route, &mut self.outgoing, out)
+    }
+}
