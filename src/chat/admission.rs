@@ -3,11 +3,12 @@
 //! Names are case-folded once, here, and the folded form is stored in the command. All servers therefore compare names
 //! the same way, even if they were built with different Unicode versions.
 
+use sha2::{Digest, Sha256};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
-use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, RoomChange};
+use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Report, RoomChange};
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///
@@ -18,6 +19,28 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
     match operation {
         Operation::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
         Operation::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
+        Operation::Report { notice, report, .. } => {
+            check_notice(notice, text_bytes_max)?;
+            let Report::Alerts(group) = &mut **report else { return Ok(false) };
+            let is_valid = group.members.len() <= limits::REPORT_MEMBERS_MAX
+                && group.members.is_sorted_by(|a, b| a.fingerprint < b.fingerprint);
+            let hash = Sha256::digest(notice.key.as_bytes());
+            group.group = u64::from_le_bytes(std::array::from_fn(|n| hash[n]));
+            if is_valid && !notice.key.is_empty() { Ok(true) } else { Err(ErrorCode::Malformed) }
+        }
+        Operation::SetNotificationLevel { .. } => Ok(false),
+        Operation::SetEscalation { after_ms, users, .. } => {
+            let (min, max) = limits::ESCALATION_DELAY_RANGE;
+            if users.len() > limits::ESCALATION_USERS_MAX {
+                return Err(ErrorCode::TooManyPeople);
+            }
+            if !users.is_empty() && !(min.as_ms()..=max.as_ms()).contains(after_ms) {
+                return Err(ErrorCode::BadDelay);
+            }
+            users.iter_mut().try_fold(false, |is_changed, user| {
+                Ok(fold_user(&user.shown).map(|folded| fold(user, folded))? | is_changed)
+            })
+        }
         Operation::Topic { text, .. } => check_topic(text).map(|()| false),
         Operation::Create { room, .. } | Operation::Join { room } => {
             fold_room(&room.shown).map(|folded| fold(room, folded))
@@ -45,7 +68,7 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         Operation::Amend { amendment, .. } => match amendment {
             Amendment::Text(text) => check_text(text, text_bytes_max).map(|()| false),
             Amendment::Reaction(reaction, _) => check_reaction(reaction).map(|()| false),
-            Amendment::Deleted | Amendment::Taken | Amendment::Settled => Ok(false),
+            Amendment::Deleted | Amendment::Taken | Amendment::Settled | Amendment::Released => Ok(false),
             Amendment::Reminder { text, every_ms } => {
                 let (min, max) = limits::REMINDER_INTERVAL_RANGE;
                 if !(min.as_ms()..=max.as_ms()).contains(every_ms) {
@@ -114,6 +137,14 @@ pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), ErrorCo
         return Err(ErrorCode::BadText);
     }
     Ok(())
+}
+
+/// Cuts a text that is longer than `bytes_max`, and ends it with an ellipsis.
+pub(crate) fn shorten(text: &str, bytes_max: usize) -> String {
+    if text.len() <= bytes_max {
+        return text.to_string();
+    }
+    format!("{}…", &text[..text.floor_char_boundary(bytes_max.saturating_sub('…'.len_utf8()))])
 }
 
 /// Returns whether `text` has only printable ASCII, tabs and newlines. This fast path has no early exit, so that it can

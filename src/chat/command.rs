@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::mentions::Mentions;
 use crate::limits;
 use crate::model::{
     AccountRole, AuthMode, ErrorCode, EventKind, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
@@ -71,6 +72,8 @@ pub enum Command<'a> {
     Leader(LeaderCommand<'a>),
     /// From a server, on behalf of a client that changes accounts, keys or invitations.
     Account(Box<AccountCommand<'a>>),
+    /// From a session, with the mentions that its server has resolved. Requires feature level 7.
+    Mentioning(Box<(SequencedOperation<'a>, Mentions)>),
 }
 
 // Each command is moved several times, at up to 100,000 commands per second, so rare large variants are boxed.
@@ -330,9 +333,22 @@ pub enum LeaderCommand<'a> {
     /// Posts a reminder about a message. `user` is the name of the user who set the reminder and `text` is the start of
     /// the message. Both are included so that the event can be rebuilt from the log entry alone.
     Remind { room: RoomId, seq: Seq, user: Cow<'a, str>, text: Cow<'a, str> },
+    /// Posts a message to the users of a room's escalation policy. `alert` and `seq` are the first and the latest message
+    /// of the alert, and `user` is its author. Requires feature level 7.
+    Escalate { room: RoomId, alert: Seq, seq: Seq, user: Cow<'a, str>, text: Cow<'a, str> },
 }
 
-impl Command<'_> {
+impl<'a> Command<'a> {
+    /// Returns the operation, if the command is one.
+    #[must_use]
+    pub fn operation(&self) -> Option<&SequencedOperation<'a>> {
+        match self {
+            Command::Act(operation) => Some(operation),
+            Command::Mentioning(mentioning) => Some(&mentioning.0),
+            Command::Open(_) | Command::Server(_) | Command::Leader(_) | Command::Account(_) => None,
+        }
+    }
+
     /// Returns the operation header (session and sequence number), if the command belongs to a session.
     #[must_use]
     pub fn head(&self) -> Option<&OperationHeader> {
@@ -340,6 +356,7 @@ impl Command<'_> {
             Command::Act(SequencedOperation { head, .. }) | Command::Server(ServerCommand::Skip { head, .. }) => {
                 Some(head)
             }
+            Command::Mentioning(mentioning) => Some(&mentioning.0.head),
             Command::Open(_)
             | Command::Server(ServerCommand::Touch { .. } | ServerCommand::Seen { .. })
             | Command::Leader(_)
@@ -353,12 +370,16 @@ impl Command<'_> {
     pub fn event(&self, stamp: &Stamp, (room, position, seq): (RoomId, Position, Seq)) -> Option<RoomEvent<'_>> {
         let none = (SessionId(0), ClientSeq(0));
         let (session, client_seq, user, kind) = match self {
-            Command::Act(SequencedOperation { head, user, act: operation }) => {
+            Command::Act(_) | Command::Mentioning(_) => {
+                let SequencedOperation { head, user, act: operation } = self.operation()?;
                 (head.session, head.seq, user, operation.event_kind())
             }
             Command::Leader(LeaderCommand::Release { user, .. }) => (none.0, none.1, user, EventKind::Left),
             Command::Leader(LeaderCommand::Remind { user, text, .. }) => {
                 (none.0, none.1, user, EventKind::Message(format!("nobody sees to this yet: {text}").into()))
+            }
+            Command::Leader(LeaderCommand::Escalate { user, text, .. }) => {
+                (none.0, none.1, user, EventKind::Message(text.as_ref().into()))
             }
             // An account command produces a message in the audit log and a leave event in any other room.
             Command::Account(command) if seq != Seq(0) => {

@@ -9,6 +9,7 @@
 
 pub mod accounts;
 pub mod admission;
+pub(crate) mod alerts;
 mod applied;
 pub mod authorization;
 pub mod bans;
@@ -20,7 +21,10 @@ mod editable;
 mod event_locations;
 mod grants;
 pub mod groups;
+pub(crate) mod inbox;
+pub(crate) mod mentions;
 pub mod names;
+mod notification_settings;
 mod private_names;
 pub mod read_markers;
 pub mod recent;
@@ -40,6 +44,7 @@ mod versions;
 
 pub use applied::{Applied, OperationStatus, Reply};
 pub use event_locations::{EventLocation, EventLocations};
+pub use mentions::Mentions;
 pub use rooms::Room;
 pub use sessions::Session;
 pub use snapshot::{SnapshotBuilder, SnapshotError, SnapshotRow};

@@ -66,6 +66,18 @@ impl ReadMarkers {
         self.by_room.add((room, account_id), 1);
     }
 
+    /// Forgets that a message mentions an account.
+    pub(super) fn remove_mention(&mut self, account_id: AccountId, room: RoomId, seq: Seq) {
+        let Some(mentions) = self.mentioned_in.get_mut(&account_id) else { return };
+        if let Some(at) = mentions.iter().position(|mention| *mention == (room, seq)) {
+            mentions.remove(at);
+            self.by_room.decrement((room, account_id));
+        }
+        if mentions.is_empty() {
+            self.mentioned_in.remove(&account_id);
+        }
+    }
+
     pub(super) fn count(&self) -> usize {
         self.markers.len()
     }
@@ -122,7 +134,8 @@ impl ReadMarkers {
     }
 }
 
-/// Returns the names mentioned in `text`, as in `@ann`. Only ASCII letters are case-folded, so that all servers find
+/// Returns the names mentioned in `text`, as in `@ann`, for a message that was admitted without resolved mentions, as
+/// all are below feature level 7. Only ASCII letters are case-folded, so that all servers find
 /// the same names even if they were built with different Unicode versions.
 pub fn mentioned_names(text: &str) -> impl Iterator<Item = String> {
     let is_delimiter = |c: char| c.is_whitespace() || ",;:!?()[]{}<>\"'".contains(c);

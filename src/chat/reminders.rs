@@ -145,6 +145,13 @@ impl Reminders {
         Some((original, self.due.remove(&(at_ms, room, original))?))
     }
 
+    /// Returns the message whose reminder posted message `seq`.
+    pub(super) fn original_of(&self, room: RoomId, seq: Seq) -> Option<Seq> {
+        self.all()
+            .find(|(_, other, _, reminder)| *other == room && reminder.repeats.contains(&seq))
+            .map(|(.., original, _)| original)
+    }
+
     pub(super) fn cancel_all(&mut self, room: RoomId) {
         self.due.retain(|(_, other_room, _), _| *other_room != room);
         self.creators.retain(|(other_room, _), _| *other_room != room);

@@ -165,6 +165,10 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
         self.entries.range(range).map(|(key, _)| key.clone())
     }
 
+    pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = (&K, &Entry<V>)> {
+        self.entries.range(range)
+    }
+
     pub fn keys_of(&self, owner: Owner) -> Vec<K> {
         let own = self.by_owner.range((owner, 0, K::default())..).take_while(|(other, ..)| *other == owner);
         own.map(|(.., key)| key.clone()).collect()

@@ -11,10 +11,14 @@
 //! with `NameTaken`.
 
 mod accounts;
+mod alerts;
 mod amendments;
 mod commands;
+mod inbox;
+mod notifications;
 mod operations;
 mod posts;
+mod reports;
 mod rooms;
 mod tokens;
 mod upgrade;
@@ -22,6 +26,7 @@ mod upgrade;
 use std::sync::Arc;
 
 use super::accounts::Accounts;
+use super::alerts::Alerts;
 use super::applied::{OperationStatus, Reply};
 use super::bans::Bans;
 use super::command::{Command, LeaderCommand, SecretHash, Settings, Stamp};
@@ -30,7 +35,9 @@ use super::deletions::Deletions;
 use super::digest::Digest;
 use super::editable::Editable;
 use super::event_locations::EventLocations;
+use super::inbox::Inbox;
 use super::names::Names;
+use super::notification_settings::NotificationTable;
 use super::read_markers::ReadMarkers;
 use super::recent::RecentMessages;
 use super::reminders::Reminders;
@@ -72,6 +79,9 @@ pub struct State {
     pub(super) versions: Versions,
     pub(super) read_markers: ReadMarkers,
     pub(super) reminders: Reminders,
+    pub(super) alerts: Alerts,
+    pub(super) inbox: Inbox,
+    pub(super) notification_settings: NotificationTable,
     pub(super) sessions: Sessions,
     /// The total number of outcomes stored for all sessions.
     pub(super) stored_outcomes: usize,
@@ -111,6 +121,9 @@ impl State {
             recent: RecentMessages::default(),
             read_markers: ReadMarkers::default(),
             reminders: Reminders::default(),
+            alerts: Alerts::default(),
+            inbox: Inbox::default(),
+            notification_settings: NotificationTable::default(),
             sessions: Sessions::default(),
             stored_outcomes: 0,
             names: Names::default(),
@@ -149,13 +162,19 @@ impl State {
 
         let mut events = EventLocations::default();
         let result = match command {
-            Command::Act(operation) => self.apply_operation(index, stamp, operation, &mut events),
+            Command::Act(operation) => self.apply_operation(index, stamp, (operation, None), &mut events),
+            Command::Mentioning(mentioning) => {
+                self.apply_operation(index, stamp, (&mentioning.0, Some(&mentioning.1)), &mut events)
+            }
             Command::Open(open) => Reply::Opened { secret: open.secret, result: self.open_session(index, open) },
             Command::Server(command) => self.server_command(command),
             Command::Leader(command) => self.leader_command(index, command, &mut events),
             Command::Account(command) => self.account_command(index, command, &mut events),
         };
         self.digest.entry(index, &result, &events);
+        if let Command::Account(_) | Command::Leader(_) = command {
+            self.seed_topics();
+        }
         Applied { result, items: events }
     }
 
@@ -220,12 +239,15 @@ impl State {
             ("outcomes", self.stored_outcomes, limits::OUTCOMES_MAX),
             ("invitations", self.accounts.invitations().count(), limits::INVITATIONS_MAX),
             ("bans", self.bans.all().count(), limits::BANS_MAX),
+            ("alerts", self.alerts.open_count(), limits::ALERTS_MAX),
+            ("notification_levels", self.notification_settings.level_count(), limits::NOTIFICATION_LEVELS_MAX),
         ])
     }
 
     /// Returns the name, size and capacity of every table that evicts old entries. It is normal for these tables to be
     /// full.
-    pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 8] {
+    pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 12] {
+        let [personal, urgent, ordinary] = self.inbox.sizes();
         [
             ("editable_messages", self.editable.len(), limits::EDITABLE_MAX),
             ("edits", self.edited.len(), limits::EDITED_MAX),
@@ -235,11 +257,32 @@ impl State {
             ("vacated_room_names", self.rooms.private.vacated.len(), limits::VACATED_NAMES_MAX),
             ("revoked_keys", self.accounts.former_keys.len(), limits::REVOKED_KEYS_MAX),
             ("account_changes", self.accounts.recent_results().count(), limits::CHANGE_RESULTS_MAX),
+            ("key_versions", self.alerts.key_versions.len(), limits::KEY_VERSIONS_MAX),
+            ("inbox_personal", personal, limits::INBOX_PERSONAL_MAX),
+            ("inbox_urgent", urgent, limits::INBOX_SHARED_MAX),
+            ("inbox_ordinary", ordinary, limits::INBOX_SHARED_MAX),
         ]
     }
 
     pub(crate) fn is_hardened(&self) -> bool {
         self.level >= FeatureLevel::HARDENED
+    }
+
+    /// Returns whether the state has open alerts and inboxes.
+    pub(crate) fn has_notifications(&self) -> bool {
+        self.level >= FeatureLevel::NOTIFICATIONS
+    }
+
+    pub(crate) fn alerts(&self) -> &Alerts {
+        &self.alerts
+    }
+
+    pub(crate) fn inbox(&self) -> &Inbox {
+        &self.inbox
+    }
+
+    pub(crate) fn notification_settings(&self) -> &NotificationTable {
+        &self.notification_settings
     }
 
     pub(crate) fn rooms(&self) -> &Rooms {
@@ -365,7 +408,7 @@ impl State {
 
     // --- Commands for the leader to propose ---
 
-    /// Returns up to `max` commands for the expiries and reminders that are due at `age_ms`, a timestamp on the log's
+    /// Returns up to `max` commands for the expiries, reminders and escalations that are due at `age_ms`, a timestamp on the log's
     /// monotonic clock. The same commands are returned until they have been applied, so the leader waits for them to be
     /// applied before calling this again.
     #[must_use]
@@ -394,6 +437,7 @@ impl State {
             .chain(expiries)
             .chain(forget.map(|_| LeaderCommand::ForgetKeys))
             .chain(reminders)
+            .chain(self.due_escalations(age_ms))
             .take(max)
             .map(Command::Leader)
             .collect()
@@ -410,6 +454,7 @@ impl State {
             expiry.map(|(heard_ms, _)| heard_ms.saturating_add(self.settings.session_expiry_ms)),
             self.key_expiry_due(),
             self.reminders.next().map(|(at_ms, ..)| at_ms),
+            self.alerts.escalations().next().map(|(at_ms, _)| at_ms),
         ]
         .into_iter()
         .flatten()

@@ -1,5 +1,74 @@
 //! Limits for open alerts, inboxes and notification settings.
 
+use crate::types::tick::Span;
+
+/// Maximum open alerts. Each takes up to 2 KiB, and 32 bytes per tracked member of its group. Further alerts are
+/// posted but not listed, and the cluster reports itself as degraded.
+pub(crate) const ALERTS_MAX: usize = 4096;
+/// Maximum closed alert groups that are remembered in order to recognize outdated notifications.
+pub(crate) const CLOSED_ALERTS_MAX: usize = 2048;
+/// Maximum alerts with the same group key and sender. Each notification is compared with all of them.
+pub(crate) const ALERTS_PER_GROUP_MAX: usize = 64;
 /// Maximum alerts that one notification names in the log, at about 20 bytes each. Further alerts are only counted.
-#[allow(dead_code)]
-pub(crate) const REPORT_MEMBERS_MAX: usize = 256;
+pub(crate) const REPORT_MEMBERS_MAX: usize = 128;
+/// Maximum tracked members of an alert group.
+pub(crate) const GROUP_MEMBERS_MAX: usize = 2 * REPORT_MEMBERS_MAX;
+/// Maximum sender URLs remembered for an alert group. A high-availability setup has two or three.
+pub(crate) const GROUP_SITES_MAX: usize = 4;
+/// Maximum size of a notice with a report, which leaves space for the report and for mentions in the log entry.
+pub(crate) const REPORT_NOTICE_BYTES_MAX: usize = super::MESSAGE_BYTES_CEILING - 4096;
+/// Maximum bytes of an alert's title, and of its text, in the list of open alerts.
+pub(crate) const ALERT_EXCERPT_BYTES: usize = 512;
+/// Maximum length of a link in the list of open alerts. A longer link is only in the message.
+pub(crate) const ALERT_LINK_BYTES_MAX: usize = 1024;
+/// Maximum alerts per response, which is about half of a frame.
+pub(crate) const ALERTS_PER_PAGE: usize = 48;
+/// For this long after an alert was resolved, a notification that it is firing since before that time counts as a
+/// delayed copy. After that it is believed, because Alertmanager reuses the start time of an alert that timed out while
+/// it was still firing. Covers `PROXY_TIMEOUT` and the 15 seconds by which Alertmanager's second instance lags.
+pub(crate) const REORDER_WINDOW: Span = Span::from_ms(30_000);
+/// Two instances of a sender can disagree on an alert's start time. A smaller difference is not a new occurrence.
+pub(crate) const ALERT_TIME_TOLERANCE: Span = Span::from_ms(60_000);
+/// How long a closed alert group keeps its replacement key before another site of the group may reuse it.
+pub(crate) const CLOSED_ALERT_KEY_HOLD: Span = Span::from_ms(3_600_000);
+/// Minimum interval at which repeats of an untaken alert notify again. Copies from several senders arrive sooner.
+pub(crate) const ALERT_RENOTIFY_INTERVAL: Span = Span::from_ms(300_000);
+/// How long the cluster reports itself as degraded after an alert did not fit into the table.
+pub(crate) const UNTRACKED_ALERT_WARNING: Span = Span::from_ms(3_600_000);
+/// Maximum replacement keys whose latest version number is remembered, at about 250 bytes each.
+pub(crate) const KEY_VERSIONS_MAX: usize = 16_384;
+
+/// Minimum and maximum time for which an alert can stay untaken before it is escalated.
+pub(crate) const ESCALATION_DELAY_RANGE: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(24 * 3_600_000));
+/// Maximum users that an escalation notifies.
+pub(crate) const ESCALATION_USERS_MAX: usize = 16;
+
+/// Maximum accounts that one message mentions by name or with `@here`. Their ids must fit into the log entry beside the
+/// longest message. Beyond this, the message mentions everyone.
+pub(crate) const MENTIONS_PER_MESSAGE_MAX: usize = 128;
+/// Maximum name lookups for the mentions of one message. A mention usually takes one or two.
+pub(crate) const MENTION_LOOKUPS_MAX: usize = 512;
+/// Maximum inbox items addressed to single accounts, at about 350 bytes each. The oldest item of the sender with the
+/// most items is evicted first.
+pub(crate) const INBOX_PERSONAL_MAX: usize = 131_072;
+/// Maximum inbox items for all readers of a room, separately for urgent and ordinary messages. Reading an inbox scans
+/// them.
+pub(crate) const INBOX_SHARED_MAX: usize = 8192;
+/// Maximum items that one inbox request examines.
+pub(crate) const INBOX_SCANNED_MAX: usize = 4096;
+/// Maximum bytes of a message's text in an inbox item. This is also ntfy's message limit.
+pub(crate) const INBOX_TEXT_BYTES_MAX: usize = 4096;
+/// Maximum items per response. A page of the largest items fits into a frame.
+pub(crate) const INBOX_ITEMS_PER_PAGE: usize = 24;
+const _: () = assert!(
+    INBOX_ITEMS_PER_PAGE * (INBOX_TEXT_BYTES_MAX + super::NOTICE_LINK_BYTES_MAX + super::NOTICE_LINE_BYTES_MAX + 512)
+        < super::CLIENT_FRAME_BYTES_MAX
+);
+/// Maximum cached contents of inbox items, at up to 9 KiB each, so that an alert for many users is not read from the
+/// log for each of them.
+pub(crate) const INBOX_CACHED_MAX: usize = 512;
+/// Maximum log reads in flight for inboxes. Further requests wait their turn.
+pub(crate) const INBOX_READS_MAX: usize = 8;
+/// Maximum notification levels of all accounts, at about 100 bytes each, and of one account.
+pub(crate) const NOTIFICATION_LEVELS_MAX: usize = 262_144;
+pub(crate) const NOTIFICATION_LEVELS_PER_ACCOUNT_MAX: usize = 4096;

@@ -10,7 +10,6 @@ mod webhooks;
 
 use crate::types::tick::Span;
 pub(crate) use access::*;
-#[allow(unused_imports)]
 pub(crate) use alerts::*;
 pub use client::*;
 pub(crate) use requests::*;

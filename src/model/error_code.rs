@@ -110,6 +110,12 @@ pub enum ErrorCode {
     ConfusableName,
     /// The key was revoked, and can never be used for an account again.
     KeyRevoked,
+    /// The delay of an escalation is out of range.
+    BadDelay,
+    /// A user that the operation names may not read the room.
+    NotReader,
+    /// The account or the cluster has too many notification levels.
+    LevelsFull,
     /// A code from a newer release. Only its number is known.
     Other(u32),
 }
@@ -128,7 +134,7 @@ impl From<u32> for ErrorCode {
 
 impl ErrorCode {
     /// All known codes, indexed by number.
-    const ALL: [ErrorCode; 49] = [
+    const ALL: [ErrorCode; 52] = [
         ErrorCode::NoSuchRoom,
         ErrorCode::RoomExists,
         ErrorCode::NameTaken,
@@ -178,6 +184,9 @@ impl ErrorCode {
         ErrorCode::AmbiguousRoom,
         ErrorCode::ConfusableName,
         ErrorCode::KeyRevoked,
+        ErrorCode::BadDelay,
+        ErrorCode::NotReader,
+        ErrorCode::LevelsFull,
     ];
 
     /// Returns the number used in the binary formats.
@@ -266,6 +275,9 @@ impl ErrorCode {
             ErrorCode::AmbiguousRoom => "ambiguous_room",
             ErrorCode::ConfusableName => "confusable_name",
             ErrorCode::KeyRevoked => "key_revoked",
+            ErrorCode::BadDelay => "bad_delay",
+            ErrorCode::NotReader => "not_reader",
+            ErrorCode::LevelsFull => "levels_full",
             ErrorCode::Other(_) => "unknown",
         }
     }
@@ -376,6 +388,9 @@ impl ErrorCode {
             }
             ErrorCode::AmbiguousRoom => "that name matches more than one room; use the NAME~ID form that /rooms lists",
             ErrorCode::ConfusableName => "that name is reserved or too similar to an existing name; choose another",
+            ErrorCode::BadDelay => "the delay of an escalation must be between 1 second and 24 hours",
+            ErrorCode::NotReader => "one of these users cannot read the room; invite them first",
+            ErrorCode::LevelsFull => "too many notification levels are set; reset some rooms to the default",
             ErrorCode::KeyRevoked => {
                 "this key was revoked; delete the key file (~/.local/state/syncnet/key) or unset SYNCNET_TOKEN, and log in again"
             }

@@ -61,7 +61,11 @@ impl RoomEvent<'_> {
         match &mut self.what {
             EventKind::Amended(_, amendment) => match &mut **amendment {
                 Amendment::Text(text) | Amendment::Reminder { text, .. } => *text = DELETED,
-                Amendment::Deleted | Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => {}
+                Amendment::Deleted
+                | Amendment::Reaction(..)
+                | Amendment::Taken
+                | Amendment::Settled
+                | Amendment::Released => {}
             },
             // Keep the replacement key, so that clients still collapse all versions of the message into one.
             EventKind::Notice(notice) if !notice.key.is_empty() => {

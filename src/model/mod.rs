@@ -8,15 +8,18 @@
 //! - [`Operation`]: a replicated operation in a session, sent as one kind of request.
 //! - [`RoomEvent`]: an event in a room's history.
 //! - [`Notice`]: a structured message.
+//! - [`OpenAlert`] and [`InboxItem`]: what needs a user's attention.
 //! - [`ErrorCode`]: why a request was rejected.
 //! - [`AccountRequest`]: account management.
 //! - [`Search`]: a message search query.
 //! - [`ClusterHistory`]: a server's recent cluster history.
 
 mod account;
+mod alert;
 mod error_code;
 mod event;
 mod history;
+mod inbox;
 mod name;
 mod notice;
 mod operation;
@@ -30,14 +33,18 @@ pub use account::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
     InvitationInfo, KeyInfo, KeySecret, KeySpec, Scope, SecretString, TokenScope,
 };
+pub use alert::{AlertState, OpenAlert};
+pub(crate) use alert::{FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
 pub use error_code::ErrorCode;
 pub use event::{EventKind, RoomEvent};
 pub use history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
+pub use inbox::{Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings};
+pub(crate) use inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub use name::Name;
 pub use notice::Notice;
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub use report::{AlertGroup, GroupMember, Report};
 pub use request::{Request, StartAt, StopAt};
-pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow};
+pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow, Watched};
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub use search::{Hit, Hits, Search};

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Amendment, EventKind, Name, Notice, RoomChange, RoomRole};
+use super::{Amendment, EventKind, Name, Notice, NotificationLevel, Report, RoomChange, RoomRole, format_delay};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
 /// An idempotency key. The client derives it by hashing a user-supplied id and the input line number.
@@ -75,6 +75,25 @@ pub enum Operation<'a> {
         seq: Seq,
         amendment: Amendment<'a>,
     },
+    /// Posts a webhook's notice, unless `report` shows that it is outdated. The outcome is then `Done`. If the outcome
+    /// is `Refused(Busy)`, another operation has changed the alert group meanwhile, and this one must be submitted again.
+    Report {
+        room: RoomId,
+        notice: Box<Notice<'a>>,
+        report: Box<Report>,
+        dedup: Option<IdempotencyKey>,
+    },
+    /// Sets the caller's notification level for a room. `None` restores the default.
+    SetNotificationLevel {
+        room: RoomId,
+        level: Option<NotificationLevel>,
+    },
+    /// Makes a room notify `users` when an alert stays untaken for `after_ms`. No users turn that off.
+    SetEscalation {
+        room: RoomId,
+        after_ms: u64,
+        users: Vec<Name>,
+    },
 }
 
 impl Operation<'_> {
@@ -90,6 +109,10 @@ impl Operation<'_> {
             | Operation::Rename { .. }
             | Operation::Close => FeatureLevel::RELEASED,
             Operation::Notify { .. } => FeatureLevel(4),
+            Operation::Report { .. }
+            | Operation::SetNotificationLevel { .. }
+            | Operation::SetEscalation { .. }
+            | Operation::Amend { amendment: Amendment::Released, .. } => FeatureLevel::NOTIFICATIONS,
             Operation::Gather { .. } | Operation::Place { .. } | Operation::Change { .. } | Operation::Amend { .. } => {
                 FeatureLevel(5)
             }
@@ -101,7 +124,20 @@ impl Operation<'_> {
     pub fn message_text(&self) -> Option<&str> {
         match self {
             Operation::Post { text, .. } => Some(text),
-            Operation::Notify { notice, .. } => Some(&notice.text),
+            Operation::Notify { notice, .. } | Operation::Report { notice, .. } => Some(&notice.text),
+            _ => None,
+        }
+    }
+
+    /// Returns the room and the texts in which this operation can mention users.
+    pub(crate) fn mentioning_texts(&self) -> Option<(RoomId, [&str; 2])> {
+        match self {
+            Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
+                Some((*room, ["", text]))
+            }
+            Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => {
+                Some((*room, [&notice.title, &notice.text]))
+            }
             _ => None,
         }
     }
@@ -112,7 +148,20 @@ impl Operation<'_> {
     pub fn event_kind(&self) -> EventKind<'_> {
         match self {
             Operation::Post { text, .. } => EventKind::Message(text.as_ref().into()),
-            Operation::Notify { notice, .. } => EventKind::Notice(notice.by_ref().into()),
+            Operation::Notify { notice, .. } | Operation::Report { notice, .. } => {
+                EventKind::Notice(notice.by_ref().into())
+            }
+            // These texts are part of the replicated history, so they must not change.
+            Operation::SetEscalation { users, .. } if users.is_empty() => {
+                EventKind::Message("turned off the escalation of alerts".into())
+            }
+            Operation::SetEscalation { after_ms, users, .. } => {
+                let names: Vec<&str> = users.iter().map(|user| &*user.shown).collect();
+                let (names, delay) = (names.join(", "), format_delay(*after_ms));
+                EventKind::Message(format!("set alerts to escalate to {names} if no one takes them for {delay}").into())
+            }
+            // Never delivered: the operation produces no event.
+            Operation::SetNotificationLevel { .. } => EventKind::Joined,
             Operation::Create { .. } => EventKind::Created,
             Operation::Join { .. } => EventKind::Joined,
             Operation::Leave { .. } | Operation::Close => EventKind::Left,

@@ -18,6 +18,8 @@ pub enum Report {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AlertGroup {
+    /// A hash of the sender's key for the group. Admission sets it from the key of the notice.
+    pub group: u64,
     /// Alerts of the payload in ascending order of fingerprint, without duplicates. At most
     /// `limits::REPORT_MEMBERS_MAX`.
     pub members: Vec<GroupMember>,

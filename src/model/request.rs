@@ -55,6 +55,15 @@ pub enum Request {
     /// An account request. The response is `Account`. `once` is a random idempotency key. A retry with the same value,
     /// on any server, returns the original result instead of being executed again.
     Account { id: u64, once: u64, ask: Box<AccountRequest> },
+    /// Lists the open alerts that the caller may read, in order of room id and `first_seq`, starting after the given
+    /// pair. The response is `Alerts`. With `watch`, the server sends one `Changed` when the list may have changed.
+    Alerts { id: u64, after: (RoomId, Seq), watch: bool },
+    /// Reads the caller's inbox. The response is `Inbox`. `Position` and `AfterSeq` start at the oldest item. With
+    /// `watch`, the last page is followed by one `Changed` when there may be new items.
+    Inbox { id: u64, from: StartAt, watch: bool },
+    /// Requests the caller's notification settings, and the escalation of `room`. The response is
+    /// `NotificationSettings`.
+    NotificationSettings { id: u64, room: Option<RoomId> },
 }
 
 /// Where a subscription starts.

@@ -2,7 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{AccountResponse, AuthMode, ClusterHistory, ErrorCode, Hits, Privacy, RoomEvent, RoomRole};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    AccountResponse, AuthMode, ClusterHistory, ErrorCode, Hits, InboxPage, NotificationSettings, OpenAlert, Privacy,
+    RoomEvent, RoomRole,
+};
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
 /// The response to a [`Request`](super::Request), with the same `id`, or an unsolicited notification.
@@ -131,6 +136,38 @@ pub enum Response {
     Done {
         id: u64,
     },
+    /// The response to `Alerts`: one page, and whether more follow. `fresh` is false if the server could not confirm
+    /// with a quorum that it has the latest state.
+    Alerts {
+        id: u64,
+        alerts: Vec<OpenAlert>,
+        more: bool,
+        fresh: bool,
+    },
+    Inbox {
+        id: u64,
+        page: InboxPage,
+    },
+    NotificationSettings {
+        id: u64,
+        settings: NotificationSettings,
+    },
+    /// Something that the client watches may have changed. To keep watching, it must repeat its request.
+    Changed(Watched),
+    /// A message that the client has just sent mentions users who cannot read its room.
+    Unreached {
+        room: RoomId,
+        users: Vec<String>,
+    },
+}
+
+/// What a client can watch. The order of variants is part of the native protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Watched {
+    Alerts,
+    Inbox,
 }
 
 /// The acknowledgment of one operation.
@@ -229,6 +266,8 @@ pub struct StatusRow {
     pub serves: bool,
     /// The `auth` setting in this server's configuration, or `None` if the server is too old to report it.
     pub configured_auth: Option<AuthMode>,
+    /// Whether an alert was recently posted that the full table of open alerts does not list.
+    pub has_untracked_alerts: bool,
 }
 
 /// A server's Raft role.

@@ -75,10 +75,12 @@ pub enum Amendment<'a> {
     Reaction(Cow<'a, str>, bool),
     /// A user takes responsibility for the message, typically an alert.
     Taken,
-    /// Marks the message as resolved or as needing no action.
+    /// Marks the message as done.
     Settled,
     /// Posts a reminder every `every_ms` until the message is taken or settled. `text` is the start of the message.
     Reminder { text: Cow<'a, str>, every_ms: u64 },
+    /// Undoes `Taken`, by whichever user. Requires feature level 7.
+    Released,
 }
 
 impl Amendment<'_> {
@@ -91,6 +93,7 @@ impl Amendment<'_> {
             Amendment::Reaction(reaction, is_on) => Amendment::Reaction(reaction.as_ref().into(), *is_on),
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
+            Amendment::Released => Amendment::Released,
             Amendment::Reminder { text, every_ms } => {
                 Amendment::Reminder { text: text.as_ref().into(), every_ms: *every_ms }
             }
@@ -106,6 +109,7 @@ impl Amendment<'_> {
             Amendment::Reaction(reaction, is_on) => Amendment::Reaction(reaction.into_owned().into(), is_on),
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
+            Amendment::Released => Amendment::Released,
             Amendment::Reminder { text, every_ms } => Amendment::Reminder { text: text.into_owned().into(), every_ms },
         }
     }

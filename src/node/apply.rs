@@ -208,7 +208,7 @@ impl Node {
         iteration: &mut Iteration,
     ) {
         let trimmed = self.state.trimmed();
-        let extra_cost = if let Command::Act(operation) = command { self.extra_cost(&operation.act) } else { 0 };
+        let extra_cost = command.operation().map_or(0, |operation| self.extra_cost(&operation.act));
         let applied = self.state.command(stamp, command);
         self.confusables.applied(&self.state, command);
         if self.state.trimmed() > trimmed {
@@ -217,13 +217,14 @@ impl Node {
         }
         for &(room, position, seq) in applied.items.iter() {
             iteration.refs.push(EventRef { room, position, seq, group: GroupId::ROOT, index, part });
+            self.record_change(command, stamp, (room, position, seq));
             if self.fanout.has_subscribers(room)
                 && let Some(event) = command.event(stamp, (room, position, seq))
             {
                 self.fanout.publish(&event);
             }
         }
-        if let Command::Act(operation) = command
+        if let Some(operation) = command.operation()
             && let Reply::Act { fate: OperationStatus::Outcome(Outcome::Done | Outcome::Room { .. }), .. } =
                 applied.result
         {
@@ -312,6 +313,7 @@ impl Node {
             self.recheck_connections();
         }
         for room in rooms {
+            self.watchers.invalidate();
             for conn in self.fanout.subscribers(room) {
                 self.recheck_subscriber(conn, room);
             }

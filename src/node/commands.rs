@@ -7,7 +7,9 @@ use crate::chat::admission;
 use crate::chat::command::{Command, ServerCommand};
 use crate::consensus::ReplicaRole;
 use crate::limits;
-use crate::model::{Ack, ErrorCode, Operation, OperationHeader, Outcome, Response, SequencedOperation};
+use crate::model::{
+    Ack, Amendment, ErrorCode, Operation, OperationHeader, Outcome, Report, Response, SequencedOperation,
+};
 use crate::protocol::wire::command;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ClientSeq, ConnId, FeatureLevel, GroupId, Lamport, SessionId};
@@ -39,9 +41,13 @@ impl Node {
                 self.reject(conn, seq.0, ErrorCode::NotOpen);
             }
             SequenceCheck::Next => match self.admit(conn, &mut operation) {
-                Ok(false) => self
-                    .queue_command(CommandMetadata::of(&Command::Act(operation)), |out| out.extend_from_slice(bytes)),
-                Ok(true) => self.push_command(&Command::Act(operation)),
+                Ok(is_modified) => match self.resolve_mentions(conn, &operation) {
+                    Some(mentions) => self.push_command(&Command::Mentioning((operation, mentions).into())),
+                    None if is_modified => self.push_command(&Command::Act(operation)),
+                    None => self.queue_command(CommandMetadata::of(&Command::Act(operation)), |out| {
+                        out.extend_from_slice(bytes)
+                    }),
+                },
                 Err(code) => {
                     // Consume the sequence number, so that later operations are still accepted.
                     let head = OperationHeader { session, seq, unacknowledged, lamport: Lamport::default() };
@@ -69,6 +75,14 @@ impl Node {
         conn: ConnId,
         SequencedOperation { head, user, act: operation }: &mut SequencedOperation<'_>,
     ) -> Result<bool, ErrorCode> {
+        let mut changed = false;
+        // During an upgrade, a webhook's notice is posted without its report.
+        if let Operation::Report { room, notice, dedup, .. } = operation
+            && !self.state.has_notifications()
+        {
+            *operation = Operation::Notify { room: *room, notice: std::mem::take(notice), dedup: *dedup };
+            changed = true;
+        }
         if operation.level() > self.state.level() {
             let text = self.upgrade_needed_message(operation.level());
             self.reply(conn, Response::Refused { id: head.seq.0, code: ErrorCode::NotYet, text });
@@ -77,15 +91,10 @@ impl Node {
         if user.len() > limits::NAME_BYTES_MAX {
             return Err(ErrorCode::WrongName);
         }
-        let changed = admission::check(operation, self.config.chat.message_size_max)?;
+        changed |= admission::check(operation, self.config.chat.message_size_max)?;
         self.check_local_auth(conn, head.session, operation)?;
         self.confusables.check(&self.state, || self.account_on(conn), operation)?;
-        if let Operation::Notify { room, notice, .. } = operation
-            && let Some(key) = self.state.qualified_key(head.session, *room, &notice.key)
-        {
-            notice.key = key.into();
-            return Ok(true);
-        }
+        changed |= self.name_target(head.session, operation);
         if let Operation::Rename { .. } = operation {
             let rooms = self.state.session(head.session).map_or(0, |session| session.rooms().len());
             if !self.connections.try_charge_rename(self.now.tick, conn, rooms) {
@@ -93,6 +102,29 @@ impl Node {
             }
         }
         Ok(changed)
+    }
+
+    /// Rewrites an operation so that its event identifies the right message for every client. Returns whether the
+    /// operation was modified.
+    fn name_target(&self, session: SessionId, operation: &mut Operation<'_>) -> bool {
+        if let Operation::Report { room, notice, report, .. } = operation
+            && let Report::Alerts(group) = &**report
+        {
+            self.state.restate(session, *room, group, notice);
+            return true;
+        }
+        match operation {
+            Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => {
+                self.state.qualified_key(session, *room, &notice.key).map(|key| notice.key = key.into()).is_some()
+            }
+            // Taking an escalation or a reminder takes the alert that it is about.
+            Operation::Amend { room, seq, amendment: Amendment::Taken | Amendment::Released | Amendment::Settled } => {
+                self.state
+                    .alert_of(*room, *seq)
+                    .is_some_and(|(_, alert)| std::mem::replace(seq, alert.seq) != alert.seq)
+            }
+            _ => false,
+        }
     }
 
     /// Passes this iteration's commands to the leader. Without a leader they are dropped, and clients are later asked

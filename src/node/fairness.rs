@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Node;
 use crate::limits;
-use crate::model::{AccountRequest, AdminRequest, Operation, Request, RoomChange, RoomRole};
+use crate::model::{AccountRequest, AdminRequest, Operation, Report, Request, RoomChange, RoomRole};
 use crate::types::{AccountId, ConnId, Origin};
 
 /// The user to whom a request is charged.
@@ -60,6 +60,13 @@ impl Node {
     /// Estimates the part of an operation's cost that grows with the size of the state. The unit is the cost of
     /// applying one message.
     pub(super) fn extra_cost(&self, operation: &Operation<'_>) -> usize {
+        match operation {
+            Operation::Report { report, .. } => {
+                return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
+            }
+            Operation::SetEscalation { .. } => return self.state.alerts().open_count() * limits::MESSAGES_PER_MEMBER,
+            _ => {}
+        }
         let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
         let Some(room) = self.state.room(*room) else { return 0 };
         let members = room.group.as_deref().map_or(0, |group| group.size());
@@ -85,6 +92,10 @@ impl Node {
     pub(crate) fn query_cost(&self, request: &Request) -> usize {
         match request {
             Request::Who { .. } => limits::WHO_QUERY_COST,
+            // These can scan thousands of entries that the caller may not read.
+            Request::Alerts { .. } | Request::Inbox { .. } | Request::NotificationSettings { .. } => {
+                limits::WHO_QUERY_COST
+            }
             // In the worst case, these requests scan every room to fill one page.
             Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + self.state.room_count() / limits::ROOMS_PER_QUERY,
             Request::Account { ask, .. } => match **ask {

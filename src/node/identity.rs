@@ -179,13 +179,15 @@ impl Node {
 
     /// Returns the rooms that a connection may read, in ascending order.
     pub(super) fn readable_rooms(&self, conn: ConnId) -> Vec<RoomId> {
+        let is_readable = self.read_filter(conn);
+        self.state.rooms().after(RoomId(0)).filter(|room| is_readable(room)).map(|room| room.id).collect()
+    }
+
+    /// Returns a function that tells whether the connection may read a room, for requests that check many rooms.
+    pub(super) fn read_filter(&self, conn: ConnId) -> impl Fn(&Room) -> bool {
         let principal = self.principal_of(conn);
         let auth = self.auth_on(conn, principal);
-        let rooms = self.state.rooms().after(RoomId(0));
-        rooms
-            .filter(|room| authorize(auth, principal, Permission::Read((*room).into())).is_ok())
-            .map(|room| room.id)
-            .collect()
+        move |room| authorize(auth, principal, Permission::Read(room.into())).is_ok()
     }
 
     /// Checks that the connection is allowed to read at least some rooms.
@@ -243,6 +245,7 @@ impl Node {
     /// Rechecks all connections: ends streams that lost access, closes connections from banned networks, and notifies
     /// clients whose session was ended.
     pub(super) fn recheck_connections(&mut self) {
+        self.watchers.invalidate();
         self.end_revoked_streams();
         // A guest may have logged in since it subscribed.
         for (conn, _) in self.fanout.subscriptions() {

@@ -225,6 +225,7 @@ impl Node {
             }
             PendingRead::Apply => self.apply_progress.on_entries_read(now.tick, Vec::new()),
             PendingRead::Search(conn) => self.search_failed(conn),
+            PendingRead::Inbox(conn, key) => self.on_inbox_read(conn, key, None),
             // Stop retrying once no subscriber is waiting, because the entries may stay unreadable forever.
             PendingRead::Items(fanout_token, channel, _) if !self.fanout.mark_blocked(fanout_token, channel) => {}
             PendingRead::Items(_, (room, _), from) => {

@@ -132,6 +132,8 @@ impl Node {
         }
         let help = "Fill level of the tables that evict old entries when full, from 0 to 1.";
         metrics.labeled("gauge", "syncnet_cache_used_ratio", help, "of", self.state.cache_usage().map(ratio));
+        let help = "1 if an alert was posted in the last hour that the full table of open alerts does not list.";
+        metrics.gauge("syncnet_alerts_untracked", help, u8::from(self.has_untracked_alerts()));
         metrics.gauge("syncnet_messages", "Total number of messages ever posted in all rooms.", self.state.messages());
         let help = "Messages acknowledged to clients of this server.";
         metrics.counter("syncnet_messages_acknowledged_total", help, counters.acknowledged);

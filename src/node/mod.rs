@@ -13,7 +13,7 @@
 //! - `connections`: per-client state.
 //! - `requests`, `commands`: client requests.
 //! - `identity`: authentication and authorization.
-//! - `accounts`, `rooms`, `search`: requests on these topics.
+//! - `accounts`, `rooms`, `search`, `alerts`, `inbox`: requests on these topics.
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - `maintenance`: checkpoints and corruption.
 //! - `history`: cluster history.
@@ -22,6 +22,7 @@
 //! - [`fanout`]: delivery to subscribers.
 
 mod accounts;
+mod alerts;
 mod apply;
 mod auth_mode;
 mod availability;
@@ -33,8 +34,10 @@ pub mod fanout;
 mod feature_levels;
 mod history;
 mod identity;
+mod inbox;
 mod interface;
 mod maintenance;
+mod mentions;
 mod metrics;
 mod presence;
 mod proposer;
@@ -44,6 +47,7 @@ mod requests;
 mod revocation;
 mod rooms;
 mod search;
+mod watchers;
 
 pub use crate::types::LogLevel;
 pub use accounts::{HashJob, HashResult};
@@ -87,6 +91,8 @@ enum PendingRead {
     Items(u64, fanout::Channel, ReadFrom),
     /// A search by the client of this connection.
     Search(ConnId),
+    /// The event of an inbox item, for the client of this connection.
+    Inbox(ConnId, inbox::EventKey),
 }
 
 /// One server of the cluster, without its sockets, files and clocks.
@@ -147,6 +153,7 @@ pub struct Node {
     history: history::HistoryRecorder,
     presence: presence::Presence,
     access: identity::AccessControl,
+    watchers: watchers::Watchers,
 }
 
 impl Node {
@@ -204,6 +211,7 @@ impl Node {
             history: history::HistoryRecorder::default(),
             presence: presence::Presence::default(),
             access: identity::AccessControl { contact, ..Default::default() },
+            watchers: watchers::Watchers::default(),
         })
     }
 
@@ -413,7 +421,9 @@ impl Node {
         self.update_history();
         self.send_presence_changes();
         self.announce_leader();
+        self.notify_watchers();
         self.complete_ready_queries();
+        let has_waiting_inboxes = self.continue_inboxes();
         self.unreported_events += iteration.refs.len();
         self.append(records);
         if !iteration.refs.is_empty() {
@@ -426,7 +436,7 @@ impl Node {
         }
         self.deliver();
         // Handling a response may have queued another command.
-        self.dirty = !self.commands.is_empty();
+        self.dirty = !self.commands.is_empty() || has_waiting_inboxes;
         if self.stopping && !self.stopped && self.cluster.stopped(self.now) {
             self.stopped = true;
             self.effects.push_back(Effect::Stopped);
@@ -527,6 +537,9 @@ impl Node {
             }
             (PendingRead::Search(conn), ReadResponse::Found { found, next, .. }) => {
                 self.on_search_results(conn, &found, next)
+            }
+            (PendingRead::Inbox(conn, key), ReadResponse::Items { items, .. }) => {
+                self.on_inbox_read(conn, key, Some(&items))
             }
             (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }

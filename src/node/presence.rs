@@ -121,6 +121,13 @@ impl Node {
         if self.connections.get(conn).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
             return (self.state.users_in(room.id), Vec::new());
         }
+        let (here, mut away) = self.online_members(room);
+        away.extend(self.absent_members(room));
+        (here, away)
+    }
+
+    /// Returns the users who have joined a room as two lists: online and offline.
+    pub(super) fn online_members(&self, room: &Room) -> (Vec<String>, Vec<String>) {
         let uncounted =
             self.connections.presence_changes.iter().filter_map(|session| self.local_session_name(*session)).collect();
         let alive: Vec<ServerId> =
@@ -138,7 +145,6 @@ impl Node {
         for (folded, shown) in room.user_names().take(limits::WHO_USERS_MAX) {
             if is_online(folded) { &mut here } else { &mut away }.push(shown.to_string());
         }
-        away.extend(self.absent_members(room));
         (here, away)
     }
 

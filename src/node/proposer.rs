@@ -60,13 +60,20 @@ impl CommandMetadata {
             Command::Open(open) => (open.lamport, false),
             Command::Account(_) => (Lamport(0), false),
             // These can be expensive, and apply can only pause between entries.
-            Command::Act(operation) if matches!(operation.act, Operation::Place { .. } | Operation::Change { .. }) => {
+            Command::Act(operation)
+                if matches!(
+                    operation.act,
+                    Operation::Place { .. } | Operation::Change { .. } | Operation::SetEscalation { .. }
+                ) =>
+            {
                 (operation.head.lamport, false)
             }
             Command::Act(operation) => {
                 (operation.head.lamport, !matches!(operation.act, Operation::Create { .. } | Operation::Gather { .. }))
             }
-            Command::Server(_) | Command::Leader(_) => (head.map_or(Lamport(0), |head| head.lamport), true),
+            Command::Server(_) | Command::Leader(_) | Command::Mentioning(_) => {
+                (head.map_or(Lamport(0), |head| head.lamport), true)
+            }
         };
         CommandMetadata { number: head.map(|head| (head.session, head.seq)), seen, is_batchable }
     }
@@ -100,6 +107,7 @@ impl Proposer {
     pub fn enqueue_forwarded(&mut self, command: Blob, level: FeatureLevel) {
         let metadata = match command::decode(&command) {
             Ok(Command::Act(operation)) if operation.act.level() > level => return,
+            Ok(Command::Mentioning(_)) if level < FeatureLevel::NOTIFICATIONS => return,
             Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,
             Ok(Command::Leader(_)) | Err(_) => return,
             Ok(command) => CommandMetadata::of(&command),

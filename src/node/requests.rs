@@ -56,6 +56,20 @@ pub(super) enum FreshQuery {
     Open(Box<OpenCommand>),
     Identify(KeyId),
     Account(Box<DeferredRequest>),
+    Alerts {
+        id: u64,
+        after: (RoomId, Seq),
+        watch: bool,
+    },
+    Inbox {
+        id: u64,
+        from: StartAt,
+        watch: bool,
+    },
+    NotificationSettings {
+        id: u64,
+        room: Option<RoomId>,
+    },
 }
 
 /// The queries that are waiting for a read index to be confirmed or applied.
@@ -182,6 +196,13 @@ impl Node {
             Request::HandOver { id, to } => self.transfer_leadership(conn, id, to),
             Request::Identify { key } => self.identify(conn, &key),
             Request::Account { id, once, ask: request } => self.receive_account_request(conn, id, once, *request),
+            Request::Alerts { id, after, watch } => {
+                self.start_fresh_query(conn, FreshQuery::Alerts { id, after, watch })
+            }
+            Request::Inbox { id, from, watch } => self.start_fresh_query(conn, FreshQuery::Inbox { id, from, watch }),
+            Request::NotificationSettings { id, room } => {
+                self.start_fresh_query(conn, FreshQuery::NotificationSettings { id, room })
+            }
         }
     }
 
@@ -286,6 +307,7 @@ impl Node {
         self.acks.remove(&conn);
         self.access.streams.forget(conn);
         self.pending_auth.forget(conn);
+        self.watchers.forget(conn);
         self.queries.cancel_confirmed(|(owner, _)| *owner == conn);
     }
 
@@ -384,6 +406,7 @@ impl Node {
             supports: feature_levels::SUPPORTED_LEVEL,
             serves: self.is_serving(),
             configured_auth: Some(self.config.chat.auth),
+            has_untracked_alerts: self.has_untracked_alerts(),
         }
     }
 
@@ -622,6 +645,9 @@ impl Node {
                 Err(code) => self.reject_session(conn, code),
             },
             FreshQuery::Account(deferred) => self.resume_account_request(*deferred, fresh),
+            FreshQuery::Alerts { id, after, watch } => self.list_alerts(conn, id, after, (watch, fresh)),
+            FreshQuery::Inbox { id, from, watch } => self.read_inbox(conn, id, from, (watch, fresh)),
+            FreshQuery::NotificationSettings { id, room } => self.send_notification_settings(conn, id, room),
             FreshQuery::Identify(key) => {
                 let is_http_codec = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));
                 let codec = self.connections.get(conn).map(|connection| connection.codec);

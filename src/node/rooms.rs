@@ -18,7 +18,10 @@ impl Node {
         let unread = account_id.map_or((0, 0), |account_id| {
             // A public room has unread messages only for users who have read it before.
             let seen = markers.of(account_id, room.id).or(is_private.then_some(Seq(0))).unwrap_or(room.seq);
-            (room.seq.0 - seen.0, markers.mentions(account_id, room.id) as u64)
+            let marker = markers.of(account_id, room.id).unwrap_or_default();
+            let mentions = markers.mentions(account_id, room.id)
+                + self.state.inbox().mentions_of_everyone(account_id, room.id, marker);
+            (room.seq.0 - seen.0, mentions as u64)
         });
         RoomInfo {
             room: room.id,
@@ -67,7 +70,8 @@ impl Node {
             // Drop markers that the state machine would ignore. Otherwise they would be proposed forever.
             let is_storable =
                 state.accounts().get(*account_id).is_some() && state.read_markers().has_share(*account_id, *room);
-            is_storable && state.read_markers().of(*account_id, *room).unwrap_or_default() < *seq
+            // A marker at 0 makes the first messages of an empty room count as unread.
+            is_storable && state.room(*room).is_some() && state.read_markers().of(*account_id, *room) < Some(*seq)
         });
         let markers: Vec<_> =
             self.read_markers.iter().map(|((account_id, room), seq)| (*account_id, *room, *seq)).collect();

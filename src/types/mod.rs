@@ -139,6 +139,8 @@ impl FeatureLevel {
     /// Starting at this level, authorization uses ids instead of names, and each user can fill only a share of the
     /// size-limited tables.
     pub const HARDENED: FeatureLevel = FeatureLevel(6);
+    /// Starting at this level, the state has the open alerts and the inboxes.
+    pub const NOTIFICATIONS: FeatureLevel = FeatureLevel(7);
 }
 
 impl Lamport {

@@ -120,14 +120,22 @@ fn a_data_directory_keeps_accounts_tokens_and_private_rooms() {
     run(cluster.command("syncnetctl", &["log", "verify", "server1"]), "").code(0);
 }
 
-fn play_native(programs: &Path) {
-    let script = fs::read_to_string(fixture("native.txt")).expect("a readable file");
-    conversation::play(&script, &start(configured(), programs).address("server1"));
+fn native_script() -> String {
+    fs::read_to_string(fixture("native.txt")).expect("a readable file")
+}
+
+fn play_native(script: &str, programs: &Path) {
+    conversation::play(script, &start(configured(), programs).address("server1"));
 }
 
 #[test]
 fn native_clients_get_the_recorded_responses() {
-    play_native(&current_build());
+    // The release kept counting a mention after an edit had removed it. These are the room's name, topic, members,
+    // position, seq, privacy, archive flag and unread count, followed by the count of mentions.
+    let room = "0873616c617269657300010f04010104";
+    let (script, wrong) = (native_script(), format!("{room}01"));
+    assert_eq!(script.matches(&wrong).count(), 2);
+    play_native(&script.replace(&wrong, &format!("{room}00")), &current_build());
 }
 
 #[test]
@@ -143,7 +151,7 @@ fn websocket_clients_get_the_recorded_responses() {
 /// Replays the recordings against the release that produced them. This fails if a recording was edited to match a later
 /// build.
 pub fn verify_recordings(release: &Path) {
-    play_native(release);
+    play_native(&native_script(), release);
     transcript::play(&fixture("http.txt"), &start(configured(), release));
     transcript::play(&fixture("websocket.txt"), &start(configured(), release));
     transcript::play(&fixture("data.txt"), &start(unpacked_with_tail(), release));

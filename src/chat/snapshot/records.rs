@@ -1,12 +1,15 @@
-//! Snapshot records for the tables that were added in feature level 6.
+//! Snapshot records for the tables that were added in feature levels 6 and 7.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::super::accounts::FormerKey;
+use super::super::alerts::{Alert, AlertId};
 use super::super::command::KeyId;
 use super::super::grants::Grant;
+use super::super::inbox::{Audience, Reference};
+use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
 use super::super::shares::{Entry, Owner};
@@ -14,6 +17,7 @@ use super::super::state::State;
 use super::super::versions::{Slot, Tenure, Version};
 use super::{SnapshotError, chunks};
 use crate::limits;
+use crate::model::NotificationLevel;
 use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
@@ -40,6 +44,13 @@ enum Record {
     FormerKey(KeyId, Entry<FormerKey>),
     Renamed(RoomId, LogIndex),
     ContestedName(AccountId, Arc<str>),
+    Alert(AlertId, Box<Alert>),
+    AlertOverflow(u64),
+    KeyVersion((RoomId, Slot), Entry<u64>),
+    InboxItem(Audience, Lamport, Entry<Reference>),
+    TopicSeed(u64),
+    NotificationLevel(AccountId, RoomId, NotificationLevel),
+    Escalation(RoomId, EscalationPolicy),
 }
 
 impl Records {
@@ -47,6 +58,7 @@ impl Records {
         fn each<K, V>(table: impl Iterator<Item = (K, V)>, record: fn(K, V) -> Record) -> impl Iterator<Item = Record> {
             table.map(move |(key, value)| record(key, value))
         }
+        let settings = &state.notification_settings;
         let creators = state.reminders.creators.iter().map(|(message, creator)| (*message, *creator));
         let records = each(state.accounts.grants.iter(), Record::Grant)
             .chain(each(state.accounts.owners.iter(), Record::AccountOwner))
@@ -64,8 +76,16 @@ impl Records {
             .chain(each(state.rooms.private.vacated.iter(), Record::VacatedName))
             .chain(each(state.accounts.former_keys.iter(), Record::FormerKey))
             .chain(state.rooms.renamed.iter().map(|(room, index)| Record::Renamed(*room, *index)))
-            .chain(each(state.rooms.private.contested.iter().cloned(), Record::ContestedName));
-        chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).map(Records)
+            .chain(each(state.rooms.private.contested.iter().cloned(), Record::ContestedName))
+            .chain(state.alerts.overflow_ms.map(Record::AlertOverflow))
+            .chain(each(state.alerts.key_versions.iter(), Record::KeyVersion))
+            .chain(state.inbox.all().map(|(audience, id, entry)| Record::InboxItem(audience, id, entry)))
+            .chain(Some(state.inbox.topic_seed).filter(|seed| *seed != 0).map(Record::TopicSeed))
+            .chain(settings.all_levels().map(|(account, room, level)| Record::NotificationLevel(account, room, level)))
+            .chain(settings.escalations.iter().map(|(room, policy)| Record::Escalation(*room, policy.clone())));
+        // An alert can be much larger than the other records, so each has its own row.
+        let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
+        chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
     }
 
     /// Adds the records to a state in which all other rows have been restored.
@@ -129,6 +149,31 @@ impl Record {
                 state.rooms.private.rooms(account, &name, true).next()?;
                 state.rooms.private.contested.insert((account, name)).then_some(())
             }
+            Record::Alert(id, alert) => {
+                // A due escalation without a policy would never be proposed.
+                let can_escalate =
+                    alert.escalate_at.is_none() || state.notification_settings.escalation(id.0).is_some();
+                let fits = alert.closed_at().is_some() || state.alerts.open_count() < limits::ALERTS_MAX;
+                (exists((id.0, alert.seq)) && alert.is_valid() && can_escalate && fits)
+                    .then(|| state.alerts.insert(id, *alert))
+            }
+            Record::AlertOverflow(time_ms) => state.alerts.overflow_ms.replace(time_ms).is_none().then_some(()),
+            Record::KeyVersion(key, entry) => {
+                state.alerts.key_versions.insert_evicting(key, entry, limits::KEY_VERSIONS_MAX);
+                Some(())
+            }
+            Record::InboxItem(audience, id, entry) => {
+                (id <= state.clock.lamport).then(|| state.inbox.add(audience, id, entry))
+            }
+            Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
+            Record::NotificationLevel(account, room, level) => {
+                let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;
+                (fits && exists((room, Seq(0))) && state.accounts.get(account).is_some())
+                    .then(|| state.notification_settings.set_level(account, room, Some(level)))
+            }
+            Record::Escalation(room, policy) => (exists((room, Seq(0)))
+                && policy.accounts.len() <= limits::ESCALATION_USERS_MAX)
+                .then(|| drop(state.notification_settings.escalations.insert(room, policy))),
             Record::ReminderCreator(message, creator) => {
                 let is_set = state.reminders.all().any(|(_, room, seq, _)| (room, seq) == message);
                 (is_set && state.reminders.creators.insert(message, creator).is_none()).then_some(())

@@ -155,6 +155,7 @@ impl State {
                 self.leave_private_rooms(id, events);
                 self.accounts.remove(id);
                 self.read_markers.forget_account(id);
+                self.notification_settings.forget_account(id);
                 if self.is_hardened() {
                     let tenure = Tenure { author: holder_of(id), since: self.clock.lamport, is_reused: true };
                     self.versions.set_tenure(&name, Owner::Account(id), tenure);

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use super::super::accounts::Principal;
 use super::super::authorization::{Permission, authorize};
 use super::super::command::{Command, LeaderCommand};
+use super::super::mentions::Mentions;
 use super::super::reminders::{Creator, Reminder};
 use super::super::rooms::Room;
 use super::super::shares::{Entry, Owner, has_share};
@@ -24,7 +25,7 @@ impl State {
         &mut self,
         id: SessionId,
         (room, seq): (RoomId, Seq),
-        amendment: &Amendment<'_>,
+        (amendment, mentions): (&Amendment<'_>, Option<&Mentions>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let target_room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
@@ -35,12 +36,14 @@ impl State {
             self.authorize_change(id, target_room, seq, amendment)?;
         }
         let (session, author) = self.author_in(id)?;
+        let (user, key, position) = (session.name.shown.clone(), session.key, target_room.position.next());
+        self.amend_alert((room, seq), &user, amendment);
         match amendment {
             Amendment::Reminder { text, every_ms } => {
-                let user = session.name.shown.to_string();
+                let user = user.to_string();
                 let reminder = Reminder { user, text: text.to_string(), every_ms: *every_ms, repeats: Vec::new() };
                 if self.is_hardened() {
-                    let token = Some(session.key).filter(|key| self.accounts.is_token(key));
+                    let token = Some(key).filter(|key| self.accounts.is_token(key));
                     let creator = Creator { owner: author.owner, token };
                     self.reminders.set(self.clock.age_ms, (room, seq), reminder, creator)?;
                     self.versions.mark_quoted((room, seq), self.applied);
@@ -53,15 +56,17 @@ impl State {
                 self.reminders.cancel(room, seq);
             }
             Amendment::Text(text) => {
-                let user = session.name.shown.clone();
-                let entry = self.entry(author.owner, target_room.position.next());
+                let entry = self.entry(author.owner, position);
                 // Below feature level 6, all entries have the same owner and rank, so the entry with the lowest key is
                 // evicted.
                 self.edited.insert_evicting((room, seq), entry, limits::EDITED_MAX);
                 self.versions.mark_quoted((room, seq), self.applied);
                 self.update_reminders((room, seq), (&user, author.owner), text);
+                if self.has_notifications() {
+                    self.notify_edit(id, (room, position, seq), &self.mentions_in(text, mentions));
+                }
             }
-            Amendment::Reaction(..) => {}
+            Amendment::Reaction(..) | Amendment::Released => {}
         }
         if let Some(room) = self.rooms.get_mut(room) {
             events.push(room.next_event(false));
@@ -110,6 +115,8 @@ impl State {
             let slot = self.versions.table().get(&(room, seq)).map(|version| version.key);
             self.deleted.insert((room, seq), self.entry(owner, slot));
             self.reminders.cancel(room, seq);
+            self.delete_alert(room, seq);
+            self.withdraw_items(room, seq);
         }
         Ok(())
     }
@@ -121,7 +128,7 @@ impl State {
         Entry { owner, rank, value }
     }
 
-    /// Removes a batch of deletion, version and edit records for messages that retention has removed from the log.
+    /// Removes a batch of deletion, version, edit and inbox records for messages that retention has removed from the log.
     pub(super) fn prune_trimmed(&mut self) {
         if self.trimmed > LogIndex(0) && self.is_hardened() {
             let rank = self.trimmed.0;
@@ -130,6 +137,7 @@ impl State {
             for message in self.edited.expired(rank) {
                 self.edited.remove(&message);
             }
+            self.inbox.prune(self.trimmed);
         }
     }
 
@@ -213,8 +221,7 @@ impl State {
     /// text of a deleted message.
     #[must_use]
     pub fn is_redacted(&self, command: &Command<'_>, event: &RoomEvent<'_>) -> bool {
-        let reminds =
-            matches!(command, Command::Leader(LeaderCommand::Remind { seq, .. }) if self.is_deleted(event.room, *seq));
+        let reminds = matches!(command, Command::Leader(LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. }) if self.is_deleted(event.room, *seq));
         reminds || self.is_deleted(event.room, event.subject()) || self.deleted.hides_version(event)
     }
 

@@ -52,6 +52,7 @@ impl State {
             LeaderCommand::Raise { level } => self.raise_level(*level),
             LeaderCommand::Admit { auth } => self.auth = *auth,
             LeaderCommand::Remind { room, seq, user, text } => self.remind((*room, *seq), user, text, events),
+            LeaderCommand::Escalate { room, alert, .. } => self.escalate((*room, *alert), command, events),
         }
         Reply::None
     }

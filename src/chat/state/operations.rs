@@ -4,6 +4,7 @@ use super::super::accounts::Principal;
 use super::super::authorization::{Permission, RoomRef, authorize};
 use super::super::command::Stamp;
 use super::super::groups::Group;
+use super::super::mentions::Mentions;
 use super::super::rooms::{Room, Rooms};
 use super::posts::Author;
 use super::{EventLocations, OperationStatus, Reply, State};
@@ -18,11 +19,11 @@ impl State {
         &mut self,
         index: LogIndex,
         stamp: &Stamp,
-        operation: &SequencedOperation<'_>,
+        (operation, mentions): (&SequencedOperation<'_>, Option<&Mentions>),
         events: &mut EventLocations,
     ) -> Reply {
         let SequencedOperation { head, user, act: operation } = operation;
-        let status = self.apply_in_sequence(index, stamp, head, Ok((user, operation)), events);
+        let status = self.apply_in_sequence(index, stamp, head, Ok((user, operation, mentions)), events);
         Reply::Act { session: head.session, seq: head.seq, fate: status }
     }
 
@@ -33,14 +34,14 @@ impl State {
         Reply::Act { session: head.session, seq: head.seq, fate: status }
     }
 
-    /// Applies an operation if it is next in its session's sequence. `operation` holds the sender's name and the
-    /// operation, or the error from admission.
+    /// Applies an operation if it is next in its session's sequence. `operation` holds the sender's name, the
+    /// operation and its mentions, or the error from admission.
     fn apply_in_sequence(
         &mut self,
         index: LogIndex,
         stamp: &Stamp,
         head: &OperationHeader,
-        operation: Result<(&str, &Operation<'_>), ErrorCode>,
+        operation: Result<(&str, &Operation<'_>, Option<&Mentions>), ErrorCode>,
         events: &mut EventLocations,
     ) -> OperationStatus {
         let id = head.session;
@@ -64,7 +65,8 @@ impl State {
         }
         let principal = self.accounts.principal(&session.key, self.clock.time_ms);
         let author = Author::of(principal, session);
-        let operation = operation.and_then(|(user, operation)| {
+        let mentions = operation.ok().and_then(|(.., mentions)| mentions);
+        let operation = operation.and_then(|(user, operation, _)| {
             if !named && needs_name(operation) {
                 Err(ErrorCode::NameTaken)
             } else if *user != *session.name.shown {
@@ -93,7 +95,8 @@ impl State {
                 }
             }
         });
-        let result = operation.and_then(|operation| self.execute(index, stamp, (id, author), operation, events));
+        let result =
+            operation.and_then(|operation| self.execute(index, stamp, (id, author), (operation, mentions), events));
         OperationStatus::Outcome(self.record_outcome(id, result))
     }
 
@@ -103,12 +106,18 @@ impl State {
         index: LogIndex,
         stamp: &Stamp,
         (id, author): (SessionId, Author),
-        operation: &Operation<'_>,
+        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         match operation {
-            Operation::Post { room, dedup, .. } | Operation::Notify { room, dedup, .. } => {
-                self.post((id, author), stamp, (*room, *dedup), operation, events)
+            Operation::Post { room, dedup, .. }
+            | Operation::Notify { room, dedup, .. }
+            | Operation::Report { room, dedup, .. } => {
+                self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)
+            }
+            Operation::SetNotificationLevel { room, level } => self.set_notification_level(id, *room, *level),
+            Operation::SetEscalation { room, after_ms, users } => {
+                self.set_escalation(id, *room, (*after_ms, users), events)
             }
             Operation::Create { room, or_find } => self.create(id, RoomId(index.0), room, *or_find, events),
             Operation::Join { room } => self.join(id, room, events),
@@ -120,7 +129,7 @@ impl State {
             }
             Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
             Operation::Change { room, change } => self.change_room(id, *room, change, events),
-            Operation::Amend { room, seq, amendment } => self.amend(id, (*room, *seq), amendment, events),
+            Operation::Amend { room, seq, amendment } => self.amend(id, (*room, *seq), (amendment, mentions), events),
             Operation::Close => {
                 self.leave_all_rooms(id, events);
                 self.release_name(id);
@@ -298,6 +307,7 @@ fn authorize_operation<'a>(
     let permission = match operation {
         Operation::Post { room, .. }
         | Operation::Notify { room, .. }
+        | Operation::Report { room, .. }
         | Operation::Topic { room, .. }
         | Operation::Amend { room, .. } => Permission::Write(room_ref(*room)?),
         // A token that is pinned to a room may look that room up, but may not create another room with the same name.
@@ -320,6 +330,16 @@ fn authorize_operation<'a>(
             Permission::Resign(room_ref(*room)?)
         }
         Operation::Place { room, .. } => Permission::Moderate(room_ref(*room)?),
+        Operation::SetEscalation { room, .. } => {
+            authorize(auth, principal, Permission::Moderate(room_ref(*room)?))?;
+            // The operation posts a message.
+            Permission::Write(room_ref(*room)?)
+        }
+        // A token must not be able to silence its account.
+        Operation::SetNotificationLevel { room, .. } => {
+            authorize(auth, principal, Permission::Read(room_ref(*room)?))?;
+            Permission::ManageOwnAccount
+        }
         // Renaming a room affects name resolution for the whole account. A token that is limited to certain rooms may
         // therefore not rename one, which also keeps it from probing for names that are in use.
         Operation::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {
@@ -345,7 +365,10 @@ fn needs_name(operation: &Operation<'_>) -> bool {
         | Operation::Gather { .. }
         | Operation::Place { .. }
         | Operation::Change { .. }
-        | Operation::Amend { .. } => true,
+        | Operation::Amend { .. }
+        | Operation::Report { .. }
+        | Operation::SetNotificationLevel { .. }
+        | Operation::SetEscalation { .. } => true,
         Operation::Rename { .. } | Operation::Close => false,
     }
 }

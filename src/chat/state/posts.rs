@@ -3,14 +3,17 @@
 use super::super::accounts::{Principal, holder_of};
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::PostedMessage;
+use super::super::mentions::Mentions;
 use super::super::read_markers;
 use super::super::recent::RecentMessage;
 use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
+use super::alerts::Urgency;
 use super::{EventLocations, State};
-use crate::model::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome};
-use crate::types::{Lamport, RoomId, SessionId};
+use crate::model::{ErrorCode, IdempotencyKey, Name, Notice, Operation, Outcome, Report};
+use crate::types::{Lamport, RoomId, Seq, SessionId};
+use std::borrow::Cow;
 
 /// The identity behind a session, independent of the user name that the session uses.
 #[derive(Clone, Copy)]
@@ -49,7 +52,7 @@ impl State {
         (id, author): (SessionId, Author),
         stamp: &Stamp,
         (room, dedup): (RoomId, Option<IdempotencyKey>),
-        operation: &Operation<'_>,
+        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let is_hardened = self.is_hardened();
@@ -63,20 +66,36 @@ impl State {
                 return Err(ErrorCode::KeysFull);
             }
         }
-        let replacement = match operation {
-            Operation::Notify { notice, .. } if is_hardened && !notice.key.is_empty() => Some(notice),
-            _ => None,
+        let (notice, report) = match operation {
+            Operation::Notify { notice, .. } => (Some(&**notice), None),
+            Operation::Report { notice, report, .. } => (Some(&**notice), Some(&**report)),
+            _ => (None, None),
         };
+        let replacement = notice.filter(|notice| is_hardened && !notice.key.is_empty());
         // Admission rewrites keys that could match another author's message (see `qualified_key`). Such a key can still
         // get here if the name passed to another user while the message was in flight.
         let is_foreign = |key| self.versions.is_foreign(room, &session.name, author.id, key, self.clock.lamport);
         if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
             return Err(ErrorCode::NotAuthor);
         }
+        self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+        let name = session.name.clone();
+        let update = match notice.zip(report) {
+            Some((notice, Report::Alerts(group))) => match self.accept_group(session, room, group, notice)? {
+                None => return Ok(Outcome::Done),
+                update => update,
+            },
+            Some((notice, Report::Version(version)))
+                if !self.accept_version((&name.shown, author.owner), room, &notice.key, *version) =>
+            {
+                return Ok(Outcome::Done);
+            }
+            _ => None,
+        };
 
-        let (room, position, seq) = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?.next_event(true);
+        let location @ (room, position, seq) = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?.next_event(true);
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
-        events.push((room, position, seq));
+        events.push(location);
         self.messages += 1;
         if let Some(key) = key {
             self.idempotency_keys.add(key, posted, self.clock.age_ms);
@@ -84,35 +103,67 @@ impl State {
                 self.idempotency_keys.charge(author.owner, 1);
             }
         }
-        if is_hardened {
-            self.versions.posted(&session.name, author.id, author.owner, stamp.lamport);
-        }
+        self.record_author(&name, author, &posted);
         if let Some(notice) = replacement {
-            self.add_version(&session.name.shown.clone(), author, &posted, notice);
+            self.add_version(&name.shown, author, &posted, notice);
+        }
+        let urgency = match notice.filter(|_| self.has_notifications()) {
+            Some(notice) => self.track_alert((&name.shown, author.owner), &posted, notice, update),
+            None => Urgency::Ordinary,
+        };
+        if !self.accounts.is_unused() {
+            let text = operation.message_text().unwrap_or_default();
+            if self.has_notifications() {
+                self.notify_post(id, location, &self.mentions_in(text, mentions), urgency);
+            } else if text.contains('@') {
+                self.count_mentions((room, seq), text);
+            }
+        }
+        Ok(posted.outcome())
+    }
+
+    /// Records who posted a message, and may therefore replace, edit and delete it.
+    fn record_author(&mut self, name: &Name, author: Author, posted: &PostedMessage) {
+        if self.is_hardened() {
+            self.versions.posted(name, author.id, author.owner, posted.lamport);
         }
         if let Owner::Account(account) = author.owner {
-            let message = RecentMessage { room, seq, author: account, time_ms: self.clock.time_ms };
-            if is_hardened {
+            let message =
+                RecentMessage { room: posted.room, seq: posted.seq, author: account, time_ms: self.clock.time_ms };
+            if self.is_hardened() {
                 self.editable.push(self.clock.lamport, message);
-                self.rooms.confirm(account, room);
+                self.rooms.confirm(account, posted.room);
             } else {
                 self.recent.push(message);
             }
         }
-        if !self.accounts.is_unused()
-            && let Some(text) = operation.message_text().filter(|text| text.contains('@'))
-        {
-            // Record mentions only for accounts that can see the room. Otherwise a hidden mention could evict a visible
-            // one, which would reveal activity in the private room.
-            let can_see = |account| {
-                !is_hardened || self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(Some(account), room))
-            };
-            let mentioned = read_markers::mentioned_names(text)
-                .filter_map(|name| self.accounts.named(&name))
-                .filter(|account| can_see(account.id));
-            mentioned.for_each(|account| self.read_markers.add_mention(account.id, room, seq));
+    }
+
+    /// Returns the mentions that admission has resolved. A server that had not applied the current feature level or the
+    /// first account resolves none, and then the simpler rule of earlier levels applies.
+    pub(super) fn mentions_in<'a>(&self, text: &str, resolved: Option<&'a Mentions>) -> Cow<'a, Mentions> {
+        if let Some(mentions) = resolved {
+            return Cow::Borrowed(mentions);
         }
-        Ok(posted.outcome())
+        let named = read_markers::mentioned_names(text).filter_map(|name| self.accounts.named(&name));
+        let mut accounts: Vec<_> = named.map(|account| account.id).collect();
+        accounts.sort_unstable();
+        accounts.dedup();
+        Cow::Owned(Mentions { accounts, everyone: false })
+    }
+
+    /// Counts the mentions of a message below feature level 7.
+    fn count_mentions(&mut self, (room, seq): (RoomId, Seq), text: &str) {
+        // Record mentions only for accounts that can see the room. Otherwise a hidden mention could evict a visible
+        // one, which would reveal activity in the private room.
+        let is_hardened = self.is_hardened();
+        let can_see = |account| {
+            !is_hardened || self.rooms.get(room).is_some_and(|room| self.rooms.is_visible(Some(account), room))
+        };
+        let mentioned = read_markers::mentioned_names(text)
+            .filter_map(|name| self.accounts.named(&name))
+            .filter(|account| can_see(account.id));
+        mentioned.for_each(|account| self.read_markers.add_mention(account.id, room, seq));
     }
 
     /// Links a message to the earlier messages that it replaces, and updates their reminders.

@@ -103,7 +103,9 @@ impl State {
         };
         let room = self.create_room_in_quota(id, room, &name, group)?;
         events.push(room.next_event(false));
-        Ok(room_outcome(room, true))
+        let (outcome, members, room) = (room_outcome(room, true), room.private_members().collect::<Vec<_>>(), room.id);
+        self.notify_invited(id, room, &members);
+        Ok(outcome)
     }
 
     /// Rejects a name like `plans~4711`, which could shadow the `NAME~ID` form of another room.
@@ -185,13 +187,17 @@ impl State {
         if !self.rooms.set_role(room, user, role)? {
             return Ok(Outcome::Done);
         }
-        if target_role <= Some(RoomRole::Banned) && role > Some(RoomRole::Banned) {
+        let is_invitation = target_role <= Some(RoomRole::Banned) && role > Some(RoomRole::Banned);
+        if is_invitation {
             self.contest_public_name(own, user, room);
             self.rooms.contest_vacant_name(room, Some(user));
         }
         self.after_role_change(room, user);
         self.pin_tokens(room);
         self.announce(room, events);
+        if is_invitation {
+            self.notify_invited(id, room, &[user]);
+        }
         Ok(Outcome::Done)
     }
 
@@ -302,8 +308,10 @@ impl State {
             RoomChange::Archived(is_archived) => {
                 self.rooms.archive(room, *is_archived);
                 if *is_archived {
-                    // Users cannot take or resolve messages in an archived room, so its reminders would never stop.
+                    // Users cannot take or resolve messages in an archived room, so its reminders and alerts
+                    // would never end.
                     self.reminders.cancel_all(room);
+                    self.alerts.forget_room(room);
                 }
             }
             RoomChange::Deleted => {
@@ -333,6 +341,8 @@ impl State {
             self.forget_messages(id);
             self.read_markers.forget_room(id);
             self.reminders.cancel_all(id);
+            self.alerts.forget_room(id);
+            self.notification_settings.forget_room(id);
         }
     }
 

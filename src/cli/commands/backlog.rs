@@ -55,7 +55,11 @@ impl Backlog {
                 true
             }
             Amendment::Deleted => self.buffered.remove(at).is_some(),
-            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. } => false,
+            Amendment::Reaction(..)
+            | Amendment::Taken
+            | Amendment::Settled
+            | Amendment::Released
+            | Amendment::Reminder { .. } => false,
         }
     }
 

@@ -110,6 +110,7 @@ pub fn room_event(room: &str, item: &RoomEvent) -> String {
                 Amendment::Reaction(sign, true) => EventJson { of, sign: Some(sign), ..named("react") },
                 Amendment::Reaction(sign, false) => EventJson { of, sign: Some(sign), ..named("unreact") },
                 Amendment::Taken => EventJson { of, ..named("take") },
+                Amendment::Released => EventJson { of, ..named("release") },
                 Amendment::Settled => EventJson { of, ..named("settle") },
                 Amendment::Reminder { text, .. } => EventJson { of, text: Some(text), ..named("remind") },
             }

@@ -66,6 +66,7 @@ impl ShownMessage {
             }
             Amendment::Reaction(emoji, is_on) => (reaction(emoji, user), *is_on),
             Amendment::Taken => (format!("taken by {user}"), true),
+            Amendment::Released => (format!("released by {user}"), true),
             Amendment::Settled => (format!("settled by {user}"), true),
             Amendment::Reminder { .. } => {
                 self.reminded = Some(seq);

@@ -147,6 +147,7 @@ impl Style {
                     write!(line, " * {name} took back {} {target}", sanitize(reaction))
                 }
                 Amendment::Taken => write!(line, " * {name} sees to {target}"),
+                Amendment::Released => write!(line, " * {name} released {target}"),
                 Amendment::Settled => write!(line, " * {name} has settled {target}"),
                 Amendment::Reminder { .. } => write!(line, " * {name} wants somebody to see to {target}"),
             },
@@ -170,6 +171,7 @@ impl Style {
                 Amendment::Reaction(reaction, true) => format!("reacted with {} to {target}", sanitize(reaction)),
                 Amendment::Reaction(reaction, false) => format!("removed {} from {target}", sanitize(reaction)),
                 Amendment::Taken => format!("took on {target}"),
+                Amendment::Released => format!("released {target}"),
                 Amendment::Settled => format!("settled {target}"),
                 Amendment::Reminder { .. } => format!("set a reminder for {target}"),
                 Amendment::Text(_) | Amendment::Deleted => return self.event_line_with_target(time, event, target),

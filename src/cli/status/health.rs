@@ -252,6 +252,7 @@ mod tests {
                 supports: FeatureLevel::RELEASED,
                 serves: true,
                 configured_auth: None,
+                has_untracked_alerts: false,
             };
             ServerRow::known(&server, Some(response))
         });

@@ -425,6 +425,7 @@ mod tests {
             supports: FeatureLevel::RELEASED,
             serves: true,
             configured_auth: None,
+            has_untracked_alerts: false,
         };
         let mut bytes = Vec::new();
         let quorum = Response::Quorum { available: true, leader: None };

@@ -310,6 +310,7 @@ mod tests {
                 supports: FeatureLevel::RELEASED,
                 serves: true,
                 configured_auth: None,
+                has_untracked_alerts: false,
             };
             ServerRow::known(&server, online[n].then_some(response))
         };

@@ -338,7 +338,14 @@ impl ClientCore {
             | Response::Pong { .. }
             | Response::Account { .. }) => self.on_query_response(now, response),
             // The core never sends the requests that produce these responses.
-            Response::Usage { .. } | Response::Past { .. } | Response::Done { .. } => {}
+            Response::Usage { .. }
+            | Response::Past { .. }
+            | Response::Done { .. }
+            | Response::Alerts { .. }
+            | Response::Inbox { .. }
+            | Response::NotificationSettings { .. }
+            | Response::Changed(_)
+            | Response::Unreached { .. } => {}
         }
     }
 

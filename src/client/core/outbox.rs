@@ -220,15 +220,18 @@ fn earlier(a: Option<Tick>, b: Option<Tick>) -> Option<Tick> {
 fn text_bytes(operation: &Operation<'_>) -> usize {
     match operation {
         Operation::Post { text, .. } | Operation::Topic { text, .. } => text.len(),
-        Operation::Notify { notice, .. } => notice.len(),
+        Operation::Notify { notice, .. } | Operation::Report { notice, .. } => notice.len(),
         Operation::Create { room, .. } | Operation::Join { room } => room.shown.len(),
         Operation::Rename { name } => name.shown.len(),
         Operation::Amend { amendment: Amendment::Text(text), .. } => text.len(),
-        Operation::Gather { people, .. } => people.iter().map(|user| user.shown.len()).sum(),
+        Operation::Gather { people, .. } | Operation::SetEscalation { users: people, .. } => {
+            people.iter().map(|user| user.shown.len()).sum()
+        }
         Operation::Leave { .. }
         | Operation::Close
         | Operation::Place { .. }
         | Operation::Change { .. }
+        | Operation::SetNotificationLevel { .. }
         | Operation::Amend { .. } => 0,
     }
 }

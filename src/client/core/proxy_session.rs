@@ -37,6 +37,8 @@ impl ProxyMessage {
         let is_text = Notice { text: "".into(), ..notice.by_ref() } == Notice::default();
         if is_plain || is_text {
             Operation::Post { room, text: notice.plain().into(), dedup }
+        } else if let Some(report) = self.report.clone() {
+            Operation::Report { room, notice: notice.clone().into(), report, dedup }
         } else {
             Operation::Notify { room, notice: notice.clone().into(), dedup }
         }
@@ -283,11 +285,16 @@ impl ProxySession {
             Event::Done { ticket, outcome: Outcome::Room { room, .. }, .. } => self.on_room_found(now, ticket, room),
             Event::Done { ticket, seq, outcome, .. } => {
                 let sent = self.waiting.get(&ticket).and_then(|waiting| waiting.sent);
+                let has_time = self.waiting.get(&ticket).is_some_and(|waiting| now < waiting.deadline);
                 // While any server runs the first release, `NotYet` is reported as its legacy equivalent, because the
                 // log may only contain error codes that every server can decode.
                 let not_yet = [ErrorCode::NotYet, ErrorCode::NotYet.to_legacy()].map(Outcome::Refused);
                 match (outcome, sent) {
                     (outcome, Some(room)) if not_yet.contains(&outcome) => self.post_to_room(now, ticket, room, true),
+                    // The alert group changed while the report was in flight.
+                    (Outcome::Refused(ErrorCode::Busy), Some(room)) if has_time => {
+                        self.post_to_room(now, ticket, room, false)
+                    }
                     (outcome, _) => {
                         self.has_lost_name |= matches!(outcome, Outcome::Refused(code) if code.is_name_conflict());
                         self.respond(ticket, seq, outcome);

@@ -87,6 +87,7 @@ fn status(serves: bool) -> Response {
         supports: FeatureLevel(4),
         serves,
         configured_auth: None,
+        has_untracked_alerts: false,
     };
     Response::Status { id: 0, row, servers: Vec::new(), cluster: "x".to_string() }
 }

@@ -27,6 +27,9 @@ const MARK_READ: u8 = 16;
 const SEARCH: u8 = 17;
 const CLUSTER_HISTORY: u8 = 18;
 const TRANSFER_LEADERSHIP: u8 = 19;
+const ALERTS: u8 = 20;
+const INBOX: u8 = 21;
+const NOTIFICATION_SETTINGS: u8 = 22;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,20 +71,12 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             }
             Request::Who { id, room } => out.field(WHO).field((id, room)),
             Request::Subscribe { id, room, from, until } => {
-                let (kind, number) = match from {
-                    StartAt::Position(at) => (0u8, at.0),
-                    StartAt::AfterSeq(seq) => (1, seq.0),
-                    StartAt::Last(count) => (2, u64::from(*count)),
-                    StartAt::After(lamport) => (3, lamport.0),
-                    StartAt::Time(ms) => (4, *ms),
-                    StartAt::Ago(ms) => (5, *ms),
-                };
                 let until = match until {
                     StopAt::Forever => 0u8,
                     StopAt::Now => 1,
                     StopAt::Here => 2,
                 };
-                out.field(SUBSCRIBE).field((id, room, kind, number, until))
+                out.field(SUBSCRIBE).field((id, room, start_fields(*from), until))
             }
             Request::Unsubscribe { room } => out.field(UNSUBSCRIBE).field(room),
             Request::Status { id } => out.field(STATUS).field(id),
@@ -89,6 +84,9 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Usage { id } => out.field(USAGE).field(id),
             Request::Past { id, since_ms } => out.field(CLUSTER_HISTORY).field((id, since_ms)),
             Request::HandOver { id, to } => out.field(TRANSFER_LEADERSHIP).field((id, to)),
+            Request::Alerts { id, after, watch } => out.field(ALERTS).field((id, after, watch)),
+            Request::Inbox { id, from, watch } => out.field(INBOX).field((id, start_fields(*from), watch)),
+            Request::NotificationSettings { id, room } => out.field(NOTIFICATION_SETTINGS).field((id, room)),
             Request::Identify { key } => out.field(IDENTIFY).field(key),
             Request::Account { id, once, ask: request } => {
                 out.version = RECORDS_VERSION;
@@ -137,15 +135,7 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         WHO => Request::Who { id: fields.field()?, room: fields.field()? },
         SUBSCRIBE => {
             let (id, room) = fields.field()?;
-            let from = match fields.field::<u8>()? {
-                0 => StartAt::Position(fields.field()?),
-                1 => StartAt::AfterSeq(fields.field()?),
-                2 => StartAt::Last(fields.field()?),
-                3 if version >= RECORDS_VERSION => StartAt::After(fields.field()?),
-                4 if version >= RECORDS_VERSION => StartAt::Time(fields.field()?),
-                5 if version >= RECORDS_VERSION => StartAt::Ago(fields.field()?),
-                other => return Err(unknown_tag("start", other)),
-            };
+            let from = read_start(&mut fields)?;
             let until = match fields.field::<u8>()? {
                 0 => StopAt::Forever,
                 1 => StopAt::Now,
@@ -164,6 +154,15 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         TRANSFER_LEADERSHIP if version >= RECORDS_VERSION => {
             Request::HandOver { id: fields.field()?, to: fields.field()? }
         }
+        ALERTS if version >= RECORDS_VERSION => {
+            Request::Alerts { id: fields.field()?, after: fields.field()?, watch: fields.field()? }
+        }
+        INBOX if version >= RECORDS_VERSION => {
+            Request::Inbox { id: fields.field()?, from: read_start(&mut fields)?, watch: fields.field()? }
+        }
+        NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
+            Request::NotificationSettings { id: fields.field()?, room: fields.field()? }
+        }
         IDENTIFY => Request::Identify { key: fields.field()? },
         ACCOUNT if version >= RECORDS_VERSION => Request::Account {
             id: fields.field()?,
@@ -174,6 +173,30 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
     };
     fields.end()?;
     Ok(RequestFrame::Ask(request))
+}
+
+fn start_fields(from: StartAt) -> (u8, u64) {
+    match from {
+        StartAt::Position(at) => (0u8, at.0),
+        StartAt::AfterSeq(seq) => (1, seq.0),
+        StartAt::Last(count) => (2, u64::from(count)),
+        StartAt::After(lamport) => (3, lamport.0),
+        StartAt::Time(ms) => (4, ms),
+        StartAt::Ago(ms) => (5, ms),
+    }
+}
+
+fn read_start(fields: &mut FieldReader<'_>) -> Result<StartAt, Error> {
+    let version = fields.version;
+    Ok(match fields.field::<u8>()? {
+        0 => StartAt::Position(fields.field()?),
+        1 => StartAt::AfterSeq(fields.field()?),
+        2 => StartAt::Last(fields.field()?),
+        3 if version >= RECORDS_VERSION => StartAt::After(fields.field()?),
+        4 if version >= RECORDS_VERSION => StartAt::Time(fields.field()?),
+        5 if version >= RECORDS_VERSION => StartAt::Ago(fields.field()?),
+        other => return Err(unknown_tag("start", other)),
+    })
 }
 
 fn unknown_tag(what: &'static str, number: u8) -> Error {

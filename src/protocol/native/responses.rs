@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
-    Ack, Amendment, ErrorCode, EventKind, Hit, Hits, Notice, Outcome, Response, Role, RoomEvent, RoomInfo,
+    Ack, Amendment, ErrorCode, EventKind, Hit, Hits, InboxPage, Notice, Outcome, Response, Role, RoomEvent, RoomInfo,
     ServerAddress, StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
@@ -37,6 +37,11 @@ const ACCOUNT: u8 = 19;
 const FOUND: u8 = 20;
 const CLUSTER_HISTORY: u8 = 21;
 const DONE: u8 = 22;
+const ALERTS: u8 = 23;
+const INBOX: u8 = 24;
+const NOTIFICATION_SETTINGS: u8 = 25;
+const CHANGED: u8 = 26;
+const UNREACHED: u8 = 27;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -116,8 +121,8 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             }
             Response::Rooms { id, rooms, more } => out.field((ROOMS, id)).records(rooms, write_room).field(more),
             Response::Who { id, users, away } => {
-                out.field((WHO, id)).records(users, write_user);
-                if version >= RECORDS_VERSION { out.records(away, write_user) } else { out }
+                out.field((WHO, id)).records(users, write_value);
+                if version >= RECORDS_VERSION { out.records(away, write_value) } else { out }
             }
             Response::Found { id, hits } => out.field((FOUND, id, hits.more)).records(&hits.hits, write_hit),
             Response::Subscribed { id, room, exists, fresh } => out.field((SUBSCRIBED, id, room, exists, fresh)),
@@ -135,6 +140,15 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Usage { id, usage } => out.field((USAGE, id, usage)),
             Response::Past { id, past } => out.field((CLUSTER_HISTORY, id, past)),
             Response::Done { id } => out.field((DONE, id)),
+            Response::Alerts { id, alerts, more, fresh } => {
+                out.field((ALERTS, id, more, fresh)).records(alerts, write_value)
+            }
+            Response::Inbox { id, page } => {
+                out.field((INBOX, id, page.cursor, page.more, page.fresh)).records(&page.items, write_value)
+            }
+            Response::NotificationSettings { id, settings } => out.field((NOTIFICATION_SETTINGS, id, settings)),
+            Response::Changed(watched) => out.field((CHANGED, watched)),
+            Response::Unreached { room, users } => out.field((UNREACHED, room, users)),
             Response::Account { id, told } => {
                 accounts::write_response(told, out.field((ACCOUNT, id)));
                 out
@@ -169,6 +183,10 @@ pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
         EventKind::Created | EventKind::Joined | EventKind::Left => write_frame(version, (head, kind), out),
         EventKind::Placed(principal, standing) => write_frame(version, (head, kind, principal, standing), out),
         EventKind::Archived(is_archived) => write_frame(version, (head, kind, is_archived), out),
+        // Released clients cannot decode this amendment. They show the reaction and skip the field after it.
+        EventKind::Amended(seq, amendment) if **amendment == Amendment::Released => {
+            write_frame(version, (head, kind, seq, Amendment::Reaction("released".into(), true), Some(amendment)), out);
+        }
         EventKind::Amended(seq, amendment) => write_frame(version, (head, kind, seq, amendment), out),
     }
 }
@@ -261,6 +279,21 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         USAGE => Response::Usage { id: fields.field()?, usage: fields.field::<Usage>()? },
         CLUSTER_HISTORY if version >= RECORDS_VERSION => Response::Past { id: fields.field()?, past: fields.field()? },
         DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
+        ALERTS if version >= RECORDS_VERSION => {
+            let (id, more, fresh) = fields.field()?;
+            Response::Alerts { id, alerts: fields.records(FieldReader::field)?, more, fresh }
+        }
+        INBOX if version >= RECORDS_VERSION => {
+            let (id, cursor, more, fresh) = fields.field()?;
+            Response::Inbox { id, page: InboxPage { items: fields.records(FieldReader::field)?, cursor, more, fresh } }
+        }
+        NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
+            Response::NotificationSettings { id: fields.field()?, settings: fields.field()? }
+        }
+        CHANGED if version >= RECORDS_VERSION => Response::Changed(fields.field()?),
+        UNREACHED if version >= RECORDS_VERSION => {
+            Response::Unreached { room: fields.field()?, users: fields.field()? }
+        }
         ACCOUNT if version >= RECORDS_VERSION => {
             Response::Account { id: fields.field()?, told: accounts::read_response(&mut fields)? }
         }
@@ -299,7 +332,8 @@ fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
         9 if fields.version >= RECORDS_VERSION => EventKind::Archived(fields.field()?),
         10 if fields.version >= RECORDS_VERSION => {
             let (seq, amendment): (_, Amendment<'static>) = fields.field()?;
-            EventKind::Amended(seq, amendment.into())
+            let exact: Option<Amendment<'static>> = fields.field()?;
+            EventKind::Amended(seq, exact.unwrap_or(amendment).into())
         }
         _ if fields.version >= RECORDS_VERSION => {
             return Ok(Response::Gap { room, positions: (position, position), seqs: (Seq(1), Seq(0)) });
@@ -309,8 +343,8 @@ fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
     Ok(Response::Item(RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what }))
 }
 
-fn write_user(name: &String, out: &mut FieldWriter<'_>) {
-    out.field(name);
+fn write_value(value: &impl Serialize, out: &mut FieldWriter<'_>) {
+    out.field(value);
 }
 
 fn write_hit(hit: &Hit, out: &mut FieldWriter<'_>) {
@@ -367,7 +401,7 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     out.field((row.id, role, row.leader, row.term, row.ring_position, row.uptime_ms, row.clients, row.messages));
     out.field((row.commit, row.applied, row.last_log, row.repairing, &row.address));
     if out.version >= RECORDS_VERSION {
-        out.field((row.level, row.supports, row.serves)).field(row.configured_auth);
+        out.field((row.level, row.supports, row.serves)).field((row.configured_auth, row.has_untracked_alerts));
     }
 }
 
@@ -388,7 +422,8 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
         // Version 1 servers do not send these fields.
         _ => (FeatureLevel::RELEASED, FeatureLevel::RELEASED, leader.is_some() && !repairing),
     };
-    let configured_auth = if fields.version >= RECORDS_VERSION { fields.field()? } else { None };
+    let (configured_auth, has_untracked_alerts) =
+        if fields.version >= RECORDS_VERSION { (fields.field()?, fields.field()?) } else { (None, false) };
     Ok(StatusRow {
         id,
         role,
@@ -407,5 +442,6 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
         supports,
         serves,
         configured_auth,
+        has_untracked_alerts,
     })
 }

@@ -42,6 +42,7 @@ fn status() -> StatusRow {
         supports: FeatureLevel::RELEASED,
         serves: true,
         configured_auth: None,
+        has_untracked_alerts: false,
     }
 }
 

@@ -7,8 +7,8 @@ use serde::Deserialize;
 use super::WebSocketState;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, Amendment, KeySecret, KeySpec, Name, Operation, OperationHeader, Request, RoomChange,
-    RoomRole, Search, SecretString, SequencedOperation, StartAt, StopAt,
+    AccountRequest, AdminRequest, Amendment, KeySecret, KeySpec, Name, NotificationLevel, Operation, OperationHeader,
+    Request, RoomChange, RoomRole, Search, SecretString, SequencedOperation, StartAt, StopAt,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -118,6 +118,23 @@ enum WebSocketRequest {
     Ping {
         id: u64,
     },
+    Alerts {
+        id: u64,
+        #[serde(default)]
+        after: (RoomId, Seq),
+        #[serde(default)]
+        watch: bool,
+    },
+    Inbox {
+        id: u64,
+        from: InboxFrom,
+        #[serde(default)]
+        watch: bool,
+    },
+    NotificationSettings {
+        id: u64,
+        room: Option<RoomId>,
+    },
 }
 
 #[derive(Deserialize)]
@@ -146,6 +163,15 @@ enum SubscribeFrom {
     Time(u64),
 }
 
+/// Where to start reading the inbox.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum InboxFrom {
+    After(Lamport),
+    Last(u32),
+    Time(u64),
+}
+
 /// An operation within a session.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -166,6 +192,9 @@ enum WebSocketOperation {
     React { room: RoomId, seq: Seq, sign: String, on: bool },
     Take { room: RoomId, seq: Seq },
     Settle { room: RoomId, seq: Seq },
+    Release { room: RoomId, seq: Seq },
+    NotificationLevel { room: RoomId, level: Option<NotificationLevel> },
+    Escalation { room: RoomId, after_ms: u64, users: Vec<String> },
     Close,
 }
 
@@ -200,6 +229,11 @@ impl WebSocketOperation {
             WebSocketOperation::React { room, seq, sign, on } => amend(room, seq, Amendment::Reaction(sign.into(), on)),
             WebSocketOperation::Take { room, seq } => amend(room, seq, Amendment::Taken),
             WebSocketOperation::Settle { room, seq } => amend(room, seq, Amendment::Settled),
+            WebSocketOperation::Release { room, seq } => amend(room, seq, Amendment::Released),
+            WebSocketOperation::NotificationLevel { room, level } => Operation::SetNotificationLevel { room, level },
+            WebSocketOperation::Escalation { room, after_ms, users } => {
+                Operation::SetEscalation { room, after_ms, users: users.into_iter().map(name).collect() }
+            }
             WebSocketOperation::Close => Operation::Close,
         })
     }
@@ -272,6 +306,16 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Past { id, since } => Request::Past { id, since_ms: since },
         WebSocketRequest::HandOver { id, to } => Request::HandOver { id, to },
         WebSocketRequest::Ping { id } => Request::Ping { id },
+        WebSocketRequest::Alerts { id, after, watch } => Request::Alerts { id, after, watch },
+        WebSocketRequest::Inbox { id, from, watch } => {
+            let from = match from {
+                InboxFrom::After(cursor) => StartAt::After(cursor),
+                InboxFrom::Last(count) => StartAt::Last(count),
+                InboxFrom::Time(ms) => StartAt::Time(ms),
+            };
+            Request::Inbox { id, from, watch }
+        }
+        WebSocketRequest::NotificationSettings { id, room } => Request::NotificationSettings { id, room },
     }))
 }
 

@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use crate::model::{
-    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, EventKind, Hit, Notice, Outcome,
-    Privacy, Response, RoomEvent, RoomInfo, RoomRole,
+    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, EventKind, Hit, InboxPage, Notice,
+    NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent, RoomInfo, RoomRole, Watched,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
@@ -115,6 +115,29 @@ enum WebSocketResponse<'a> {
     },
     Fatal {
         text: &'a str,
+    },
+    Alerts {
+        id: u64,
+        alerts: &'a [OpenAlert],
+        more: bool,
+        fresh: bool,
+    },
+    Inbox {
+        id: u64,
+        #[serde(flatten)]
+        page: &'a InboxPage,
+    },
+    NotificationSettings {
+        id: u64,
+        #[serde(flatten)]
+        settings: &'a NotificationSettings,
+    },
+    Changed {
+        watched: Watched,
+    },
+    Unreached {
+        room: RoomId,
+        users: &'a [String],
     },
 }
 
@@ -273,6 +296,15 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Refused { id, code, text } => WebSocketResponse::Refused { id: *id, code: code.name(), text },
         Response::Fatal { text } => WebSocketResponse::Fatal { text },
         Response::Item(event) => WebSocketResponse::Item(event_json(event)),
+        Response::Alerts { id, alerts, more, fresh } => {
+            WebSocketResponse::Alerts { id: *id, alerts, more: *more, fresh: *fresh }
+        }
+        Response::Inbox { id, page } => WebSocketResponse::Inbox { id: *id, page },
+        Response::NotificationSettings { id, settings } => {
+            WebSocketResponse::NotificationSettings { id: *id, settings }
+        }
+        Response::Changed(watched) => WebSocketResponse::Changed { watched: *watched },
+        Response::Unreached { room, users } => WebSocketResponse::Unreached { room: *room, users },
         Response::End { .. } | Response::Usage { .. } | Response::Redirect { .. } => return,
     };
     frame(&message, out);
@@ -367,6 +399,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
                     EventJson { event: "reacted", text: Some(emoji), on: Some(*on), ..base }
                 }
                 Amendment::Taken => EventJson { event: "taken", ..base },
+                Amendment::Released => EventJson { event: "released", ..base },
                 Amendment::Settled => EventJson { event: "settled", ..base },
                 Amendment::Reminder { text, .. } => EventJson { event: "reminder", text: Some(text), ..base },
             }

@@ -30,6 +30,9 @@ const GATHER: u16 = 10;
 const PLACE: u16 = 11;
 const CHANGE: u16 = 12;
 const AMEND: u16 = 13;
+const REPORT: u16 = 20;
+const NOTIFICATION_LEVEL: u16 = 21;
+const ESCALATION: u16 = 22;
 const OPEN: u16 = 16;
 const OPEN_FROM: u16 = 17;
 const TOUCH: u16 = 32;
@@ -42,6 +45,8 @@ const RAISE: u16 = 41;
 const ADMIT: u16 = 42;
 const SEEN: u16 = 43;
 const REMIND: u16 = 44;
+const ESCALATE: u16 = 45;
+const MENTIONING: u16 = 46;
 const ACCOUNT: u16 = 64;
 
 /// Encodes a command.
@@ -56,6 +61,11 @@ pub fn encode(command: &Command<'_>) -> Blob {
 pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
     match command {
         Command::Act(operation) => encode_operation(operation, out),
+        Command::Mentioning(mentioning) => {
+            let mut operation = Vec::new();
+            encode_operation(&mentioning.0, &mut operation);
+            write_command(MENTIONING, (&mentioning.1, Blob::new(&operation)), out);
+        }
         Command::Open(open) => {
             let OpenCommand { name, key, secret, lamport, is_guess, origin } = open;
             // Use the first release's encoding when the newer fields have their defaults.
@@ -73,6 +83,9 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
         Command::Leader(command) => match command {
             LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
+            LeaderCommand::Escalate { room, alert, seq, user, text } => {
+                write_command(ESCALATE, (room, alert, seq, user, text), out)
+            }
             LeaderCommand::Release { session, user } => write_command(RELEASE, (session, user), out),
             LeaderCommand::Expire { session } => write_command(EXPIRE, session, out),
             LeaderCommand::ForgetKeys => write_command(FORGET_KEYS, (), out),
@@ -92,6 +105,16 @@ pub fn encode_operation(operation: &SequencedOperation<'_>, out: &mut Vec<u8>) {
         Operation::Notify { room, notice, dedup } => {
             let Notice { title, text, link, tags, key, priority } = &**notice;
             write_command(NOTIFY, (head, room, user, text, dedup, (title, link, tags, key, priority)), out);
+        }
+        Operation::Report { room, notice, report, dedup } => {
+            let Notice { title, text, link, tags, key, priority } = &**notice;
+            write_command(REPORT, (head, room, user, text, dedup, (title, link, tags, key, priority), report), out);
+        }
+        Operation::SetNotificationLevel { room, level } => {
+            write_command(NOTIFICATION_LEVEL, (head, user, room, level), out)
+        }
+        Operation::SetEscalation { room, after_ms, users } => {
+            write_command(ESCALATION, (head, user, room, after_ms, users), out)
         }
         Operation::Create { room, or_find } => write_command(CREATE, (head, user, room, or_find), out),
         Operation::Join { room } => write_command(JOIN, (head, user, room), out),
@@ -167,6 +190,14 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
             let (room, seq, user, text): (_, _, &str, &str) = read_body(body, "remind")?;
             Command::Leader(LeaderCommand::Remind { room, seq, user: user.into(), text: text.into() })
         }
+        ESCALATE => {
+            let (room, alert, seq, user, text): (_, _, _, &str, &str) = read_body(body, "escalate")?;
+            Command::Leader(LeaderCommand::Escalate { room, alert, seq, user: user.into(), text: text.into() })
+        }
+        MENTIONING => {
+            let (mentions, operation): (_, &[u8]) = read_body(body, "mentioning")?;
+            Command::Mentioning((decode_operation(operation)?, mentions).into())
+        }
         ADMIT => Command::Leader(LeaderCommand::Admit { auth: read_body(body, "auth")? }),
         version => return Err(Error::Upgrade { what: "command kind", version }),
     })
@@ -216,10 +247,19 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         }
         NOTIFY => {
             let (head, room, user, text, dedup, details): (_, _, _, &str, _, _) = read_body(body, "notice")?;
-            let (title, link, tags, key, priority): (&str, &str, &str, &str, _) = details;
-            let (text, title, link) = (text.into(), title.into(), link.into());
-            let notice = Notice { title, text, link, tags: tags.into(), key: key.into(), priority };
-            (head, user, Operation::Notify { room, notice: notice.into(), dedup })
+            (head, user, Operation::Notify { room, notice: notice(text, details), dedup })
+        }
+        REPORT => {
+            let (head, room, user, text, dedup, details, report) = read_body(body, "report")?;
+            (head, user, Operation::Report { room, notice: notice(text, details), report, dedup })
+        }
+        NOTIFICATION_LEVEL => {
+            let (head, user, room, level) = read_body(body, "notification level")?;
+            (head, user, Operation::SetNotificationLevel { room, level })
+        }
+        ESCALATION => {
+            let (head, user, room, after_ms, users) = read_body(body, "escalation")?;
+            (head, user, Operation::SetEscalation { room, after_ms, users })
         }
         CREATE => {
             let (head, user, room, or_find) = read_body(body, "create")?;
@@ -264,6 +304,14 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         _ => return Ok(None),
     };
     Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
+}
+
+fn notice<'a>(
+    text: &'a str,
+    (title, link, tags, key, priority): (&'a str, &'a str, &'a str, &'a str, u8),
+) -> Box<Notice<'a>> {
+    let [title, text, link, tags, key] = [title, text, link, tags, key].map(Cow::Borrowed);
+    Box::new(Notice { title, text, link, tags, key, priority })
 }
 
 /// A fast path for decoding ordinary posts. It gives the same result as the generic deserializer and is about ten times

@@ -124,10 +124,12 @@ struct Searchable<'a> {
 
 /// Returns the searchable content of a command, if it has any.
 fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
-    let Command::Act(SequencedOperation { user, act: operation, .. }) = command else { return None };
+    let SequencedOperation { user, act: operation, .. } = command.operation()?;
     let (room, texts) = match operation {
         Operation::Post { room, text, .. } => (*room, [&**text, "", ""]),
-        Operation::Notify { room, notice, .. } => (*room, [&*notice.title, &*notice.text, &*notice.tags]),
+        Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => {
+            (*room, [&*notice.title, &*notice.text, &*notice.tags])
+        }
         Operation::Amend { room, amendment: Amendment::Text(text), .. } => (*room, [&**text, "", ""]),
         _ => return None,
     };

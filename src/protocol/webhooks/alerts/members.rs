@@ -66,6 +66,7 @@ impl Members {
         members.sort_unstable_by_key(|member| member.fingerprint);
         let site_labels = self.site_labels.unwrap_or(0).to_string();
         AlertGroup {
+            group: 0,
             members,
             firing,
             resolved,

@@ -230,7 +230,7 @@ fn command(command: &Command) -> Fields {
                     let fields = by("post").number("room", room.0).text("text", &**text);
                     dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
                 }
-                Operation::Notify { room, notice, dedup } => {
+                Operation::Notify { room, notice, dedup } | Operation::Report { room, notice, dedup, .. } => {
                     let Notice { title, text, link, tags, key, priority } = &**notice;
                     let fields = by("notice").number("room", room.0).number("priority", u64::from(*priority));
                     let texts = [("title", title), ("text", text), ("link", link), ("tags", tags), ("key", key)];
@@ -245,6 +245,16 @@ fn command(command: &Command) -> Fields {
                 Operation::Leave { room } => by("leave").number("room", room.0),
                 Operation::Topic { room, text } => by("topic").number("room", room.0).text("text", &**text),
                 Operation::Rename { name } => by("rename").text("name", &*name.shown),
+                Operation::SetNotificationLevel { room, level } => by("notification-level")
+                    .number("room", room.0)
+                    .text("level", level.map_or("default", |level| level.name())),
+                Operation::SetEscalation { room, after_ms, users } => {
+                    let users = users.iter().map(|user| Fields::new().text("name", &*user.shown));
+                    by("escalation")
+                        .number("room", room.0)
+                        .number("after_ms", *after_ms)
+                        .with("users", FieldValue::Rows(users.collect()))
+                }
                 Operation::Close => by("close"),
                 Operation::Gather { name, people: members } => {
                     let members = members.iter().map(|member| Fields::new().text("name", &*member.shown));
@@ -272,6 +282,7 @@ fn command(command: &Command) -> Fields {
                             fields.text("sign", &**reaction).with("on", FieldValue::Flag(*is_on))
                         }
                         Amendment::Taken => fields.with("taken", FieldValue::Flag(true)),
+                        Amendment::Released => fields.with("released", FieldValue::Flag(true)),
                         Amendment::Settled => fields.with("settled", FieldValue::Flag(true)),
                         Amendment::Reminder { text, every_ms } => {
                             fields.text("reminder", &**text).number("every_ms", *every_ms)
@@ -279,6 +290,13 @@ fn command(command: &Command) -> Fields {
                     }
                 }
             }
+        }
+        Command::Mentioning(mentioning) => {
+            let (operation, mentions) = &**mentioning;
+            let accounts = mentions.accounts.iter().map(|account| Fields::new().number("account", account.0));
+            self::command(&Command::Act(operation.clone()))
+                .with("mentions", FieldValue::Rows(accounts.collect()))
+                .with("mentions_everyone", FieldValue::Flag(mentions.everyone))
         }
         Command::Open(open) => of("open").text("name", &*open.name.shown).hex("key", &open.key.0),
         // Show only a summary, to avoid exposing hashes.
@@ -309,6 +327,9 @@ fn command(command: &Command) -> Fields {
             LeaderCommand::Raise { level } => of("raise").number("level", level.0.into()),
             LeaderCommand::Remind { room, seq, user, text } => {
                 of("remind").number("room", room.0).number("of", seq.0).text("user", &**user).text("text", &**text)
+            }
+            LeaderCommand::Escalate { room, seq, user, text, .. } => {
+                of("escalate").number("room", room.0).number("of", seq.0).text("user", &**user).text("text", &**text)
             }
             LeaderCommand::Admit { auth } => of("admit").text("auth", auth.name()),
         },

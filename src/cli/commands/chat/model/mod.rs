@@ -413,7 +413,7 @@ impl ChatModel {
         let is_own = match amendment {
             _ if !words.is_empty() => None,
             Amendment::Text(_) | Amendment::Deleted => Some(true),
-            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled => Some(false),
+            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled | Amendment::Released => Some(false),
             Amendment::Reminder { .. } => None,
         };
         if is_own == Some(true) {
@@ -438,7 +438,7 @@ impl ChatModel {
             }
             Amendment::Reaction(reaction, is_on) => *is_on = !message.has_reaction(reaction, &self.name),
             Amendment::Reminder { text, .. } => *text = render::excerpt(&message.text()).into(),
-            Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled => {}
+            Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled | Amendment::Released => {}
         }
         let targets_alert = matches!(amendment, Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. });
         let seq = message.reminded.filter(|_| targets_alert).unwrap_or(message.item.seq);

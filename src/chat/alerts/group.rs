@@ -1,0 +1,227 @@
+//! The members of an alert group at one site, merged from notifications that can be repeated, delayed or truncated.
+//!
+//! Whenever the evidence is unclear, the group keeps firing.
+
+use serde::{Deserialize, Serialize};
+
+use crate::limits::{self, ALERT_TIME_TOLERANCE, REORDER_WINDOW};
+use crate::model::{AlertGroup, GroupMember};
+
+/// The order of the fields is part of the checkpoint format, here and in the types of the fields.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(in crate::chat) struct GroupState {
+    /// In ascending order of fingerprint.
+    members: Vec<Member>,
+    /// Set while alerts that are not in `members` may be firing.
+    omitted: Option<Omitted>,
+    /// The latest values of [`AlertGroup::site`].
+    sites: Vec<u64>,
+    /// The latest event time in any notification.
+    latest_ms: u64,
+    /// The log age at which the group stopped firing, unless it has fired since.
+    resolved_at: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Member {
+    alert: GroupMember,
+    /// The log age at which the member was added or changed its state.
+    changed_at: u64,
+}
+
+/// Describes the latest notification that did not list all of its firing alerts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+struct Omitted {
+    time_ms: u64,
+    total: u64,
+    /// Whether the sender has shown that its status covers the alerts that it leaves out. Alertmanager computes the
+    /// status from the truncated list, so it reports "resolved" while other alerts still fire.
+    is_status_complete: bool,
+}
+
+/// What a notification changed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::chat) struct Merged {
+    pub has_news: bool,
+    /// Whether an alert has started firing.
+    pub has_new_alert: bool,
+    /// Whether a newer notification contradicts this one.
+    pub is_contradicted: bool,
+}
+
+impl GroupState {
+    pub fn is_firing(&self) -> bool {
+        self.omitted.is_some() || self.members.iter().any(|member| member.alert.is_firing)
+    }
+
+    pub fn is_valid(&self) -> bool {
+        self.members.len() <= limits::GROUP_MEMBERS_MAX
+            && self.sites.len() <= limits::GROUP_SITES_MAX
+            && self.members.is_sorted_by(|a, b| a.alert.fingerprint < b.alert.fingerprint)
+    }
+
+    fn position(&self, fingerprint: u64) -> Result<usize, usize> {
+        self.members.binary_search_by_key(&fingerprint, |member| member.alert.fingerprint)
+    }
+
+    /// Returns whether the notification names an alert of this group, which proves that it is from the same site.
+    pub fn overlaps(&self, report: &AlertGroup) -> bool {
+        report.members.iter().any(|alert| self.position(alert.fingerprint).is_ok())
+    }
+
+    /// Returns whether the notification can be about alerts that earlier ones left out.
+    pub fn may_have_omitted(&self, report: &AlertGroup) -> bool {
+        self.omitted.is_some() && self.sites.contains(&report.site)
+    }
+
+    /// Adds the state of a group that turned out to be at the same site.
+    pub fn absorb(&mut self, other: &GroupState) {
+        for member in &other.members {
+            match self.position(member.alert.fingerprint) {
+                Ok(at) if self.members[at].alert.time_ms < member.alert.time_ms => self.members[at] = *member,
+                Ok(_) => {}
+                Err(at) => self.members.insert(at, *member),
+            }
+        }
+        self.omitted = self.omitted.max(other.omitted);
+        self.latest_ms = self.latest_ms.max(other.latest_ms);
+        self.resolved_at = self.resolved_at.max(other.resolved_at);
+    }
+
+    /// Forgets the firing alerts that a complete notification does not name. A sender stops reporting a silenced alert,
+    /// so after a user has marked the group as done, they would keep it open forever.
+    pub fn forget_unreported(&mut self, report: &AlertGroup) {
+        if !omits_firing(report) {
+            self.members.retain(|member| !member.alert.is_firing || names(report, member));
+            self.omitted = None;
+        }
+    }
+
+    /// Merges a notification that arrives at the log age `now`.
+    pub fn merge(&mut self, report: &AlertGroup, now: u64) -> Merged {
+        let mut merged = Merged::default();
+        for alert in &report.members {
+            self.merge_member(*alert, now, &mut merged);
+        }
+        let is_status_complete = self.omitted.is_some_and(|omitted| omitted.is_status_complete);
+        if !report.is_firing && report.firing == 0 && (report.truncated == 0 || is_status_complete) {
+            self.resolve_omitted(report, now, &mut merged);
+        } else if omits_firing(report) {
+            self.add_omitted(report, now, &mut merged);
+        }
+        // A complete notification that lacks an alert that has just started was written before that.
+        let is_newer = |member: &Member| member.alert.time_ms > report.time_ms && is_recent(member.changed_at, now);
+        merged.is_contradicted |= !omits_firing(report)
+            && self.members.iter().any(|member| member.alert.is_firing && is_newer(member) && !names(report, member));
+
+        self.latest_ms = self.latest_ms.max(report.time_ms);
+        if !self.sites.contains(&report.site) {
+            self.sites.insert(0, report.site);
+            self.sites.truncate(limits::GROUP_SITES_MAX);
+        }
+        self.shrink(report);
+        self.resolved_at = if self.is_firing() { None } else { self.resolved_at.or(Some(now)) };
+        merged
+    }
+
+    fn merge_member(&mut self, alert: GroupMember, now: u64, merged: &mut Merged) {
+        let new = Member { alert, changed_at: now };
+        let known = match self.position(alert.fingerprint) {
+            Ok(at) => &mut self.members[at],
+            Err(at) => {
+                merged.has_news = true;
+                merged.has_new_alert |= alert.is_firing;
+                return self.members.insert(at, new);
+            }
+        };
+        let (time_ms, known_ms) = (alert.time_ms, known.alert.time_ms);
+        let is_change = if alert.is_firing == known.alert.is_firing {
+            known.alert.time_ms = known_ms.max(time_ms);
+            // The notifications in between were lost or are delayed.
+            time_ms > known_ms.saturating_add(ALERT_TIME_TOLERANCE.as_ms())
+        } else {
+            let is_current = match alert.is_firing {
+                _ if time_ms == 0 => true,
+                true => time_ms > known_ms || !is_recent(known.changed_at, now),
+                false => time_ms >= known_ms,
+            };
+            merged.is_contradicted |= !is_current;
+            is_current
+        };
+        if is_change {
+            *known = new;
+            merged.has_news = true;
+            merged.has_new_alert |= alert.is_firing;
+        }
+    }
+
+    fn add_omitted(&mut self, report: &AlertGroup, now: u64, merged: &mut Merged) {
+        let is_just_resolved = self.resolved_at.is_some_and(|at| is_recent(at, now));
+        if is_just_resolved && !merged.has_new_alert && (1..=self.latest_ms).contains(&report.time_ms) {
+            merged.is_contradicted = true;
+            return;
+        }
+        let is_status_complete = report.truncated > 0 && report.is_firing && report.firing == 0;
+        let new = Omitted { time_ms: report.time_ms, total: total(report), is_status_complete };
+        let old = self.omitted.unwrap_or(new);
+        merged.has_news |= self.omitted.is_none() || new > old;
+        merged.has_new_alert |= self.resolved_at.is_some() || (new > old && new.total > old.total);
+        self.omitted =
+            Some(Omitted { is_status_complete: is_status_complete || old.is_status_complete, ..old.max(new) });
+    }
+
+    /// Handles a notification that its whole group is resolved. Normally it resolves only the alerts that it names. If
+    /// it or an earlier one was incomplete, it also resolves the others, provided that it is the newer one.
+    fn resolve_omitted(&mut self, report: &AlertGroup, now: u64, merged: &mut Merged) {
+        let covers_all = match self.omitted {
+            None => total(report) > report.members.len() as u64,
+            Some(_) if report.time_ms == 0 => true,
+            Some(omitted) if report.time_ms == omitted.time_ms => total(report) >= omitted.total,
+            Some(omitted) => report.time_ms > omitted.time_ms && (merged.has_news || report.time_ms > self.latest_ms),
+        };
+        if !covers_all {
+            merged.is_contradicted |= self.omitted.is_some();
+            return;
+        }
+        merged.has_news |= self.omitted.take().is_some();
+        for member in &mut self.members {
+            if member.alert.is_firing && member.alert.time_ms <= report.time_ms {
+                (member.alert.is_firing, member.alert.time_ms, member.changed_at) = (false, report.time_ms, now);
+                merged.has_news = true;
+            }
+        }
+    }
+
+    /// Drops the surplus members: resolved ones first, and those that have not changed for the longest time.
+    fn shrink(&mut self, report: &AlertGroup) {
+        if self.members.len() <= limits::GROUP_MEMBERS_MAX {
+            return;
+        }
+        self.members.sort_by_key(|member| {
+            std::cmp::Reverse((names(report, member), member.alert.is_firing, member.changed_at))
+        });
+        if self.members.drain(limits::GROUP_MEMBERS_MAX..).any(|member| member.alert.is_firing) {
+            let dropped = Omitted { time_ms: self.latest_ms, total: total(report), is_status_complete: false };
+            self.omitted = self.omitted.max(Some(dropped));
+        }
+        self.members.sort_by_key(|member| member.alert.fingerprint);
+    }
+}
+
+fn is_recent(at: u64, now: u64) -> bool {
+    now.saturating_sub(at) < REORDER_WINDOW.as_ms()
+}
+
+fn names(report: &AlertGroup, member: &Member) -> bool {
+    report.members.binary_search_by_key(&member.alert.fingerprint, |alert| alert.fingerprint).is_ok()
+}
+
+fn total(report: &AlertGroup) -> u64 {
+    [report.firing, report.resolved, report.truncated].into_iter().map(u64::from).sum()
+}
+
+/// Returns whether alerts that the notification does not name may be firing.
+fn omits_firing(report: &AlertGroup) -> bool {
+    let listed = report.members.iter().filter(|alert| alert.is_firing).count();
+    report.truncated > 0 || report.firing as usize > listed || (report.is_firing && listed == 0)
+}

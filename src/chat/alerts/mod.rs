@@ -1,0 +1,204 @@
+//! The table of alerts. It holds every open alert, and recently closed alert groups, which are needed to recognize
+//! outdated notifications. `state::alerts` has the rules.
+
+mod group;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+
+use serde::{Deserialize, Serialize};
+
+use super::shares::{Counts, Owner, SharedTable, has_share};
+use super::versions::Slot;
+use crate::limits;
+use crate::model::{AlertState, Notice};
+use crate::types::{Position, RoomId, Seq};
+pub(super) use group::{GroupState, Merged};
+
+/// An alert's room and the number of the message that opened it.
+pub(crate) type AlertId = (RoomId, Seq);
+
+/// The order of variants is part of the checkpoint format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum Status {
+    Open,
+    /// A user marked the alert as done, and its source has reported it as firing since.
+    Disputed,
+    /// A user marked the alert as done at this log age.
+    Done(u64),
+    /// The source resolved the alert at this log age.
+    Resolved(u64),
+}
+
+/// The order of the fields is part of the checkpoint format. Times that end in `_at` are log ages.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Alert {
+    pub(super) owner: Owner,
+    /// A later message with this slot replaces the alert's messages. Admission ensures that it has the same author.
+    pub(super) slot: Slot,
+    pub(super) status: Status,
+    /// The number and position of the latest message.
+    pub seq: Seq,
+    pub position: Position,
+    pub user: String,
+    pub key: String,
+    /// Excerpts of the latest notice that was firing. Empty once the alert is closed.
+    pub title: String,
+    pub text: String,
+    pub link: String,
+    pub priority: u8,
+    /// The user who has taken the alert or marked it as done.
+    pub assignee: Option<String>,
+    pub first_ms: u64,
+    pub last_ms: u64,
+    pub count: u32,
+    pub(super) notified_at: u64,
+    /// When the alert was opened or last released.
+    pub(super) untaken_at: u64,
+    pub(super) escalate_at: Option<u64>,
+    /// The message that escalated the alert since `untaken_at`.
+    pub escalation: Option<Seq>,
+    /// For an alert group: a hash of its key and of the sender's credential, and its members.
+    pub(super) group: Option<(Slot, Box<GroupState>)>,
+}
+
+impl Alert {
+    /// Returns the state that clients see, or `None` if the alert is closed.
+    pub fn state(&self) -> Option<AlertState> {
+        match self.status {
+            Status::Open if self.assignee.is_some() => Some(AlertState::Taken),
+            Status::Open => Some(AlertState::Firing),
+            Status::Disputed => Some(AlertState::Done),
+            Status::Done(_) | Status::Resolved(_) => None,
+        }
+    }
+
+    pub(super) fn closed_at(&self) -> Option<u64> {
+        if let Status::Done(at) | Status::Resolved(at) = self.status { Some(at) } else { None }
+    }
+
+    pub(super) fn describe(&mut self, notice: &Notice<'_>) {
+        (self.title, self.text) = (excerpt(&notice.title), excerpt(&notice.text));
+        self.link = if notice.link.len() <= limits::ALERT_LINK_BYTES_MAX { &notice.link } else { "" }.to_string();
+        self.priority = notice.priority;
+    }
+
+    pub(super) fn is_valid(&self) -> bool {
+        self.title.len().max(self.text.len()) <= limits::ALERT_EXCERPT_BYTES
+            && self.link.len() <= limits::ALERT_LINK_BYTES_MAX
+            && self.key.len() <= limits::NOTICE_KEY_BYTES_MAX
+            && self.assignee.iter().chain([&self.user]).all(|name| name.len() <= limits::NAME_BYTES_MAX)
+            && self.group.as_ref().is_none_or(|(_, group)| group.is_valid())
+    }
+}
+
+pub(super) fn excerpt(text: &str) -> String {
+    super::admission::shorten(text, limits::ALERT_EXCERPT_BYTES)
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Alerts {
+    alerts: BTreeMap<AlertId, Alert>,
+    by_slot: BTreeMap<(RoomId, Slot), Seq>,
+    by_group: BTreeSet<(RoomId, Slot, Seq)>,
+    /// The alert that each escalation message is about.
+    by_escalation: BTreeMap<(RoomId, Seq), Seq>,
+    closed: BTreeSet<(u64, AlertId)>,
+    escalations: BTreeSet<(u64, AlertId)>,
+    open_counts: Counts<Owner>,
+    /// When an alert last did not fit into the table, as Unix time in milliseconds.
+    pub overflow_ms: Option<u64>,
+    /// The highest [`Report::Version`](crate::model::Report::Version) of each replacement key.
+    pub(super) key_versions: SharedTable<(RoomId, Slot), u64>,
+}
+
+impl Alerts {
+    pub fn open_count(&self) -> usize {
+        self.alerts.len() - self.closed.len()
+    }
+
+    /// Returns the open alerts after `id`, in order of room and age.
+    pub fn open_after(&self, id: AlertId) -> impl Iterator<Item = (AlertId, &Alert)> {
+        let all = self.alerts.range((Bound::Excluded(id), Bound::Unbounded));
+        all.filter(|(_, alert)| alert.closed_at().is_none()).map(|(id, alert)| (*id, alert))
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = (AlertId, &Alert)> {
+        self.alerts.iter().map(|(id, alert)| (*id, alert))
+    }
+
+    pub(super) fn get(&self, id: AlertId) -> Option<&Alert> {
+        self.alerts.get(&id)
+    }
+
+    pub(super) fn in_room(&self, room: RoomId) -> impl Iterator<Item = AlertId> {
+        self.alerts.range((room, Seq(0))..=(room, Seq(u64::MAX))).map(|(id, _)| *id)
+    }
+
+    pub(super) fn in_slot(&self, room: RoomId, slot: Slot) -> Option<AlertId> {
+        self.by_slot.get(&(room, slot)).map(|seq| (room, *seq))
+    }
+
+    /// Returns the alerts that have the same group key and sender, oldest first. Each is a different site.
+    pub(super) fn in_group(&self, room: RoomId, group: Slot) -> impl Iterator<Item = (AlertId, &Alert)> {
+        let ids = self.by_group.range((room, group, Seq(0))..=(room, group, Seq(u64::MAX)));
+        ids.filter_map(|(room, _, seq)| Some(((*room, *seq), self.get((*room, *seq))?)))
+    }
+
+    pub(super) fn escalated_by(&self, room: RoomId, seq: Seq) -> Option<AlertId> {
+        self.by_escalation.get(&(room, seq)).map(|seq| (room, *seq))
+    }
+
+    /// Returns the pending escalations with their due times, earliest first.
+    pub(super) fn escalations(&self) -> impl Iterator<Item = (u64, AlertId)> {
+        self.escalations.iter().copied()
+    }
+
+    pub(super) fn has_share(&self, owner: Owner) -> bool {
+        has_share(self.open_counts.get(owner), self.open_count(), limits::ALERTS_MAX)
+    }
+
+    /// Adds an alert in place of any other with its id or slot.
+    pub(super) fn insert(&mut self, id @ (room, seq): AlertId, alert: Alert) {
+        for replaced in [Some(id), self.in_slot(room, alert.slot)].into_iter().flatten() {
+            self.remove(replaced);
+        }
+        self.by_slot.insert((room, alert.slot), seq);
+        self.by_group.extend(alert.group.as_ref().map(|(group, _)| (room, *group, seq)));
+        self.by_escalation.extend(alert.escalation.map(|message| ((room, message), seq)));
+        self.escalations.extend(alert.escalate_at.map(|at| (at, id)));
+        match alert.closed_at() {
+            Some(at) => drop(self.closed.insert((at, id))),
+            None => self.open_counts.add(alert.owner, 1),
+        }
+        self.alerts.insert(id, alert);
+        if let Some((_, oldest)) = self.closed.first().filter(|_| self.closed.len() > limits::CLOSED_ALERTS_MAX) {
+            self.remove(*oldest);
+        }
+    }
+
+    pub(super) fn remove(&mut self, id @ (room, seq): AlertId) -> Option<Alert> {
+        let alert = self.alerts.remove(&id)?;
+        self.by_slot.remove(&(room, alert.slot));
+        if let Some((group, _)) = &alert.group {
+            self.by_group.remove(&(room, *group, seq));
+        }
+        if let Some(message) = alert.escalation {
+            self.by_escalation.remove(&(room, message));
+        }
+        if let Some(at) = alert.escalate_at {
+            self.escalations.remove(&(at, id));
+        }
+        match alert.closed_at() {
+            Some(at) => drop(self.closed.remove(&(at, id))),
+            None => self.open_counts.decrement(alert.owner),
+        }
+        Some(alert)
+    }
+
+    pub(super) fn forget_room(&mut self, room: RoomId) {
+        for id in self.in_room(room).collect::<Vec<_>>() {
+            self.remove(id);
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! The items of all inboxes. An item refers to a room event: its text stays in the log, and authorization is checked
+//! when it is read.
+//!
+//! An item for all readers of a room is stored once, and each account's inbox is merged from its personal items and the
+//! shared ones when it is read. Posting therefore costs the same however many accounts there are.
+
+use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
+
+use serde::{Deserialize, Serialize};
+
+use super::shares::{Entry, SharedTable};
+use crate::limits;
+use crate::model::InboxReason;
+use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq};
+
+/// Who an item is for. The order of variants is part of the checkpoint format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Audience {
+    Account(AccountId),
+    /// All readers of the room who have not muted it.
+    Readers,
+    /// The accounts whose notification level for the room is "all".
+    Followers,
+}
+
+/// The order of the fields is part of the checkpoint format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Reference {
+    pub room: RoomId,
+    pub position: Position,
+    /// The message that the event posts or edits, or 0 for an invitation.
+    pub seq: Seq,
+    /// The message whose text the event contains. It differs from `seq` for an escalation.
+    pub quotes: Seq,
+    pub reason: InboxReason,
+    /// The account that wrote the message and is therefore not notified.
+    pub author: Option<AccountId>,
+    /// Unix time in milliseconds.
+    pub time_ms: u64,
+}
+
+/// An item with its id and the log entry that added it.
+pub(crate) type Item = (Lamport, LogIndex, Reference);
+
+/// Shared tables use this in place of an account.
+const NO_ACCOUNT: AccountId = AccountId(0);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Table {
+    items: SharedTable<(AccountId, Lamport), Reference>,
+    by_message: BTreeSet<(RoomId, Seq, AccountId, Lamport)>,
+}
+
+impl Table {
+    fn remove(&mut self, key @ (account, id): (AccountId, Lamport)) {
+        if let Some(reference) = self.items.remove(&key) {
+            self.by_message.remove(&(reference.room, reference.seq, account, id));
+        }
+    }
+
+    fn of_messages(
+        &self,
+        room: RoomId,
+        seqs: RangeInclusive<Seq>,
+    ) -> impl Iterator<Item = ((AccountId, Lamport), &Reference)> {
+        let (first, last) = seqs.into_inner();
+        let range = (room, first, NO_ACCOUNT, Lamport(0))..=(room, last, AccountId(u64::MAX), Lamport(u64::MAX));
+        let keys = self.by_message.range(range).map(|(.., account, id)| (*account, *id));
+        keys.filter_map(|key| Some((key, self.items.get(&key)?)))
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Inbox {
+    /// The items for single accounts, for readers and for followers. Each has its own limit, so that ordinary messages
+    /// cannot evict alerts.
+    tables: [Table; 3],
+    /// The random value from which the accounts' topics are derived. 0 until there is an account.
+    pub(super) topic_seed: u64,
+}
+
+/// Returns the index of an audience's table, the account in its keys, and its capacity.
+fn locate(audience: Audience) -> (usize, AccountId, usize) {
+    match audience {
+        Audience::Account(account) => (0, account, limits::INBOX_PERSONAL_MAX),
+        Audience::Readers => (1, NO_ACCOUNT, limits::INBOX_SHARED_MAX),
+        Audience::Followers => (2, NO_ACCOUNT, limits::INBOX_SHARED_MAX),
+    }
+}
+
+fn audience_of(table: usize, account: AccountId) -> Audience {
+    [Audience::Account(account), Audience::Readers, Audience::Followers][table]
+}
+
+impl Inbox {
+    /// Returns the number of personal items, of items for readers, and of items for followers.
+    pub(super) fn sizes(&self) -> [usize; 3] {
+        self.tables.each_ref().map(|table| table.items.len())
+    }
+
+    pub(super) fn add(&mut self, audience: Audience, id: Lamport, entry: Entry<Reference>) {
+        let (table, account, capacity) = locate(audience);
+        let table = &mut self.tables[table];
+        table.remove((account, id));
+        table.by_message.insert((entry.value.room, entry.value.seq, account, id));
+        table.items.insert((account, id), entry);
+        if let Some(victim) = table.items.victim(capacity) {
+            table.remove(victim);
+        }
+    }
+
+    pub(super) fn remove(&mut self, audience: Audience, id: Lamport) {
+        let (table, account, _) = locate(audience);
+        self.tables[table].remove((account, id));
+    }
+
+    /// Returns an audience's items with an id in the range.
+    pub(super) fn range(
+        &self,
+        audience: Audience,
+        ids: RangeInclusive<Lamport>,
+    ) -> impl DoubleEndedIterator<Item = Item> {
+        let (table, account, _) = locate(audience);
+        let entries = self.tables[table].items.range((account, *ids.start())..=(account, *ids.end()));
+        entries.map(|((_, id), entry)| (*id, LogIndex(entry.rank), entry.value))
+    }
+
+    /// Returns the items that refer to a message.
+    pub(super) fn of_message(&self, room: RoomId, seq: Seq) -> impl Iterator<Item = (Audience, Lamport, InboxReason)> {
+        self.tables.iter().enumerate().flat_map(move |(n, table)| {
+            table
+                .of_messages(room, seq..=seq)
+                .map(move |((account, id), item)| (audience_of(n, account), id, item.reason))
+        })
+    }
+
+    /// Returns the audiences of the items that the event with this Lamport time has added for a message.
+    pub fn added_by(&self, id: Lamport, room: RoomId, seq: Seq) -> impl Iterator<Item = Audience> {
+        self.of_message(room, seq).filter(move |(_, other, _)| *other == id).map(|(audience, ..)| audience)
+    }
+
+    /// Returns the number of messages after `seq` in which another user mentions everyone.
+    pub fn mentions_of_everyone(&self, account: AccountId, room: RoomId, seq: Seq) -> usize {
+        let items = self.tables[locate(Audience::Readers).0].of_messages(room, seq.next()..=Seq(u64::MAX));
+        items.filter(|(_, item)| item.reason == InboxReason::Mention && item.author != Some(account)).count()
+    }
+
+    /// Removes a batch of items whose events retention has removed. Items of deleted rooms and accounts also stay until
+    /// then or until they are evicted, because no one can read them.
+    pub(super) fn prune(&mut self, trimmed: LogIndex) {
+        for table in &mut self.tables {
+            table.items.expired(trimmed.0).into_iter().for_each(|key| table.remove(key));
+        }
+    }
+
+    pub(super) fn all(&self) -> impl Iterator<Item = (Audience, Lamport, Entry<Reference>)> {
+        let tables = self.tables.iter().enumerate();
+        tables.flat_map(|(n, table)| {
+            table.items.iter().map(move |((account, id), entry)| (audience_of(n, account), id, entry))
+        })
+    }
+}

@@ -1,0 +1,141 @@
+//! Finds the mentions in a text. This runs at admission and not in `apply`, because it depends on the Unicode version.
+//!
+//! A mention is `@` and a name, with a word boundary on both sides, outside code and links. The web UI highlights
+//! mentions by the same rules, and both pass the cases in `tests/cases/mentions.json`.
+
+use serde::{Deserialize, Serialize};
+use unicode_normalization::char::is_combining_mark;
+
+use super::admission::fold_user;
+use crate::limits;
+use crate::types::AccountId;
+
+/// The accounts that a message mentions. The order of the fields is part of the log format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Mentions {
+    /// In ascending order. At most `limits::MENTIONS_PER_MESSAGE_MAX`.
+    pub accounts: Vec<AccountId>,
+    /// Whether the message mentions all accounts that may read the room.
+    pub everyone: bool,
+}
+
+/// Mentions the users who are in the room and online.
+pub(crate) const HERE: &str = "here";
+/// Mentions everyone who may read the room.
+pub(crate) const ALL: &str = "all";
+
+/// Returns the case-folded names that `text` mentions, in order. Only names for which `is_name` is true count. Where
+/// several match, such as `ann` and `ann/ops`, the longest wins.
+pub(crate) fn find(text: &str, is_name: impl Fn(&str) -> bool) -> Vec<String> {
+    let (mut names, mut lookups) = (Vec::new(), limits::MENTION_LOOKUPS_MAX);
+    let (mut rest, mut previous) = (text, ' ');
+    while let Some(first) = rest.chars().next() {
+        let starts_word = !is_word_char(previous);
+        let length = match first {
+            '`' => code_length(rest),
+            '@' if starts_word => {
+                let name = name_ends(&rest[1..]).take_while(|_| take_one(&mut lookups)).find_map(|end| {
+                    let folded = fold_user(&rest[1..=end]).ok()?.folded;
+                    is_name(&folded).then(|| (end, folded.to_string()))
+                });
+                let length = 1 + name.as_ref().map_or(0, |(end, _)| *end);
+                names.extend(name.map(|(_, name)| name));
+                length
+            }
+            ':' if !starts_word && rest.starts_with("://") => link_length(rest),
+            'w' if starts_word && rest.starts_with("www.") => link_length(rest),
+            _ => first.len_utf8(),
+        };
+        previous = rest[..length].chars().next_back().unwrap_or(first);
+        rest = &rest[length..];
+    }
+    names
+}
+
+fn take_one(budget: &mut usize) -> bool {
+    budget.checked_sub(1).map(|left| *budget = left).is_some()
+}
+
+/// Returns the lengths at which a name at the start of `text` could end, longest first.
+fn name_ends(text: &str) -> impl Iterator<Item = usize> {
+    // A name can be typed in a longer form than its normalized one, for example with full-width letters.
+    let window = &text[..text.floor_char_boundary(3 * limits::NAME_BYTES_MAX)];
+    let word = &window[..window.find(char::is_whitespace).unwrap_or(window.len())];
+    let ends = word.char_indices().rev().map(|(at, c)| at + c.len_utf8());
+    ends.filter(move |end| {
+        let mut following = text[*end..].chars();
+        match following.next() {
+            // `@ann-bot` and `@ann.lee` do not mention ann.
+            Some('-' | '_' | '.') => !following.next().is_some_and(is_word_char),
+            next => !next.is_some_and(is_word_char),
+        }
+    })
+}
+
+/// Returns whether a character continues a word. Scripts that do not separate words with spaces never do.
+fn is_word_char(c: char) -> bool {
+    let is_unspaced = matches!(c, '\u{E00}'..='\u{EFF}' | '\u{2E80}'..='\u{9FFF}' | '\u{AC00}'..='\u{D7AF}'
+        | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}');
+    c.is_ascii_alphanumeric() || (!c.is_ascii() && !is_unspaced && (c.is_alphanumeric() || is_combining_mark(c)))
+}
+
+/// Returns the length of the code at the start of `text`: a fenced block, or a span within one line. If the code is
+/// never closed, only the backticks are skipped, so that a stray one cannot hide a mention.
+fn code_length(text: &str) -> usize {
+    let ticks = text.len() - text.trim_start_matches('`').len();
+    let rest = &text[ticks..];
+    let end = if ticks >= 3 {
+        rest.find("```").map(|at| at + 3)
+    } else {
+        rest.find(['`', '\n']).filter(|at| rest[*at..].starts_with(&text[..ticks])).map(|at| at + ticks)
+    };
+    ticks + end.unwrap_or(0)
+}
+
+/// Returns the length of the rest of a link, which ends at whitespace or at East Asian punctuation.
+fn link_length(text: &str) -> usize {
+    let ends_link = |c: char| {
+        c.is_whitespace() || matches!(c, '\u{3000}'..='\u{303F}' | '\u{FF00}'..='\u{FF0F}' | '\u{FF1A}'..='\u{FF1F}')
+    };
+    text.find(ends_link).unwrap_or(text.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::util::rng::Rng;
+
+    #[derive(Deserialize)]
+    struct Cases {
+        names: Vec<String>,
+        cases: Vec<(String, Vec<String>)>,
+    }
+
+    #[test]
+    fn passes_the_shared_cases() {
+        let Cases { names, cases } = serde_json::from_str(include_str!("../../tests/cases/mentions.json")).unwrap();
+        for (text, expected) in cases {
+            assert_eq!(find(&text, |name| names.iter().any(|known| known == name)), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_mention_on_its_own_first_line_is_found_whatever_follows() {
+        let pieces = ["@", "ann", "`", "```", " ", "\n", "://", "www.", "é", "\u{301}", "請", "。", "-", ".", "𝐚"];
+        for seed in 0..2000 {
+            let mut rng = Rng::new(seed);
+            let noise: String = (0..rng.below(24)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
+            let found = find(&format!("@bob\n{noise}"), |name| ["ann", "bob"].contains(&name));
+            assert_eq!(found.first().map(String::as_str), Some("bob"), "{noise:?}");
+            assert!(found.len() <= 1 + noise.matches("@ann").count() + noise.matches("@𝐚").count(), "{noise:?}");
+        }
+    }
+
+    #[test]
+    fn lookups_are_bounded() {
+        let lookups = std::cell::Cell::new(0);
+        find(&"@a,b,c,d ".repeat(10_000), |_| lookups.replace(lookups.get() + 1) == usize::MAX);
+        assert_eq!(lookups.get(), limits::MENTION_LOOKUPS_MAX);
+    }
+}

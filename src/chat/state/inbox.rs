@@ -1,0 +1,103 @@
+//! Reads an account's inbox.
+
+use std::ops::RangeInclusive;
+
+use sha2::{Digest, Sha256};
+
+use super::super::inbox::{Audience, Item, Reference};
+use super::super::rooms::Room;
+use super::State;
+use crate::limits;
+use crate::model::{INBOX_TOPIC_PREFIX, InboxReason, NotificationLevel, Privacy};
+use crate::types::{AccountId, Lamport, Position, RoomId};
+
+/// The references for one page of an inbox.
+#[derive(Debug, Default)]
+pub(crate) struct Selection {
+    pub items: Vec<(Lamport, Reference)>,
+    /// The id of the last item that was examined, if there are more.
+    pub stopped_at: Option<Lamport>,
+}
+
+impl State {
+    /// Returns the name of the ntfy topic for an account's inbox.
+    pub(crate) fn inbox_topic(&self, account: AccountId) -> String {
+        let hash =
+            Sha256::new().chain_update(self.inbox.topic_seed.to_le_bytes()).chain_update(account.0.to_le_bytes());
+        format!("{INBOX_TOPIC_PREFIX}{}", hex::encode(&hash.finalize()[..12]))
+    }
+
+    /// Returns up to `count` items of an account's inbox with an id in the range, starting at the oldest or the newest.
+    /// `is_readable` says whether the caller may read a room.
+    pub(crate) fn select_inbox(
+        &self,
+        account: AccountId,
+        (ids, is_newest_first): (RangeInclusive<Lamport>, bool),
+        count: usize,
+        is_readable: impl Fn(&Room) -> bool,
+    ) -> Selection {
+        let mut selection = Selection::default();
+        if ids.is_empty() {
+            return selection;
+        }
+        let mut sources = [Audience::Account(account), Audience::Readers, Audience::Followers].map(|audience| {
+            let mut items = self.inbox.range(audience, ids.clone());
+            std::iter::from_fn(move || if is_newest_first { items.next_back() } else { items.next() }).peekable()
+        });
+        let (mut scanned, mut last) = (0, None);
+        loop {
+            let heads = sources.iter_mut().filter_map(|source| source.peek().map(|(id, ..)| *id));
+            let Some(id) = (if is_newest_first { heads.max() } else { heads.min() }) else { return selection };
+            if selection.items.len() >= count || scanned >= limits::INBOX_SCANNED_MAX {
+                return Selection { stopped_at: last, ..selection };
+            }
+            // One event can have an item in several sources. The personal one comes first and wins.
+            let items = sources.each_mut().map(|source| source.next_if(|(other, ..)| *other == id));
+            let shown = items.into_iter().flatten().find(|item| self.is_shown(account, item, &is_readable));
+            selection.items.extend(shown.map(|(id, _, reference)| (id, reference)));
+            (scanned, last) = (scanned + 1, Some(id));
+        }
+    }
+
+    fn is_shown(&self, account: AccountId, (_, index, item): &Item, is_readable: impl Fn(&Room) -> bool) -> bool {
+        let Some(room) = self.rooms.get(item.room) else { return false };
+        let default =
+            if room.privacy() == Privacy::Direct { NotificationLevel::All } else { NotificationLevel::Mentions };
+        let level = self.notification_settings.level(account, room.id).unwrap_or(default);
+        let is_wanted = match item.reason {
+            InboxReason::Escalation => true,
+            InboxReason::Mention | InboxReason::Alert | InboxReason::Invitation => level != NotificationLevel::Muted,
+            InboxReason::Direct | InboxReason::Message => level == NotificationLevel::All,
+        };
+        // An account's id is the index of the entry that created it.
+        is_wanted
+            && item.author != Some(account)
+            && index.0 > account.0
+            && *index > self.trimmed
+            && !self.is_deleted(room.id, item.quotes)
+            && is_readable(room)
+    }
+
+    /// Returns the event that has an item's current text.
+    pub(crate) fn current_event(&self, item: &Reference) -> (RoomId, Position) {
+        (item.room, self.edited.get(&(item.room, item.seq)).map_or(item.position, |edit| item.position.max(*edit)))
+    }
+
+    /// Returns the Lamport time after which an account's inbox items are from `time_ms` or later.
+    pub(crate) fn inbox_cursor_at(&self, account: AccountId, time_ms: u64) -> Lamport {
+        // Ids and times grow together, so bisect the ids.
+        let is_earlier = |id: u64| {
+            let audiences = [Audience::Account(account), Audience::Readers, Audience::Followers];
+            let mut next = audiences
+                .into_iter()
+                .filter_map(|audience| self.inbox.range(audience, Lamport(id)..=Lamport(u64::MAX)).next());
+            next.any(|(.., item)| item.time_ms < time_ms)
+        };
+        let (mut low, mut high) = (0, self.clock.lamport.0);
+        while low < high {
+            let middle = low + (high - low).div_ceil(2);
+            if is_earlier(middle) { low = middle } else { high = middle - 1 }
+        }
+        Lamport(low)
+    }
+}

@@ -1,0 +1,185 @@
+//! Decides what a webhook's report means: which site it is from, whether it is outdated, and whether the group fires.
+//!
+//! History is rebuilt from the log alone, so the logged notice must already have the right key and state. Admission
+//! rewrites it according to the state that its server has applied. `apply` decides again, and if another command has
+//! changed the result in between, it rejects the operation as busy and the proxy session submits it anew.
+
+use super::super::admission::shorten;
+use super::super::alerts::{Alert, AlertId, GroupState, Merged, Status};
+use super::super::command::KeyId;
+use super::super::sessions::Session;
+use super::super::shares::Owner;
+use super::super::versions::Slot;
+use super::State;
+use crate::limits;
+use crate::model::{AlertGroup, ErrorCode, FIRING_TAG, MARKED_DONE_TAG, Notice, RESOLVED_TAG};
+use crate::types::{RoomId, SessionId};
+
+/// The effect of a notification on its group.
+pub(super) struct GroupUpdate {
+    /// The hash of the group's key and the sender's credential.
+    pub group: Slot,
+    /// The alerts that the notification continues, with the one whose message it replaces first. Empty for a new site.
+    pub linked: Vec<AlertId>,
+    pub state: GroupState,
+    pub merged: Merged,
+    /// Whether a user has marked the group as done and nothing new fires.
+    pub stays_done: bool,
+    /// Whether the notification is about firing alerts, so that its text describes the open alert.
+    pub describes_alert: bool,
+    /// False if the group already has too many sites.
+    pub fits: bool,
+}
+
+impl GroupUpdate {
+    /// Returns whether the notification adds nothing to a newer one, or repeats a resolution.
+    fn is_outdated(&self) -> bool {
+        !self.merged.has_news && (self.merged.is_contradicted || !self.state.is_firing())
+    }
+}
+
+impl State {
+    fn plan(&self, session: &Session, room: RoomId, report: &AlertGroup) -> GroupUpdate {
+        // All cluster tokens post with the same key id, and differ only in their origin.
+        let token = if session.key == KeyId::PROXY && session.origin.is_cluster_token() { session.origin.0 } else { 0 };
+        let group = Slot::of(&format!("{} {token}", hex::encode(session.key.0)), &report.group.to_string());
+        let sites = || self.alerts.in_group(room, group);
+        let matching = |is_match: &dyn Fn(&GroupState) -> bool| {
+            sites().filter(|(_, alert)| alert.group.as_ref().is_some_and(|(_, state)| is_match(state))).collect()
+        };
+        let mut linked: Vec<(AlertId, &Alert)> = matching(&|state| state.overlaps(report));
+        if linked.iter().all(|(_, alert)| matches!(alert.status, Status::Resolved(_))) {
+            let truncated: Vec<_> = matching(&|state| state.may_have_omitted(report));
+            linked.extend(truncated.first().filter(|_| truncated.len() == 1));
+        }
+        linked.sort_by_key(|(_, alert)| (alert.status != Status::Open, matches!(alert.status, Status::Resolved(_))));
+
+        let mut states = linked.iter().filter_map(|(_, alert)| alert.group.as_ref()).map(|(_, state)| &**state);
+        let mut state = states.next().cloned().unwrap_or_default();
+        states.for_each(|other| state.absorb(other));
+        let was_done =
+            linked.first().is_some_and(|(_, alert)| matches!(alert.status, Status::Done(_) | Status::Disputed));
+        let merged = state.merge(report, self.clock.age_ms);
+        if was_done && merged.has_new_alert {
+            state.forget_unreported(report);
+        }
+        GroupUpdate {
+            group,
+            fits: !linked.is_empty()
+                || sites().filter(|(_, alert)| alert.state().is_some()).count() < limits::ALERTS_PER_GROUP_MAX,
+            linked: linked.into_iter().map(|(id, _)| id).collect(),
+            stays_done: was_done && !merged.has_new_alert && state.is_firing(),
+            describes_alert: report.is_firing || report.truncated > 0,
+            state,
+            merged,
+        }
+    }
+
+    /// Returns whether a notification may be posted with this key: it must replace its own site's message, if there is
+    /// one, and never that of another site.
+    fn is_usable_key(&self, user: &str, room: RoomId, key: &str, update: &GroupUpdate) -> bool {
+        let own = update.linked.first().and_then(|id| self.alerts.get(*id)).filter(|alert| alert.user == user);
+        if let Some(alert) = own {
+            return alert.key == key;
+        }
+        let holder = self.alerts.in_slot(room, Slot::of(user, key)).filter(|id| !update.linked.contains(id));
+        let is_expired = |at: u64| at + limits::CLOSED_ALERT_KEY_HOLD.as_ms() <= self.clock.age_ms;
+        !key.is_empty()
+            && holder.and_then(|id| self.alerts.get(id)).is_none_or(|alert| alert.closed_at().is_some_and(is_expired))
+    }
+
+    /// Rewrites a group's notice at admission, so that it has its site's key and shows the state of the merged group.
+    pub(crate) fn restate(&self, id: SessionId, room: RoomId, report: &AlertGroup, notice: &mut Notice<'_>) {
+        let Some(session) = self.sessions.get(id) else { return };
+        let update = self.plan(session, room, report);
+        let previous = update.linked.first().and_then(|id| self.alerts.get(*id));
+        let base = &notice.key[..notice.key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - 17)];
+        let unique = |n: u64| format!("{base}~{n:x}");
+        let keys = [notice.key.to_string(), unique(report.members.first().map_or(0, |alert| alert.fingerprint))];
+        let keys = keys.into_iter().chain([unique(self.clock.lamport.0)]);
+        let keys = keys.map(|key| self.qualified_key(id, room, &key).unwrap_or(key));
+        let mut keys = previous.map(|alert| alert.key.clone()).into_iter().chain(keys);
+        if let Some(key) = keys.find(|key| self.is_usable_key(&session.name.shown, room, key, &update)) {
+            drop(keys);
+            notice.key = key.into();
+        }
+
+        let is_firing = update.state.is_firing();
+        if is_firing != notice.is_firing() {
+            let (old, new) = if is_firing { ("RESOLVED: ", "FIRING: ") } else { ("FIRING: ", "RESOLVED: ") };
+            let title = notice.title.strip_prefix(old).map(|rest| format!("{new}{rest}"));
+            match previous.filter(|alert| is_firing && !alert.title.is_empty()) {
+                Some(alert) => {
+                    let text = format!("{}\n{STILL_FIRING}\nResolved: {}", alert.text, notice.text);
+                    (notice.title, notice.text, notice.priority) =
+                        (alert.title.clone().into(), text.into(), alert.priority);
+                }
+                None => notice.title = title.unwrap_or_else(|| format!("{new}{}", notice.title)).into(),
+            }
+            notice.title = shorten(&notice.title, limits::NOTICE_LINE_BYTES_MAX).into();
+        }
+        if !is_firing {
+            notice.priority = notice.priority.min(Notice::DEFAULT_PRIORITY);
+        }
+        let is_state = |tag: &str| {
+            [FIRING_TAG, RESOLVED_TAG, MARKED_DONE_TAG].iter().any(|state| tag.trim().eq_ignore_ascii_case(state))
+        };
+        let tags = [if is_firing { FIRING_TAG } else { RESOLVED_TAG }].into_iter();
+        let tags = tags.chain(update.stays_done.then_some(MARKED_DONE_TAG));
+        let tags: Vec<&str> =
+            tags.chain(notice.tags.split(',').filter(|tag| !tag.is_empty() && !is_state(tag))).collect();
+        notice.tags = shorten(&tags.join(","), limits::NOTICE_LINE_BYTES_MAX).into();
+        let space = limits::REPORT_NOTICE_BYTES_MAX - (notice.len() - notice.text.len());
+        notice.text = shorten(&notice.text, space).into();
+    }
+
+    /// Decides on a group's notice when it is applied. Returns `None` if it is outdated and must not be posted.
+    ///
+    /// # Errors
+    /// [`ErrorCode::Busy`] if the notice was rewritten for a different state.
+    pub(super) fn accept_group(
+        &self,
+        session: &Session,
+        room: RoomId,
+        report: &AlertGroup,
+        notice: &Notice<'_>,
+    ) -> Result<Option<GroupUpdate>, ErrorCode> {
+        let update = self.plan(session, room, report);
+        if update.is_outdated() {
+            return Ok(None);
+        }
+        let is_current = notice.is_firing() == update.state.is_firing()
+            && notice.has_tag(MARKED_DONE_TAG) == update.stays_done
+            && self.is_usable_key(&session.name.shown, room, &notice.key, &update);
+        if is_current { Ok(Some(update)) } else { Err(ErrorCode::Busy) }
+    }
+
+    /// Makes space for a group's new site by forgetting the one that was closed first.
+    pub(super) fn limit_sites(&mut self, room: RoomId, group: Slot) {
+        if self.alerts.in_group(room, group).count() > limits::ALERTS_PER_GROUP_MAX {
+            let closed = self.alerts.in_group(room, group).filter_map(|(id, alert)| Some((alert.closed_at()?, id)));
+            if let Some((_, id)) = closed.min() {
+                self.alerts.remove(id);
+            }
+        }
+    }
+
+    /// Records the version of a notice. Returns false if a higher version of its key was posted before.
+    pub(super) fn accept_version(
+        &mut self,
+        (user, owner): (&str, Owner),
+        room: RoomId,
+        key: &str,
+        version: u64,
+    ) -> bool {
+        let slot = (room, Slot::of(user, key));
+        let is_current = key.is_empty() || self.alerts.key_versions.get(&slot).is_none_or(|latest| version >= *latest);
+        if is_current && !key.is_empty() {
+            let entry = self.entry(owner, version);
+            self.alerts.key_versions.insert_evicting(slot, entry, limits::KEY_VERSIONS_MAX);
+        }
+        is_current
+    }
+}
+
+const STILL_FIRING: &str = "Not all alerts of this group have been reported as resolved.";

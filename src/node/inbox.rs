@@ -1,0 +1,212 @@
+//! Answers inbox requests. The state has only references, so the texts come from a cache or from the log.
+//!
+//! A request that lacks a text waits for one log read and then selects its items again. Nothing that was authorized
+//! earlier is sent, and a waiting request holds no texts.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::{Effect, Node, PendingRead};
+use crate::chat::admission::shorten;
+use crate::chat::inbox::Reference;
+use crate::limits;
+use crate::model::{
+    ErrorCode, EventKind, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
+};
+use crate::protocol::wire::entry;
+use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest};
+use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
+
+/// The room and position of an event.
+pub(super) type EventKey = (RoomId, Position);
+
+/// A request that is being answered.
+#[derive(Clone, Copy, Debug)]
+struct InboxRequest {
+    id: u64,
+    after: Lamport,
+    watch: bool,
+    fresh: bool,
+    /// The number of log reads so far.
+    reads: usize,
+}
+
+/// The author and content of an event.
+type Content = (String, Notice<'static>);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct InboxReads {
+    /// `None` for an event that the log does not have.
+    cached: BTreeMap<EventKey, Option<Content>>,
+    /// The keys of `cached`, oldest first.
+    cache_order: VecDeque<EventKey>,
+    waiting: BTreeMap<ConnId, InboxRequest>,
+    /// The waiting connections that have no read in flight.
+    queue: VecDeque<ConnId>,
+    in_flight: usize,
+}
+
+impl InboxReads {
+    pub fn forget(&mut self, conn: ConnId) {
+        if self.waiting.remove(&conn).is_some() {
+            self.queue.retain(|other| *other != conn);
+        }
+    }
+
+    pub fn cache(&mut self, key: EventKey, event: Option<&RoomEvent<'_>>) {
+        let content = event.map(|event| {
+            let notice = if let EventKind::Notice(notice) = &event.what { notice.by_ref() } else { Notice::default() };
+            let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
+            (event.user.to_string(), Notice { text, tags: "".into(), ..notice }.into_owned())
+        });
+        if self.cached.insert(key, content).is_none() {
+            self.cache_order.push_back(key);
+        }
+        if self.cache_order.len() > limits::INBOX_CACHED_MAX
+            && let Some(oldest) = self.cache_order.pop_front()
+        {
+            self.cached.remove(&oldest);
+        }
+    }
+}
+
+impl Node {
+    pub(super) fn read_inbox(&mut self, conn: ConnId, id: u64, from: StartAt, (watch, fresh): (bool, bool)) {
+        if self.reject_notification_query(conn, id) {
+            return;
+        }
+        let Some(account) = self.account_on(conn) else { return self.reject(conn, id, ErrorCode::LoginNeeded) };
+        // A server that lags behind would start too early and repeat old items as new ones.
+        let is_relative = matches!(from, StartAt::Last(_)) && !fresh && !self.is_quorum_lost();
+        if is_relative || self.watchers.reads.waiting.contains_key(&conn) {
+            return self.reject(conn, id, ErrorCode::Busy);
+        }
+        let latest = self.state.clock().lamport;
+        let after = match from {
+            // The cursor is from another cluster.
+            StartAt::After(after) if fresh && after > latest => Lamport(0),
+            StartAt::After(after) => after,
+            StartAt::Last(0) => latest,
+            StartAt::Last(count) => {
+                let last = self.state.select_inbox(
+                    account,
+                    (Lamport(0)..=latest, true),
+                    count as usize,
+                    self.read_filter(conn),
+                );
+                // If the scan ended early, start at the beginning rather than skip items.
+                last.items
+                    .last()
+                    .filter(|_| last.items.len() == count as usize)
+                    .map_or(Lamport(0), |(id, _)| id.previous())
+            }
+            StartAt::Time(time_ms) => self.state.inbox_cursor_at(account, time_ms),
+            StartAt::Ago(ms) => self.state.inbox_cursor_at(account, self.now.wall_ms.saturating_sub(ms)),
+            StartAt::Position(_) | StartAt::AfterSeq(_) => Lamport(0),
+        };
+        self.continue_inbox(conn, InboxRequest { id, after, watch, fresh, reads: 0 });
+    }
+
+    /// Responds to a request, or makes it wait for the first text that it lacks.
+    fn continue_inbox(&mut self, conn: ConnId, request: InboxRequest) {
+        let Some(account) = self.account_on(conn) else { return self.reject(conn, request.id, ErrorCode::LoginNeeded) };
+        let latest = self.state.clock().lamport;
+        let range = (request.after.next()..=latest, false);
+        let selection = self.state.select_inbox(account, range, limits::INBOX_ITEMS_PER_PAGE, self.read_filter(conn));
+        let cached = &self.watchers.reads.cached;
+        let events = selection.items.iter().map(|(_, item)| self.state.current_event(item));
+        let missing = events.enumerate().find(|(_, key)| !cached.contains_key(key));
+        let (count, stopped_at) = match missing {
+            None => (selection.items.len(), selection.stopped_at),
+            // Other requests keep evicting texts from the cache, so send a short page.
+            Some((at, _)) if at > 0 && request.reads >= limits::INBOX_ITEMS_PER_PAGE => {
+                (at, Some(selection.items[at - 1].0))
+            }
+            Some((_, key)) => return self.wait_for_event(conn, request, key),
+        };
+        let items = selection.items[..count].iter().filter_map(|(id, item)| {
+            self.inbox_item(account, (*id, item), cached.get(&self.state.current_event(item))?.as_ref()?)
+        });
+        let cursor = stopped_at.unwrap_or(latest.max(request.after));
+        let page = InboxPage { items: items.collect(), cursor, more: stopped_at.is_some(), fresh: request.fresh };
+        if request.watch && !page.more {
+            self.watch(conn, Watched::Inbox);
+        }
+        self.reply(conn, Response::Inbox { id: request.id, page });
+    }
+
+    fn wait_for_event(&mut self, conn: ConnId, mut request: InboxRequest, key @ (room, position): EventKey) {
+        if self.watchers.reads.in_flight < limits::INBOX_READS_MAX {
+            self.watchers.reads.in_flight += 1;
+            request.reads += 1;
+            let (token, from) = (self.register_read(PendingRead::Inbox(conn, key)), ReadFrom::Position(position));
+            self.effects.push_back(Effect::Read(ReadRequest::Items { token, room, from, bytes_max: 1 }));
+        } else {
+            self.watchers.reads.queue.push_back(conn);
+        }
+        self.watchers.reads.waiting.insert(conn, request);
+    }
+
+    /// Handles the result of a log read. `found` is `None` if the log is unreadable.
+    pub(super) fn on_inbox_read(&mut self, conn: ConnId, key: EventKey, found: Option<&[FoundEvent]>) {
+        self.watchers.reads.in_flight -= 1;
+        if let Some(found) = found {
+            let found = found.first().filter(|event| event.position == key.1);
+            let command = found.and_then(|event| {
+                entry::parse_commands(&event.entry.payload).ok()?.nth(usize::from(event.part.0))?.ok()
+            });
+            let event = command.as_ref().and_then(|(stamp, command)| command.event(stamp, (key.0, key.1, found?.seq)));
+            self.watchers.reads.cache(key, event.as_ref());
+            self.watchers.reads.queue.push_back(conn);
+        } else if let Some(request) = self.watchers.reads.waiting.remove(&conn) {
+            self.reject(conn, request.id, ErrorCode::Busy);
+        }
+    }
+
+    /// Continues a batch of the waiting requests. Returns whether more of them can continue.
+    pub(super) fn continue_inboxes(&mut self) -> bool {
+        for _ in 0..limits::INBOX_READS_MAX {
+            let reads = &mut self.watchers.reads;
+            let Some(conn) = reads.queue.pop_front_if(|_| reads.in_flight < limits::INBOX_READS_MAX) else {
+                return false;
+            };
+            if let Some(request) = reads.waiting.remove(&conn) {
+                self.continue_inbox(conn, request);
+            }
+        }
+        true
+    }
+
+    fn inbox_item(
+        &self,
+        account: AccountId,
+        (id, item): (Lamport, &Reference),
+        (user, notice): &Content,
+    ) -> Option<InboxItem> {
+        let room = self.state.room_name(Some(account), self.state.room(item.room)?).to_string();
+        let marker = self.state.read_markers().of(account, item.room);
+        let text = if item.reason == InboxReason::Invitation {
+            format!("invited you to {room}")
+        } else {
+            notice.text.to_string()
+        };
+        Some(InboxItem {
+            id,
+            reason: item.reason,
+            room,
+            room_id: item.room,
+            seq: item.seq,
+            position: item.position,
+            time: item.time_ms,
+            user: user.clone(),
+            title: notice.title.to_string(),
+            text,
+            link: notice.link.to_string(),
+            priority: match item.reason {
+                InboxReason::Escalation => 5,
+                InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => notice.priority.max(4),
+                InboxReason::Invitation | InboxReason::Message => notice.priority,
+            },
+            unread: marker.is_none_or(|marker| marker < item.seq && item.seq > Seq(0)),
+        })
+    }
+}

@@ -1,0 +1,146 @@
+//! Tells clients when the open alerts or their inbox may have changed.
+//!
+//! A request with `watch` registers its connection for one [`Response::Changed`], after which the client asks again. A
+//! slow client therefore needs no queue, and every response is authorized anew.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Node;
+use crate::chat::command::{Command, LeaderCommand, Stamp};
+use crate::chat::inbox::Audience;
+use crate::chat::{EventLocation, Room};
+use crate::model::{Amendment, Operation, Privacy, Response, Watched};
+use crate::types::{AccountId, ConnId, RoomId};
+
+/// The connections that watch one thing, and the changes that they have not been told about.
+#[derive(Clone, Debug, Default)]
+pub(super) struct WatchList {
+    accounts: BTreeMap<ConnId, Option<AccountId>>,
+    by_account: BTreeSet<(Option<AccountId>, ConnId)>,
+    changed_accounts: BTreeSet<AccountId>,
+    /// Rooms with a change for all of their readers.
+    changed_rooms: BTreeSet<RoomId>,
+    is_all_changed: bool,
+}
+
+impl WatchList {
+    fn add(&mut self, conn: ConnId, account: Option<AccountId>) {
+        self.remove(conn);
+        self.accounts.insert(conn, account);
+        self.by_account.insert((account, conn));
+    }
+
+    fn remove(&mut self, conn: ConnId) {
+        if let Some(account) = self.accounts.remove(&conn) {
+            self.by_account.remove(&(account, conn));
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.accounts.is_empty()
+    }
+
+    /// Removes and returns the connections that the changes concern.
+    fn take_affected<'a>(&mut self, room: impl Fn(RoomId) -> Option<&'a Room>) -> Vec<ConnId> {
+        let mut accounts = std::mem::take(&mut self.changed_accounts);
+        let mut is_all = std::mem::take(&mut self.is_all_changed);
+        for room in std::mem::take(&mut self.changed_rooms).into_iter().filter_map(room) {
+            is_all |= room.privacy() == Privacy::Everybody;
+            accounts.extend(room.private_members());
+        }
+        let of_account =
+            |account| self.by_account.range((Some(account), ConnId(0))..=(Some(account), ConnId(u64::MAX)));
+        let affected: Vec<ConnId> = if is_all {
+            self.accounts.keys().copied().collect()
+        } else {
+            accounts.into_iter().flat_map(of_account).map(|(_, conn)| *conn).collect()
+        };
+        affected.iter().for_each(|conn| self.remove(*conn));
+        affected
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Watchers {
+    alerts: WatchList,
+    inbox: WatchList,
+    pub reads: super::inbox::InboxReads,
+}
+
+impl Watchers {
+    fn list(&mut self, watched: Watched) -> &mut WatchList {
+        match watched {
+            Watched::Alerts => &mut self.alerts,
+            Watched::Inbox => &mut self.inbox,
+        }
+    }
+
+    pub fn forget(&mut self, conn: ConnId) {
+        self.alerts.remove(conn);
+        self.inbox.remove(conn);
+        self.reads.forget(conn);
+    }
+
+    /// Makes all watchers ask again, because permissions or the whole state have changed.
+    pub fn invalidate(&mut self) {
+        self.alerts.is_all_changed = true;
+        self.inbox.is_all_changed = true;
+    }
+}
+
+impl Node {
+    pub(super) fn watch(&mut self, conn: ConnId, watched: Watched) {
+        let account = self.account_on(conn);
+        self.watchers.list(watched).add(conn, account);
+        self.watch_key(conn);
+    }
+
+    /// Records what an applied event has changed for the watchers.
+    pub(super) fn record_change(&mut self, command: &Command<'_>, stamp: &Stamp, location: EventLocation) {
+        let room = location.0;
+        if !self.watchers.alerts.is_empty() && may_change_alerts(command) {
+            self.watchers.alerts.changed_rooms.insert(room);
+        }
+        if self.watchers.inbox.is_empty() {
+            return;
+        }
+        let seq = if let Some(Operation::Amend { seq, .. }) = command.operation().map(|operation| &operation.act) {
+            *seq
+        } else {
+            location.2
+        };
+        let (inbox, mut is_added) = (&mut self.watchers.inbox, false);
+        for audience in self.state.inbox().added_by(stamp.lamport, room, seq) {
+            is_added = true;
+            match audience {
+                Audience::Account(account) => drop(inbox.changed_accounts.insert(account)),
+                Audience::Readers => drop(inbox.changed_rooms.insert(room)),
+                Audience::Followers => {
+                    inbox.changed_accounts.extend(self.state.notification_settings().followers(room))
+                }
+            }
+        }
+        if is_added {
+            self.watchers.reads.cache((room, location.1), command.event(stamp, location).as_ref());
+        }
+    }
+
+    pub(super) fn notify_watchers(&mut self) {
+        for watched in [Watched::Alerts, Watched::Inbox] {
+            for conn in self.watchers.list(watched).take_affected(|room| self.state.room(room)) {
+                self.reply(conn, Response::Changed(watched));
+            }
+        }
+    }
+}
+
+fn may_change_alerts(command: &Command<'_>) -> bool {
+    match command.operation().map(|operation| &operation.act) {
+        Some(Operation::Notify { notice, .. } | Operation::Report { notice, .. }) => {
+            !notice.key.is_empty() || notice.is_firing()
+        }
+        Some(Operation::Amend { amendment, .. }) => !matches!(amendment, Amendment::Reaction(..)),
+        Some(_) => false,
+        None => matches!(command, Command::Leader(LeaderCommand::Escalate { .. })),
+    }
+}
