@@ -1,6 +1,7 @@
 //! Example-based tests of the state machine's guarantees. Randomized tests are in [`random`].
 
 mod accounts;
+mod alerts;
 mod identities;
 mod outsiders;
 mod random;

@@ -4,8 +4,8 @@ use super::*;
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
 use crate::model::{
-    AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Notice, Operation, OperationHeader, Outcome,
-    RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
+    AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Notice, NotificationLevel, Operation, OperationHeader,
+    Outcome, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
 };
 use crate::types::{AccountId, FeatureLevel, Network, Origin};
 use crate::util::rng::Rng;
@@ -40,9 +40,21 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     let room = rng.pick(&rooms).copied().filter(|_| !rng.chance(3));
     let room = room.unwrap_or(RoomId(rng.draw()));
     let room_name = name(rng.pick(&["lobby", "Lobby", "ops", "dev", "x"]).copied().unwrap_or("ops"));
-    match rng.below(52) {
-        // Most runs upgrade to feature level 6 at some point, but some never do.
-        48 if rng.chance(25) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel::HARDENED }),
+    match rng.below(60) {
+        // Most runs upgrade to feature level 6 or 7 at some point, but some never do.
+        48 if rng.chance(30) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel(rng.between(6, 7) as u16) }),
+        52..=54 if state.has_notifications() => {
+            let members = [1, 2, 3].map(|n| rng.chance(50).then(|| (n, rng.chance(60), rng.below(5))));
+            let group = super::alerts::group(&members.into_iter().flatten().collect::<Vec<_>>(), rng.chance(20).into());
+            Command::Act(SequencedOperation { head, user, act: super::alerts::admitted(state, id, room, group) })
+        }
+        55 if state.has_notifications() => {
+            let accounts = state.accounts().after("").map(|account| account.id).filter(|_| rng.chance(50)).collect();
+            let act = Operation::Post { room, text: "m".into(), dedup: None };
+            Command::Mentioning(
+                (SequencedOperation { head, user, act }, Mentions { accounts, everyone: rng.chance(30) }).into(),
+            )
+        }
         0..=3 => Command::Open(OpenCommand {
             name: any_name,
             key: key(rng.below(3) as u8),
@@ -93,9 +105,21 @@ fn random_operation(
     match choice {
         49..=51 => {
             let key = if rng.chance(70) { "k".to_string() } else { state.clock().lamport.message_id() };
-            let notice = Notice { text: "m".into(), key: key.into(), ..Notice::default() }.into();
+            let notice =
+                Notice { text: "m".into(), key: key.into(), priority: rng.between(3, 5) as u8, ..Notice::default() }
+                    .into();
             Operation::Notify { room, notice, dedup: None }
         }
+        56 if state.has_notifications() => {
+            let level =
+                rng.pick(&[NotificationLevel::All, NotificationLevel::Muted]).copied().filter(|_| rng.chance(80));
+            Operation::SetNotificationLevel { room, level }
+        }
+        57 if state.has_notifications() => Operation::SetEscalation {
+            room,
+            after_ms: 1_000,
+            users: rng.chance(80).then_some(any_name).into_iter().collect(),
+        },
         4..=6 => Operation::Create { room: room_name, or_find: rng.chance(50) },
         7..=12 => Operation::Join { room: room_name },
         13..=15 => Operation::Leave { room },
@@ -118,10 +142,17 @@ fn random_operation(
             };
             Operation::Change { room, change }
         }
-        36..=38 => {
+        36..=38 | 58 | 59 => {
             let seq = Seq(rng.below(state.room(room).map_or(0, |room| room.seq.0) + 2));
             let reminder = Amendment::Reminder { text: "x".into(), every_ms: rng.between(60_000, 90_000) };
-            let amendments = [Amendment::Text("new".into()), Amendment::Deleted, Amendment::Taken, reminder];
+            let amendments = [
+                Amendment::Text("new".into()),
+                Amendment::Deleted,
+                Amendment::Taken,
+                Amendment::Released,
+                Amendment::Settled,
+                reminder,
+            ];
             let amendment = rng.pick(&amendments).cloned().expect("list is not empty");
             Operation::Amend { room, seq, amendment }
         }
@@ -261,8 +292,14 @@ fn random_histories_are_deterministic_gapless_and_exactly_once() {
                 let is_message = is_audit_room
                     || matches!(
                         command,
-                        Command::Act(SequencedOperation { act: Operation::Post { .. } | Operation::Notify { .. }, .. })
-                            | Command::Leader(LeaderCommand::Remind { .. })
+                        Command::Act(SequencedOperation {
+                            act: Operation::Post { .. }
+                                | Operation::Notify { .. }
+                                | Operation::Report { .. }
+                                | Operation::SetEscalation { .. },
+                            ..
+                        }) | Command::Mentioning(_)
+                            | Command::Leader(LeaderCommand::Remind { .. } | LeaderCommand::Escalate { .. })
                     );
                 if is_message {
                     at.1 = at.1.next();
@@ -305,6 +342,8 @@ fn due_commands_eventually_remove_everything() {
         log.apply(&command);
     }
     log.apply(&Command::Leader(LeaderCommand::Settings(Settings::default())));
+    // A reminder repeats until a user takes its message.
+    log.state.reminders = Default::default();
     log.age_ms += 2 * limits::SESSION_EXPIRY_DEFAULT.as_ms();
     log.apply_due();
     assert_eq!(log.state.sizes(), (0, 0, 0), "all sessions, names and keys should have expired");

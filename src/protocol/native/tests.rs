@@ -178,10 +178,10 @@ fn unknown_fields_in_list_records_are_skipped() {
 fn missing_fields_decode_as_zero() {
     let status = Response::Status { id: 5, row: status(), servers: Vec::new(), cluster: "x".into() };
     let mut body = body(2, &status);
-    // Remove the row's last four fields: both feature levels, `serves` and the auth setting.
+    // Remove the row's last five fields: both feature levels, `serves`, the auth setting and the alert warning.
     let length = usize::from(body[2]);
-    body[2] -= 4;
-    body.drain(3 + length - 4..3 + length);
+    body[2] -= 5;
+    body.drain(3 + length - 5..3 + length);
     let Ok(ResponseFrame::Answer(Response::Status { row, .. })) = decode_response(2, &body) else { panic!("{body:?}") };
     assert_eq!((row.level, row.supports, row.serves), (FeatureLevel(0), FeatureLevel(0), false));
 }

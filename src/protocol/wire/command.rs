@@ -345,12 +345,13 @@ mod tests {
     use std::borrow::Cow;
 
     use super::*;
+    use crate::chat::Mentions;
     use crate::chat::command::{
         Actor, Change, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash, ServerCommand, Settings,
     };
     use crate::model::{
-        AccountRole, Amendment, AuthMode, ErrorCode, IdempotencyKey, Name, Operation, OperationHeader, RoomChange,
-        RoomRole, Scope, SequencedOperation, TokenScope,
+        AccountRole, AlertGroup, Amendment, AuthMode, ErrorCode, GroupMember, IdempotencyKey, Name, NotificationLevel,
+        Operation, OperationHeader, Report, RoomChange, RoomRole, Scope, SequencedOperation, TokenScope,
     };
     use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, RoomId, Seq, ServerId, SessionId};
 
@@ -374,6 +375,11 @@ mod tests {
 
     fn operation_command(operation: Operation<'static>) -> Command<'static> {
         Command::Act(SequencedOperation { head: head(), user: "Ann".into(), act: operation })
+    }
+
+    fn report(report: Report) -> Command<'static> {
+        let notice = Notice { text: "t".into(), key: "k".into(), ..Notice::default() }.into();
+        operation_command(Operation::Report { room: RoomId(1), notice, report: report.into(), dedup: None })
     }
 
     fn samples() -> Vec<Command<'static>> {
@@ -502,6 +508,37 @@ mod tests {
                 user: "Ann".into(),
                 text: "t".into(),
             }),
+            operation_command(Operation::Amend { room: RoomId(1), seq: Seq(7), amendment: Amendment::Released }),
+            operation_command(Operation::SetNotificationLevel {
+                room: RoomId(1),
+                level: Some(NotificationLevel::Muted),
+            }),
+            operation_command(Operation::SetEscalation { room: RoomId(1), after_ms: 9, users: vec![name("Bob")] }),
+            report(Report::Version(9)),
+            report(Report::Alerts(AlertGroup {
+                group: 1,
+                members: vec![GroupMember { fingerprint: 2, is_firing: true, time_ms: 3 }],
+                firing: 4,
+                resolved: 5,
+                truncated: 6,
+                is_firing: true,
+                time_ms: 7,
+                site: 8,
+            })),
+            Command::Leader(LeaderCommand::Escalate {
+                room: RoomId(1),
+                alert: Seq(2),
+                seq: Seq(3),
+                user: "Ann".into(),
+                text: "t".into(),
+            }),
+            Command::Mentioning(
+                (
+                    SequencedOperation { head: head(), user: "Ann".into(), act: Operation::Close },
+                    Mentions { accounts: vec![AccountId(5)], everyone: true },
+                )
+                    .into(),
+            ),
         ]
     }
 
@@ -552,6 +589,13 @@ mod tests {
             "0d00010016000000fb2c010705fc7011010003416e6efb2c010702012b01",
             "2b000100060000000105fb2c0107",
             "2c0001000a000000fb2c010703416e6e0174",
+            "0d00010011000000fb2c010705fc7011010003416e6e010706",
+            "1500010011000000fb2c010705fc7011010003416e6e010102",
+            "1600010019000000fb2c010705fc7011010003416e6e01090103426f6203626f62",
+            "140001001a000000fb2c010705fc701101000103416e6e017400000000016b030009",
+            "1400010024000000fb2c010705fc701101000103416e6e017400000000016b03010101020103040506010708",
+            "2d0001000900000001020303416e6e0174",
+            "2e0001001a00000001050116080001000e000000fb2c010705fc7011010003416e6e",
         ];
         assert_eq!(golden.len(), samples().len());
         for (command, golden) in samples().iter().zip(golden) {

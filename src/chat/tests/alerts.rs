@@ -1,0 +1,220 @@
+//! Tests of open alerts, alert groups and escalation. The simulator compares them with a reference model under faults.
+
+use super::rooms::{is_posted, three_users};
+use super::*;
+use crate::model::{AlertGroup, AlertState, Amendment, GroupMember, Notice, Report, RoomChange, RoomRole};
+use crate::types::FeatureLevel;
+
+const FIRING: bool = true;
+const RESOLVED: bool = false;
+
+pub(super) fn with_notifications() -> (TestLog, [SessionId; 3]) {
+    let (mut log, sessions) = three_users();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::NOTIFICATIONS }));
+    (log, sessions)
+}
+
+pub(super) fn notice(key: &str, priority: u8) -> Operation<'static> {
+    let notice = Notice { title: "disk".into(), key: key.to_string().into(), priority, ..Notice::default() };
+    Operation::Notify { room: LOBBY, notice: notice.into(), dedup: None }
+}
+
+/// Builds a notification as Alertmanager does: the status covers only the listed alerts.
+pub(super) fn group(members: &[(u64, bool, u64)], truncated: u32) -> AlertGroup {
+    let members: Vec<_> = members
+        .iter()
+        .map(|&(fingerprint, is_firing, time_ms)| GroupMember { fingerprint, is_firing, time_ms })
+        .collect();
+    let firing = members.iter().filter(|member| member.is_firing).count() as u32;
+    let time_ms = members.iter().map(|member| member.time_ms).max().unwrap_or(0);
+    let resolved = members.len() as u32 - firing;
+    AlertGroup { members, firing, resolved, truncated, is_firing: firing > 0, time_ms, ..AlertGroup::default() }
+}
+
+/// Returns the operation for a notification, as admission leaves it.
+pub(super) fn admitted(state: &State, session: SessionId, room: RoomId, group: AlertGroup) -> Operation<'static> {
+    let (title, tags) = if group.is_firing { ("FIRING: disk", "firing") } else { ("RESOLVED: disk", "resolved") };
+    let mut notice = Notice { title: title.into(), tags: tags.into(), key: "disk".into(), ..Notice::default() };
+    state.restate(session, room, &group, &mut notice);
+    Operation::Report { room, notice: notice.into(), report: Report::Alerts(group).into(), dedup: None }
+}
+
+impl TestLog {
+    /// Sends a notification. Returns the key and title of the message, or `None` if none was posted.
+    fn report(&mut self, session: SessionId, group: AlertGroup) -> Option<(String, String)> {
+        let operation = admitted(&self.state, session, LOBBY, group);
+        let Operation::Report { notice, .. } = operation.clone() else { unreachable!() };
+        match self.perform(session, operation) {
+            Outcome::Posted { .. } => Some((notice.key.to_string(), notice.title.to_string())),
+            Outcome::Done => None,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// Returns the first message, state and assignee of each open alert.
+    fn open_alerts(&self) -> Vec<(u64, AlertState, Option<&str>)> {
+        let open = self.state.alerts().open_after(Default::default());
+        open.map(|((_, first), alert)| (first.0, alert.state().unwrap(), alert.assignee.as_deref())).collect()
+    }
+
+    /// Advances the clock and returns the escalations that are due.
+    fn escalations_after(&mut self, ms: u64) -> Vec<Command<'static>> {
+        self.age_ms += ms;
+        let due = self.state.due(self.age_ms, 100).into_iter();
+        due.filter(|command| matches!(command, Command::Leader(LeaderCommand::Escalate { .. }))).collect()
+    }
+}
+
+#[test]
+fn an_alert_keeps_its_assignee_until_its_source_resolves_it() {
+    let (mut log, [ann, bob, cy]) = with_notifications();
+    log.perform(cy, notice("k", 4));
+    log.amend(ann, LOBBY, 1, Amendment::Taken);
+    log.perform(cy, notice("k", 5));
+    assert_eq!(log.open_alerts(), [(1, AlertState::Taken, Some("ann"))]);
+    log.amend(bob, LOBBY, 2, Amendment::Taken);
+    assert_eq!(log.open_alerts(), [(1, AlertState::Taken, Some("bob"))]);
+    log.amend(ann, LOBBY, 1, Amendment::Released);
+    log.perform(ann, notice("k", 3));
+    assert_eq!(log.open_alerts(), [(1, AlertState::Firing, None)], "only the author can resolve it");
+    log.perform(cy, notice("k", 3));
+    assert_eq!(log.open_alerts(), []);
+    log.perform(cy, notice("k", 5));
+    log.amend(ann, LOBBY, 2, Amendment::Settled);
+    assert_eq!(log.open_alerts(), [(5, AlertState::Firing, None)], "message 2 was about the earlier occurrence");
+}
+
+#[test]
+fn an_alert_without_a_key_is_resolved_by_its_id() {
+    let (mut log, [ann, ..]) = with_notifications();
+    let Outcome::Posted { lamport, .. } = log.perform(ann, notice("", 5)) else { panic!() };
+    log.perform(ann, notice("", 5));
+    log.perform(ann, notice(&lamport.message_id(), 3));
+    assert_eq!(log.open_alerts(), [(2, AlertState::Firing, None)]);
+    log.amend(ann, LOBBY, 2, Amendment::Deleted);
+    assert_eq!(log.open_alerts(), []);
+}
+
+#[test]
+fn earlier_feature_levels_track_nothing() {
+    let (mut log, [ann, ..]) = super::identities::hardened();
+    log.perform(ann, notice("k", 5));
+    log.post_text(ann, LOBBY, "@bob");
+    assert_eq!((&log.state.alerts, &log.state.inbox), (&Default::default(), &Default::default()));
+}
+
+#[test]
+fn sites_with_different_labels_or_tokens_stay_apart() {
+    let (mut log, [ann, bob, _]) = with_notifications();
+    let production = log.report(ann, group(&[(1, FIRING, 10)], 0)).unwrap().0;
+    let staging = log.report(ann, group(&[(2, FIRING, 10)], 0)).unwrap().0;
+    assert_ne!(production, staging);
+    log.report(bob, group(&[(1, RESOLVED, 20)], 0));
+    assert_eq!(log.report(ann, group(&[(2, RESOLVED, 20)], 0)), Some((staging, "RESOLVED: disk".into())));
+    assert_eq!(log.open_alerts(), [(1, AlertState::Firing, None)]);
+    assert_eq!(log.report(ann, group(&[(1, FIRING, 10)], 0)).unwrap().0, production, "the HA peer's copy");
+}
+
+#[test]
+fn a_report_that_was_admitted_before_another_site_fired_is_submitted_again() {
+    let (mut log, [ann, ..]) = with_notifications();
+    let [first, second] = [1, 2].map(|site| admitted(&log.state, ann, LOBBY, group(&[(site, FIRING, 10)], 0)));
+    assert!(is_posted(&log.perform(ann, first)));
+    assert_eq!(log.perform(ann, second), rejected(ErrorCode::Busy), "it would replace the first site's message");
+    log.report(ann, group(&[(2, FIRING, 10)], 0));
+    assert_eq!(log.open_alerts().len(), 2);
+}
+
+#[test]
+fn a_truncated_or_partial_resolution_leaves_the_group_firing() {
+    let (mut log, [ann, ..]) = with_notifications();
+    let firing = Some(("disk".to_string(), "FIRING: disk".to_string()));
+    // What Alertmanager 0.25 sends with `max_alerts: 1` while three alerts recover one after another.
+    log.report(ann, group(&[(1, FIRING, 10)], 2));
+    assert_eq!(log.report(ann, group(&[(1, RESOLVED, 20)], 2)), firing);
+    assert_eq!(log.report(ann, group(&[(2, RESOLVED, 30)], 1)), firing);
+    assert_eq!(log.report(ann, group(&[(3, RESOLVED, 40)], 0)), Some(("disk".into(), "RESOLVED: disk".into())));
+    assert_eq!(log.open_alerts(), []);
+
+    // The second alert is silenced, so the sender stops naming it.
+    log.report(ann, group(&[(1, FIRING, 50), (2, FIRING, 50)], 0));
+    assert_eq!(log.report(ann, group(&[(1, RESOLVED, 60)], 0)), firing);
+    assert_eq!(log.open_alerts().len(), 1);
+}
+
+#[test]
+fn outdated_notifications_are_not_posted() {
+    let (mut log, [ann, ..]) = with_notifications();
+    let (fired, resolved) = (group(&[(1, FIRING, 10)], 0), group(&[(1, RESOLVED, 20)], 0));
+    log.report(ann, fired.clone());
+    log.report(ann, resolved.clone());
+    assert_eq!((log.report(ann, resolved.clone()), log.report(ann, fired.clone())), (None, None));
+    log.age_ms += limits::REORDER_WINDOW.as_ms();
+    log.touch(ann);
+    assert!(log.report(ann, fired).is_some(), "Alertmanager reuses the start time of an alert that timed out");
+    log.report(ann, group(&[(1, FIRING, 30)], 0));
+    assert_eq!(log.report(ann, resolved), None);
+    assert_eq!(log.open_alerts().len(), 1);
+
+    let mut build = |version| {
+        let notice = Notice { text: "build".into(), key: "build".into(), ..Notice::default() }.into();
+        is_posted(&log.perform(
+            ann,
+            Operation::Report { room: LOBBY, notice, report: Report::Version(version).into(), dedup: None },
+        ))
+    };
+    assert_eq!([2, 1, 2, 3].map(&mut build), [true, false, true, true]);
+}
+
+#[test]
+fn a_group_that_was_marked_as_done_reopens_only_for_a_new_alert() {
+    let (mut log, [ann, bob, _]) = with_notifications();
+    log.report(ann, group(&[(1, FIRING, 10)], 0));
+    log.amend(bob, LOBBY, 1, Amendment::Settled);
+    assert_eq!(log.open_alerts(), []);
+    log.report(ann, group(&[(1, FIRING, 10)], 0));
+    assert_eq!(log.open_alerts(), [(1, AlertState::Done, Some("bob"))]);
+    log.report(ann, group(&[(1, FIRING, 10), (2, FIRING, 20)], 0));
+    assert_eq!(log.open_alerts(), [(3, AlertState::Firing, None)]);
+}
+
+#[test]
+fn a_full_table_still_posts_and_leaves_space_for_other_users() {
+    let (mut log, [ann, bob, _]) = with_notifications();
+    for _ in 0..limits::ALERTS_MAX {
+        let (outcome, _) =
+            log.next(ann, |head, user| Command::Act(SequencedOperation { head, user, act: notice("", 5) }));
+        assert!(is_posted(&outcome));
+    }
+    assert_eq!(log.state.alerts().open_count(), limits::ALERTS_MAX / 4 * 3);
+    assert!(log.state.alerts().overflow_ms.is_some());
+    log.perform(bob, notice("", 5));
+    assert_eq!(log.state.alerts().open_count(), limits::ALERTS_MAX / 4 * 3 + 1);
+}
+
+#[test]
+fn an_untaken_alert_is_escalated_once() {
+    let (mut log, [ann, bob, cy]) = with_notifications();
+    let room = log.open_private_room(ann, Some("ops"), &["bob"]).unwrap();
+    let escalation = |user: &str| Operation::SetEscalation { room, after_ms: 5_000, users: vec![name(user)] };
+    assert_eq!(log.perform(bob, escalation("bob")), rejected(ErrorCode::NotPermitted));
+    assert_eq!(log.perform(cy, escalation("bob")), rejected(ErrorCode::NoSuchRoom));
+    assert_eq!(log.perform(ann, escalation("cy")), rejected(ErrorCode::NotReader));
+    log.set_role(ann, room, "bob", Some(RoomRole::Moderator));
+    assert_eq!(log.perform(bob, escalation("bob")), Outcome::Done);
+    log.perform(ann, admitted(&log.state, ann, room, group(&[(1, FIRING, 10)], 0)));
+
+    assert_eq!(log.escalations_after(4_000), []);
+    let [command] = &log.escalations_after(1_000)[..] else { panic!("expected one escalation") };
+    assert_eq!([0; 2].map(|_| log.apply(command).items.len()), [1, 0], "two leaders may propose it");
+    assert_eq!(log.escalations_after(20_000), []);
+    log.amend(bob, room, 3, Amendment::Taken);
+    assert_eq!(log.open_alerts(), [(2, AlertState::Taken, Some("bob"))], "taking the escalation takes the alert");
+
+    log.amend(bob, room, 2, Amendment::Released);
+    let [command] = &log.escalations_after(5_000)[..] else { panic!("a release restarts the timer") };
+    log.amend(ann, room, 2, Amendment::Taken);
+    assert!(log.apply(command).items.is_empty(), "the alert was taken after the proposal");
+    log.perform(ann, Operation::Change { room, change: RoomChange::Archived(true) });
+    assert_eq!(log.open_alerts(), []);
+}

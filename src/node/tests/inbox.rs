@@ -1,0 +1,248 @@
+//! Tests of mentions, inboxes and watching, as clients see them.
+
+use super::*;
+use crate::chat::command::PasswordHash;
+use crate::model::{
+    AccountRequest, Amendment, InboxItem, InboxPage, InboxReason, KeySecret, KeySpec, Notice, NotificationLevel,
+    RoomRole, SecretString, Watched,
+};
+use crate::storage::log::FoundEvent;
+
+const BOB: ConnId = ConnId(2);
+const CY: ConnId = ConnId(3);
+const NAMES: [&str; 3] = ["ann", "bob", "cy"];
+
+/// A server on which each of three accounts has a session.
+struct Team {
+    server: TestNode,
+    sessions: BTreeMap<ConnId, SessionId>,
+    events: Vec<EventRef>,
+}
+
+impl Team {
+    fn new() -> Team {
+        let mut team =
+            Team { server: TestNode::new(Retention::Forever), sessions: BTreeMap::new(), events: Vec::new() };
+        for (conn, name) in [ANN, BOB, CY].into_iter().zip(NAMES) {
+            let (secret, server) = (KeySecret([conn.0 as u8; 32]), &mut team.server);
+            server.hello(conn);
+            let key = KeySpec { secret, label: "login".into(), ..KeySpec::default() };
+            let (password, invitation) = (SecretString("correct horse".into()), SecretString::default());
+            let ask = AccountRequest::Register { name: name.into(), password, key, invitation }.into();
+            server.step(Input::Client(conn, Request::Account { id: 1, once: 0, ask }));
+            let job = server
+                .effects
+                .iter()
+                .find_map(|effect| if let Effect::Hash(job, _) = effect { Some(*job) } else { None });
+            server.step(Input::Hashed(
+                job.unwrap(),
+                HashResult { is_right: true, made: Some(PasswordHash("hash".into())) },
+            ));
+            let open = Request::Open {
+                name: name.into(),
+                key: secret.0,
+                secret: [conn.0 as u8; 16],
+                lamport: Lamport(0),
+                is_guess: false,
+            };
+            let Some(Response::Opened { session, .. }) = team.request(conn, open).pop() else { panic!("no session") };
+            team.sessions.insert(conn, session);
+        }
+        team
+    }
+
+    /// Serves the node's log reads, and removes and returns the responses to a connection.
+    fn responses(&mut self, conn: ConnId) -> Vec<Response> {
+        let (mut responses, mut others) = (Vec::new(), Vec::new());
+        while !self.server.effects.is_empty() {
+            match self.server.effects.remove(0) {
+                Effect::Reply(to, response) if to == conn => responses.push(response),
+                reply @ Effect::Reply(..) => others.push(reply),
+                Effect::Index(events) => self.events.extend(events),
+                Effect::Read(ReadRequest::Items { token, room, from: ReadFrom::Position(start), .. }) => {
+                    let event = self.events.iter().find(|event| (event.room, event.position) == (room, start)).unwrap();
+                    let entry = self.server.node.cluster().entry(event.index).unwrap().clone();
+                    let items = vec![FoundEvent { position: start, seq: event.seq, entry, part: event.part }];
+                    self.server.step(Input::Read(ReadResponse::Items { token, room, start, before: Seq(0), items }));
+                }
+                _ => {}
+            }
+        }
+        self.server.effects = others;
+        responses
+    }
+
+    fn request(&mut self, conn: ConnId, request: Request) -> Vec<Response> {
+        self.server.step(Input::Client(conn, request));
+        self.responses(conn)
+    }
+
+    fn submit(&mut self, conn: ConnId, act: Operation<'static>) -> Vec<Response> {
+        let session = self.sessions[&conn];
+        let seq = self.server.node.state().session(session).unwrap().last.next();
+        let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
+        self.request(conn, Request::Act(SequencedOperation { head, user: NAMES[conn.0 as usize - 1].into(), act }))
+    }
+
+    fn post(&mut self, conn: ConnId, room: RoomId, text: &str) -> Vec<Response> {
+        self.submit(conn, Operation::Post { room, text: text.to_string().into(), dedup: None })
+    }
+
+    fn alert(&mut self, conn: ConnId, room: RoomId, text: &'static str) {
+        let notice = Notice { text: text.into(), key: text.into(), priority: 5, ..Notice::default() }.into();
+        self.submit(conn, Operation::Notify { room, notice, dedup: None });
+    }
+
+    /// Lets ann create a private room, or a direct message, with bob.
+    fn gather(&mut self, name: Option<&str>) -> RoomId {
+        self.submit(ANN, Operation::Gather { name: name.map(Name::from), people: vec![Name::from("bob")] });
+        RoomId(self.server.node.state().applied().0)
+    }
+
+    fn page(&mut self, conn: ConnId, from: StartAt) -> InboxPage {
+        match self.request(conn, Request::Inbox { id: 7, from, watch: true }).pop() {
+            Some(Response::Inbox { id: 7, page }) => page,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn inbox(&mut self, conn: ConnId) -> Vec<(InboxReason, String)> {
+        let (mut items, mut from) = (Vec::new(), StartAt::AfterSeq(Seq(0)));
+        loop {
+            let page = self.page(conn, from);
+            items.extend(page.items.into_iter().map(|InboxItem { reason, text, .. }| (reason, text)));
+            if !page.more {
+                return items;
+            }
+            from = StartAt::After(page.cursor);
+        }
+    }
+
+    fn texts(&mut self, conn: ConnId) -> Vec<String> {
+        self.inbox(conn).into_iter().map(|(_, text)| text).collect()
+    }
+}
+
+#[test]
+fn an_inbox_has_mentions_direct_messages_invitations_and_alerts() {
+    let mut team = Team::new();
+    let (private, direct) = (team.gather(Some("ops")), team.gather(None));
+    team.post(ANN, RoomId::LOBBY, "ssh root@bob");
+    team.post(ANN, RoomId::LOBBY, "@Bob’s turn");
+    team.post(ANN, direct, "psst");
+    team.alert(ANN, private, "disk");
+    team.alert(ANN, private, "disk");
+    team.post(BOB, RoomId::LOBBY, "@all");
+    let expected = [
+        (InboxReason::Invitation, "invited you to ops"),
+        (InboxReason::Mention, "@Bob’s turn"),
+        (InboxReason::Direct, "psst"),
+        (InboxReason::Alert, "disk"),
+    ];
+    assert_eq!(team.inbox(BOB), expected.map(|(reason, text)| (reason, text.to_string())));
+    assert_eq!([ANN, CY].map(|conn| team.texts(conn)), [["@all"], ["@all"]]);
+
+    team.submit(ANN, Operation::Place { room: private, person: Name::from("bob"), standing: Some(RoomRole::Banned) });
+    assert_eq!(team.texts(BOB), ["@Bob’s turn", "psst"], "authorization is checked when the inbox is read");
+}
+
+#[test]
+fn here_mentions_the_users_who_have_joined_and_are_online() {
+    let mut team = Team::new();
+    team.submit(BOB, Operation::Join { room: Name::from("lobby") });
+    team.post(ANN, RoomId::LOBBY, "@here");
+    assert_eq!([BOB, CY].map(|conn| team.texts(conn).len()), [1, 0]);
+}
+
+#[test]
+fn only_a_member_is_told_that_a_mention_does_not_reach() {
+    let mut team = Team::new();
+    let room = team.gather(Some("ops"));
+    let unreached = Response::Unreached { room, users: vec!["cy".into()] };
+    assert!(team.post(ANN, room, "@bob @cy").contains(&unreached));
+    assert!(!team.post(CY, room, "@bob @cy").contains(&unreached));
+    assert_eq!(team.texts(CY), [""; 0]);
+}
+
+#[test]
+fn edits_and_deletions_change_the_inbox_and_the_mention_count() {
+    let mut team = Team::new();
+    let amend = |amendment| Operation::Amend { room: RoomId::LOBBY, seq: Seq(1), amendment };
+    let state = |team: &mut Team, conn| {
+        let lobby = team.server.node.state().room(RoomId::LOBBY).unwrap();
+        (team.server.node.room_info(conn, lobby).unread.1, team.texts(conn))
+    };
+    team.post(ANN, RoomId::LOBBY, "@bob secret");
+    team.submit(ANN, amend(Amendment::Text("@bob @cy".into())));
+    assert_eq!([BOB, CY].map(|conn| state(&mut team, conn)), [0; 2].map(|_| (1, vec!["@bob @cy".to_string()])));
+    team.submit(ANN, amend(Amendment::Text("@cy".into())));
+    assert_eq!(state(&mut team, BOB), (0, vec![]));
+    team.submit(ANN, amend(Amendment::Deleted));
+    assert_eq!(state(&mut team, CY), (0, vec![]));
+}
+
+#[test]
+fn the_notification_level_filters_the_inbox() {
+    let mut team = Team::new();
+    let level = |level| Operation::SetNotificationLevel { room: RoomId::LOBBY, level: Some(level) };
+    team.submit(BOB, level(NotificationLevel::All));
+    team.submit(CY, level(NotificationLevel::Muted));
+    team.post(ANN, RoomId::LOBBY, "hello");
+    team.post(ANN, RoomId::LOBBY, "@bob @cy");
+    team.alert(ANN, RoomId::LOBBY, "disk");
+    assert_eq!([BOB, CY].map(|conn| team.texts(conn)), [vec!["hello", "@bob @cy", "disk"], vec![]]);
+}
+
+#[test]
+fn a_long_inbox_is_read_from_the_log_in_pages_from_any_start() {
+    let mut team = Team::new();
+    let texts: Vec<String> = (0..60).map(|n| format!("@bob {n}")).collect();
+    let mut times = Vec::new();
+    for text in &texts {
+        team.server.run(10);
+        times.push(team.server.ms);
+        team.post(ANN, RoomId::LOBBY, text);
+    }
+    assert_eq!(team.texts(BOB), texts);
+    let starts = [
+        (StartAt::Last(3), 57),
+        (StartAt::Last(99), 0),
+        (StartAt::Time(times[41]), 41),
+        (StartAt::After(Lamport(1 << 40)), 0),
+    ];
+    for (from, first) in starts {
+        assert_eq!(team.page(BOB, from).items[0].text, texts[first], "{from:?}");
+    }
+    assert_eq!(team.page(BOB, StartAt::Last(0)).items, []);
+}
+
+#[test]
+fn watchers_are_told_once_and_not_about_private_rooms_of_others() {
+    let mut team = Team::new();
+    let room = team.gather(Some("ops"));
+    for conn in [BOB, CY] {
+        team.page(conn, StartAt::Last(0));
+        team.request(conn, Request::Alerts { id: 1, after: Default::default(), watch: true });
+    }
+    team.alert(ANN, room, "disk");
+    team.alert(ANN, room, "memory");
+    assert_eq!(team.responses(BOB), [Watched::Alerts, Watched::Inbox].map(Response::Changed));
+    assert_eq!(team.responses(CY), []);
+    let counts = [BOB, CY].map(|conn| {
+        match team.request(conn, Request::Alerts { id: 1, after: Default::default(), watch: false }).pop() {
+            Some(Response::Alerts { alerts, more: false, fresh: true, .. }) => alerts.len(),
+            other => panic!("{other:?}"),
+        }
+    });
+    assert_eq!(counts, [2, 0]);
+}
+
+#[test]
+fn a_read_marker_in_an_empty_room_makes_its_first_message_unread() {
+    let mut team = Team::new();
+    team.request(BOB, Request::Seen { room: RoomId::LOBBY, seq: Seq(0) });
+    team.server.run(5_000);
+    team.post(ANN, RoomId::LOBBY, "deployed");
+    let lobby = team.server.node.state().room(RoomId::LOBBY).unwrap();
+    assert_eq!(team.server.node.room_info(BOB, lobby).unread, (1, 0));
+}
