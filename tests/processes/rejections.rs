@@ -105,11 +105,12 @@ fn every_rejection_is_counted_once_and_logged_without_tokens() {
         expected.push((reason, 3));
     }
     let address = cluster.http("server1");
-    let connect = |path| tungstenite::client(format!("ws://{address}{path}"), TcpStream::connect(&address).unwrap());
-    let (mut chat, _) = connect("/api/v1/chat").unwrap();
+    let connect =
+        |path| tungstenite::client(format!("ws://{address}{path}"), TcpStream::connect(&address).unwrap()).unwrap().0;
+    let mut chat = connect("/api/v1/chat");
     chat.send(Message::text(r#"{"type":"hunter2"}"#)).unwrap();
     chat.send(Message::binary(&b"{}"[..])).unwrap();
-    let (mut subscriber, _) = connect("/ops/ws").unwrap();
+    let mut subscriber = connect("/ops/ws");
     subscriber.get_mut().write_all(&[0x81, 0x81, 0, 0, 0, 0, 0xff]).unwrap();
     for (mut socket, status) in [(chat, 1003), (subscriber, 1007)] {
         let close = std::iter::repeat_with(|| socket.read().unwrap()).find(Message::is_close);
