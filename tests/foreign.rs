@@ -150,8 +150,10 @@ fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
 fn the_ntfy_command_reads_past_a_message_that_exceeds_its_line_limit() {
     let installed = package_dir().join("target/foreign/ntfy/bin/ntfy");
     let ntfy = if installed.exists() { installed.to_string_lossy().into_owned() } else { "ntfy".to_string() };
-    if !is_installed(&ntfy, &["--help"]) {
-        return;
+    // ntfy is not a Debian package, so it is optional even in CI. An unrelated Python program has the same name.
+    let help = Command::new(&ntfy).args(["subscribe", "--help"]).output();
+    if !help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains("--poll")) {
+        return eprintln!("skipped: ntfy's CLI is not installed");
     }
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     let long = vec!["\"ab\""; 10_000].join("\n");
