@@ -28,6 +28,7 @@ pub fn measure(scale: &Scale, samples: &mut Samples) {
         bench.server.wait(10_000);
         bench.messages();
         bench.queries();
+        bench.alerts();
         bench.rooms();
         bench.bursts(run);
         bench.accounts(scale.members + run);
@@ -163,6 +164,37 @@ impl Bench<'_> {
             self.request(label, conn, request);
         }
         self.samples.add("read one block of history", self.server.deliver(conn));
+    }
+
+    /// `rooms` archives the room after each run, which closes its alerts.
+    fn alerts(&mut self) {
+        let (id, room, conn) = (1, self.room, self.members[1]);
+        let alert = |n: usize| {
+            let notice = Notice { text: "down".into(), key: n.to_string().into(), priority: 5, ..Notice::default() };
+            Operation::Notify { room, notice: notice.into(), dedup: None }
+        };
+        for batch in Vec::from_iter(1..self.scale.own_rooms * 3 / 4).chunks(256) {
+            self.server.perform(self.members[0], batch.iter().copied().map(alert));
+        }
+        self.operation("open an alert", alert(0));
+        let users = (0..16).map(|n| name(user(n))).collect();
+        self.operation("set an escalation", Operation::SetEscalation { room, after_ms: 3_600_000, users });
+        self.request("list open alerts, one page", conn, Request::Alerts { id, after: (room, Seq(0)), watch: false });
+        self.request("read the inbox, one page", conn, Request::Inbox { id, from: StartAt::Last(24), watch: false });
+        self.request("notification settings", conn, Request::NotificationSettings { id, room: Some(room) });
+        // A user who cannot read the room makes these requests scan all of its alerts.
+        self.server.perform(self.members[0], [set_role(room, 1, None)]);
+        self.request(
+            "list open alerts, none readable",
+            conn,
+            Request::Alerts { id, after: (room, Seq(0)), watch: false },
+        );
+        self.request(
+            "read the inbox, none readable",
+            conn,
+            Request::Inbox { id, from: StartAt::Last(24), watch: false },
+        );
+        self.server.perform(self.members[0], [set_role(room, 1, Some(RoomRole::Member))]);
     }
 
     fn rooms(&mut self) {

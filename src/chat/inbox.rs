@@ -50,22 +50,20 @@ const NO_ACCOUNT: AccountId = AccountId(0);
 struct Table {
     items: SharedTable<(AccountId, Lamport), Reference>,
     by_message: BTreeSet<(RoomId, Seq, AccountId, Lamport)>,
+    /// The items that mention everyone, so that counting them does not scan a room's alerts.
+    mentions: BTreeSet<(RoomId, Seq, Lamport)>,
 }
 
 impl Table {
     fn remove(&mut self, key @ (account, id): (AccountId, Lamport)) {
         if let Some(reference) = self.items.remove(&key) {
             self.by_message.remove(&(reference.room, reference.seq, account, id));
+            self.mentions.remove(&(reference.room, reference.seq, id));
         }
     }
 
-    fn of_messages(
-        &self,
-        room: RoomId,
-        seqs: RangeInclusive<Seq>,
-    ) -> impl Iterator<Item = ((AccountId, Lamport), &Reference)> {
-        let (first, last) = seqs.into_inner();
-        let range = (room, first, NO_ACCOUNT, Lamport(0))..=(room, last, AccountId(u64::MAX), Lamport(u64::MAX));
+    fn of_message(&self, room: RoomId, seq: Seq) -> impl Iterator<Item = ((AccountId, Lamport), &Reference)> {
+        let range = (room, seq, NO_ACCOUNT, Lamport(0))..=(room, seq, AccountId(u64::MAX), Lamport(u64::MAX));
         let keys = self.by_message.range(range).map(|(.., account, id)| (*account, *id));
         keys.filter_map(|key| Some((key, self.items.get(&key)?)))
     }
@@ -104,6 +102,9 @@ impl Inbox {
         let table = &mut self.tables[table];
         table.remove((account, id));
         table.by_message.insert((entry.value.room, entry.value.seq, account, id));
+        if audience == Audience::Readers && entry.value.reason == InboxReason::Mention {
+            table.mentions.insert((entry.value.room, entry.value.seq, id));
+        }
         table.items.insert((account, id), entry);
         if let Some(victim) = table.items.victim(capacity) {
             table.remove(victim);
@@ -129,9 +130,7 @@ impl Inbox {
     /// Returns the items that refer to a message.
     pub(super) fn of_message(&self, room: RoomId, seq: Seq) -> impl Iterator<Item = (Audience, Lamport, InboxReason)> {
         self.tables.iter().enumerate().flat_map(move |(n, table)| {
-            table
-                .of_messages(room, seq..=seq)
-                .map(move |((account, id), item)| (audience_of(n, account), id, item.reason))
+            table.of_message(room, seq).map(move |((account, id), item)| (audience_of(n, account), id, item.reason))
         })
     }
 
@@ -142,8 +141,11 @@ impl Inbox {
 
     /// Returns the number of messages after `seq` in which another user mentions everyone.
     pub fn mentions_of_everyone(&self, account: AccountId, room: RoomId, seq: Seq) -> usize {
-        let items = self.tables[locate(Audience::Readers).0].of_messages(room, seq.next()..=Seq(u64::MAX));
-        items.filter(|(_, item)| item.reason == InboxReason::Mention && item.author != Some(account)).count()
+        let table = &self.tables[locate(Audience::Readers).0];
+        let mentions = table.mentions.range((room, seq.next(), Lamport(0))..=(room, Seq(u64::MAX), Lamport(u64::MAX)));
+        let items =
+            mentions.rev().take(limits::MENTIONS_MAX).filter_map(|(.., id)| table.items.get(&(NO_ACCOUNT, *id)));
+        items.filter(|item| item.author != Some(account)).count()
     }
 
     /// Removes a batch of items whose events retention has removed. Items of deleted rooms and accounts also stay until

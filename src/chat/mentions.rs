@@ -30,7 +30,7 @@ pub(crate) const ALL: &str = "all";
 pub(crate) fn find(text: &str, is_name: impl Fn(&str) -> bool) -> Vec<String> {
     let (mut names, mut lookups) = (Vec::new(), limits::MENTION_LOOKUPS_MAX);
     let (mut rest, mut previous) = (text, ' ');
-    while let Some(first) = rest.chars().next() {
+    while let Some(first) = rest.chars().next().filter(|_| lookups > 0) {
         let starts_word = !is_word_char(previous);
         let length = match first {
             '`' => code_length(rest),

@@ -30,13 +30,10 @@ struct InboxRequest {
     reads: usize,
 }
 
-/// The author and content of an event.
-type Content = (String, Notice<'static>);
-
 #[derive(Clone, Debug, Default)]
 pub(super) struct InboxReads {
-    /// `None` for an event that the log does not have.
-    cached: BTreeMap<EventKey, Option<Content>>,
+    /// The events, each as a notice with a shortened text. `None` for an event that retention has removed.
+    cached: BTreeMap<EventKey, Option<RoomEvent<'static>>>,
     /// The keys of `cached`, oldest first.
     cache_order: VecDeque<EventKey>,
     waiting: BTreeMap<ConnId, InboxRequest>,
@@ -56,7 +53,8 @@ impl InboxReads {
         let content = event.map(|event| {
             let notice = if let EventKind::Notice(notice) = &event.what { notice.by_ref() } else { Notice::default() };
             let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
-            (event.user.to_string(), Notice { text, tags: "".into(), ..notice }.into_owned())
+            let what = EventKind::Notice(Notice { text, tags: "".into(), ..notice }.into());
+            RoomEvent { what, user: event.user.as_ref().into(), ..*event }.into_owned()
         });
         if self.cached.insert(key, content).is_none() {
             self.cache_order.push_back(key);
@@ -103,11 +101,11 @@ impl Node {
             StartAt::Ago(ms) => self.state.inbox_cursor_at(account, self.now.wall_ms.saturating_sub(ms)),
             StartAt::Position(_) | StartAt::AfterSeq(_) => Lamport(0),
         };
-        self.continue_inbox(conn, InboxRequest { id, after, watch, fresh, reads: 0 });
+        self.continue_inbox(conn, InboxRequest { id, after, watch, fresh, reads: 0 }, false);
     }
 
     /// Responds to a request, or makes it wait for the first text that it lacks.
-    fn continue_inbox(&mut self, conn: ConnId, request: InboxRequest) {
+    fn continue_inbox(&mut self, conn: ConnId, request: InboxRequest, may_read: bool) {
         let Some(account) = self.account_on(conn) else { return self.reject(conn, request.id, ErrorCode::LoginNeeded) };
         let latest = self.state.clock().lamport;
         let range = (request.after.next()..=latest, false);
@@ -121,7 +119,7 @@ impl Node {
             Some((at, _)) if at > 0 && request.reads >= limits::INBOX_ITEMS_PER_PAGE => {
                 (at, Some(selection.items[at - 1].0))
             }
-            Some((_, key)) => return self.wait_for_event(conn, request, key),
+            Some((_, key)) => return self.wait_for_event(conn, request, Some(key).filter(|_| may_read)),
         };
         let items = selection.items[..count].iter().filter_map(|(id, item)| {
             self.inbox_item(account, (*id, item), cached.get(&self.state.current_event(item))?.as_ref()?)
@@ -134,8 +132,9 @@ impl Node {
         self.reply(conn, Response::Inbox { id: request.id, page });
     }
 
-    fn wait_for_event(&mut self, conn: ConnId, mut request: InboxRequest, key @ (room, position): EventKey) {
-        if self.watchers.reads.in_flight < limits::INBOX_READS_MAX {
+    /// Makes a request wait for a read of the given event or, without one, for its turn to read.
+    fn wait_for_event(&mut self, conn: ConnId, mut request: InboxRequest, event: Option<EventKey>) {
+        if let Some(key @ (room, position)) = event {
             self.watchers.reads.in_flight += 1;
             request.reads += 1;
             let (token, from) = (self.register_read(PendingRead::Inbox(conn, key)), ReadFrom::Position(position));
@@ -146,7 +145,8 @@ impl Node {
         self.watchers.reads.waiting.insert(conn, request);
     }
 
-    /// Handles the result of a log read. `found` is `None` if the log is unreadable.
+    /// Handles the result of a log read. `found` is empty if retention has removed the event, and `None` if
+    /// it is unreadable.
     pub(super) fn on_inbox_read(&mut self, conn: ConnId, key: EventKey, found: Option<&[FoundEvent]>) {
         self.watchers.reads.in_flight -= 1;
         if let Some(found) = found {
@@ -162,7 +162,8 @@ impl Node {
         }
     }
 
-    /// Continues a batch of the waiting requests. Returns whether more of them can continue.
+    /// Continues a batch of the waiting requests. Returns whether more of them can continue. Call it
+    /// only after the log reader has been told about this iteration's events.
     pub(super) fn continue_inboxes(&mut self) -> bool {
         for _ in 0..limits::INBOX_READS_MAX {
             let reads = &mut self.watchers.reads;
@@ -170,7 +171,7 @@ impl Node {
                 return false;
             };
             if let Some(request) = reads.waiting.remove(&conn) {
-                self.continue_inbox(conn, request);
+                self.continue_inbox(conn, request, true);
             }
         }
         true
@@ -180,8 +181,13 @@ impl Node {
         &self,
         account: AccountId,
         (id, item): (Lamport, &Reference),
-        (user, notice): &Content,
+        event: &RoomEvent<'_>,
     ) -> Option<InboxItem> {
+        let EventKind::Notice(notice) = &event.what else { return None };
+        // The state does not list every old version of a deleted message.
+        if self.state.is_deleted_version(event) {
+            return None;
+        }
         let room = self.state.room_name(Some(account), self.state.room(item.room)?).to_string();
         let marker = self.state.read_markers().of(account, item.room);
         let text = if item.reason == InboxReason::Invitation {
@@ -197,7 +203,7 @@ impl Node {
             seq: item.seq,
             position: item.position,
             time: item.time_ms,
-            user: user.clone(),
+            user: event.user.to_string(),
             title: notice.title.to_string(),
             text,
             link: notice.link.to_string(),

@@ -423,7 +423,6 @@ impl Node {
         self.announce_leader();
         self.notify_watchers();
         self.complete_ready_queries();
-        let has_waiting_inboxes = self.continue_inboxes();
         self.unreported_events += iteration.refs.len();
         self.append(records);
         if !iteration.refs.is_empty() {
@@ -431,6 +430,7 @@ impl Node {
         }
         self.issue_maintenance_jobs();
         self.effects.append(&mut iteration.deferred);
+        let has_waiting_inboxes = self.continue_inboxes();
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);
         }
@@ -538,8 +538,8 @@ impl Node {
             (PendingRead::Search(conn), ReadResponse::Found { found, next, .. }) => {
                 self.on_search_results(conn, &found, next)
             }
-            (PendingRead::Inbox(conn, key), ReadResponse::Items { items, .. }) => {
-                self.on_inbox_read(conn, key, Some(&items))
+            (PendingRead::Inbox(conn, key), ReadResponse::Items { start, items, .. }) => {
+                self.on_inbox_read(conn, key, Some(&items[..]).filter(|items| start > key.1 || !items.is_empty()))
             }
             (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }

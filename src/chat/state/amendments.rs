@@ -222,7 +222,12 @@ impl State {
     #[must_use]
     pub fn is_redacted(&self, command: &Command<'_>, event: &RoomEvent<'_>) -> bool {
         let reminds = matches!(command, Command::Leader(LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. }) if self.is_deleted(event.room, *seq));
-        reminds || self.is_deleted(event.room, event.subject()) || self.deleted.hides_version(event)
+        reminds || self.is_deleted(event.room, event.subject()) || self.is_deleted_version(event)
+    }
+
+    /// Returns whether an event is an earlier version of a deleted message.
+    pub(crate) fn is_deleted_version(&self, event: &RoomEvent<'_>) -> bool {
+        self.deleted.hides_version(event)
     }
 
     /// Returns whether a later edit has replaced the text of an event.

@@ -182,6 +182,16 @@ fn edits_and_deletions_change_the_inbox_and_the_mention_count() {
 }
 
 #[test]
+fn deleting_an_alert_removes_the_item_of_its_first_version() {
+    let mut team = Team::new();
+    let versions = 2 * limits::VERSIONS_PER_KEY as u64;
+    (0..versions).for_each(|_| team.alert(ANN, RoomId::LOBBY, "secret"));
+    assert_eq!(team.texts(BOB), ["secret"]);
+    team.submit(ANN, Operation::Amend { room: RoomId::LOBBY, seq: Seq(versions), amendment: Amendment::Deleted });
+    assert_eq!(team.texts(BOB), [""; 0]);
+}
+
+#[test]
 fn the_notification_level_filters_the_inbox() {
     let mut team = Team::new();
     let level = |level| Operation::SetNotificationLevel { room: RoomId::LOBBY, level: Some(level) };
