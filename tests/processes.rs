@@ -5,6 +5,8 @@ mod support;
 
 #[path = "processes/accounts.rs"]
 mod accounts;
+#[path = "processes/alerts.rs"]
+mod alerts;
 #[path = "processes/bench.rs"]
 mod bench;
 #[path = "processes/brute_force.rs"]
@@ -19,6 +21,8 @@ mod disk_full;
 mod faults;
 #[path = "processes/hostile.rs"]
 mod hostile;
+#[path = "processes/inbox_topic.rs"]
+mod inbox_topic;
 #[path = "processes/keys.rs"]
 mod keys;
 #[path = "processes/malformed_input.rs"]

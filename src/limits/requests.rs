@@ -1,5 +1,7 @@
 //! Limits on the work that one request, or one user's requests, can cause.
 
+use crate::types::tick::Span;
+
 /// Maximum values in a JSON body. This allows one value per 8 bytes of the largest body; real payloads use 12 to 40
 /// bytes per value. Each parsed value takes 12 bytes of memory, plus 16 if it is an object member.
 pub(crate) const JSON_VALUES_MAX: usize = super::HTTP_BODY_BYTES_MAX / 8;
@@ -43,3 +45,18 @@ pub(crate) const STREAM_LINE_BYTES_MAX: usize = 63 * 1024;
 pub(crate) const STREAM_REWRITE_BYTES: usize = 16 * 1024;
 /// Maximum characters of an error message in a log line. The message can quote the request.
 pub(crate) const LOGGED_ERROR_CHARS_MAX: usize = 240;
+/// A list of open alerts that exceeds this many bytes is sent as it is read, so that a request holds little memory.
+pub(crate) const ALERT_LIST_BUFFER_BYTES: usize = 64 * 1024;
+/// Maximum webhook bodies above `HTTP_BODY_BYTES_MAX` that a server reads at once from authenticated clients. Contrived
+/// input can make each reader hold about 20 MB.
+pub(crate) const UPLOADS_MAX: usize = 4;
+/// The same for bodies whose only credential is a signature, which anyone can claim to have.
+pub(crate) const UNVERIFIED_UPLOADS_MAX: usize = 2;
+/// A large body that falls behind this rate by more than `UPLOAD_GRACE` gives way to a new one if no slot is free.
+/// Alertmanager's retries then succeed within seconds.
+pub(crate) const UPLOAD_BYTES_PER_SECOND_MIN: usize = 256 * 1024;
+pub(crate) const UPLOAD_GRACE: Span = Span::from_ms(2_000);
+/// Maximum time for receiving a large body. It allows the largest one at `UPLOAD_BYTES_PER_SECOND_MIN`.
+pub(crate) const UPLOAD_TIMEOUT: Span = Span::from_ms(300_000);
+/// How long the rest of a rejected large body is discarded, so that its sender gets to read the rejection.
+pub(crate) const UPLOAD_LINGER_TIMEOUT: Span = Span::from_ms(30_000);

@@ -145,7 +145,7 @@ impl ClientProtocol {
         }
     }
 
-    /// Returns true if [`ClientProtocol::next`] will yield a message without further input.
+    /// Returns true if [`ClientProtocol::next`] will make progress without further input.
     #[must_use]
     pub fn has_pending(&self) -> bool {
         match self {
@@ -170,7 +170,7 @@ impl ClientProtocol {
     pub fn request_timeout(&self) -> Option<Span> {
         match self {
             ClientProtocol::Native(native) => (!native.has_hello()).then_some(limits::HELLO_TIMEOUT),
-            ClientProtocol::Web(web) => web.is_idle().then_some(limits::HTTP_TIMEOUT),
+            ClientProtocol::Web(web) => web.awaits_input().then_some(limits::HTTP_TIMEOUT),
         }
     }
 

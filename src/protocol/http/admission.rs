@@ -22,6 +22,8 @@ pub(super) enum Credential {
     ClusterToken(TokenId),
     /// An account key, which the node verifies.
     Key,
+    /// The signature of a body that has not been read yet.
+    UnverifiedSignature,
 }
 
 /// A request that is served, provided that the node accepts its `key`.
@@ -75,10 +77,19 @@ pub(super) fn admit<'a>(
         (Credential::None, None)
     } else if let Some(key) = tokens::key(request, sources) {
         (Credential::Key, Some(key))
+    } else if route.reads_inbox() {
+        if tokens::is_presented(request, sources) && access.tokens.find(request, sources).is_none() {
+            gate.token_rejected(origin);
+        }
+        let text = "an inbox topic needs a token of its account (`syncnet token new`): send it as `Authorization: \
+                    Bearer TOKEN`, or as the password with any username";
+        return Err(guard.unwrap_or_else(|| HttpError::new(401, "no_token", text)));
     } else if let Some(id) = access.tokens.find(request, sources) {
         (Credential::ClusterToken(id), None)
     } else if is_open && !tokens::claims_account(request) {
         (Credential::None, None)
+    } else if request.unread_body.is_some() && access.tokens.may_have_signed(request) {
+        (Credential::UnverifiedSignature, None)
     } else {
         if tokens::is_presented(request, sources) {
             gate.token_rejected(origin);

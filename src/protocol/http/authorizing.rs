@@ -1,12 +1,12 @@
-//! Delays the response to a read request until the node has checked access to every requested room, so that a rejection
-//! can still be reported with an HTTP error status.
+//! Delays the response to a read request until the node has checked access to every requested topic, so that a
+//! rejection can still be reported with an HTTP error status.
 
 use super::error::HttpError;
 use super::reply::Responder;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use super::subscribe::{self, HttpSubscriber};
-use super::{HttpStage, Outgoing, stage_after, upgrade};
+use super::{HttpStage, Outgoing, inbox, stage_after, upgrade};
 use crate::model::{Request, Response};
 use crate::protocol::ClientMessage;
 
@@ -22,6 +22,10 @@ pub(super) struct Authorizing {
     lookups: usize,
     /// Whether the request is a poll that has no rooms to read.
     is_empty_poll: bool,
+    /// The requested inbox topics, which must all be the caller's.
+    inbox_topics: Vec<String>,
+    /// The lookups that have not been sent, because the inbox comes first.
+    unsent: Vec<Request>,
 }
 
 impl Authorizing {
@@ -41,29 +45,62 @@ impl Authorizing {
         }
         let lookups = subscriber.next_lookups();
         let next = if request.method == "HEAD" { HttpStage::Finished } else { HttpStage::Streaming(subscriber) };
-        Ok(Authorizing::start(responder, head, next, lookups, outgoing))
+        Ok(Authorizing::start(responder, head, next, (rooms, lookups), outgoing))
     }
 
     /// Starts the room lookups of `/ROOMS/auth`.
     pub fn probe(responder: Responder, rooms: &str, outgoing: &mut Outgoing) -> Result<HttpStage, HttpError> {
-        subscribe::count_rooms(rooms)?;
+        subscribe::check_room_count(rooms)?;
         let mut response = Vec::new();
         responder.json(200, r#"{"success":true}"#, &mut response);
         let lookup = |name: &str| Request::Lookup { id: 0, name: name.to_string(), fresh: false };
-        let lookups = subscribe::room_names(rooms).map(lookup).collect();
-        Ok(Authorizing::start(responder, response, stage_after(responder), lookups, outgoing))
+        let lookups = subscribe::room_names(rooms).filter(|name| !inbox::is_topic(name)).map(lookup).collect();
+        Ok(Authorizing::start(responder, response, stage_after(responder), (rooms, lookups), outgoing))
     }
 
     fn start(
         responder: Responder,
         response: Vec<u8>,
         next: HttpStage,
-        lookups: Vec<Request>,
+        (topics, unsent): (&str, Vec<Request>),
         outgoing: &mut Outgoing,
     ) -> HttpStage {
-        let authorizing = Authorizing { responder, response, next, lookups: lookups.len(), is_empty_poll: false };
-        outgoing.extend(lookups.into_iter().map(ClientMessage::Ask));
+        let inbox_topics = subscribe::inbox_topics(topics).map(str::to_string).collect();
+        let mut authorizing = Authorizing {
+            responder,
+            response,
+            next,
+            lookups: unsent.len(),
+            is_empty_poll: false,
+            inbox_topics,
+            unsent,
+        };
+        if authorizing.inbox_topics.is_empty() {
+            authorizing.send_lookups(outgoing);
+        } else {
+            outgoing.push_back(ClientMessage::Ask(Request::NotificationSettings { id: 0, room: None }));
+        }
         HttpStage::Authorizing(authorizing.into())
+    }
+
+    /// Returns true if there is nothing to look up.
+    fn send_lookups(&mut self, outgoing: &mut Outgoing) -> bool {
+        outgoing.extend(self.unsent.drain(..).map(ClientMessage::Ask));
+        self.lookups == 0
+    }
+
+    /// Checks that the inbox topics are the caller's. Returns true if that completes the authorization.
+    fn check_inbox(&mut self, own: Option<&str>, outgoing: &mut Outgoing) -> Result<bool, HttpError> {
+        if !self.inbox_topics.iter().all(|topic| own.is_some_and(|own| own.eq_ignore_ascii_case(topic))) {
+            let text = "this topic is not the inbox of the token's account: find yours in the web UI's settings, or \
+                        with /notify in the terminal";
+            return Err(HttpError::new(403, "not_permitted", text));
+        }
+        let Some(read) = self.subscriber().and_then(|subscriber| subscriber.first_inbox_request()) else {
+            return Ok(self.send_lookups(outgoing));
+        };
+        outgoing.push_back(ClientMessage::Ask(read));
+        Ok(false)
     }
 
     pub fn subscriber(&mut self) -> Option<&mut HttpSubscriber> {
@@ -74,6 +111,17 @@ impl Authorizing {
     /// as authorized. So does a room that is hidden from the client, because the node reports it as nonexistent.
     pub fn record(&mut self, response: &Response, outgoing: &mut Outgoing) -> Result<bool, HttpError> {
         match response {
+            Response::NotificationSettings { settings, .. } => {
+                return self.check_inbox(settings.topic.as_deref(), outgoing);
+            }
+            Response::Inbox { page, .. } if !page.fresh => return Err(HttpError::unconfirmed("the inbox is current")),
+            Response::Inbox { page, .. } => {
+                self.send_lookups(outgoing);
+                if let Some(subscriber) = self.subscriber() {
+                    subscriber.start_inbox(page.cursor);
+                }
+            }
+            Response::Changed(_) => {}
             Response::Room { .. } => self.lookups -= 1,
             Response::Refused { code, text, .. } => return Err(HttpError::from_code(*code, text)),
             Response::Fatal { text } => return Err(HttpError::new(503, "busy", text)),
@@ -84,9 +132,7 @@ impl Authorizing {
             outgoing.extend(requests.into_iter().map(ClientMessage::Ask));
             self.is_empty_poll = is_done;
             if self.lookups == 0 && subscriber.is_poll() && !subscriber.is_initialized() {
-                let text = "cannot confirm that a room does not exist, because this server has no quorum or is busy: \
-                            use another server, or retry later";
-                return Err(HttpError::new(503, "busy", text));
+                return Err(HttpError::unconfirmed("a room does not exist"));
             }
         }
         Ok(self.lookups == 0)

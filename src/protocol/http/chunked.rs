@@ -10,7 +10,7 @@ use crate::limits;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct ChunkedBody {
     /// The offset of the first chunk.
-    start: usize,
+    pub start: usize,
     /// The offset of the first chunk that is not complete.
     next: usize,
     /// The number of complete chunks, and the total length of their data.
@@ -34,7 +34,7 @@ impl ChunkedBody {
                 return trailers_end(bytes, data.start);
             }
             if data.len() > limits::HTTP_BODY_BYTES_MAX - self.length {
-                return Err(too_long());
+                return Err(too_long(limits::HTTP_BODY_BYTES_MAX));
             }
             let framing = data.start - self.start - self.length;
             if self.chunks >= limits::HTTP_CHUNKS_MAX || framing > limits::HTTP_CHUNK_FRAMING_BYTES_MAX {
@@ -63,6 +63,67 @@ impl ChunkedBody {
             body.extend_from_slice(&bytes[data]);
         }
         body
+    }
+}
+
+/// Progress through a body that is consumed as it arrives. The numbers are the bytes that remain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum BodyStream {
+    Sized(usize),
+    ChunkSize,
+    ChunkData(usize),
+    Trailers,
+    Complete,
+}
+
+impl BodyStream {
+    /// Returns the remaining length, unless the body is chunked.
+    pub fn length(self) -> Option<usize> {
+        if let BodyStream::Sized(length) = self { Some(length) } else { None }
+    }
+
+    pub fn is_complete(self) -> bool {
+        self == BodyStream::Complete
+    }
+
+    /// Appends the content at the start of `bytes` to `data`. Returns the number of bytes consumed.
+    pub fn read(&mut self, bytes: &[u8], data: &mut Vec<u8>) -> Result<usize, HttpError> {
+        let mut at = 0;
+        loop {
+            let rest = &bytes[at..];
+            let mut copy = |remaining: usize| {
+                let length = remaining.min(rest.len());
+                data.extend_from_slice(&rest[..length]);
+                (at + length, remaining - length)
+            };
+            (at, *self) = match *self {
+                BodyStream::Sized(0) => (at, BodyStream::Complete),
+                _ if rest.is_empty() => return Ok(at),
+                BodyStream::Sized(remaining) => {
+                    let (end, remaining) = copy(remaining);
+                    (end, BodyStream::Sized(remaining))
+                }
+                BodyStream::ChunkSize => match chunk_at(bytes, at)? {
+                    Some(chunk) if chunk.is_empty() => (chunk.start, BodyStream::Trailers),
+                    Some(chunk) => (chunk.start, BodyStream::ChunkData(chunk.len())),
+                    None => return Ok(at),
+                },
+                BodyStream::ChunkData(0) => match rest.first_chunk() {
+                    Some(b"\r\n") => (at + 2, BodyStream::ChunkSize),
+                    Some(_) => return Err(bad_chunk()),
+                    None => return Ok(at),
+                },
+                BodyStream::ChunkData(remaining) => {
+                    let (end, remaining) = copy(remaining);
+                    (end, BodyStream::ChunkData(remaining))
+                }
+                BodyStream::Trailers => match trailers_end(bytes, at)? {
+                    Some(end) => (end, BodyStream::Complete),
+                    None => return Ok(at),
+                },
+                BodyStream::Complete => return Ok(at),
+            };
+        }
     }
 }
 
@@ -97,4 +158,30 @@ fn trailers_end(bytes: &[u8], mut at: usize) -> Result<Option<usize>, HttpError>
         return Err(HttpError::new(431, "head_too_long", "the request trailers are too large"));
     }
     Ok(None)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::util::rng::Rng;
+
+    #[test]
+    fn a_streamed_body_does_not_depend_on_how_it_arrives() {
+        let mut rng = Rng::new(3);
+        for _ in 0..300 {
+            let chunks: Vec<String> = (0..rng.below(6)).map(|_| "0\r\n".repeat(1 + rng.below(9) as usize)).collect();
+            let framed: String = chunks.iter().map(|chunk| format!("{:x};a=b\r\n{chunk}\r\n", chunk.len())).collect();
+            let content = chunks.concat();
+            let sized = (BodyStream::Sized(content.len()), content.clone());
+            for (mut body, text) in [(BodyStream::ChunkSize, framed + "0\r\nA: b\r\n\r\n"), sized] {
+                let (input, mut data, mut start, mut end) = (text.clone() + "GET /", Vec::new(), 0, 0);
+                while !body.is_complete() {
+                    assert!(end < input.len());
+                    end = (end + rng.below(12) as usize).min(input.len());
+                    start += body.read(&input.as_bytes()[start..end], &mut data).unwrap();
+                }
+                assert_eq!((start, &data[..]), (text.len(), content.as_bytes()));
+            }
+        }
+    }
 }

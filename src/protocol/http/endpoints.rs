@@ -3,16 +3,18 @@
 use serde_json::json;
 
 use super::admission::Credential;
+use super::alerts::AlertList;
 use super::authorizing::Authorizing;
 use super::error::HttpError;
 use super::pending::PendingResponse;
 use super::reply::Responder;
 use super::request::HttpRequest;
 use super::routes::{METHODS, Route};
-use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, assets, publish, stage_after, upgrade};
+use super::upload::Upload;
+use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, assets, inbox, publish, stage_after, upgrade};
 use crate::client::core::proxy_session::ProxyMessage;
 use crate::model::{KeySecret, Request};
-use crate::protocol::webhooks::{self, WebhookSender};
+use crate::protocol::webhooks::{self, WebhookDelivery, WebhookSender};
 use crate::protocol::{ClientMessage, Codec};
 use crate::types::Origin;
 
@@ -53,14 +55,25 @@ impl Call<'_> {
             Route::Metrics => return Ok(self.wait_for(ClientMessage::Metrics, PendingResponse::Metrics, outgoing)),
             Route::CheckAccess(rooms) => return Authorizing::probe(responder, rooms, outgoing),
             Route::Subscribe(format, rooms) => return Authorizing::stream(request, responder, format, rooms, outgoing),
-            Route::Publish(room, key) => return Ok(self.publish(publish::read(request, room, key)?, outgoing)),
-            Route::PublishJson => return Ok(self.publish(publish::read_json(request)?, outgoing)),
-            Route::Webhook(sender, room) => match self.read_webhook(sender, room)? {
-                Some(posting) => {
-                    return Ok(self.wait_for(ClientMessage::Post(posting.into()), PendingResponse::Webhook, outgoing));
+            Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
+            Route::Publish(room, key) => {
+                inbox::check_not_topic(room)?;
+                return Ok(self.publish(publish::read(request, room, key)?, outgoing));
+            }
+            Route::PublishJson => {
+                let posting = publish::read_json(request)?;
+                inbox::check_not_topic(&posting.room)?;
+                return Ok(self.publish(posting, outgoing));
+            }
+            Route::Webhook(sender, room) => {
+                inbox::check_not_topic(room)?;
+                if let Some(body) = request.unread_body {
+                    return Upload::start(self, sender, room, body);
                 }
-                None => responder.bytes(PLAIN, OK, out),
-            },
+                let read =
+                    webhooks::read(sender, &|name| request.header(name), &request.body, access.message_bytes_max);
+                return self.post_webhook((sender, room), read, outgoing, out);
+            }
         }
         Ok(stage_after(responder))
     }
@@ -88,14 +101,21 @@ impl Call<'_> {
         self.wait_for(ClientMessage::Post(posting.into()), pending, outgoing)
     }
 
-    /// Returns the message to post for a webhook, or `None` if its event is not shown.
-    fn read_webhook(&self, sender: WebhookSender, room: &str) -> Result<Option<ProxyMessage>, HttpError> {
-        let (request, bytes_max) = (self.request, self.access.message_bytes_max);
-        let read = webhooks::read(sender, &|name| request.header(name), &request.body, bytes_max);
+    /// Posts a webhook that has been read, or only acknowledges it if its event is not shown.
+    pub fn post_webhook(
+        &self,
+        (sender, room): (WebhookSender, &str),
+        read: Result<WebhookDelivery, String>,
+        outgoing: &mut Outgoing,
+        out: &mut Vec<u8>,
+    ) -> Result<HttpStage, HttpError> {
         let delivery = read.map_err(|text| HttpError::new(400, "bad_hook", &text))?;
-        let Some(notice) = delivery.notice else { return Ok(None) };
+        let Some(notice) = delivery.notice else {
+            self.responder.bytes(PLAIN, OK, out);
+            return Ok(stage_after(self.responder));
+        };
         let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
-        Ok(Some(ProxyMessage {
+        let posting = ProxyMessage {
             author: sender.name(),
             room: publish::room(room)?,
             notice,
@@ -103,14 +123,15 @@ impl Call<'_> {
             dedup,
             key: self.key,
             origin: self.quota_owner(),
-        }))
+        };
+        Ok(self.wait_for(ClientMessage::Post(posting.into()), PendingResponse::Webhook, outgoing))
     }
 
     /// Describes the caller as ntfy does. Home Assistant requires the counters of ntfy's daily quotas. SyncNet has no
     /// such quotas, so they are zero.
     fn describe_account(&self) -> String {
         let (username, role) = match self.credential {
-            Credential::None => ("*", "anonymous"),
+            Credential::None | Credential::UnverifiedSignature => ("*", "anonymous"),
             Credential::ClusterToken(_) => (publish::AUTHOR, "user"),
             Credential::Key => (self.account, "user"),
         };

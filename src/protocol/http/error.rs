@@ -20,6 +20,15 @@ impl HttpError {
         HttpError { status, code: code.to_string(), text: text.to_string() }
     }
 
+    /// Returns the error for a response that might be out of date. `claim` is what the response would assert.
+    pub(super) fn unconfirmed(claim: &str) -> HttpError {
+        let text = format!(
+            "cannot confirm that {claim}, because this server has no quorum or is busy: use another server, or retry \
+             later"
+        );
+        HttpError::new(503, "busy", &text)
+    }
+
     /// Converts a cluster error code into an HTTP error. Transient errors map to 503, because that is the only status
     /// that makes alerting tools retry.
     #[must_use]

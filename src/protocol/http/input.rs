@@ -36,8 +36,12 @@ impl HttpProtocol {
         self.now_ms = now_ms;
         match &self.stage {
             HttpStage::Idle => self.read_request(bytes, gate, out),
+            HttpStage::Uploading(_) => self.read_upload(bytes, gate, out),
             // Pipelined requests wait for the current response.
-            HttpStage::Authenticating(_) | HttpStage::Authorizing(_) | HttpStage::Waiting(..) => DecodeResult::Busy,
+            HttpStage::Authenticating(_)
+            | HttpStage::Authorizing(_)
+            | HttpStage::Waiting(..)
+            | HttpStage::ListingAlerts(_) => DecodeResult::Busy,
             HttpStage::Chatting(_) => self.read_frames(bytes, limits::CLIENT_FRAME_BYTES_MAX, out),
             HttpStage::Streaming(subscriber) if subscriber.encoding.format == StreamFormat::Socket => {
                 self.read_frames(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX, out)
@@ -52,17 +56,20 @@ impl HttpProtocol {
         match self.parser.read(bytes) {
             Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
             Ok(ParseResult::ExpectsContinue) => {
-                out.extend_from_slice(b"HTTP/1.1 100 Continue\r\n\r\n");
+                out.extend_from_slice(super::CONTINUE);
                 DecodeResult::Incomplete
             }
             Ok(ParseResult::Complete(request, used)) => {
                 self.was_extended = false;
                 let mut responder = Responder::for_request(&request, self.now_ms);
+                self.is_body_unread = request.unread_body.is_some();
+                responder.keep_alive &= !self.is_body_unread;
                 let handled = self.handle_request(&request, &mut responder, gate, out);
                 self.stage = handled.unwrap_or_else(|rejection| self.reject(responder, rejection, out));
                 DecodeResult::Complete(None, used)
             }
             Err(rejection) => {
+                self.is_body_unread = rejection.status == 413;
                 self.stage = self.abort(Responder::without_request(self.now_ms), rejection, out);
                 DecodeResult::Complete(None, bytes.len())
             }
@@ -122,8 +129,8 @@ impl HttpProtocol {
         let stage = self.serve(request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
         // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
         // over the same connection.
-        if matches!(stage, HttpStage::Authorizing(_))
-            || (self.is_known_to_node && matches!(stage, HttpStage::Waiting(..)))
+        if matches!(stage, HttpStage::Authorizing(_) | HttpStage::ListingAlerts(_))
+            || (self.is_known_to_node && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_)))
         {
             self.is_known_to_node = true;
             self.outgoing.push_front(hello);

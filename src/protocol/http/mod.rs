@@ -5,15 +5,16 @@
 //! This file holds the state of a connection, which `input` and `output` advance. A request passes through these
 //! modules:
 //!
-//! - `request`, `chunked`: parsing.
+//! - `request`, `chunked`: parsing. `upload`: large webhook bodies.
 //! - `routes`: from the path to an endpoint.
 //! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
 //! - `endpoints`: what each endpoint does, with the parameters from `publish` and `subscribe`.
-//! - `authorizing`, `pending`: waiting for the node.
-//! - `reply`, `stream`, `rewrite`: the response. `upgrade`, `chat`: WebSockets.
+//! - `authorizing`, `pending`, `alerts`: waiting for the node.
+//! - `reply`, `stream`, `rewrite`, `inbox`: the response. `upgrade`, `chat`: WebSockets.
 //! - `rejected`: what is counted and logged about a rejection.
 
 mod admission;
+mod alerts;
 pub mod assets;
 mod authorizing;
 mod chat;
@@ -21,6 +22,7 @@ mod chunked;
 mod endpoints;
 mod error;
 mod hosts;
+mod inbox;
 mod input;
 mod monitoring;
 mod output;
@@ -36,6 +38,7 @@ mod stream;
 mod subscribe;
 mod tokens;
 mod upgrade;
+mod upload;
 
 pub(crate) use error::HttpError;
 pub use hosts::AllowedHosts;
@@ -54,8 +57,9 @@ use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::websocket::frame::MessageReader;
 use crate::protocol::{ClientMessage, TimeoutAction};
-use crate::types::{Origin, RoomId, ServerId};
+use crate::types::{Origin, RoomId, ServerId, Span};
 use admission::{Authenticating, Credential};
+use alerts::AlertList;
 use authorizing::Authorizing;
 use chat::ChatSocket;
 use pending::PendingResponse;
@@ -63,6 +67,7 @@ use reply::Responder;
 use request::HttpParser;
 use rewrite::Rewriter;
 use subscribe::HttpSubscriber;
+use upload::Upload;
 
 /// Messages queued for the node.
 type Outgoing = VecDeque<ClientMessage<'static>>;
@@ -113,6 +118,8 @@ pub struct HttpProtocol {
     outgoing: Outgoing,
     /// Whether the deadline for the incomplete request has already been extended.
     was_extended: bool,
+    /// Whether the client may still be sending the body of the current request.
+    is_body_unread: bool,
     /// The latest known time, in Unix milliseconds.
     now_ms: u64,
     /// The name of the current request's endpoint, for the log.
@@ -129,6 +136,9 @@ enum HttpStage {
     /// Waiting for the node to verify the request's account key.
     Authenticating(Box<Authenticating>),
     Authorizing(Box<Authorizing>),
+    /// Reading a large webhook body.
+    Uploading(Box<Upload>),
+    ListingAlerts(Box<AlertList>),
     /// Waiting for the node's response.
     Waiting(Responder, PendingResponse),
     Streaming(HttpSubscriber),
@@ -154,6 +164,7 @@ impl HttpProtocol {
             outgoing,
             frames: MessageReader::default(),
             was_extended: false,
+            is_body_unread: false,
             now_ms: 0,
             endpoint: NO_ENDPOINT,
             rejected: Vec::new(),
@@ -173,27 +184,36 @@ impl HttpProtocol {
     /// Returns the reason if an open stream is no longer authorized. The caller must then close the connection.
     pub fn reconfigure(&mut self, access: Arc<HttpAccess>, auth: AuthMode) -> Result<(), &'static str> {
         (self.access, self.auth) = (access, auth);
+        let is_in_progress = matches!(
+            self.stage,
+            HttpStage::Authorizing(_) | HttpStage::Uploading(_) | HttpStage::ListingAlerts(_) | HttpStage::Streaming(_)
+        );
         match self.credential {
-            _ if !matches!(self.stage, HttpStage::Authorizing(_) | HttpStage::Streaming(_)) => Ok(()),
+            _ if !is_in_progress => Ok(()),
             Credential::None if auth == AuthMode::Closed => Err("this cluster now requires authentication"),
             Credential::ClusterToken(id) if !self.access.tokens.contains(id) => Err("the cluster token was revoked"),
-            Credential::None | Credential::ClusterToken(_) | Credential::Key => Ok(()),
+            Credential::None | Credential::ClusterToken(_) | Credential::Key | Credential::UnverifiedSignature => {
+                Ok(())
+            }
         }
     }
 
-    /// Returns true if [`HttpProtocol::next`] will yield a message without further input.
+    /// Returns true if [`HttpProtocol::next`] will make progress without further input.
     #[must_use]
     pub fn has_pending(&self) -> bool {
-        !self.outgoing.is_empty()
+        !self.outgoing.is_empty() || matches!(&self.stage, HttpStage::Uploading(upload) if !upload.has_started)
     }
 
     /// Returns true if the client is still waiting for a response. An endless subscription stream does not count.
     #[must_use]
     pub fn awaits_response(&self) -> bool {
         match &self.stage {
-            HttpStage::Authenticating(_) | HttpStage::Authorizing(_) | HttpStage::Waiting(..) => true,
+            HttpStage::Authenticating(_)
+            | HttpStage::Authorizing(_)
+            | HttpStage::Waiting(..)
+            | HttpStage::ListingAlerts(_) => true,
             HttpStage::Streaming(subscriber) => subscriber.is_poll(),
-            HttpStage::Idle | HttpStage::Chatting(_) | HttpStage::Finished => false,
+            HttpStage::Idle | HttpStage::Uploading(_) | HttpStage::Chatting(_) | HttpStage::Finished => false,
         }
     }
 
@@ -209,6 +229,17 @@ impl HttpProtocol {
         matches!(self.stage, HttpStage::Idle)
     }
 
+    /// Returns true if the connection is waiting for a request, or for the rest of one.
+    pub(crate) fn awaits_input(&self) -> bool {
+        matches!(self.stage, HttpStage::Idle | HttpStage::Uploading(_))
+    }
+
+    /// Returns how long to discard input after the last response. Many clients read a rejection only after they have
+    /// sent the whole body.
+    pub(crate) fn linger_timeout(&self) -> Span {
+        if self.is_body_unread { limits::UPLOAD_LINGER_TIMEOUT } else { limits::LINGER_TIMEOUT }
+    }
+
     /// Returns true if the connection should close once its responses are sent.
     #[must_use]
     pub fn is_finished(&self) -> bool {
@@ -218,13 +249,11 @@ impl HttpProtocol {
     pub fn on_timeout(&mut self) -> TimeoutAction {
         match self.stage {
             HttpStage::Idle if !self.parser.has_started() => TimeoutAction::End(None),
-            HttpStage::Idle if self.was_extended => {
-                TimeoutAction::End(Some("timed out waiting for a complete request".to_string()))
-            }
-            HttpStage::Idle => {
+            HttpStage::Idle if !self.was_extended => {
                 self.was_extended = true;
                 TimeoutAction::Wait
             }
+            HttpStage::Idle | HttpStage::Uploading(_) => TimeoutAction::End(Some(TIMED_OUT.to_string())),
             _ => TimeoutAction::Busy,
         }
     }
@@ -305,6 +334,10 @@ impl HttpProtocol {
 
 /// The endpoint name of a request that has no route.
 const NO_ENDPOINT: &str = "none";
+
+const TIMED_OUT: &str = "timed out waiting for a complete request";
+
+const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
 
 const PLAIN: &str = "text/plain; charset=utf-8";
 

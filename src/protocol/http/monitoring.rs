@@ -34,6 +34,7 @@ pub fn health(row: &StatusRow) -> String {
         "clients": row.clients,
         "uptime_ms": row.uptime_ms,
         "level": row.level.0,
+        "untracked_alerts": row.has_untracked_alerts,
     });
     health.to_string()
 }

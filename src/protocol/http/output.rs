@@ -7,8 +7,9 @@ use super::reply::Responder;
 use super::routes::route;
 use super::subscribe::HttpSubscriber;
 use super::{HttpProtocol, HttpStage, rejected, stage_after};
-use crate::model::Response;
+use crate::model::{Request, Response};
 use crate::protocol::ClientMessage;
+use crate::types::RoomId;
 
 /// The Prometheus text format.
 const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -36,9 +37,25 @@ impl HttpProtocol {
             },
             (HttpStage::Authorizing(mut waiting), _) => match waiting.record(response, &mut self.outgoing) {
                 Ok(false) => HttpStage::Authorizing(waiting),
-                Ok(true) => waiting.accept(out),
+                Ok(true) => match waiting.accept(out) {
+                    HttpStage::Streaming(subscriber) => self.advance_stream(subscriber, Vec::new(), out),
+                    stage => stage,
+                },
                 Err(rejection) => self.abort(waiting.responder, rejection, out),
             },
+            (HttpStage::ListingAlerts(mut list), _) => match list.record(response, &mut self.outgoing, out) {
+                Ok(next) => next.unwrap_or(HttpStage::ListingAlerts(list)),
+                // The body stays incomplete, so it cannot be mistaken for the whole list.
+                Err(rejection) if list.is_streaming => {
+                    self.record(rejection);
+                    HttpStage::Finished
+                }
+                Err(rejection) => self.abort(list.responder, rejection, out),
+            },
+            (HttpStage::Uploading(upload), Response::Fatal { text }) => {
+                let status = if text == super::TIMED_OUT { 408 } else { 503 };
+                self.abort(upload.responder, HttpError::new(status, "closed", text), out)
+            }
             (HttpStage::Waiting(responder, _), Response::Fatal { text }) => {
                 self.abort(responder, HttpError::new(503, "busy", text), out)
             }
@@ -56,13 +73,12 @@ impl HttpProtocol {
                 let status = if self.parser.has_started() { 408 } else { 503 };
                 self.abort(Responder::without_request(self.now_ms), HttpError::new(status, "closed", text), out)
             }
-            (stage @ (HttpStage::Idle | HttpStage::Finished), _) => stage,
+            (stage @ (HttpStage::Idle | HttpStage::Uploading(_) | HttpStage::Finished), _) => stage,
         };
     }
 
     fn continue_stream(&mut self, mut subscriber: HttpSubscriber, response: &Response, out: &mut Vec<u8>) -> HttpStage {
         let (requests, is_done) = subscriber.on_response(response);
-        self.outgoing.extend(requests.into_iter().map(ClientMessage::Ask));
         if let Response::Refused { code, text, .. } = response {
             self.record(HttpError::new(rejected::NO_STATUS, code.name(), text));
         }
@@ -72,6 +88,39 @@ impl HttpProtocol {
             subscriber.encoding.write_end(is_done, out);
             return HttpStage::Finished;
         }
+        self.advance_stream(subscriber, requests, out)
+    }
+
+    /// Queues `requests`, and writes the inbox items that are due.
+    fn advance_stream(
+        &mut self,
+        mut subscriber: HttpSubscriber,
+        requests: Vec<Request>,
+        out: &mut Vec<u8>,
+    ) -> HttpStage {
+        let (more, is_done) = subscriber.advance_inbox(out);
+        self.outgoing.extend(requests.into_iter().chain(more).map(ClientMessage::Ask));
+        if is_done {
+            subscriber.encoding.write_end(true, out);
+            return HttpStage::Finished;
+        }
         HttpStage::Streaming(subscriber)
+    }
+
+    /// Returns true if room events must pass through [`HttpProtocol::merge_events`].
+    pub(crate) fn merges_inbox(&self) -> bool {
+        matches!(&self.stage, HttpStage::Streaming(subscriber) if subscriber.merges_inbox())
+    }
+
+    /// Appends the first few of a room's shared events, merged with inbox items, and returns the number of bytes
+    /// consumed. If that is 0, the events must wait for the node.
+    pub(crate) fn merge_events(&mut self, room: (RoomId, &str), events: &[u8], out: &mut Vec<u8>) -> usize {
+        let HttpStage::Streaming(subscriber) = &mut self.stage else { return 0 };
+        let used = subscriber.merge_events(room, events, out);
+        self.stage = match std::mem::take(&mut self.stage) {
+            HttpStage::Streaming(subscriber) => self.advance_stream(subscriber, Vec::new(), out),
+            stage => stage,
+        };
+        used
     }
 }

@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 
-use super::chunked::ChunkedBody;
+use super::chunked::{BodyStream, ChunkedBody};
 use super::error::HttpError;
 use crate::limits;
 
-/// A complete HTTP request.
+/// An HTTP request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HttpRequest {
     pub method: String,
@@ -15,6 +15,8 @@ pub struct HttpRequest {
     pub query: Vec<(String, String)>,
     pub headers: Vec<(String, Vec<u8>)>,
     pub body: Vec<u8>,
+    /// Present instead of `body` if a webhook is too large to buffer. Its body is still in the input.
+    pub(super) unread_body: Option<BodyStream>,
     /// Whether the request is HTTP/1.1, which allows a chunked response.
     pub is_modern: bool,
     /// Whether the connection may be kept alive after the response.
@@ -22,6 +24,15 @@ pub struct HttpRequest {
 }
 
 impl HttpRequest {
+    /// Returns true if the client waits for `100 Continue`. HTTP/1.0 has no interim responses.
+    pub(super) fn expects_continue(&self) -> bool {
+        self.is_modern && self.header_contains("Expect", "100-continue")
+    }
+
+    fn is_webhook(&self) -> bool {
+        matches!(&*self.method, "POST" | "PUT") && matches!(&self.path[..], [first, _, _] if first == "hooks")
+    }
+
     /// Returns the value of a header. The name is case-insensitive.
     #[must_use]
     pub fn header(&self, name: &str) -> Option<String> {
@@ -70,6 +81,8 @@ struct Head {
 enum Body {
     Sized(Range<usize>),
     Chunked(ChunkedBody),
+    /// A body that is not buffered, and its offset.
+    Unread(BodyStream, usize),
 }
 
 impl HttpParser {
@@ -87,22 +100,20 @@ impl HttpParser {
     pub fn read(&mut self, bytes: &[u8]) -> Result<ParseResult, HttpError> {
         if self.head.is_none() {
             let Some(head) = self.read_head(bytes)? else { return Ok(ParseResult::Incomplete) };
-            // HTTP/1.0 has no interim responses.
-            let expects_continue = head.request.is_modern
-                && head.request.header_contains("Expect", "100-continue")
-                && !head.body.is_received(bytes);
+            let expects_continue = head.request.expects_continue() && head.body.is_awaited(bytes);
             self.head = Some(head);
             if expects_continue {
                 return Ok(ParseResult::ExpectsContinue);
             }
         }
         let Some(head) = &mut self.head else { return Ok(ParseResult::Incomplete) };
-        let Some(end) = head.body.read(bytes)? else { return Ok(ParseResult::Incomplete) };
+        let Some(end) = head.body.read(bytes, &head.request)? else { return Ok(ParseResult::Incomplete) };
         let mut request = std::mem::take(&mut head.request);
-        request.body = match &head.body {
-            Body::Sized(range) => bytes[range.clone()].to_vec(),
-            Body::Chunked(body) => body.join(bytes),
-        };
+        match &head.body {
+            Body::Sized(range) => request.body = bytes[range.clone()].to_vec(),
+            Body::Chunked(body) => request.body = body.join(bytes),
+            Body::Unread(body, _) => request.unread_body = Some(*body),
+        }
         *self = HttpParser::default();
         Ok(ParseResult::Complete(request, end))
     }
@@ -147,6 +158,7 @@ impl HttpParser {
             query: form_urlencoded::parse(query.as_bytes()).into_owned().collect(),
             headers: request.headers.iter().map(|header| (header.name.to_string(), header.value.to_vec())).collect(),
             body: Vec::new(),
+            unread_body: None,
             is_modern: is_http_11,
             stays: is_http_11,
         };
@@ -198,7 +210,11 @@ fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
             let digits = digits.ok_or_else(|| ambiguous("Content-Length must be a number"))?;
             // Treat a length that overflows `usize` as too large.
             let length = digits.parse().unwrap_or(usize::MAX);
-            if length > limits::HTTP_BODY_BYTES_MAX { Err(too_long()) } else { Ok(Body::Sized(head..head + length)) }
+            match length {
+                ..=limits::HTTP_BODY_BYTES_MAX => Ok(Body::Sized(head..head + length)),
+                _ if request.is_webhook() => Ok(Body::Unread(BodyStream::Sized(length), head)),
+                _ => Err(too_long(limits::HTTP_BODY_BYTES_MAX)),
+            }
         }
         ([], _) => Err(ambiguous("the request has more than one Content-Length")),
         (_, []) => Err(HttpError::new(501, "unknown_encoding", "only chunked Transfer-Encoding is supported")),
@@ -210,24 +226,34 @@ fn head_too_large(text: &str) -> HttpError {
     HttpError::new(431, "head_too_long", text)
 }
 
-pub(super) fn too_long() -> HttpError {
-    let text = format!("the body exceeds the limit of {} KiB", limits::HTTP_BODY_BYTES_MAX / 1024);
+pub(super) fn too_long(bytes_max: usize) -> HttpError {
+    let text = format!("the body exceeds the limit of {} KiB", bytes_max / 1024);
     HttpError::new(413, "body_too_long", &text)
 }
 
 impl Body {
-    fn is_received(&self, bytes: &[u8]) -> bool {
+    /// Returns true if the client should be invited to send the body now.
+    fn is_awaited(&self, bytes: &[u8]) -> bool {
         match self {
-            Body::Sized(range) => bytes.len() >= range.end,
-            Body::Chunked(body) => body.has_started(bytes),
+            Body::Sized(range) => bytes.len() < range.end,
+            Body::Chunked(body) => !body.has_started(bytes),
+            Body::Unread(..) => false,
         }
     }
 
     /// Returns the end offset of the request once it is complete.
-    fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, HttpError> {
+    fn read(&mut self, bytes: &[u8], request: &HttpRequest) -> Result<Option<usize>, HttpError> {
         match self {
             Body::Sized(range) => Ok((bytes.len() >= range.end).then_some(range.end)),
-            Body::Chunked(body) => body.read(bytes),
+            Body::Chunked(body) => match body.read(bytes) {
+                Err(error) if request.is_webhook() && error == too_long(limits::HTTP_BODY_BYTES_MAX) => {
+                    let start = body.start;
+                    *self = Body::Unread(BodyStream::ChunkSize, start);
+                    Ok(Some(start))
+                }
+                result => result,
+            },
+            Body::Unread(_, start) => Ok(Some(*start)),
         }
     }
 }

@@ -20,6 +20,8 @@ SyncNet: fault-tolerant chat for people and scripts.
 curl -d 'backup done' HOST:PORT/ROOM          post a message to a room
 curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /raw and /ws)
 curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
+curl HOST:PORT/api/v1/alerts                  list the open alerts
+curl -u :TOKEN HOST:PORT/INBOX_TOPIC/json     subscribe to your inbox: see docs/alerts.md
 /hooks/alertmanager/ROOM                      webhooks (also grafana, github, gitlab, slack)
 /livez /readyz /healthz /metrics              health checks and metrics
 /api/v1/chat                                  WebSocket protocol for bots: see docs/websocket-api.md
@@ -41,6 +43,7 @@ pub enum Route<'a> {
     Metrics,
     /// Describes the caller in the format of ntfy's `/v1/account`.
     Account,
+    Alerts,
     /// Checks whether the client may read these rooms.
     CheckAccess(&'a str),
     /// Posts a message to a room, with an optional replacement key.
@@ -57,6 +60,7 @@ impl Route<'_> {
             Route::Text(_) | Route::Json(_) | Route::Options | Route::Account => "info",
             Route::WebUi | Route::File(_) => "web_ui",
             Route::Chat => "chat",
+            Route::Alerts => "alerts",
             Route::Status(_) | Route::Metrics => "monitoring",
             Route::Publish(..) | Route::PublishJson => "publish",
             Route::Webhook(sender, _) => sender.name(),
@@ -68,12 +72,19 @@ impl Route<'_> {
         matches!(self, Route::WebUi | Route::File(_) | Route::Chat)
     }
 
+    /// Returns true if the route reads an inbox, which only a token of its account may do.
+    pub fn reads_inbox(&self) -> bool {
+        let (Route::CheckAccess(topics) | Route::Subscribe(_, topics)) = self else { return false };
+        super::subscribe::inbox_topics(topics).next().is_some()
+    }
+
     /// Returns true if the result depends on who the caller is.
     pub fn depends_on_caller(&self) -> bool {
         match self {
             Route::Text(_) | Route::WebUi | Route::File(_) | Route::Chat => false,
             Route::Json(_) | Route::Options | Route::Status(_) | Route::Metrics => false,
             Route::Account
+            | Route::Alerts
             | Route::CheckAccess(_)
             | Route::Publish(..)
             | Route::PublishJson
@@ -91,7 +102,7 @@ impl Route<'_> {
             Route::WebUi | Route::File(_) | Route::Chat => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
-            Route::Subscribe(..) | Route::Account => is_local && auth != AuthMode::Closed,
+            Route::Subscribe(..) | Route::Account | Route::Alerts => is_local && auth != AuthMode::Closed,
             _ => is_local && auth == AuthMode::Open,
         }
     }
@@ -117,6 +128,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
                 Route::File(assets::file(&path.join("/")).unwrap_or_default())
             }
             ["api", "v1", "chat"] => Route::Chat,
+            ["api", "v1", "alerts"] => Route::Alerts,
             ["livez"] => Route::Text(OK),
             ["metrics"] => Route::Metrics,
             ["v1", "account"] => Route::Account,

@@ -5,8 +5,9 @@
 
 use core::net::{IpAddr, SocketAddr};
 
-use super::request::HttpRequest;
+use super::request::{HttpRequest, too_long};
 use crate::config::HttpTrust;
+use crate::protocol::webhooks::WebhookReader;
 use crate::types::Origin;
 
 const FORWARDED: &str = "Forwarded";
@@ -32,9 +33,20 @@ pub(crate) trait Gate {
     fn requires_host(&self) -> bool;
     /// Records that a request carried a wrong cluster token or signature.
     fn token_rejected(&mut self, origin: Origin);
+    /// Stores the reader of a large body, if the server has capacity. `client` is the sender's network, and whether it
+    /// is authenticated.
+    fn begin_upload(
+        &mut self,
+        reader: WebhookReader,
+        client: (Origin, bool),
+        now_ms: u64,
+    ) -> Result<(), super::HttpError>;
+    /// Returns the reader for the next `bytes` bytes, unless the client has lost it for being slow.
+    fn continue_upload(&mut self, bytes: usize, now_ms: u64) -> Option<&mut WebhookReader>;
+    fn end_upload(&mut self) -> Option<WebhookReader>;
 }
 
-/// Admits every request.
+/// Admits every request whose body can be buffered.
 pub(super) struct NoGate;
 
 impl Gate for NoGate {
@@ -47,6 +59,18 @@ impl Gate for NoGate {
     }
 
     fn token_rejected(&mut self, _: Origin) {}
+
+    fn begin_upload(&mut self, _: WebhookReader, _: (Origin, bool), _: u64) -> Result<(), super::HttpError> {
+        Err(too_long(crate::limits::HTTP_BODY_BYTES_MAX))
+    }
+
+    fn continue_upload(&mut self, _: usize, _: u64) -> Option<&mut WebhookReader> {
+        None
+    }
+
+    fn end_upload(&mut self) -> Option<WebhookReader> {
+        None
+    }
 }
 
 impl RequestSource {

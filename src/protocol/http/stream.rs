@@ -3,8 +3,10 @@
 
 use serde::Serialize;
 
-use crate::model::{EventKind, Notice, RoomEvent};
+use super::inbox;
+use crate::model::{EventKind, InboxItem, InboxReason, Notice, RoomEvent};
 use crate::protocol::websocket::frame;
+use crate::types::Lamport;
 
 /// The format of a subscription stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -20,7 +22,7 @@ pub enum StreamFormat {
 }
 
 /// An event in ntfy's JSON format.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct NtfyEvent<'a> {
     id: &'a str,
     /// Unix time in seconds.
@@ -80,26 +82,45 @@ impl StreamFormat {
 
     /// Returns a control event without its chunk or frame header.
     pub(super) fn control(self, event: &str, rooms: &str, now_ms: u64) -> String {
-        let sent = NtfyEvent {
-            id: event,
-            time: now_ms / 1000,
-            event,
-            topic: rooms,
-            title: "",
-            message: "",
-            priority: None,
-            tags: Vec::new(),
-            click: "",
-            sequence_id: "",
-            user: "",
-            edited: false,
-        };
+        let sent = NtfyEvent { id: event, time: now_ms / 1000, event, topic: rooms, ..NtfyEvent::default() };
         match self {
             StreamFormat::Json => text(&sent) + "\n",
             StreamFormat::Sse => format!("event: {event}\ndata: {}\n\n", text(&sent)),
             StreamFormat::Raw => "\n".to_string(),
             StreamFormat::Socket => text(&sent),
         }
+    }
+
+    /// Returns an inbox item as a message, without its chunk or frame header.
+    pub(super) fn inbox_item(self, topic: &str, item: &InboxItem) -> String {
+        let (id, title) = (inbox::item_id(item.id), inbox_title(item));
+        let message = if item.text.is_empty() { &item.title } else { &item.text };
+        let sent = NtfyEvent {
+            id: &id,
+            time: item.time / 1000,
+            event: "message",
+            topic,
+            title: &title,
+            message,
+            priority: (item.priority != Notice::DEFAULT_PRIORITY).then_some(item.priority),
+            click: &item.link,
+            user: &item.user,
+            ..NtfyEvent::default()
+        };
+        match self {
+            StreamFormat::Json => text(&sent) + "\n",
+            StreamFormat::Sse => format!("id: {id}\ndata: {}\n\n", text(&sent)),
+            StreamFormat::Raw => format!("{title}: {message}").replace('\n', " ") + "\n",
+            StreamFormat::Socket => text(&sent),
+        }
+    }
+
+    /// Returns the time and the bytes of the first encoded event. Not for `Raw`, which has no ids.
+    pub(super) fn first_event(self, events: &[u8]) -> Option<(Lamport, &[u8])> {
+        let (payload, rest) = self.split_first(events)?;
+        // The id is the first field.
+        let id = payload.split(|byte| !byte.is_ascii_digit()).find(|digits| !digits.is_empty())?;
+        Some((Lamport::from_message_id(str::from_utf8(id).ok()?)?, &events[..events.len() - rest.len()]))
     }
 
     /// Appends a payload as one chunk or WebSocket frame.
@@ -139,6 +160,16 @@ pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
         user: &item.user,
         edited: !item.what.is_message(),
     })
+}
+
+/// Returns a title that says who wrote an item and where, after the message's own title.
+fn inbox_title(InboxItem { reason, user, room, title, .. }: &InboxItem) -> String {
+    let source = match reason {
+        InboxReason::Direct => format!("{user} in a direct message"),
+        InboxReason::Escalation => format!("Escalation in {room}"),
+        _ => format!("{user} in {room}"),
+    };
+    if title.is_empty() { source } else { format!("{title} ({source})") }
 }
 
 fn text(sent: &NtfyEvent<'_>) -> String {

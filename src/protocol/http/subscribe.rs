@@ -2,6 +2,7 @@
 //! subscribed to.
 
 use super::error::HttpError;
+use super::inbox::{self, InboxStream};
 use super::publish::{self, parameter};
 use super::request::HttpRequest;
 use super::rewrite::{StreamEncoding, part_of};
@@ -50,6 +51,8 @@ pub struct HttpSubscriber {
     /// The number of subscriptions that have not ended.
     open: u8,
     ticks: u8,
+    /// Present if one of the names is an inbox topic.
+    inbox: Option<Box<InboxStream>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,17 +95,26 @@ impl HttpSubscriber {
         }
         let since = request.header("Last-Event-ID").filter(|id| !id.is_empty());
         let since = since.unwrap_or_else(|| get(&["x-since", "since", "si"]));
-        let count = count_rooms(rooms)?;
-        let from = parse_since(&since, is_poll)?;
+        check_room_count(rooms)?;
+        let (mut from, encoding) = (parse_since(&since, is_poll)?, StreamEncoding::for_request(request, form));
+        let inbox = inbox_topics(rooms).next().map(|topic| {
+            // The rooms are subscribed to repeatedly, so their start must not move.
+            if let StartAt::Ago(ms) = from {
+                from = StartAt::Time(now_ms.saturating_sub(ms));
+            }
+            let start = inbox::parse_item_id(&since).map_or(from, StartAt::After);
+            Box::new(InboxStream::new(topic, encoding, start, is_poll))
+        });
         Ok(HttpSubscriber {
-            encoding: StreamEncoding::for_request(request, form),
+            encoding,
+            inbox,
             rooms: rooms.into(),
             from,
             started_ms: now_ms,
             clock: None,
             needs_retry: false,
             is_poll,
-            missing: (0..count as u8).collect(),
+            missing: room_indexes(rooms),
             lookups_in_flight: 0,
             is_stale: false,
             found: Vec::new(),
@@ -158,6 +170,59 @@ impl HttpSubscriber {
 
     /// Handles a response from the node. Returns the follow-up requests and whether the stream is complete.
     pub fn on_response(&mut self, response: &Response) -> (Vec<Request>, bool) {
+        let (mut requests, is_done) = self.track_rooms(response);
+        let Some(inbox) = &mut self.inbox else { return (requests, is_done) };
+        inbox.record(response);
+        inbox.adopt_rooms(&mut requests);
+        (requests, false)
+    }
+
+    pub(super) fn first_inbox_request(&self) -> Option<Request> {
+        self.inbox.as_ref().map(|inbox| inbox.first_request())
+    }
+
+    /// Records the cursor of the inbox's first page, which precedes the room lookups.
+    pub(super) fn start_inbox(&mut self, cursor: Lamport) {
+        if self.from == StartAt::Last(0) {
+            self.from = StartAt::After(cursor);
+        }
+        if self.missing.is_empty() {
+            (self.is_initialized, self.clock) = (true, Some(cursor));
+        }
+    }
+
+    /// Writes the inbox items that are due. Returns the follow-up requests and whether the stream is complete.
+    pub(super) fn advance_inbox(&mut self, out: &mut Vec<u8>) -> (Vec<Request>, bool) {
+        // A room that is being looked up may have events that precede the items.
+        let knows_rooms = self.is_initialized && self.lookups_in_flight == 0;
+        let Some(inbox) = self.inbox.as_mut().filter(|_| knows_rooms) else { return (Vec::new(), false) };
+        let (requests, is_done) = inbox.advance(out);
+        (requests, is_done && (inbox.merges() || self.open == 0))
+    }
+
+    pub(super) fn merges_inbox(&self) -> bool {
+        self.inbox.as_ref().is_some_and(|inbox| inbox.merges())
+    }
+
+    /// See `HttpProtocol::merge_events`.
+    pub(super) fn merge_events(&mut self, (room, name): (RoomId, &str), events: &[u8], out: &mut Vec<u8>) -> usize {
+        let Some(mut inbox) = self.inbox.take() else { return 0 };
+        let (format, topic, mut used) = (self.encoding.format, self.topic(room).unwrap_or(name), 0);
+        while used < limits::STREAM_REWRITE_BYTES
+            && let Some((time, event)) = format.first_event(&events[used..])
+            && inbox.admit_event(room, time, out)
+        {
+            match self.encoding.rewriter(name, topic, event.len()) {
+                Some(rewriter) => _ = rewriter.rewrite(event, out),
+                None => out.extend_from_slice(event),
+            }
+            used += event.len();
+        }
+        self.inbox = Some(inbox);
+        used
+    }
+
+    fn track_rooms(&mut self, response: &Response) -> (Vec<Request>, bool) {
         match response {
             Response::Room { id, room, fresh } => {
                 self.record_lookup(*id, room.as_ref(), *fresh);
@@ -196,7 +261,7 @@ impl HttpSubscriber {
         // messages that this server has. A stream retries until they are fresh, because the server may have just
         // started replaying its log.
         if is_stale && !self.is_initialized && !(self.is_poll && self.missing.is_empty()) {
-            let all = (0..room_names(&self.rooms).count() as u8).collect();
+            let all = room_indexes(&self.rooms);
             (self.missing, self.found, self.unsubscribed, self.clock) = (all, Vec::new(), 0, None);
             if self.from == StartAt::Last(0) {
                 // Messages that are posted before the next attempt are new to this client.
@@ -243,6 +308,13 @@ impl HttpSubscriber {
     /// Returns a `since` value that denotes the start of this stream, whenever it is used. An SSE client that reconnects
     /// before it has received a message sends it back.
     fn resume_id(&self) -> Option<String> {
+        match (self.inbox.as_deref(), self.from) {
+            (Some(inbox), StartAt::Last(_)) if inbox.has_items() => return None,
+            (Some(&InboxStream { start: StartAt::After(item), .. }), StartAt::After(id)) if item > id => {
+                return Some(inbox::item_id(item));
+            }
+            _ => {}
+        }
         match self.from {
             // The first message follows at once and has an id of its own.
             StartAt::Last(1..) if self.found.iter().any(|room| room.has_messages) => None,
@@ -267,19 +339,29 @@ impl HttpSubscriber {
     }
 }
 
-/// Counts the rooms in a comma-separated list. Fails if there are none or too many.
-pub(super) fn count_rooms(rooms: &str) -> Result<usize, HttpError> {
+/// Fails if a comma-separated list has no rooms or too many.
+pub(super) fn check_room_count(rooms: &str) -> Result<(), HttpError> {
     let count = room_names(rooms).count();
     if count == 0 || count > limits::HTTP_ROOMS_MAX {
         let text = format!("specify 1 to {} comma-separated rooms", limits::HTTP_ROOMS_MAX);
         return Err(HttpError::new(400, "bad_rooms", &text));
     }
-    Ok(count)
+    Ok(())
 }
 
 /// Splits a comma-separated list of room names.
 pub(super) fn room_names(rooms: &str) -> impl Iterator<Item = &str> {
     rooms.split(',').filter(|room| !room.is_empty())
+}
+
+/// Returns the inbox topics in a comma-separated list.
+pub(super) fn inbox_topics(topics: &str) -> impl Iterator<Item = &str> {
+    room_names(topics).filter(|name| inbox::is_topic(name))
+}
+
+/// Returns the indexes of the other names in the list.
+fn room_indexes(topics: &str) -> Vec<u8> {
+    (0..).zip(room_names(topics)).filter(|(_, name)| !inbox::is_topic(name)).map(|(index, _)| index).collect()
 }
 
 /// Parses `since`: `all`, `latest`, `none`, a message ID, a Unix timestamp in seconds, or a duration.
@@ -288,7 +370,8 @@ fn parse_since(since: &str, is_poll: bool) -> Result<StartAt, HttpError> {
     let number = || since.parse::<u64>().unwrap_or(u64::MAX);
     let is_ntfy_id =
         since.len() == 12 && since.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-    if let Some(id) = part_of(since) {
+    // Both precede the room event with the same time.
+    if let Some(id) = part_of(since).or_else(|| inbox::parse_item_id(since)) {
         return Ok(StartAt::After(Lamport(id.0.saturating_sub(1))));
     }
     Ok(match since {

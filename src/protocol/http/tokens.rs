@@ -55,8 +55,18 @@ impl Tokens {
     pub(super) fn find(&self, request: &HttpRequest, sources: TokenSources) -> Option<TokenId> {
         let candidates: Vec<TokenId> =
             candidates(request, sources).iter().map(|token| TokenId::of(token.as_bytes())).collect();
-        let mut tokens = self.0.iter().map(|token| (TokenId::of(&token.0), token));
-        tokens.find(|(id, token)| candidates.contains(id) || is_signed_with(token, request)).map(|(id, _)| id)
+        let presented = self.0.iter().map(|token| TokenId::of(&token.0)).find(|id| candidates.contains(id));
+        if presented.is_some() || request.unread_body.is_some() || !self.may_have_signed(request) {
+            return presented;
+        }
+        let mut check = SignatureCheck::new(self);
+        check.update(&request.body);
+        check.signer(request)
+    }
+
+    /// Returns whether the request has a signature that is worth verifying.
+    pub(super) fn may_have_signed(&self, request: &HttpRequest) -> bool {
+        !self.0.is_empty() && signature(request).is_some()
     }
 
     pub(super) fn contains(&self, id: TokenId) -> bool {
@@ -147,13 +157,30 @@ fn candidates(request: &HttpRequest, sources: TokenSources) -> Vec<String> {
     candidates
 }
 
-/// Returns true if the body has a GitHub-style webhook signature made with `token`.
-fn is_signed_with(token: &Secret, request: &HttpRequest) -> bool {
-    let signature = request.header(SIGNATURE).unwrap_or_default();
-    let bytes = signature.strip_prefix("sha256=").and_then(|digits| hex::decode(digits).ok());
-    let mac = Hmac::<Sha256>::new_from_slice(&token.0).ok();
-    let checked = mac.zip(bytes).map(|(mac, bytes)| mac.chain_update(&request.body).verify_slice(&bytes));
-    matches!(checked, Some(Ok(())))
+/// Returns the request's GitHub-style webhook signature.
+fn signature(request: &HttpRequest) -> Option<[u8; 32]> {
+    hex::decode(request.header(SIGNATURE)?.strip_prefix("sha256=")?).ok()?.try_into().ok()
+}
+
+/// Computes the signature of a body with each cluster token.
+#[derive(Clone, Debug)]
+pub(super) struct SignatureCheck(Vec<(TokenId, Hmac<Sha256>)>);
+
+impl SignatureCheck {
+    pub fn new(tokens: &Tokens) -> SignatureCheck {
+        let start = |token: &Secret| Some((TokenId::of(&token.0), Hmac::new_from_slice(&token.0).ok()?));
+        SignatureCheck(tokens.0.iter().filter_map(start).collect())
+    }
+
+    pub fn update(&mut self, body: &[u8]) {
+        self.0.iter_mut().for_each(|(_, mac)| Mac::update(mac, body));
+    }
+
+    /// Returns the token that made the request's signature.
+    pub fn signer(self, request: &HttpRequest) -> Option<TokenId> {
+        let signature = signature(request)?;
+        self.0.into_iter().find_map(|(id, mac)| mac.verify_slice(&signature).is_ok().then_some(id))
+    }
 }
 
 #[cfg(test)]

@@ -47,7 +47,6 @@ impl Elements {
     }
 }
 
-#[cfg_attr(not(test), allow(dead_code))]
 impl WebhookReader {
     /// Returns the size above which a body should be rejected without reading it.
     pub(crate) fn body_bytes_max(sender: WebhookSender) -> usize {
@@ -91,9 +90,7 @@ impl WebhookReader {
             Input::Failed(error) => Err(error),
         }
     }
-}
 
-impl WebhookReader {
     /// Starts reading a request. The arguments are those of [`read`](super::read).
     pub(crate) fn new(sender: WebhookSender, header: &dyn Fn(&str) -> Option<String>, bytes_max: usize) -> Self {
         let (array, elements) = match sender {

@@ -273,6 +273,20 @@ impl<S: Read + Write> Connection<S> {
                 self.delivering = false;
                 return SendStatus::All;
             };
+            if let ClientProtocol::Web(http) = &mut self.conversation
+                && let Some(room) = room
+                && http.merges_inbox()
+            {
+                let used = http.merge_events(room, slice, self.output.append_target());
+                if used > 0 {
+                    budget = budget.saturating_sub(used);
+                    source.taken(id, used);
+                } else if self.output.is_empty() {
+                    // The events wait for the inbox. Its response resumes the delivery.
+                    return SendStatus::All;
+                }
+                continue;
+            }
             if let ClientProtocol::Web(http) = &self.conversation
                 && let Some(rewriter) = room.and_then(|room| http.rewriter(room, slice.len()))
             {

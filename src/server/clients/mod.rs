@@ -11,6 +11,7 @@ mod dispatch;
 mod proxied;
 mod rate_limit;
 pub mod stream;
+mod uploads;
 
 use std::net::{IpAddr, Shutdown, SocketAddr};
 use std::sync::Arc;
@@ -40,6 +41,7 @@ use budget::{ClientQuota, ReadBudget};
 use dispatch::{Dispatch, dispatch_next};
 use proxied::{ProxiedClients, RequestGate};
 use rate_limit::ClientRateLimiter;
+use uploads::Uploads;
 
 released_paths!(server::clients);
 
@@ -79,6 +81,7 @@ pub struct Clients {
     held: ReadyList,
     rate_limiter: ClientRateLimiter,
     proxied: ProxiedClients,
+    uploads: Uploads,
     awaited_rooms: AwaitedRooms,
     /// HTTP connections that were rejected on arrival, and that the node has not counted yet.
     rejected: Vec<http::RejectedRequest>,
@@ -130,6 +133,7 @@ impl Clients {
             held: ReadyList::default(),
             rate_limiter: ClientRateLimiter::new(messages_per_second),
             proxied: ProxiedClients::default(),
+            uploads: Uploads::default(),
             awaited_rooms: AwaitedRooms::default(),
             rejected: Vec::new(),
             output: 0,
@@ -267,7 +271,7 @@ impl Clients {
             let has_query_budget = budget.queries > 0;
             let (input_before, output_before) = (conn.input.len(), conn.queued_bytes());
             let next = if serving {
-                let gate = RequestGate { conn: id, node, proxied: &mut self.proxied };
+                let gate = RequestGate { conn: id, node, proxied: &mut self.proxied, uploads: &mut self.uploads };
                 dispatch_next(conn, gate, context.now, has_query_budget, &quota, &mut self.rate_limiter)
             } else {
                 Dispatch::Incomplete
@@ -543,19 +547,25 @@ impl Clients {
             report_rejected(conn, node, context.now);
             let sent = conn.send(id, node, &mut budget.bytes);
             self.output += conn.queued_bytes();
+            // Merging room events with an inbox can cause requests.
+            if conn.state == ConnectionState::Open && !conn.choked && conn.conversation.has_pending() {
+                self.unread.push(id);
+            }
             match sent {
                 SendStatus::Broken => {
                     self.remove(id, node, context);
                     continue;
                 }
                 SendStatus::More => self.unsent.push(id),
+                SendStatus::All if conn.state == ConnectionState::Lingering => {}
                 SendStatus::All if conn.state == ConnectionState::Closing || conn.conversation.is_finished() => {
                     // Shut down only the write side and wait for the client to close. Closing a socket that has unread
                     // input resets the connection, which can discard the last data we sent.
                     conn.state = ConnectionState::Lingering;
                     conn.stream.finish();
                     let _ = conn.stream.socket().shutdown(Shutdown::Write);
-                    context.timers.set(TimerKey::Linger(id), context.now.tick.after(limits::LINGER_TIMEOUT));
+                    let timeout = conn.http().map_or(limits::LINGER_TIMEOUT, |http| http.linger_timeout());
+                    context.timers.set(TimerKey::Linger(id), context.now.tick.after(timeout));
                 }
                 // Start the timeout for the next request.
                 SendStatus::All if !conn.is_timed => reset_timeout(id, conn, context),
@@ -578,6 +588,7 @@ impl Clients {
         context.timers.cancel(TimerKey::Linger(id));
         self.counter.release(conn.address);
         self.proxied.leave(id);
+        self.uploads.end(id);
         self.awaited_rooms.forget(id);
         report_rejected(&mut conn, node, context.now);
         if conn.state != ConnectionState::New {

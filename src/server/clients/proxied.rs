@@ -4,8 +4,10 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use super::uploads::Uploads;
 use crate::node::{BANNED_MESSAGE, CredentialKind, Node};
 use crate::protocol::http::{Gate, HttpError, RequestSource};
+use crate::protocol::webhooks::WebhookReader;
 use crate::server::listener::ConnectionCounter;
 use crate::types::{ConnId, Origin};
 
@@ -65,6 +67,7 @@ pub(super) struct RequestGate<'a> {
     pub conn: ConnId,
     pub node: &'a mut Node,
     pub proxied: &'a mut ProxiedClients,
+    pub uploads: &'a mut Uploads,
 }
 
 impl Gate for RequestGate<'_> {
@@ -82,6 +85,23 @@ impl Gate for RequestGate<'_> {
 
     fn token_rejected(&mut self, origin: Origin) {
         self.node.record_rejection(CredentialKind::ClusterToken, Some(origin));
+    }
+
+    fn begin_upload(&mut self, reader: WebhookReader, client: (Origin, bool), now_ms: u64) -> Result<(), HttpError> {
+        let text = "this server is reading too many large webhooks: retry in a second";
+        if self.uploads.begin(self.conn, reader, client, now_ms) {
+            Ok(())
+        } else {
+            Err(HttpError::new(503, "busy", text))
+        }
+    }
+
+    fn continue_upload(&mut self, bytes: usize, now_ms: u64) -> Option<&mut WebhookReader> {
+        self.uploads.progress(self.conn, bytes, now_ms)
+    }
+
+    fn end_upload(&mut self) -> Option<WebhookReader> {
+        self.uploads.end(self.conn)
     }
 }
 

@@ -385,7 +385,7 @@ fn a_large_http_request_is_charged_by_size_and_waits_for_the_budget() {
     let mut dispatch = |has_budget| {
         dispatch_next(
             conn,
-            RequestGate { conn: client.id, node, proxied },
+            RequestGate { conn: client.id, node, proxied, uploads: &mut Uploads::default() },
             *now,
             has_budget,
             &ClientQuota::for_backlog(0),
