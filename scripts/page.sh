@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 #
-# Tests the web UI: type-checks its scripts, then runs the scenarios in tests/page in a real browser while servers fail.
-# Requires Node.js, npm and Chromium, and exits with 77 (skipped) if any of them is missing.
+# Tests the web UI: runs the cases that it shares with the Rust code, type-checks its scripts, then runs the scenarios in
+# tests/page in a real browser while servers fail. Exits with 77 (skipped) if Node.js, npm or Chromium is missing. The
+# shared cases need only Node.js.
 #
 # Environment:
 #   ONLY      Comma-separated names of the scenarios to run [default: all tests]
@@ -10,6 +11,9 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 
+if command -v node >/dev/null; then
+    node tests/page/cases.mjs
+fi
 chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome || true)
 if [[ -z $chromium ]] || ! command -v node >/dev/null || ! command -v npm >/dev/null; then
     echo "cannot run the browser tests: Node.js, npm or Chromium is not installed" >&2

@@ -1,16 +1,17 @@
 // The page: puts its parts together, and says which of them is shown.
 
 import { dialog } from "./base/dialog.js";
-import { at, button, decoded, is_busy, make, names } from "./base/dom.js";
-import { here } from "./base/store.js";
+import { at, button, decoded, is_busy, make } from "./base/dom.js";
+import { always, here } from "./base/store.js";
 import { span } from "./base/time.js";
 import { about } from "./around/about.js";
 import { listen, show_keys } from "./around/keys.js";
-import { tell } from "./around/notify.js";
+import { offer, tell } from "./around/notify.js";
+import { Overview } from "./around/overview.js";
 import { People } from "./around/people.js";
 import { Search } from "./around/search.js";
 import { settings, shade } from "./around/settings.js";
-import { draw_rooms, urgency } from "./around/sidebar.js";
+import { count_for_you, draw_rooms, urgency } from "./around/sidebar.js";
 import { go_to } from "./around/switcher.js";
 import { greet, greeted } from "./around/welcome.js";
 import { Cluster } from "./cluster/page.js";
@@ -18,9 +19,15 @@ import { Servers, list } from "./cluster/servers.js";
 import { tracks } from "./cluster/tracks.js";
 import { Composer } from "./messages/composer.js";
 import { Messages } from "./messages/messages.js";
+import { count_untaken } from "./talk/alerts.js";
 import { Chat } from "./talk/chat.js";
+import { handling_of_message } from "./talk/handling.js";
 
 const LOBBY = "lobby";
+/** After a reconnect, nothing counts as read for this long, while the missed messages arrive. */
+const CATCH_UP = 1500;
+/** How often a tab tells the others which room the user is watching. */
+const WATCHING_EVERY = 1000;
 
 /** @typedef {import("./talk/rooms.js").Room} Room */
 
@@ -43,7 +50,8 @@ const chat = new Chat({
     servers.look();
     // It may have been shown before any server answered.
     if (current && current.privacy !== "direct") chat.session.do({ join: { room: current.name } });
-    if (is_looking()) see();
+    if (current) messages.pause(CATCH_UP);
+    offer();
   },
   entered(room, position) {
     const is_other = current !== room;
@@ -57,8 +65,8 @@ const chat = new Chat({
     messages.open(room, chat.me, position);
     people.draw(room);
     pending();
+    later();
     if (position) return;
-    see();
     // What is typed goes where the user has gone, and nowhere else.
     if (is_asked) composer.focus();
     else composer.text.blur();
@@ -66,15 +74,14 @@ const chat = new Chat({
   item(room, { what, item: changed }, item) {
     const is_open = room === current;
     if (item.event === "placed" && item.person === chat.me && !item.standing && item.position > room.told) return chat.forget(room);
+    if (is_open && room.backlog_end === item.position) messages.add();
     if (what === "people" || item.event === "placed") return is_open && people.change(room);
     if (item.event === "titled" && item.position > room.told) retitle(room);
-    if (!changed && what !== "older") return;
     const is_news = item.position > room.told;
-    if (is_news) {
-      room.told = item.position;
-      if (what === "added" || changed?.changed === item.time) tidings(room, item, is_open);
-    }
-    if (is_open && what === "added") messages.add(item, is_news);
+    if (is_news) room.told = item.position;
+    if (is_open && is_news && what === "added" && item.seq === room.reading.seq + 1 && !(messages.is_reading && messages.is_following)) messages.mark_new();
+    if (is_open) messages.add();
+    if (!changed && what !== "older") return;
     if (is_open && what === "changed" && changed) messages.change(changed);
     if (is_open && what === "older") messages.older();
     if (is_open && item.session === chat.session.state.id) pending();
@@ -83,9 +90,22 @@ const chat = new Chat({
   rooms() {
     later();
     if (current) people.change(current);
-    if (!current && !cluster.watch && !document.querySelector("dialog.welcome[open]")) travel(begin);
+    if (!current && !cluster.watch && !overview.view && !document.querySelector("dialog.welcome[open]")) travel(begin);
   },
-  sent: () => pending(),
+  counts() {
+    entitle();
+    later();
+  },
+  notify(room, notice) {
+    const { room: watched, at: time } = always.get("watching", {});
+    const is_watched_elsewhere = !document.hasFocus() && watched === room.id && Date.now() - time < 2 * WATCHING_EVERY;
+    if (watched_room() !== room && !is_watched_elsewhere) tell(room, notice, chat.me, () => chat.open(room, notice.position));
+  },
+  sent() {
+    pending();
+    messages.refresh();
+    overview.draw();
+  },
   note,
   renamed() {
     at("me").textContent = at("author").textContent = messages.me = chat.me;
@@ -117,12 +137,14 @@ const chat = new Chat({
 });
 const servers = new Servers(chat);
 const cluster = new Cluster(chat);
+const overview = new Overview(chat, link_to);
 const people = new People(chat, (name) => composer.fill(`${composer.text.value}@${name} `));
 const search = new Search(chat, (room, position) => chat.open(room, position));
 const composer = new Composer({
   act: (act) => chat.act(act),
   sent() {
-    messages.end();
+    if (current?.is_cut) chat.open(current, 0);
+    else messages.skip();
     pending();
   },
   people: () => people.names,
@@ -130,12 +152,13 @@ const composer = new Composer({
   may_change: (item) => chat.may_change(item),
 });
 const messages = new Messages({
-  act: (act) => chat.session.do(act),
+  act: (act) => chat.handle(act),
+  handling: (item) => handling_of_message(chat, item),
   change: (item) => composer.change(item),
   may_change: (item) => chat.may_change(item) || chat.moderates(/** @type {Room} */ (current)),
-  address: (item) => `${location.origin}${address(/** @type {Room} */ (current))}/${item.position}`,
+  address: (item) => link_to(/** @type {Room} */ (current).name, item.position),
   older: (room) => chat.older(room),
-  newest: (room) => chat.open(room),
+  newest: (room) => chat.open(room, 0),
   again(sent) {
     chat.session.drop(sent);
     chat.act(sent.act);
@@ -150,7 +173,7 @@ const messages = new Messages({
     chat.session.drop(sent);
     pending();
   },
-  seen: () => see(),
+  seen: (room, seq) => chat.unread.mark_read(room, seq),
 });
 
 /** What the page's address says: a room, and a place in it. @returns {{room: string, position?: number}} */
@@ -164,6 +187,8 @@ function place() {
 }
 
 const is_at_cluster = () => location.pathname === "/cluster" && !location.hash;
+/** Returns the view that the address names, if any. */
+const addressed_view = () => /** @type {const} */ (["alerts", "inbox"]).find((view) => location.search === `?view=${view}` && !location.hash);
 /** Whether the browser has gone to an address by itself: then it knows that already. */
 let is_travelling = false;
 
@@ -178,6 +203,8 @@ function travel(go) {
 function begin() {
   const { room, position } = place();
   if (is_at_cluster()) return show_cluster();
+  const view = addressed_view();
+  if (view) return show_overview(view);
   // It may have another name by now.
   const found = chat.rooms.get(history.state?.room) ?? chat.named(room || here.get("room", LOBBY));
   if (found) return chat.open(found, position);
@@ -208,18 +235,35 @@ function go_home(why) {
 
 /** @param {Room} room */
 const address = (room) => `/#${encodeURIComponent(room.name)}`;
-/** Whether the user sees what comes. */
-const is_looking = () => document.visibilityState === "visible" && document.body.classList.contains("at-messages") && messages.is_following;
 
-/** @param {string} what "at-rooms", "at-messages" or "at-cluster" @param {string} [address] */
+/** @param {string} room @param {number} position */
+function link_to(room, position) {
+  return `${location.origin}/#${encodeURIComponent(room)}/${position}`;
+}
+
+/** Returns the room whose new messages the user sees as they arrive. */
+const watched_room = () => (messages.is_watched && messages.is_following ? current : null);
+
+let was_watching = false;
+/** Tells the other tabs not to notify about that room. */
+function share_watching() {
+  const room = watched_room();
+  if (room || was_watching) always.set("watching", room && { room: room.id, at: Date.now() });
+  was_watching = room !== null;
+}
+
+/** @param {string} what "at-rooms", "at-messages", "at-overview" or "at-cluster" @param {string} [address] */
 function show(what, address) {
   const searches = document.body.classList.contains("searches");
   document.body.className = searches ? `${what} searches` : what;
-  at("chat").hidden = what === "at-cluster";
+  at("chat").hidden = what === "at-cluster" || what === "at-overview";
+  at("overview").hidden = what !== "at-overview";
+  if (what !== "at-overview") overview.view = "";
+  later();
   at("at-cluster").hidden = what !== "at-cluster";
   at("to-cluster").toggleAttribute("aria-current", what === "at-cluster");
   if (what !== "at-cluster") cluster.close();
-  if (!address || address === location.pathname + location.hash) return;
+  if (!address || address === location.pathname + location.search + location.hash) return;
   const state = { room: what === "at-messages" ? current?.id : undefined };
   if (is_travelling) history.replaceState(state, "", address);
   else history.pushState(state, "", address);
@@ -227,8 +271,24 @@ function show(what, address) {
 
 function show_cluster() {
   show("at-cluster", "/cluster");
-  document.title = "Cluster · SyncNet";
   cluster.open();
+  entitle();
+}
+
+/** @param {"alerts" | "inbox"} view */
+function show_overview(view) {
+  show("at-overview", `/?view=${view}`);
+  overview.view = view;
+  if (view === "inbox" && chat.account) chat.inbox.reload();
+  overview.draw();
+  entitle();
+}
+
+/** Sets the tab's title. */
+function entitle() {
+  const [mine, untaken] = [count_for_you(chat.rooms.values()), count_untaken(chat.alerts.all)];
+  const place = { alerts: "Alerts", inbox: "Inbox", "": at("at-cluster").hidden ? current?.title(chat.me) : "Cluster" }[overview.view];
+  document.title = [mine && `(${mine})`, untaken && `[${untaken} firing]`, place && `${place} ·`, "SyncNet"].filter(Boolean).join(" ");
 }
 
 /** @param {string} fault */
@@ -247,26 +307,8 @@ async function welcome(fault) {
 function note(text) {
   if (!current) return;
   const { what, item } = current.note(text);
-  if (what === "added" && item) messages.add(item, false);
+  if (what === "added" && item) messages.add();
   else if (item) messages.change(item);
-}
-
-/** Something new was said. @param {Room} room @param {import("./talk/rooms.js").Item} item @param {boolean} is_open */
-function tidings(room, item, is_open) {
-  if (is_open && is_looking()) return see();
-  // Another tab was faster.
-  if (item.seq <= (chat.read[room.id] ?? 0)) return;
-  const fresh = room.fresh;
-  room.miss(item, chat.me);
-  if (is_open && fresh && fresh !== room.fresh) messages.again(fresh);
-  tell(room, item, chat.me, names(item.text ?? "", chat.me), () => chat.open(room));
-}
-
-/** The user sees all of the room that is open. */
-function see() {
-  if (!current) return;
-  chat.see(current);
-  later();
 }
 
 let is_due = false;
@@ -278,23 +320,27 @@ function later() {
     is_due = false;
     // What is under the finger stays.
     if (is_busy()) return later();
-    const mine = draw_rooms(chat.rooms.values(), at("chat").hidden ? null : current, chat.me, (room) => chat.open(room));
+    draw_rooms(chat.rooms.values(), chat.alerts, at("chat").hidden ? null : current, chat.me, (room) => chat.open(room));
+    overview.draw();
     head();
-    if (current) messages.permit(`${chat.account} ${chat.moderates(current)}`);
-    if (at("chat").hidden || !current) return;
-    document.title = `${mine ? `(${mine}) ` : ""}${current.title(chat.me)} · SyncNet`;
+    entitle();
+    share_watching();
+    if (!current) return;
+    messages.permit(`${chat.account} ${chat.moderates(current)}`);
+    messages.refresh();
+    messages.bar();
   }, 100);
 }
 
 function head() {
   if (!current) return;
-  const { topic, alerts } = current;
+  const [{ topic }, alerts] = [current, chat.alerts.in_room(current.id)];
   at("title").textContent = current.title(chat.me);
   at("topic").textContent = topic;
   at("topic").hidden = !topic;
   at("firing").hidden = !alerts.length;
   at("firing").textContent = `${alerts.length} firing`;
-  at("firing").className = alerts.some((alert) => !alert.taken) ? "" : "taken";
+  at("firing").className = count_untaken(alerts) ? "" : "taken";
 }
 
 function pending() {
@@ -324,12 +370,17 @@ on("keys", show_keys);
 on("back", () => show("at-rooms"));
 on("back-too", () => show("at-rooms"));
 on("firing", () => {
-  const all = current?.alerts ?? [];
+  const all = current ? chat.alerts.in_room(current.id) : [];
+  if (current && all.length) chat.open(current, all[alarm % all.length].position);
   alarm += 1;
-  if (!current || !all.length) return;
-  current.is_pinned = true;
-  messages.open(current, chat.me, all[alarm % all.length].position);
 });
+on("overview-back", () => show("at-rooms"));
+for (const view of /** @type {const} */ (["alerts", "inbox"])) {
+  on(`to-${view}`, (event) => {
+    event.preventDefault();
+    show_overview(view);
+  });
+}
 for (const id of ["to-cluster", "quiet"]) {
   on(id, (event) => {
     event.preventDefault();
@@ -351,11 +402,14 @@ listen({
   write: () => composer.focus(),
 });
 addEventListener("popstate", () => chat.session.is_open && travel(begin));
-document.addEventListener("visibilitychange", () => is_looking() && see());
+for (const type of ["blur", "visibilitychange"]) addEventListener(type, share_watching);
+setInterval(share_watching, WATCHING_EVERY);
 
 shade();
 at("me").textContent = at("author").textContent = chat.me;
-if (chat.me && !place().position && location.pathname === "/") chat.restore(place().room);
+const first_view = chat.me && addressed_view();
+if (first_view) show_overview(first_view);
+else if (chat.me && !place().position && location.pathname === "/") chat.restore(place().room);
 // The outbox belongs to the tab: it survives a reload, and ends when the tab is closed.
 addEventListener("beforeunload", (event) => {
   if (!chat.is_left && chat.session.waiting.some(({ act }) => act.post)) event.preventDefault();

@@ -53,6 +53,8 @@ export default async function access() {
     await page.keyboard.press("Escape");
     assert.equal(await page.evaluate(() => document.activeElement.id), "text");
 
+    await page.click("#to-alerts");
+    await check("alerts");
     await page.click("#to-cluster");
     await until("the cluster is shown", async () => (await page.textContent("#cluster")).includes("Healthy"));
     await check("cluster");

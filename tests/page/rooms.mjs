@@ -113,7 +113,7 @@ export default async function rooms() {
       { status, labels: { alertname: "DiskFull", instance: "db1" }, annotations: { summary: "The disk is full" } },
     ] }), { "Content-Type": "application/json" });
     await alert("firing");
-    await eve.sees("DiskFull The disk is full (db1)");
+    await eve.sees("DiskFull on db1 The disk is full");
     await eve.page.click("#log .side >> text='Take'");
     await mara.goes("ops");
     await until("mara sees who has it", () => mara.page.evaluate(() => document.querySelector("#log .side")?.textContent.startsWith("Taken by evelyn")));

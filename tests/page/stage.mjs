@@ -67,8 +67,9 @@ const { chromium: browsers } = await import(pathToFileURL(join(modules, "playwri
 export const browser = await browsers.launch({ executablePath: chromium, args: ["--disable-background-networking"] });
 
 /** Somebody who opens the page for the first time, and comes in. */
-export async function person(name, port, { room = "ops", password = "", ...how } = {}) {
+export async function person(name, port, { room = "ops", password = "", init, ...how } = {}) {
   const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, ...how });
+  if (init) await context.addInitScript(init);
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE);
   page.on("pageerror", (error) => assert.fail(`${name}'s page: ${error.stack}`));

@@ -29,6 +29,8 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "talk/session.js" "messages/composer.js" "messages/messages.js" "messages/rows.js" "around/about.js" "around/keys.js" "around/notify.js"
     "around/people.js" "around/search.js" "around/settings.js" "around/sidebar.js" "around/switcher.js" "around/welcome.js"
     "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
+    "talk/inbox.js" "talk/mentions.js" "talk/reading.js" "talk/timeline.js" "talk/watcher.js" "messages/alert.js" "around/overview.js"
+    "around/notification_settings.js" "talk/handling.js" "talk/unread.js"
 );
 
 /// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render.

@@ -8,7 +8,7 @@ use super::WebSocketState;
 use crate::limits;
 use crate::model::{
     AccountRequest, AdminRequest, Amendment, KeySecret, KeySpec, Name, NotificationLevel, Operation, OperationHeader,
-    Request, RoomChange, RoomRole, Search, SecretString, SequencedOperation, StartAt, StopAt,
+    Request, RoomChange, RoomRole, Scope, Search, SecretString, SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -57,6 +57,14 @@ enum WebSocketRequest {
         uses: u32,
         /// Expiry as Unix time in milliseconds.
         until: u64,
+    },
+    /// Adds a read-only token to the caller's account.
+    ReadToken {
+        id: u64,
+        once: u64,
+        /// The token's key in hexadecimal, chosen by the client.
+        key: String,
+        label: String,
     },
     Act {
         n: ClientSeq,
@@ -272,6 +280,11 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Invite { id, once, code, uses, until } => {
             let invite = AdminRequest::Invite { code, uses, expires_ms: until };
             Request::Account { id, once, ask: AccountRequest::Administer(invite).into() }
+        }
+        WebSocketRequest::ReadToken { id, once, key, label } => {
+            let reach = TokenScope { scope: Scope::Read, rooms: Vec::new() };
+            let key = KeySpec { secret: KeySecret(digits(&key)?), label, reach, expires_ms: 0 };
+            Request::Account { id, once, ask: AccountRequest::AddKey(key).into() }
         }
         WebSocketRequest::Act { n, oldest, act: operation } => {
             let head = OperationHeader { session: state.session, seq: n, unacknowledged: oldest, lamport: Lamport(0) };

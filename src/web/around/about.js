@@ -2,6 +2,7 @@
 
 import { dialog, field } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
+import { room_notifications } from "./notification_settings.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat @typedef {import("../talk/rooms.js").Room} Room */
 
@@ -26,5 +27,6 @@ export function about(chat, room) {
       box.close();
       chat.leave(room);
     })),
-    room.privacy === "direct" && make("p", {}, "Only the participants can read this conversation."));
+    room.privacy === "direct" && make("p", {}, "Only the participants can read this conversation."),
+    chat.account && room_notifications(chat, room, act));
 }

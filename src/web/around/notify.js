@@ -1,10 +1,14 @@
 // Tells of what is for the user while the page isn't looked at, where the browser allows it.
 
-import { make } from "../base/dom.js";
+import { at, button, make } from "../base/dom.js";
 import { always } from "../base/store.js";
-import { state, subject } from "../talk/alerts.js";
+import { subject } from "../talk/alerts.js";
 
-/** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room */
+/** A storm of alerts shows this many notifications in a burst. After that, each replaces the previous one. */
+const BURST = 5;
+const BURST_MS = 10_000;
+
+/** @typedef {import("../talk/chat.js").Notice} Notice @typedef {import("../talk/rooms.js").Room} Room */
 
 const is_possible = () => isSecureContext && "Notification" in window;
 const is_wanted = () => always.get("notifies", false) && is_possible() && Notification.permission === "granted";
@@ -21,18 +25,37 @@ export function choice() {
     if (!allowed) told.textContent = "Notifications are blocked. Allow them in your browser’s site settings.";
     box.checked &&= allowed;
     always.set("notifies", box.checked);
+    offer();
   };
   const box = make("input", { type: "checkbox", id: "notifies", checked: is_wanted(), onchange: change });
-  return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me about mentions, direct messages and alerts that no one has taken")), told];
+  return [make("p", { class: "line" }, box, make("label", { for: "notifies" }, "Notify me about mentions, direct messages and alerts")), told];
 }
 
-/** Something was said where the user doesn't look. @param {Room} room @param {Item} item @param {string} me @param {boolean} is_mention @param {() => void} open */
-export function tell(room, item, me, is_mention, open) {
-  const fires = state(item) === "fires" && !item.taken;
-  if (!is_wanted() || item.user === me || !(fires || is_mention || room.privacy === "direct")) return;
-  const title = fires ? `${subject(item) || "Alert"} (${room.title(me)})` : room.privacy === "direct" ? item.user : `${item.user} in ${room.title(me)}`;
-  // All tabs tell the same, which is shown once.
-  const how = { body: (item.text ?? "").slice(0, 200), tag: `${room.id}:${item.position}`, icon: "/app/mark.svg" };
+/** Offers notifications until the user has decided. */
+export function offer() {
+  const decide = (/** @type {boolean} */ is_on) => {
+    always.set("notifies", is_on);
+    offer();
+  };
+  at("offer").hidden = !is_possible() || Notification.permission === "denied" || always.get("notifies", null) !== null;
+  at("offer").replaceChildren(make("p", {}, "Get notified of alerts and mentions?"),
+    button("Turn on", async () => decide((await Notification.requestPermission()) === "granted"), { class: "plain" }),
+    button("No thanks", () => decide(false), { class: "plain" }));
+}
+
+let burst = { began: 0, count: 0 };
+
+/** Shows a notification. @param {Room} room @param {Notice} notice @param {string} me @param {() => void} open */
+export function tell(room, notice, me, open) {
+  if (!is_wanted()) return;
+  const { reason, user, position, text = "" } = notice;
+  const place = room.title(me);
+  const title = reason === "alert" ? `${subject(notice) || "Alert"} (${place})` : reason === "escalation" ? `Untaken alert (${place})`
+    : reason === "direct" || room.privacy === "direct" ? user : `${user} in ${place}`;
+  if (Date.now() - burst.began > BURST_MS) burst = { began: Date.now(), count: 0 };
+  const is_storm = (reason === "alert" || reason === "message") && (burst.count += 1) > BURST;
+  // All tabs use the same tag, so the browser shows it once.
+  const how = { body: text.slice(0, 200), tag: is_storm ? `storm:${burst.began}` : `${room.id}:${position}`, icon: "/app/mark.svg" };
   try {
     const shown = new Notification(title, how);
     shown.onclick = () => {

@@ -80,9 +80,7 @@ export class Search {
       if (!room) return;
       // On a phone it lies over the messages.
       if (matchMedia("(max-width: 699px)").matches) this.close();
-      // An edit has no row: it leads to its message, or near it.
-      const edited = hit.of && room.items.find((item) => item.seq === hit.of);
-      this.open(room, edited ? edited.position : hit.position);
+      this.open(room, hit.position);
     };
     return make("li", {}, make("button", { type: "button", class: "hit", tabindex: -1, onclick: go },
       make("span", { class: "small" }, make("span", { dir: "auto" }, hit.name), make("time", {}, moment(hit.time))),

@@ -3,6 +3,7 @@
 import { dialog, field } from "../base/dialog.js";
 import { button, copier, make } from "../base/dom.js";
 import { always, random } from "../base/store.js";
+import { phone_notifications } from "./notification_settings.js";
 import * as notify from "./notify.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
@@ -26,6 +27,7 @@ export function settings(chat, keys) {
   dialog("Settings",
     make("section", {}, make("h3", {}, "Account"), ...you(chat)),
     make("section", {}, make("h3", {}, "Preferences"), make("p", { class: "line" }, make("label", { for: "theme" }, "Theme"), select), ...notify.choice()),
+    chat.account && phone_notifications(chat),
     ...(chat.is_administrator ? [make("section", {}, make("h3", {}, "Invitations"), invite(chat))] : []),
     make("p", {}, button("Keyboard shortcuts", keys, { class: "plain" })));
 }

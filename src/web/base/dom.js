@@ -1,5 +1,7 @@
 // Elements, made from values and texts: what others wrote is never markup.
 
+import { mentions_of } from "../talk/mentions.js";
+
 /** @param {string} id */
 export const at = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
@@ -81,7 +83,7 @@ export const icon = (name) => shape("svg", { viewBox: "0 0 16 16", "aria-hidden"
 
 const LINK = /\bhttps?:\/\/[^\s<>"]+[^\s<>".,;:!?)\]}']/g;
 
-/** A text with its links, and with the reader's name marked. @param {string} text @param {string} me */
+/** A text with its links, and with the reader's name marked unless `me` is empty. @param {string} text @param {string} me */
 export function rich(text, me) {
   const parts = [];
   let from = 0;
@@ -100,15 +102,13 @@ export const link = (name, address, has = {}) => make("a", { href: address, targ
 
 /** @param {string} text @param {string} me */
 function mentions(text, me) {
-  return text.split(/(@[^\s,;:!?()[\]{}<>"']+)/).map((part) =>
-    names(part, me) ? make("span", { class: "name-of-you" }, part) : part);
-}
-
-/** Whether a text names somebody, as the servers count it. @param {string} text @param {string} me */
-export function names(text, me) {
-  const ends = /[\s,;:!?()[\]{}<>"']/;
-  const wanted = me.toLowerCase();
-  return text.split("@").slice(1).some((rest) => rest.split(ends)[0].replace(/\.+$/, "").toLowerCase() === wanted);
+  let from = 0;
+  const parts = (me ? mentions_of(text, me) : []).flatMap(({ start, end }) => {
+    const before = text.slice(from, start);
+    from = end;
+    return [before, make("span", { class: "name-of-you" }, text.slice(start, end))];
+  });
+  return [...parts, text.slice(from)];
 }
 
 /** A text in which some words are marked. @param {string} text @param {string[]} words */

@@ -1,8 +1,9 @@
 // The messages of the room that is open. Some hundred of them have rows; which ones follows where the reader scrolls.
 
 import { at, button, copier, make } from "../base/dom.js";
-import { is_message } from "../talk/rooms.js";
-import { lasts, row } from "./rows.js";
+import { is_mentioned } from "../talk/mentions.js";
+import { firing_for } from "./alert.js";
+import { row } from "./rows.js";
 
 /** Rows at most, and how many come at once at an end that is scrolled to. */
 const ROWS = 400;
@@ -13,13 +14,17 @@ const NEAR = 600;
 const END = 48;
 /** How often it tells anew for how long alerts have been firing. */
 const TICK = 5000;
+/** After the window gets the focus, nothing counts as read for this long, so that the view can catch up first. */
+const FOCUS_PAUSE = 300;
+/** The space above the "New" line when the view stops there. */
+const CONTEXT = 48;
 
 /** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/session.js").Sent} Sent */
 
 export class Messages {
   /**
    * @param {import("./rows.js").Acts & {older: (room: Room) => void, newest: (room: Room) => void, again: (sent: Sent) => void, drop: (sent: Sent) => void,
-   *   shorten: (sent: Sent) => void, seen: () => void}} by
+   *   shorten: (sent: Sent) => void, seen: (room: Room, seq: number) => void}} by
    */
   constructor(by) {
     this.by = by;
@@ -34,7 +39,13 @@ export class Messages {
     /** The items of the room that have rows: from the first up to the second, which has none. */
     this.from = 0;
     this.to = 0;
-    this.missed = 0;
+    this.paused_until = 0;
+    /** Whether the user has chosen to go past the unread messages. */
+    this.is_skipping = false;
+    /** The scroll offset at which `follow` last stopped. */
+    this.stopped_at = -1;
+    /** The state with which each item was last drawn. @type {WeakMap<Item, string>} */
+    this.drawn = new WeakMap();
     this.is_following = true;
     /** The position that is to be shown. */
     this.wanted = 0;
@@ -44,9 +55,10 @@ export class Messages {
     this.scroll.addEventListener("scroll", () => this.scrolled(), { passive: true });
     this.news.addEventListener("click", () => {
       if (this.room?.is_cut) return this.by.newest(this.room);
-      this.end();
-      this.by.seen();
+      this.skip();
     });
+    addEventListener("focus", () => this.pause(FOCUS_PAUSE));
+    for (const type of ["visibilitychange", "resume"]) document.addEventListener(type, () => this.pause(FOCUS_PAUSE));
     // Where nothing hovers, a tap shows what can be done: after it, or it would hit that.
     this.log.addEventListener("click", (event) => {
       const target = /** @type {HTMLElement} */ (event.target);
@@ -55,7 +67,7 @@ export class Messages {
       row?.classList.toggle("acting");
       row?.scrollIntoView({ block: "nearest" });
     });
-    new ResizeObserver(() => this.is_following && this.follow()).observe(this.scroll);
+    new ResizeObserver(() => (this.is_following ? this.follow() : this.read())).observe(this.scroll);
     setInterval(() => this.tick(), TICK);
   }
 
@@ -63,16 +75,69 @@ export class Messages {
     return this.room?.items ?? [];
   }
 
-  /** Shows a room, from its end or at a place. @param {Room} room @param {string} me @param {number} [position] */
-  open(room, me, position = 0) {
+  /** Whether the user can see the messages. */
+  get is_watched() {
+    return document.visibilityState === "visible" && document.hasFocus() && this.scroll.clientHeight > 0;
+  }
+
+  /** Whether the messages on screen count as read. */
+  get is_reading() {
+    return this.is_watched && performance.now() >= this.paused_until && !this.wanted && !this.room?.is_loading;
+  }
+
+  /** Counts nothing as read for a moment, while missed messages arrive. @param {number} ms */
+  pause(ms) {
+    this.paused_until = Math.max(this.paused_until, performance.now() + ms);
+    setTimeout(() => this.read(), ms + 10);
+  }
+
+  /** Marks the room as read up to the last message on screen. */
+  read() {
+    const { room } = this;
+    if (room && this.is_reading && !this.is_due) {
+      const { bottom } = this.scroll.getBoundingClientRect();
+      // A message counts once its first line is visible.
+      const last = [...this.log.children].findLast((one) => (one.lastElementChild ?? one).getBoundingClientRect().top + 16 < bottom);
+      const position = Number(last?.getAttribute("data-position") ?? 0);
+      const next = this.items.slice(this.from).find((item) => item.position > position && item.first_seq);
+      this.by.seen(room, next?.first_seq ? next.first_seq - 1 : room.timeline.last_seq);
+    }
+    this.bar();
+  }
+
+  /** Shows a room at a position, at its end (0), or else at its first unread message. @param {Room} room @param {string} me @param {number} [position] */
+  open(room, me, position) {
     this.room = room;
-    this.missed = position ? room.unread : 0;
     this.me = me;
-    this.wanted = position;
-    const missed = this.missed;
-    this.end();
-    this.missed = missed;
+    this.wanted = position ?? 0;
+    this.is_skipping = position === 0;
+    this.is_following = true;
+    this.draw(this.items.length - ROWS / 2, this.items.length);
+    this.follow(true);
     this.go_to();
+  }
+
+  /** Goes to the end at the user's request, past any unread messages. */
+  skip() {
+    this.wanted = 0;
+    this.is_skipping = true;
+    this.end();
+  }
+
+  /** Moves the "New" line to the first unread message. */
+  mark_new() {
+    const room = /** @type {Room} */ (this.room);
+    const before = room.fresh;
+    room.mark_new(room.reading.seq);
+    if (room.fresh !== before) [before, room.fresh].forEach((position) => this.again(position));
+  }
+
+  /** Redraws the rows whose state has changed without an event in the room. */
+  refresh() {
+    for (const item of this.items.slice(this.from, this.to)) {
+      const shown = this.drawn.get(item);
+      if (shown !== undefined && shown !== JSON.stringify(this.by.handling(item))) this.change(item);
+    }
   }
 
   /** Rows offer what the reader may do, which may become known after they were drawn. @param {string} rights */
@@ -88,11 +153,28 @@ export class Messages {
     this.follow();
   }
 
-  follow() {
-    this.scroll.scrollTop = this.scroll.scrollHeight;
+  /**
+   * Scrolls to the end. Stops at the first unread message instead if the user would otherwise miss something.
+   * @param {boolean} [is_opening]
+   */
+  follow(is_opening = false) {
+    const { room, scroll } = this;
+    scroll.scrollTop = scroll.scrollHeight;
     this.is_following = true;
-    this.missed = 0;
-    this.news.hidden = true;
+    const index = room?.unread && !this.is_skipping && !this.wanted ? room.timeline.index_after(room.reading.seq) : -1;
+    const must_stop = index >= 0 && (is_opening || !this.is_reading || this.items.slice(index).some((item) => is_mentioned(item, this.me)));
+    if (must_stop && index < this.to) {
+      const offset = () => (this.at(this.items[index].position)?.getBoundingClientRect().top ?? -Infinity) - scroll.getBoundingClientRect().top;
+      if (offset() < 0) {
+        this.is_following = false;
+        /** @type {Room} */ (room).mark_new(/** @type {Room} */ (room).reading.seq);
+        this.draw(index - ROWS / 4, index + ROWS / 2);
+        scroll.scrollTop += offset() - CONTEXT;
+        this.stopped_at = scroll.scrollTop;
+      }
+    }
+    this.read();
+    if (!room?.unread) this.is_skipping = false;
   }
 
   /** Shows these items, and no others. @param {number} from @param {number} to */
@@ -120,20 +202,26 @@ export class Messages {
   /** @param {number} from @param {number} to */
   rows(from, to) {
     const [items, room] = [this.items, /** @type {Room} */ (this.room)];
-    return items.slice(from, to).map((item, n) => row(item, items[from + n - 1], room, this.me, this.by));
+    return items.slice(from, to).map((item, n) => {
+      this.drawn.set(item, JSON.stringify(this.by.handling(item)));
+      return row(item, items[from + n - 1], room, this.me, this.by);
+    });
   }
 
   /** Goes to the message that was looked for, once it is there. */
   go_to() {
-    const index = this.wanted ? this.items.findIndex((item) => item.position >= this.wanted) : -1;
-    if (index < 0) return;
+    const { room, wanted } = this;
+    if (!room || !wanted || room.next <= wanted && room.is_loading || (room.first > wanted && !room.is_whole)) return;
+    const index = room.timeline.index_at(wanted);
+    if (index < 0 && room.is_loading) return;
+    if (index < 0) return this.skip();
     this.wanted = 0;
     this.draw(index - ROWS / 4, index + ROWS / 4);
     const found = this.log.children[index - this.from];
     this.is_following = false;
     found.scrollIntoView({ block: "center" });
     found.classList.add("found");
-    this.bar();
+    this.read();
     /** @type {HTMLElement} */ (found).focus({ preventScroll: true });
   }
 
@@ -162,11 +250,8 @@ export class Messages {
     const left = scrollHeight - scrollTop - clientHeight;
     // What has just come gets its rows in a moment.
     const is_last = this.to === this.items.length || this.is_due;
-    this.is_following = is_last && left < END && !this.room?.is_cut;
-    if (this.is_following && !this.news.hidden) {
-      this.follow();
-      this.by.seen();
-    }
+    this.is_following = is_last && left < END && !this.room?.is_cut && (this.is_following || scrollTop !== this.stopped_at);
+    this.read();
     if (scrollTop < NEAR && this.from > 0) {
       this.hold(() => this.move(this.from - STEP, Math.min(this.to, this.from - STEP + ROWS)));
     } else if (scrollTop < NEAR && this.room && !this.room.is_whole) {
@@ -181,14 +266,13 @@ export class Messages {
     const [first, last] = [this.log.firstElementChild, this.log.lastElementChild].map((one) => Number(one?.getAttribute("data-position") ?? 0));
     const index = (/** @type {number} */ position) => this.items.findIndex((item) => item.position >= position);
     const [from, to] = [index(first), index(last)];
-    if (this.is_following || from < 0) return this.end();
-    this.hold(() => this.draw(from - STEP, (to < 0 ? this.items.length : to) + 1));
+    if (this.is_following || from < 0) this.end();
+    else this.hold(() => this.draw(from - STEP, (to < 0 ? this.items.length : to) + 1));
     this.go_to();
   }
 
-  /** There is something more at the end. Many at once are one change. @param {Item} item @param {boolean} is_news */
-  add(item, is_news) {
-    if (is_news && !this.is_following && is_message(item) && item.user !== this.me) this.missed += 1;
+  /** There is something more at the end. Many at once are one change. */
+  add() {
     if (this.is_due) return;
     this.is_due = true;
     requestAnimationFrame(() => this.grow());
@@ -207,15 +291,18 @@ export class Messages {
       this.move(this.is_following ? Math.max(this.from, items.length - ROWS) : this.from, items.length);
     }
     if (this.wanted) this.go_to();
-    if (this.is_following) return this.follow();
-    this.bar();
+    if (this.is_following) this.follow();
+    else this.read();
   }
 
   /** The way to the end, for whoever is elsewhere. */
   bar() {
     const is_far = this.room?.is_cut || this.room?.is_pinned;
-    this.news.textContent = this.missed ? `${this.missed} new ${this.missed === 1 ? "message" : "messages"} ↓` : "Jump to latest ↓";
-    this.news.hidden = !this.missed && !is_far;
+    const missed = this.room?.unread ?? 0;
+    const { scrollTop, scrollHeight, clientHeight } = this.scroll;
+    const is_at_end = this.to === this.items.length && scrollHeight - scrollTop - clientHeight < 1 && !this.room?.is_cut;
+    this.news.textContent = missed ? `${missed} new ${missed === 1 ? "message" : "messages"} ↓` : "Jump to latest ↓";
+    this.news.hidden = this.is_following || is_at_end || (!missed && !is_far);
   }
 
   /** The item at a position looks otherwise now. @param {number} position */
@@ -238,7 +325,7 @@ export class Messages {
 
   /** Alerts fire for longer and longer. */
   tick() {
-    for (const one of this.log.querySelectorAll("[data-since]")) one.textContent = lasts(Number(one.getAttribute("data-since")));
+    for (const one of document.querySelectorAll("[data-since]")) one.textContent = firing_for(Number(one.getAttribute("data-since")));
   }
 
   /** What the user has written and isn't stored yet. @param {Sent[]} all @param {boolean} can_store */

@@ -1,21 +1,99 @@
-// Alerts are messages that change: they fire, somebody takes them, they are over.
+// The open alerts of all rooms, as the server lists them.
 
-/** @typedef {import("./rooms.js").Item} Item */
+import { Watcher } from "./watcher.js";
 
-/** Priorities above this one burn until somebody says that it is done. */
-const ORDINARY = 3;
+/** The pause between two requests for the list, for each of its pages. */
+const PAUSE_MS = 200;
+const PAUSE_MAX_MS = 3000;
 
-/** What an alert does now; nothing, if it is none. @param {Item} item @returns {"" | "fires" | "over"} */
-export function state(item) {
-  if (item.event !== "notice") return "";
-  const tags = (item.tags ?? "").split(",");
-  if (tags.includes("resolved")) return "over";
-  if (!tags.includes("firing") && (item.priority ?? ORDINARY) <= ORDINARY) return "";
-  return item.settled ? "over" : "fires";
+/**
+ * @typedef {{room: string, room_id: number, first_seq: number, seq: number, position: number, user: string,
+ *   title: string, text: string, link: string, priority: number, state: "firing" | "taken" | "done",
+ *   assignee: string | null, first_time: number, count: number, escalated: boolean}} Alert
+ */
+
+/**
+ * Returns an alert's title without its state.
+ * @type {(alert: {title?: string}) => string}
+ */
+export const subject = ({ title = "" }) => title.replace(/^(FIRING|RESOLVED): /, "").replace(/, after \w+$/, "");
+
+/** @type {(alerts: Alert[]) => number} */
+export const count_untaken = (alerts) => alerts.filter((alert) => alert.state === "firing").length;
+
+const STATE_ORDER = { firing: 0, taken: 1, done: 2 };
+
+export class OpenAlerts {
+  /** Untaken alerts first, then the most urgent, then the newest. @type {Alert[]} */
+  all = [];
+  /** @type {Map<number, Alert[]>} */
+  #by_room = new Map();
+  #is_loaded = false;
+  #ask;
+  #on_raised;
+
+  /**
+   * @param {(request: object) => Promise<any>} ask
+   * @param {() => void} on_change
+   * @param {(alert: Alert) => void} on_raised Called when an alert opens or its priority rises, after the first load.
+   */
+  constructor(ask, on_change, on_raised) {
+    this.#ask = ask;
+    this.#on_raised = on_raised;
+    this.watcher = new Watcher(() => this.#load(), on_change);
+  }
+
+  /**
+   * @param {number} room
+   * @returns {Alert[]}
+   */
+  in_room(room) {
+    return this.#by_room.get(room) ?? [];
+  }
+
+  /**
+   * Returns the open alert that a message shows, even if only some of its versions are loaded.
+   * @param {number} room
+   * @param {{seq: number, first_seq?: number}} message
+   * @returns {Alert | undefined}
+   */
+  find(room, { seq, first_seq }) {
+    return this.in_room(room).find((alert) => alert.first_seq === first_seq || alert.seq === seq);
+  }
+
+  /** @returns {Promise<{fresh?: boolean, code?: string, pause_ms?: number}>} */
+  async #load() {
+    /** @type {Alert[]} */
+    const alerts = [];
+    let [fresh, pages] = [true, 0];
+    for (let more = true; more; pages += 1) {
+      const last = alerts.at(-1);
+      const page = await this.#ask({ type: "alerts", after: [last?.room_id ?? 0, last?.first_seq ?? 0], watch: true });
+      if (page.code) return { code: page.code };
+      alerts.push(...page.alerts);
+      fresh &&= page.fresh;
+      more = page.more;
+    }
+    this.#replace(alerts);
+    return { fresh, pause_ms: Math.min(pages * PAUSE_MS, PAUSE_MAX_MS) };
+  }
+
+  /** @param {Alert[]} alerts */
+  #replace(alerts) {
+    const priorities = new Map(this.all.map((alert) => [`${alert.room_id}:${alert.first_seq}`, alert.priority]));
+    this.all = alerts.sort(
+      (a, b) => STATE_ORDER[a.state] - STATE_ORDER[b.state] || b.priority - a.priority || b.first_time - a.first_time,
+    );
+    this.#by_room.clear();
+    for (const alert of alerts) {
+      const in_room = this.in_room(alert.room_id);
+      in_room.push(alert);
+      this.#by_room.set(alert.room_id, in_room);
+    }
+    for (const alert of this.#is_loaded ? alerts : []) {
+      const before = priorities.get(`${alert.room_id}:${alert.first_seq}`) ?? 0;
+      if (alert.state !== "done" && alert.priority > before) this.#on_raised(alert);
+    }
+    this.#is_loaded = true;
+  }
 }
-
-/** What it is about, without what its state says already. @param {Item} item */
-export const subject = (item) => (item.title ?? "").replace(/^(FIRING|RESOLVED): /, "").replace(/, after \w+$/, "");
-
-/** Whether a later message of the same key is the same alert. One that fires again is another. @param {Item} before @param {Item} now */
-export const goes_on = (before, now) => !(state(before) === "over" && state(now) === "fires");

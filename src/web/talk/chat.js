@@ -1,13 +1,15 @@
 // What the page knows: who its user is, and the rooms. It follows these at whichever server answers.
 
 import { always, here, random } from "../base/store.js";
+import { OpenAlerts } from "./alerts.js";
 import { Link } from "./link.js";
 import { KEPT, Room } from "./rooms.js";
 import { Session } from "./session.js";
+import { Unread } from "./unread.js";
 
 /** Messages with which a room begins, and the fewest that come when somebody scrolls back. */
 const PAGE = 100;
-/** Messages of rooms that aren't open: their alerts are shown, too. */
+/** Messages of rooms that aren't open: a guest's mentions are found in them. */
 const GLANCE = 30;
 /** How often it looks for new rooms, and who is there of those with whom the user talks. */
 const ROOMS_EVERY = 10_000;
@@ -22,6 +24,7 @@ const REMEMBERED = 50;
 const CHANGES_FOR = 3_600_000;
 
 /** @typedef {import("./rooms.js").Item} Item */
+/** @typedef {Pick<import("./inbox.js").InboxItem, "reason" | "position" | "user"> & {title?: string, text?: string}} Notice */
 /**
  * Who wants to hear of what has happened.
  * @typedef {{
@@ -31,6 +34,8 @@ const CHANGES_FOR = 3_600_000;
  *   entered: (room: Room, position?: number) => void,
  *   item: (room: Room, news: import("./rooms.js").News, item: Item) => void,
  *   rooms: () => void,
+ *   counts: () => void,
+ *   notify: (room: Room, notice: Notice) => void,
  *   sent: () => void,
  *   note: (text: string) => void,
  *   renamed: () => void,
@@ -46,6 +51,15 @@ export class Chat {
     this.by = by;
     /** @type {Map<number, Room>} */
     this.rooms = new Map();
+    /** Rooms with a higher id were created after the page was loaded. */
+    this.last_old_room = Infinity;
+    this.alerts = new OpenAlerts((request) => this.ask(request), () => this.alerts_changed(), (alert) => {
+      if (!this.account && alert.user !== this.me) by.notify(this.discover(alert), { ...alert, reason: "alert" });
+    });
+    this.unread = new Unread(this);
+    this.inbox = this.unread.inbox;
+    /** The lookups of discovered rooms, which run one at a time. */
+    this.lookups = Promise.resolve();
     this.auth = "open";
     /** The server that is spoken to. */
     this.server = "";
@@ -54,8 +68,6 @@ export class Chat {
     /** The user's account, if there is one. @type {string | null} */
     this.account = null;
     this.is_administrator = false;
-    /** How far a guest has read: of accounts the servers know it. @type {Record<number, number>} */
-    this.read = always.get("read", {});
     this.lost_at = 0;
     this.lost = "";
     /** Why the server ended the connection, if it said so. */
@@ -87,6 +99,7 @@ export class Chat {
         this.lost_at = is_expected ? 0 : Date.now();
         this.lost = this.server || address;
         this.forget_questions();
+        this.distrust();
         by.lost();
       },
     });
@@ -94,17 +107,13 @@ export class Chat {
     this.moves = this.asked_at = 0;
     /** Rooms that the user leaves: until that is stored, the servers still name them. @type {Set<number>} */
     this.left = new Set();
-    // What was read in another tab is read here, too, and who has logged out there has left here.
+    // Logging out in another tab logs out here, too.
     addEventListener("storage", ({ key, newValue }) => {
       if (key === "syncnet.key" && newValue === "null") {
         this.is_left = true;
         sessionStorage.clear();
         location.replace("/");
       }
-      if (key !== "syncnet.read") return;
-      this.read = always.get("read", {});
-      for (const room of this.rooms.values()) if (this.read[room.id] >= room.seq) room.unread = room.mentions = 0;
-      by.rooms();
     });
     // A page from the back-forward cache has missed that event.
     addEventListener("pageshow", ({ persisted }) => persisted && always.get("key", "") !== this.session.key && location.reload());
@@ -167,6 +176,10 @@ export class Chat {
         this.left.delete(message.room?.room);
         if (message.room) this.know(message.room);
         return this.by.rooms();
+      case "changed":
+        return this.refresh(message.watched);
+      case "unreached":
+        return this.by.note(`Not notified, because they can’t read ${this.rooms.get(message.room)?.title(this.me) ?? "the room"}: ${message.users.join(", ")}.`);
       case "fatal":
         this.last_words = message.text;
         return;
@@ -181,7 +194,52 @@ export class Chat {
   counts(has_quorum) {
     if (has_quorum === this.has_quorum) return;
     this.has_quorum = has_quorum;
+    this.distrust();
+    if (this.session.is_open) ["alerts", "inbox"].forEach((list) => this.refresh(list));
     this.by.quorum(has_quorum);
+  }
+
+  /** The connection or the quorum is lost: the lists may be outdated, and read markers may not have been stored. */
+  distrust() {
+    this.alerts.watcher.invalidate();
+    this.inbox.watcher.invalidate();
+    for (const room of this.rooms.values()) room.reading.forget_sent();
+    this.by.counts();
+  }
+
+  /** @param {string} list */
+  refresh(list) {
+    if (list === "alerts") this.alerts.watcher.refresh();
+    if (list === "inbox" && this.account) this.inbox.watcher.refresh();
+  }
+
+  alerts_changed() {
+    if (this.alerts.watcher.status === "fresh") this.alerts.all.forEach((alert) => this.discover(alert));
+    this.by.counts();
+  }
+
+  /** Returns the room of an alert or an inbox item, and adds it if it is unknown. @param {{room: string, room_id: number}} source @param {string} [privacy] */
+  discover({ room: name, room_id }, privacy) {
+    const known = this.rooms.get(room_id);
+    if (known) return known;
+    const info = { room: room_id, name, privacy };
+    if (this.left.has(room_id)) return new Room(info);
+    // The first room list is about to describe it.
+    if (this.last_old_room < Infinity) this.lookups = this.lookups.then(() => this.look_up(name));
+    return this.know(info);
+  }
+
+  /** @param {string} name */
+  async look_up(name) {
+    const { room: info } = await this.ask({ type: "lookup", name });
+    if (info && this.rooms.has(info.room)) this.know(info);
+    this.by.counts();
+  }
+
+  /** Takes, releases or finishes an alert or a message. @param {object} act */
+  handle(act) {
+    this.session.do(act);
+    this.by.sent();
   }
 
   /** @param {any} welcome */
@@ -238,13 +296,23 @@ export class Chat {
       Object.assign(room, { is_reading: false, older: [] });
       if (room.next && !room.is_cut) this.subscribe(room, { position: room.next });
     }
+    this.refresh("alerts");
+    this.identify();
+    await this.look_around();
+  }
+
+  /** Finds out whether the user has an account, and starts watching its inbox. */
+  identify() {
     this.ask({ type: "whoami" }).then((answer) => {
       if (answer.code === "login_needed" && always.get("account", "")) return this.forget_user();
+      if (answer.code === "no_server") return;
+      if (answer.code === "busy" || answer.code === "too_fast") return void setTimeout(() => this.session.is_open && this.identify(), 1000);
       if (answer.name) always.set("account", answer.name);
       this.account = answer.name || null;
       this.is_administrator = answer.administrator ?? false;
+      this.refresh("inbox");
+      this.by.counts();
     });
-    await this.look_around();
   }
 
   /** @param {Room} room @param {any} from */
@@ -257,7 +325,7 @@ export class Chat {
     // With the first come what is unread.
     const own = await this.ask({ type: "own_rooms" });
     /** @type {Set<Room>} */
-    const listed = new Set(own.rooms?.filter((/** @type {any} */ info) => !this.left.has(info.room)).map((/** @type {any} */ info) => this.know(info)));
+    const listed = new Set(own.rooms?.filter((/** @type {any} */ info) => !this.left.has(info.room)).map((/** @type {any} */ info) => this.know(info, true)));
     let is_whole = own.rooms?.length < OWN_MAX;
     for (let after = 0, more = true; more && this.rooms.size < ROOMS_MAX; ) {
       const answer = await this.ask({ type: "rooms", after });
@@ -266,6 +334,8 @@ export class Chat {
       is_whole &&= answer.rooms !== undefined && (!more || this.rooms.size < ROOMS_MAX);
       after = answer.rooms?.at(-1)?.room;
     }
+    if (this.last_old_room === Infinity && listed.size) this.last_old_room = Math.max(...this.rooms.keys());
+    this.unread.on_room_list([...listed]);
     // One that was made meanwhile may be missing once.
     for (const room of is_whole ? [...this.rooms.values()] : []) {
       room.missing = listed.has(room) ? 0 : room.missing + 1;
@@ -287,19 +357,27 @@ export class Chat {
     this.by.gone(room, unsent.map(({ act }) => act.post.text));
   }
 
-  /** A room that is there, and followed from now on. @param {any} info @returns {Room} */
-  know(info) {
-    const known = this.rooms.get(info.room);
-    if (known) {
-      known.update(info);
-      // It was read on another device.
-      if (this.account && info.unread < known.unread) [known.unread, known.mentions] = [info.unread, info.mentions];
-      return known;
+  /** A room that is there, and followed from now on. @param {any} info @param {boolean} [is_own] whether it is from `own_rooms` @returns {Room} */
+  know(info, is_own = false) {
+    let room = this.rooms.get(info.room);
+    if (!room) {
+      room = this.add(info);
+      if (room.id > this.last_old_room) room.reading.count_from(1);
+      if (this.rooms.size <= FOLLOWED_MAX) this.subscribe(room, { last: GLANCE });
     }
+    room.update(info);
+    // A discovered room has no position until it is listed.
+    room.told ||= room.position;
+    if (info.unread !== undefined) room.reading.update(info, is_own);
+    this.unread.save_marker(room);
+    return room;
+  }
+
+  /** @param {any} info */
+  add(info) {
     const room = new Room(info);
-    if (!this.account && this.read[room.id]) room.unread = Math.max(0, room.seq - this.read[room.id]);
+    this.unread.restore_marker(room);
     this.rooms.set(room.id, room);
-    if (this.rooms.size <= FOLLOWED_MAX) this.subscribe(room, { last: GLANCE });
     return room;
   }
 
@@ -346,11 +424,12 @@ export class Chat {
 
   /** What the tab showed last, to be seen before any server answers. @param {string} name the room that is wanted, if one is */
   restore(name) {
-    const { info, items, of } = here.get("shown", {});
-    if (!info || of !== this.me || (name && name !== info.name)) return;
-    const room = new Room(info);
-    items.forEach((/** @type {Item} */ item) => room.take(item));
-    this.rooms.set(room.id, room);
+    const { info, events, of } = here.get("shown", {});
+    if (!events || of !== this.me || (name && name !== info.name)) return;
+    const room = this.add(info);
+    events.forEach((/** @type {Item} */ event) => room.take(event));
+    if (room.unread && !room.has_first_unread) return room.reset();
+    room.enter();
     this.by.entered(room);
   }
 
@@ -358,20 +437,30 @@ export class Chat {
   keep(room) {
     if (this.is_left) return;
     const { id, name, topic, privacy, position, seq } = room;
-    here.set("shown", { of: this.me, info: { room: id, name, topic, privacy, position, seq }, items: room.items.filter((item) => item.event !== "note").slice(-REMEMBERED) });
+    const events = room.timeline.events.filter(({ event }) => event !== "note").slice(-REMEMBERED);
+    here.set("shown", { of: this.me, info: { room: id, name, topic, privacy, position, seq }, events });
   }
 
-  /** Shows a room, at a place in it if one is given. @param {Room} room @param {number} [position] */
+  /** @param {number} id @param {number} position */
+  open_message(id, position) {
+    const room = this.rooms.get(id);
+    if (room) this.open(room, position);
+  }
+
+  /** Shows a room at a position, at its end (0), or else at its first unread message. @param {Room} room @param {number} [position] */
   open(room, position) {
-    const wanted = Math.max(PAGE, room.unread);
+    const at_unread = position === undefined && room.unread > 0;
+    const is_missing = position ? position < room.first : at_unread && !room.has_first_unread;
     this.moves += 1;
+    room.is_pinned = Boolean(position) || (at_unread && room.unread > PAGE);
+    if (room.is_cut || is_missing) room.reset();
     room.enter();
-    room.is_pinned = position !== undefined;
-    if (room.is_cut || (position && room.next && position < room.first)) room.reset();
-    if (!room.next) {
-      this.subscribe(room, position ? { position: Math.max(1, position - PAGE / 2) } : { last: wanted });
-    } else if (room.items.length < wanted) {
-      this.older(room, wanted);
+    if (room.next) {
+      if (room.items.length < PAGE) this.older(room, PAGE);
+    } else if (position) {
+      this.subscribe(room, { position: Math.max(1, position - PAGE / 2) });
+    } else {
+      this.subscribe(room, at_unread ? { after: Math.max(0, room.reading.seq - PAGE) } : { last: PAGE });
     }
     if (room.privacy !== "direct") this.session.do({ join: { room: room.name } });
     this.by.entered(room, position);
@@ -391,11 +480,12 @@ export class Chat {
     if (room.is_cut) return;
     const news = room.take(item);
     // So much after the place that somebody looks at, and more to come: the place counts.
-    if (room.is_pinned && news.what === "added" && room.items.length >= KEPT && item.position + PAGE < room.position) {
+    if (room.is_pinned && news.what === "added" && room.timeline.events.length >= KEPT && item.position + PAGE < room.position) {
       room.is_cut = true;
       this.link.send({ type: "unsubscribe", room: room.id });
     }
     if (news.what === "older") room.is_reading = false;
+    if (item.position + 1 === room.next) this.unread.on_event(room, item, news.item);
     this.by.item(room, news, item);
   }
 
@@ -414,17 +504,6 @@ export class Chat {
     this.link.send({ type: "unsubscribe", room: room.id });
     this.session.do({ place: { room: room.id, person: this.me, standing: null } });
     this.forget(room);
-  }
-
-  /** The user has seen all of a room. @param {Room} room */
-  see(room) {
-    room.is_seen = true;
-    room.unread = room.mentions = 0;
-    room.is_pinned = false;
-    if (this.read[room.id] === room.seq || !this.session.is_open) return;
-    this.link.send({ type: "seen", room: room.id, seq: room.seq });
-    this.read[room.id] = room.seq;
-    always.set("read", this.read);
   }
 
   /** Does something that the user wants, once, at whichever server. @param {any} act */
@@ -450,6 +529,8 @@ export class Chat {
     } else if (remove) {
       const room = this.rooms.get(remove.room);
       if (room) this.forget(room);
+    } else if (sent.act.notification_level) {
+      this.inbox.reload();
     } else if (rename) {
       this.session.rename(rename.name);
       this.by.renamed();
@@ -462,7 +543,7 @@ export class Chat {
     const known = this.rooms.get(outcome.room) ?? this.know({ ...outcome, seq: 0 });
     const own = await this.ask({ type: "own_rooms" });
     const found = await this.ask({ type: "lookup", name: outcome.name });
-    [...(own.rooms ?? []), found.room].forEach((info) => info && this.know(info));
+    [...(own.rooms ?? []), found.room].forEach((info) => info && this.know(info, info !== found.room));
     if (this.moves === this.asked_at) this.open(known);
     else this.by.note(`The room ${known.title(this.me)} is ready.`);
   }

@@ -1,19 +1,16 @@
 // What this page knows of a room: its items in order, each once, with all that became of them.
 
-import { names } from "../base/dom.js";
-import { goes_on, state } from "./alerts.js";
+import { ReadState } from "./reading.js";
+import { Timeline } from "./timeline.js";
 
-/** Items of a room that are kept, and how many go at once when there are more. */
+/** Events of a room that are kept, and how many go at once when there are more. */
 export const KEPT = 20_000;
 const DROPPED = 1000;
 /** People who are remembered after they have left. */
 const LEFT_MAX = 20;
 
 /**
- * `earlier` are the numbers of messages whose place it took, `changed` is when it last did, `times` how often an alert has fired on that day.
- * @typedef {{room: number, position: number, seq: number, time: number, session: number, n: number, user: string, event: string, text?: string,
- *   title?: string, link?: string, tags?: string, key?: string, priority?: number, person?: string, standing?: string, on?: boolean, of?: number,
- *   edited?: number, editor?: string, taken?: string, settled?: boolean, signs?: Record<string, string[]>, changed?: number, times?: number, earlier?: number[]}} Item
+ * @typedef {import("./timeline.js").Item} Item
  * @typedef {{what: "nothing" | "people" | "added" | "changed" | "older", item?: Item}} News
  */
 
@@ -21,14 +18,10 @@ export class Room {
   /** @param {any} info */
   constructor(info) {
     this.id = info.room;
-    /** @type {Item[]} */
-    this.items = [];
+    this.timeline = new Timeline();
+    this.reading = new ReadState();
     /** Items before the first that are on their way. @type {Item[]} */
     this.older = [];
-    /** What became of messages that aren't here yet. @type {Item[]} */
-    this.orphans = [];
-    /** @type {Set<Item>} */
-    this.burning = new Set();
     /** When people left who haven't come back, the last at the end. @type {Map<string, number>} */
     this.left = new Map();
     this.next = 0;
@@ -43,17 +36,16 @@ export class Room {
     this.is_pinned = false;
     /** Whether older ones were asked for. */
     this.is_reading = false;
-    /** The last message that was seen, and the first after it, while the room is open. */
-    this.seen = 0;
+    /** While the room is open: the message after which the "New" line is, and the position of the line. */
+    this.new_after = Infinity;
     this.fresh = 0;
-    /** Nothing came since all was seen. */
-    this.is_seen = false;
+    /** The last position when the room was opened. */
+    this.backlog_end = 0;
     /** In how many lists it was missing. */
     this.missing = 0;
     /** Whether the other one of a talk between two is there. */
     this.is_here = false;
-    this.unread = 0;
-    this.mentions = 0;
+    this.seq = 0;
     this.update(info);
     /** What came later is news. */
     this.told = this.position;
@@ -67,11 +59,34 @@ export class Room {
     this.archived = info.archived ?? false;
     this.standing = info.standing ?? "";
     this.position = Math.max(info.position ?? 0, this.position ?? 0);
-    this.seq = Math.max(info.seq ?? 0, this.seq ?? 0);
-    if (this.next) return;
-    // It isn't followed: what is new there is known from the list alone.
-    this.unread = info.unread ?? this.unread ?? 0;
-    this.mentions = info.mentions ?? this.mentions ?? 0;
+    this.seq = Math.max(info.seq ?? 0, this.seq);
+  }
+
+  get items() {
+    return this.timeline.items;
+  }
+
+  get unread() {
+    return Math.max(0, this.seq - this.reading.seq);
+  }
+
+  /** The number of unread mentions. The room list also counts those that are older than the loaded inbox. */
+  get mentions() {
+    return Math.max(this.reading.known_mentions, this.reading.listed_mentions);
+  }
+
+  /** Whether the messages that were there when the room was opened are still arriving. */
+  get is_loading() {
+    return this.backlog_end > 0 && this.next <= this.backlog_end && this.timeline.last_seq < this.seq && !this.is_cut;
+  }
+
+  /** Whether the loaded history starts before the first unread message. */
+  get has_first_unread() {
+    return this.is_whole || (this.items.find((item) => item.first_seq)?.first_seq ?? Infinity) <= this.reading.seq + 1;
+  }
+
+  get may_write() {
+    return !this.archived && !["muted", "banned"].includes(this.standing);
   }
 
   /** Whether all that was said there and is kept is here, from the beginning. */
@@ -81,7 +96,7 @@ export class Room {
 
   /** Forgets its items, to be read from another place. */
   reset() {
-    Object.assign(this, { items: [], older: [], orphans: [], burning: new Set(), next: 0, first: 0, is_reading: false, is_cut: false, told: this.position });
+    Object.assign(this, { timeline: new Timeline(), older: [], fresh: 0, next: 0, first: 0, is_reading: false, is_cut: false, told: this.position });
   }
 
   /** The servers keep no more what was there up to a position, and up to a message. @param {number} position @param {number} seq */
@@ -114,28 +129,20 @@ export class Room {
     this.seq = Math.max(this.seq, item.seq);
     if (item.event === "topic") this.topic = item.text ?? "";
     if (item.event === "archived") this.archived = item.on ?? false;
+    const news = this.timeline.append(item);
+    if (this.timeline.events.length > KEPT + DROPPED) {
+      this.timeline.replay(this.timeline.events.slice(DROPPED));
+      this.first = Math.ceil(this.timeline.events[0].position);
+      return { what: "older" };
+    }
     if (item.event === "joined" || item.event === "left") {
       this.left.delete(item.user);
       if (item.event === "left") this.left.set(item.user, item.time);
       if (this.left.size > LEFT_MAX) this.left.delete([...this.left.keys()][0]);
       return { what: "people" };
     }
-    if (item.of !== undefined) return this.amend(item);
-    if (this.seen && !this.fresh && item.seq > this.seen) this.fresh = item.position;
-    const before = item.key ? this.items.findLast((other) => other.key === item.key && other.user === item.user) : undefined;
-    if (before && goes_on(before, item)) {
-      replace(before, item);
-      this.watch(before);
-      return { what: "changed", item: before };
-    }
-    if (before && new Date(before.time).toDateString() === new Date(item.time).toDateString()) item.times = (before.times ?? 1) + 1;
-    this.items.push(item);
-    this.watch(item);
-    if (this.items.length > KEPT + DROPPED) {
-      this.items.splice(0, DROPPED).forEach((old) => this.burning.delete(old));
-      this.first = Math.ceil(this.items[0].position);
-    }
-    return { what: "added", item };
+    if (news.what === "added" && !this.fresh && item.seq > this.new_after) this.fresh = item.position;
+    return news;
   }
 
   /** @param {Item} item @returns {News} */
@@ -144,47 +151,11 @@ export class Room {
     if (this.older.length && item.position <= this.older[this.older.length - 1].position) this.older = [];
     this.older.push(item);
     if (item.position + 1 < this.first) return { what: "nothing" };
-    const before = new Room({ room: this.id, name: this.name });
-    this.older.forEach((one) => before.take(one));
+    this.timeline.prepend(this.older);
     this.first = this.older[0].position;
     this.older = [];
-    // A later message may have taken the place of one that is here only now.
-    for (const old of before.items) {
-      const at = old.key ? this.items.findIndex((other) => other.key === old.key && other.user === old.user) : -1;
-      if (at < 0 || !goes_on(old, this.items[at])) continue;
-      replace(old, this.items[at]);
-      this.burning.delete(this.items[at]);
-      this.items.splice(at, 1);
-    }
-    before.items.forEach((one) => this.watch(one));
-    this.items.unshift(...before.items);
-    const orphans = this.orphans;
-    this.orphans = before.orphans;
-    orphans.forEach((one) => this.amend(one));
-    if (this.seen) this.mark();
+    this.mark_new(this.new_after);
     return { what: "older" };
-  }
-
-  /** @param {Item} item @returns {News} */
-  amend(item) {
-    const of = this.items.findLast((other) => other.seq === item.of || other.earlier?.includes(item.of ?? 0));
-    if (!of) {
-      this.orphans.push(item);
-      return { what: "nothing" };
-    }
-    if (item.event === "edited") Object.assign(of, { text: item.text, edited: item.time, editor: item.user });
-    if (item.event === "deleted") Object.assign(of, { event: "removed", text: "" });
-    if (item.event === "taken") of.taken = item.user;
-    if (item.event === "settled") Object.assign(of, { settled: true, taken: of.taken ?? item.user, changed: item.time });
-    if (item.event === "reacted") {
-      const signs = (of.signs ??= {});
-      const who = new Set(signs[item.text ?? ""] ?? []);
-      if (item.on) who.add(item.user);
-      else who.delete(item.user);
-      signs[item.text ?? ""] = [...who];
-    }
-    this.watch(of);
-    return { what: "changed", item: of };
   }
 
   /** Something that only this reader is told. Several within a minute become one. @param {string} text @returns {News} */
@@ -197,53 +168,23 @@ export class Room {
     const position = (last?.position ?? 0) + 0.001;
     /** @type {Item} */
     const item = { room: this.id, position, seq: 0, time: Date.now(), session: 0, n: 0, user: "", event: "note", text };
-    this.items.push(item);
-    return { what: "added", item };
+    return this.timeline.append(item);
   }
 
-  /** Alerts that fire, those that nobody has taken first. */
-  get alerts() {
-    const fires = [...this.burning].filter((item) => state(item) === "fires");
-    return [...fires.filter((item) => !item.taken), ...fires.filter((item) => item.taken)];
-  }
-
-  /** Looks whether it is an alert that fires. @param {Item} item */
-  watch(item) {
-    if (state(item) === "fires") this.burning.add(item);
-    else this.burning.delete(item);
-  }
-
-  /** Something was said that the user doesn't see now. @param {Item} item @param {string} me */
-  miss(item, me) {
-    if (!is_message(item) || item.user === me) return;
-    this.unread += 1;
-    if (!this.fresh || this.is_seen) this.fresh = item.position;
-    this.is_seen = false;
-    if (names(item.text ?? "", me)) this.mentions += 1;
+  /** Puts the "New" line after a message. Infinity removes it. @param {number} seq */
+  mark_new(seq) {
+    this.new_after = seq;
+    this.fresh = this.items[this.timeline.index_after(seq)]?.position ?? 0;
   }
 
   /** The user comes in: what is new is marked until the room is left. */
   enter() {
-    this.seen = this.unread ? this.seq - this.unread : 0;
-    this.fresh = 0;
-    if (this.seen) this.mark();
-  }
-
-  mark() {
-    this.fresh = this.items.find((item) => item.seq > this.seen)?.position ?? 0;
+    this.backlog_end = this.position;
+    if (!this.next) this.told = this.position;
+    this.mark_new(this.unread ? this.reading.seq : Infinity);
   }
 
   leave() {
-    this.seen = this.fresh = 0;
+    this.mark_new(Infinity);
   }
 }
-
-/** A later message takes the place of an earlier one, which stays where it is. @param {Item} old @param {Item} item */
-function replace(old, item) {
-  const { position, time, times } = old;
-  const earlier = [...(old.earlier ?? []), old.seq];
-  Object.assign(old, { ...item, position, time, times, earlier, changed: item.changed ?? item.time, taken: item.taken ?? old.taken, settled: false });
-}
-
-/** @param {Item} item */
-export const is_message = (item) => item.event === "message" || item.event === "notice";

@@ -1,0 +1,211 @@
+// The Alerts and Inbox views, which span all rooms, and their links in the sidebar.
+
+import { at, button, copier, make, rich } from "../base/dom.js";
+import { moment } from "../base/time.js";
+import { alert_body, alert_marker, handling_buttons } from "../messages/alert.js";
+import { count_untaken, subject } from "../talk/alerts.js";
+import { handling_of_alert } from "../talk/handling.js";
+
+/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../talk/alerts.js").Alert} Alert */
+/** @typedef {import("../talk/inbox.js").InboxItem} InboxItem */
+
+/** The number of alerts that get a row at first, and that "Show more" adds. */
+const ROWS_STEP = 200;
+const EXCERPT_LENGTH_MAX = 400;
+
+const WARNINGS = {
+  fresh: "",
+  loading: "This list has not loaded yet.",
+  stale: "This list may be out of date, because it could not be confirmed with a quorum of servers.",
+  unsupported: "This list is unavailable until all servers are upgraded. Check the rooms instead.",
+};
+
+const REASONS = {
+  message: "Message",
+  mention: "Mention",
+  direct: "Direct message",
+  invitation: "Invitation",
+  alert: "Alert",
+  escalation: "Escalation",
+};
+
+export class Overview {
+  /** The view that is open. @type {"" | "alerts" | "inbox"} */
+  view = "";
+  #rows_max = ROWS_STEP;
+  /** The rows by their content. An unchanged row stays, so it keeps the focus and stays expanded. @type {Map<string, HTMLElement>} */
+  #rows = new Map();
+
+  /**
+   * @param {Chat} chat
+   * @param {(room: string, position: number) => string} link_to Returns the URL of a message.
+   */
+  constructor(chat, link_to) {
+    this.chat = chat;
+    this.link_to = link_to;
+    at("overview-more").addEventListener("click", () => {
+      this.#rows_max += ROWS_STEP;
+      this.draw();
+    });
+  }
+
+  /** Updates the sidebar links and the open view. */
+  draw() {
+    const { alerts, inbox, account } = this.chat;
+    const untaken = count_untaken(alerts.all);
+    draw_link(
+      "alerts",
+      alerts.watcher.status,
+      this.view,
+      alerts.all.length > 0 &&
+        make(
+          "span",
+          { class: "burning" },
+          make("span", { class: untaken ? "square" : "square taken" }),
+          String(untaken || alerts.all.length),
+          make("span", { class: "unseen" }, untaken ? " firing" : " taken"),
+        ),
+    );
+    const unread = inbox.items.filter((item) => this.chat.unread.includes(item)).length;
+    draw_link(
+      "inbox",
+      inbox.watcher.status,
+      this.view,
+      unread > 0 &&
+        make("span", { class: "counter you" }, String(unread), make("span", { class: "unseen" }, " unread")),
+    );
+    at("to-inbox").hidden = !account;
+    if (!this.view) return;
+
+    const is_alerts = this.view === "alerts";
+    const { status } = (is_alerts ? alerts : inbox).watcher;
+    const count = (is_alerts ? alerts.all : inbox.items).length;
+    const empty = is_alerts
+      ? "No open alerts."
+      : "Your inbox is empty. Mentions, direct messages and alerts appear here.";
+    const warning = is_alerts || account ? WARNINGS[status] : "Guests have no inbox. Create an account in Settings.";
+    at("overview-title").textContent = is_alerts ? "Alerts" : "Inbox";
+    at("overview-status").textContent = warning || (count ? "" : empty);
+    at("overview-status").className = warning ? "burns" : "";
+    at("overview-more").hidden = !is_alerts || count <= this.#rows_max;
+    this.#draw_rows(
+      is_alerts
+        ? alerts.all
+            .slice(0, this.#rows_max)
+            .map((alert) => [[alert, handling_of_alert(this.chat, alert)], () => this.#alert_row(alert)])
+        : inbox.items
+            .toReversed()
+            .map((item) => [[item, this.chat.unread.includes(item)], () => this.#inbox_row(item)]),
+    );
+  }
+
+  /** @param {[object, () => HTMLElement][]} wanted The content of each row, and a function that creates it. */
+  #draw_rows(wanted) {
+    const list = at("overview-list");
+    const focused = document.activeElement?.closest("#overview-list > li")?.getAttribute("data-id");
+    const old = this.#rows;
+    this.#rows = new Map();
+    for (const [content, create] of wanted) {
+      const key = JSON.stringify(content);
+      this.#rows.set(key, old.get(key) ?? create());
+    }
+    for (const [key, row] of old) if (!this.#rows.has(key)) row.remove();
+    let next = list.firstElementChild;
+    for (const row of this.#rows.values()) {
+      if (row === next) next = row.nextElementSibling;
+      else list.insertBefore(row, next);
+    }
+    if (focused && !list.contains(document.activeElement)) {
+      /** @type {HTMLElement | null} */ (list.querySelector(`[data-id="${focused}"]`))?.focus({ preventScroll: true });
+    }
+  }
+
+  /**
+   * @param {Alert | InboxItem} target
+   * @returns {HTMLElement}
+   */
+  #room_button({ room_id, room: name, position }) {
+    const title = this.chat.rooms.get(room_id)?.title(this.chat.me) ?? name;
+    return button(title, () => this.chat.open_message(room_id, position), {
+      class: "author plain",
+      dir: "auto",
+      title,
+    });
+  }
+
+  /**
+   * @param {Alert} alert
+   * @returns {HTMLElement}
+   */
+  #alert_row(alert) {
+    const { chat } = this;
+    const handling = handling_of_alert(chat, alert);
+    const buttons = handling_buttons(handling, chat.me, (operation) => chat.handle(operation));
+    const facts = [
+      alert.user,
+      `since ${moment(alert.first_time)}`,
+      `priority ${alert.priority}`,
+      alert.escalated && "escalated",
+    ];
+    return make(
+      "li",
+      { class: "row first fires", tabindex: -1, "data-id": `${alert.room_id}:${alert.first_seq}` },
+      this.#room_button(alert),
+      alert_marker(handling),
+      alert_body(alert, handling, chat.me, buttons.shift()),
+      make(
+        "div",
+        { class: "below" },
+        make("span", { class: "facts", dir: "auto" }, facts.filter(Boolean).join(" · ")),
+        ...buttons,
+        copier("Copy link", this.link_to(alert.room, alert.position)),
+      ),
+    );
+  }
+
+  /**
+   * @param {InboxItem} item
+   * @returns {HTMLElement}
+   */
+  #inbox_row(item) {
+    const is_unread = this.chat.unread.includes(item);
+    const title = item.reason === "alert" ? subject(item) : item.title;
+    const text = item.text.length > EXCERPT_LENGTH_MAX ? `${item.text.slice(0, EXCERPT_LENGTH_MAX)}…` : item.text;
+    return make(
+      "li",
+      { class: is_unread ? "row first unread" : "row first", tabindex: -1, "data-id": item.id },
+      this.#room_button(item),
+      make(
+        "div",
+        { class: "said" },
+        make("div", { class: "text", dir: "auto" }, title && make("b", {}, `${title} `), ...rich(text, this.chat.me)),
+      ),
+      make(
+        "div",
+        { class: "below" },
+        is_unread && make("span", { class: "name-of-you" }, "New"),
+        make(
+          "span",
+          { class: "facts" },
+          `${REASONS[item.reason]} from `,
+          make("bdi", {}, item.user),
+          ` · ${moment(item.time)}`,
+        ),
+        button("Open", () => this.chat.open_message(item.room_id, item.position)),
+      ),
+    );
+  }
+}
+
+/**
+ * @param {string} view
+ * @param {import("../talk/watcher.js").Status} status
+ * @param {string} open_view
+ * @param {HTMLElement | false} counter
+ */
+function draw_link(view, status, open_view, counter) {
+  const remark = { fresh: "", loading: "not loaded", stale: "may be outdated", unsupported: "unavailable" }[status];
+  at(`${view}-count`).replaceChildren(make("span", { class: "small" }, remark), counter || "");
+  at(`to-${view}`).ariaCurrent = view === open_view ? "page" : null;
+}

@@ -1,0 +1,66 @@
+// The latest items of the account's inbox, as the server lists them.
+
+import { Watcher } from "./watcher.js";
+
+const ITEMS_MAX = 100;
+
+/**
+ * @typedef {{id: number, reason: "message" | "mention" | "direct" | "invitation" | "alert" | "escalation",
+ *   room: string, room_id: number, seq: number, position: number, time: number, user: string, title: string,
+ *   text: string, unread: boolean}} InboxItem
+ */
+
+export class Inbox {
+  /** Oldest first. @type {InboxItem[]} */
+  items = [];
+  /** Items after this are new. It is `null` until the first load. @type {number | null} */
+  #cursor = null;
+  #needs_reload = false;
+  #ask;
+  #on_item;
+
+  /**
+   * @param {(request: object) => Promise<any>} ask
+   * @param {() => void} on_change
+   * @param {(item: InboxItem, is_new: boolean) => void} on_item `is_new` is true once for each item that was added
+   *   after the first load and that the user has not read on another device meanwhile.
+   */
+  constructor(ask, on_change, on_item) {
+    this.#ask = ask;
+    this.#on_item = on_item;
+    this.watcher = new Watcher(() => this.#load(), on_change);
+  }
+
+  /** Requests the loaded items again. The server does not announce that an item was edited, withdrawn or read. */
+  reload() {
+    this.#needs_reload = true;
+    this.watcher.refresh();
+  }
+
+  /** @returns {Promise<{fresh?: boolean, code?: string}>} */
+  async #load() {
+    const is_first = this.#cursor === null;
+    const is_reload = this.#needs_reload && this.items.length > 0;
+    // While the list is fresh, an item that is already read comes from an edit that added a mention.
+    const is_live = this.watcher.status === "fresh";
+    this.#needs_reload = false;
+    /** @type {object} */
+    let from = is_first ? { last: ITEMS_MAX } : { after: is_reload ? this.items[0].id - 1 : this.#cursor };
+    /** @type {InboxItem[]} */
+    let items = is_first || is_reload ? [] : this.items;
+    for (;;) {
+      const page = await this.#ask({ type: "inbox", from, watch: true });
+      if (page.code) {
+        this.#needs_reload ||= is_reload;
+        return { code: page.code };
+      }
+      const cursor = this.#cursor ?? Infinity;
+      for (const item of page.items) this.#on_item(item, item.id > cursor && (item.unread || is_live));
+      items = [...items, ...page.items].slice(-ITEMS_MAX);
+      if (!page.more || !(is_first || is_reload)) this.items = items;
+      if (!page.more || !is_first) this.#cursor = Math.max(this.#cursor ?? 0, page.cursor);
+      if (!page.more) return { fresh: page.fresh };
+      from = { after: page.cursor };
+    }
+  }
+}

@@ -1,0 +1,106 @@
+// How far the user has read a room.
+//
+// The server counts the unread messages of a public room only once the account has a read marker there. Until then the
+// page counts from a baseline, and saves that as the marker when the room first has something unread.
+
+/** The server stores read markers in batches. After this time, its counts reflect a marker that was sent. */
+const STORED_AFTER_MS = 8000;
+
+export class ReadState {
+  /** The last message that the user has read, here or on another device. @type {number | null} */
+  marker = null;
+  /** Where counting starts while there is no marker. */
+  baseline = Infinity;
+  /** The messages that are known to mention the user. @type {Set<number>} */
+  mentioned = new Set();
+  /** The number of unread mentions in the server's last room list. */
+  listed_mentions = 0;
+  /** When the user last read the room in this tab. */
+  read_at = 0;
+  #is_listed = false;
+  #server_has_marker = false;
+  /** The highest marker that the server has or was sent, and when it was first sent one. */
+  #saved = -1;
+  #first_sent_at = Infinity;
+
+  /** @returns {number} The last message that does not count as unread. */
+  get seq() {
+    return this.marker ?? this.baseline;
+  }
+
+  /** @returns {number} The number of unread messages in `mentioned`. */
+  get known_mentions() {
+    return [...this.mentioned].filter((seq) => seq > this.seq).length;
+  }
+
+  /** @param {number} seq */
+  advance(seq) {
+    this.marker = Math.max(this.marker ?? 0, seq);
+  }
+
+  /**
+   * Records that the messages up to `seq` were on screen, in this tab or another.
+   * @param {number} seq
+   */
+  read(seq) {
+    if (seq <= (this.marker ?? -1)) return;
+    // Looking at old history does not make later messages unread.
+    this.advance(Math.max(seq, Number.isFinite(this.seq) ? this.seq : 0));
+    this.read_at = Date.now();
+    this.listed_mentions = 0;
+  }
+
+  /**
+   * Makes a message and those after it count as unread, unless a marker says otherwise.
+   * @param {number} seq
+   */
+  count_from(seq) {
+    this.baseline = Math.min(this.baseline, seq - 1);
+  }
+
+  /**
+   * Applies the counts of a room object.
+   * @param {{seq: number, unread: number, mentions: number, privacy: string}} info
+   * @param {boolean} is_own Whether it is from `own_rooms`.
+   */
+  update({ seq, unread, mentions, privacy }, is_own) {
+    const is_stored = Date.now() - this.#first_sent_at > STORED_AFTER_MS;
+    this.#server_has_marker ||= is_own || unread > 0 || privacy !== "everybody" || is_stored;
+    this.#is_listed = true;
+    this.count_from(seq + 1);
+    if (this.#server_has_marker) {
+      this.advance(seq - unread);
+      // A private room is counted from its start even without a marker.
+      if (seq > unread) this.#saved = Math.max(this.#saved, seq - unread);
+    }
+    if (Date.now() - this.read_at > STORED_AFTER_MS) this.listed_mentions = mentions;
+  }
+
+  /**
+   * Turns the baseline into a marker if the room has unread messages, so that they survive a reload.
+   * @param {number} last_seq
+   */
+  anchor(last_seq) {
+    // A marker would clear the mentions that are older than the loaded inbox.
+    const is_safe = this.#is_listed && this.listed_mentions <= this.known_mentions;
+    if (is_safe && this.marker === null && last_seq > this.baseline) this.marker = this.baseline;
+  }
+
+  /** @returns {boolean} Whether the marker must be sent to the server. If so, it counts as sent. */
+  take_unsaved() {
+    if (
+      this.marker === null ||
+      this.marker <= this.#saved ||
+      (this.marker === 0 && !this.read_at && this.#server_has_marker)
+    )
+      return false;
+    this.#saved = this.marker;
+    this.#first_sent_at = Math.min(this.#first_sent_at, Date.now());
+    return true;
+  }
+
+  /** Records that the server may have lost the markers that it was sent. */
+  forget_sent() {
+    [this.#saved, this.#first_sent_at] = [-1, Infinity];
+  }
+}

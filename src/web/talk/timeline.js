@@ -1,0 +1,183 @@
+// Applies a room's events to its loaded history. This module has no DOM dependencies. It follows the same rules as the
+// terminal client, and both pass the cases in tests/cases/timeline.json.
+
+/**
+ * A room event, as the server sends it.
+ * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
+ *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
+ *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number}} RoomEvent
+ */
+
+/**
+ * What later events add to a message. `position` and `time` stay those of its first version, and `seq` is that of its
+ * latest. `changed` is when it was last replaced or marked as done, and `times` how often the alert fired that day.
+ * `is_disputed` means that the source has repeated an alert that is marked as done.
+ * @typedef {{first_seq?: number, state?: "none" | "firing" | "done" | "resolved", is_alert?: boolean,
+ *   assignee?: string, edited?: number, editor?: string, reactions?: Map<string, Set<string>>, changed?: number,
+ *   times?: number, is_disputed?: boolean}} Amended
+ */
+
+/** @typedef {RoomEvent & Amended} Item */
+
+const DEFAULT_PRIORITY = 3;
+
+/** @type {(event: RoomEvent) => boolean} */
+export const is_message = (event) => event.event === "message" || event.event === "notice";
+
+/** @type {(event: RoomEvent, tag: string) => boolean} */
+const has_tag = (event, tag) => (event.tags ?? "").split(",").some((one) => one.trim().toLowerCase() === tag);
+
+/** @type {(event: RoomEvent) => boolean} */
+export const is_firing = (event) =>
+  ((event.priority ?? DEFAULT_PRIORITY) > DEFAULT_PRIORITY || has_tag(event, "firing")) && !has_tag(event, "resolved");
+
+export class Timeline {
+  /** The loaded events, oldest first. @type {RoomEvent[]} */
+  events = [];
+  /** What the room shows: messages in their current form, and events such as topic changes. @type {Item[]} */
+  items = [];
+  /** The messages, by the number of any version. @type {Map<number, Item>} */
+  #by_seq = new Map();
+  /** The messages, by the position of any version or amendment. @type {Map<number, Item>} */
+  #by_position = new Map();
+  /** The messages, by their author and a key or id that replaces them. @type {Map<string, Item>} */
+  #by_key = new Map();
+  /** The number of the last loaded message. */
+  last_seq = 0;
+
+  /**
+   * Applies the next event.
+   * @param {RoomEvent} event
+   * @returns {{what: "nothing" | "added" | "changed", item?: Item}}
+   */
+  append(event) {
+    this.events.push(event);
+    if (event.event === "joined" || event.event === "left") return { what: "nothing" };
+    if (event.of !== undefined) {
+      const item = this.#by_seq.get(event.of);
+      if (!item || !is_message(item)) return { what: "nothing" };
+      this.#by_position.set(event.position, item);
+      amend(item, event);
+      return { what: "changed", item };
+    }
+    if (is_message(event)) return this.#post(event);
+    this.items.push(event);
+    return { what: "added", item: event };
+  }
+
+  /**
+   * Adds older history. Later events may refer to it, so all of them are applied again.
+   * @param {RoomEvent[]} older
+   */
+  prepend(older) {
+    this.replay([...older, ...this.events]);
+  }
+
+  /**
+   * Replaces the loaded history.
+   * @param {RoomEvent[]} events
+   */
+  replay(events) {
+    [this.events, this.items, this.last_seq] = [[], [], 0];
+    for (const index of [this.#by_seq, this.#by_position, this.#by_key]) index.clear();
+    for (const event of events) this.append(event);
+  }
+
+  /**
+   * Returns the index of the item that shows the event at a position, or else of the next item, or -1.
+   * @param {number} position
+   * @returns {number}
+   */
+  index_at(position) {
+    const shown_at = this.#by_position.get(position)?.position ?? position;
+    return this.items.findIndex((item) => item.position >= shown_at);
+  }
+
+  /**
+   * Returns the index of the first message that was posted after message `seq`, or -1.
+   * @param {number} seq
+   * @returns {number}
+   */
+  index_after(seq) {
+    const before = this.items.findLastIndex((item) => item.first_seq !== undefined && item.first_seq <= seq);
+    for (let index = before + 1; index < this.items.length; index += 1) {
+      if (this.items[index].first_seq !== undefined) return index;
+    }
+    return -1;
+  }
+
+  /**
+   * @param {RoomEvent} event
+   * @returns {{what: "added" | "changed", item: Item}}
+   */
+  #post(event) {
+    const found = event.key ? this.#by_key.get(`${event.user} ${event.key}`) : undefined;
+    const earlier = found && is_message(found) ? found : undefined;
+    const [fires, stays_done] = [is_firing(event), has_tag(event, "marked-done")];
+    const fires_again = fires && (earlier?.state === "resolved" || (earlier?.state === "done" && !stays_done));
+    /** @type {Item} */
+    const item = earlier && !fires_again ? earlier : { ...event, first_seq: event.seq, state: "none" };
+    if (item === earlier) {
+      Object.assign(item, event, { position: item.position, time: item.time, changed: event.time, edited: undefined });
+    } else {
+      const is_same_day = earlier && new Date(earlier.time).toDateString() === new Date(event.time).toDateString();
+      if (is_same_day) item.times = (earlier.times ?? 1) + 1;
+      this.items.push(item);
+    }
+    if (fires) Object.assign(item, { is_alert: true, is_disputed: stays_done, state: stays_done ? "done" : "firing" });
+    else if (item.is_alert) item.state = "resolved";
+
+    this.last_seq = event.seq;
+    this.#by_seq.set(event.seq, item);
+    this.#by_position.set(event.position, item);
+    for (const key of [event.key, String(event.lamport).padStart(12, "0")]) {
+      if (key) this.#by_key.set(`${event.user} ${key}`, item);
+    }
+    return { what: item === earlier ? "changed" : "added", item };
+  }
+}
+
+/**
+ * @param {Item} item
+ * @param {RoomEvent} event
+ */
+function amend(item, event) {
+  // An alert that is done stays closed unless its source has repeated it since.
+  const is_closed = item.is_alert && (item.state === "resolved" || (item.state === "done" && !item.is_disputed));
+  const open_state = item.is_alert ? "firing" : "none";
+  switch (event.event) {
+    case "edited":
+      Object.assign(item, { text: event.text, edited: event.time, editor: event.user });
+      break;
+    case "deleted":
+      Object.assign(item, { event: "removed", title: "", text: "", link: "", state: "none", is_alert: false });
+      item.assignee = item.reactions = item.edited = undefined;
+      break;
+    case "taken":
+      if (!is_closed) Object.assign(item, { state: open_state, assignee: event.user });
+      break;
+    case "released":
+      if (!is_closed) Object.assign(item, { state: open_state, assignee: undefined });
+      break;
+    case "settled":
+      if (is_closed) break;
+      Object.assign(item, { state: "done", is_disputed: false, assignee: event.user, changed: event.time });
+      break;
+    case "reacted":
+      react(item, event);
+      break;
+  }
+}
+
+/**
+ * @param {Item} item
+ * @param {RoomEvent} event
+ */
+function react(item, { text: reaction = "", user, on }) {
+  const reactions = (item.reactions ??= new Map());
+  const users = reactions.get(reaction) ?? new Set();
+  if (on) users.add(user);
+  else users.delete(user);
+  if (users.size) reactions.set(reaction, users);
+  else reactions.delete(reaction);
+}

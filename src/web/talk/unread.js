@@ -1,0 +1,155 @@
+// Tracks what the user has not read in all rooms, and reports what deserves a notification.
+
+import { always } from "../base/store.js";
+import { Inbox } from "./inbox.js";
+import { is_mentioned } from "./mentions.js";
+import { is_firing, is_message } from "./timeline.js";
+
+/** @typedef {import("./inbox.js").InboxItem} InboxItem */
+/** @typedef {import("./rooms.js").Room} Room */
+/** @typedef {import("./timeline.js").Item} Item */
+
+/** What an inbox item reveals about a room that is not known yet. @type {Record<string, string>} */
+const PRIVACY_BY_REASON = { direct: "direct", invitation: "members" };
+
+export class Unread {
+  /** The read markers that this browser's tabs share. @type {Record<number, number>} */
+  #stored = always.get("read", {});
+  #chat;
+
+  /** @param {import("./chat.js").Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+    this.inbox = new Inbox(
+      (request) => chat.ask(request),
+      () => this.#on_inbox(),
+      (item, is_new) => this.#on_inbox_item(item, is_new),
+    );
+    addEventListener("storage", ({ key }) => {
+      if (key !== "syncnet.read") return;
+      this.#stored = always.get("read", {});
+      for (const { id, reading } of chat.rooms.values()) if (id in this.#stored) reading.read(this.#stored[id]);
+      chat.by.counts();
+    });
+  }
+
+  /** @returns {boolean} Whether mentions come from the inbox, and not from the messages of the followed rooms. */
+  get #has_inbox() {
+    return this.#chat.account !== null && this.inbox.watcher.status !== "unsupported";
+  }
+
+  /**
+   * @param {InboxItem} item
+   * @returns {boolean}
+   */
+  includes({ room_id, seq, unread }) {
+    const reading = this.#chat.rooms.get(room_id)?.reading;
+    return unread && reading !== undefined && (seq ? seq > reading.seq : !reading.read_at);
+  }
+
+  /** @param {Room} room */
+  restore_marker({ id, reading }) {
+    if (id in this.#stored) reading.advance(this.#stored[id]);
+  }
+
+  /**
+   * Records that a room's messages up to `seq` were on screen.
+   * @param {Room} room
+   * @param {number} seq
+   */
+  mark_read(room, seq) {
+    if (seq <= (room.reading.marker ?? -1)) return;
+    room.reading.read(seq);
+    if (!room.unread) room.is_pinned = false;
+    this.save_marker(room);
+    this.#chat.by.counts();
+  }
+
+  /**
+   * Stores a room's read marker in the browser and on the server, if it has changed.
+   * @param {Room} room
+   */
+  save_marker({ id, seq, reading }) {
+    const chat = this.#chat;
+    // Until the inbox is loaded, it may still move the baseline back.
+    if (reading.marker === null && (this.inbox.watcher.status !== "loading" || !always.get("account", "")))
+      reading.anchor(seq);
+    if (reading.marker === null || chat.is_left) return;
+    if (chat.account && chat.session.is_open && chat.has_quorum && reading.take_unsaved()) {
+      chat.link.send({ type: "seen", room: id, seq: reading.marker });
+    }
+    if (reading.marker <= (this.#stored[id] ?? -1)) return;
+    this.#stored[id] = reading.marker;
+    always.set("read", this.#stored);
+  }
+
+  /**
+   * Reloads the inbox if the room list shows that a mention was withdrawn, or read on another device.
+   * @param {Room[]} listed
+   */
+  on_room_list(listed) {
+    const is_outdated = listed.some(({ reading }) => reading.known_mentions > reading.listed_mentions);
+    if (this.#has_inbox && is_outdated) this.inbox.reload();
+  }
+
+  /**
+   * Counts a room's next event.
+   * @param {Room} room
+   * @param {Item} event
+   * @param {Item} [message] The message that it added or changed.
+   */
+  on_event(room, event, message) {
+    const is_own = event.event === "message" && event.user === this.#chat.me;
+    const is_rewrite = event.event === "edited" || event.event === "deleted";
+    if (is_own && event.seq === room.reading.seq + 1) this.mark_read(room, event.seq);
+    if (event.seq) this.save_marker(room);
+    if (!this.#has_inbox) {
+      if (event.seq || is_rewrite) this.#count_without_inbox(room, event, message);
+    } else if (is_rewrite && event.position > room.told) {
+      if (this.inbox.items.some((item) => item.room_id === room.id && item.seq === event.of)) this.inbox.reload();
+      if (room.reading.listed_mentions) this.#chat.look_up(room.name);
+    }
+  }
+
+  /**
+   * @param {Room} room
+   * @param {Item} event
+   * @param {Item} [message]
+   */
+  #count_without_inbox(room, event, message) {
+    const { me, by, alerts } = this.#chat;
+    const { mentioned } = room.reading;
+    const seq = event.of ?? event.seq;
+    const [was_mention, is_mention] = [mentioned.has(seq), is_mentioned(message ?? event, me)];
+    if (is_mention) mentioned.add(seq);
+    else mentioned.delete(seq);
+    if (event.position <= room.told || event.user === me) return;
+    if (is_mention && !was_mention) by.notify(room, { ...event, reason: "mention" });
+    else if (is_message(event) && room.privacy === "direct") by.notify(room, { ...event, reason: "direct" });
+    else if (is_firing(event) && alerts.watcher.status === "unsupported")
+      by.notify(room, { ...event, reason: "alert" });
+  }
+
+  /**
+   * @param {InboxItem} item
+   * @param {boolean} is_new
+   */
+  #on_inbox_item(item, is_new) {
+    const room = this.#chat.discover(item, PRIVACY_BY_REASON[item.reason]);
+    room.seq = Math.max(room.seq, item.seq);
+    if (item.seq && item.unread) room.reading.count_from(item.seq);
+    else if (item.seq) room.reading.advance(item.seq);
+    if (is_new) this.#chat.by.notify(room, item);
+  }
+
+  /** Takes the rooms' mentions from the inbox. */
+  #on_inbox() {
+    const { rooms, by } = this.#chat;
+    if (this.#has_inbox) rooms.forEach((room) => room.reading.mentioned.clear());
+    for (const { reason, room_id, seq } of this.inbox.items) {
+      if (reason === "mention" || reason === "escalation") rooms.get(room_id)?.reading.mentioned.add(seq);
+    }
+    rooms.forEach((room) => this.save_marker(room));
+    by.counts();
+  }
+}
