@@ -101,6 +101,7 @@ export class Messages {
       const position = Number(last?.getAttribute("data-position") ?? 0);
       const next = this.items.slice(this.from).find((item) => item.position > position && item.first_seq);
       this.by.seen(room, next?.first_seq ? next.first_seq - 1 : room.timeline.last_seq);
+      if (!room.unread) this.is_skipping = false;
     }
     this.bar();
   }
@@ -174,7 +175,6 @@ export class Messages {
       }
     }
     this.read();
-    if (!room?.unread) this.is_skipping = false;
   }
 
   /** Shows these items, and no others. @param {number} from @param {number} to */

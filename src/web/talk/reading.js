@@ -44,8 +44,7 @@ export class ReadState {
    */
   read(seq) {
     if (seq <= (this.marker ?? -1)) return;
-    // Looking at old history does not make later messages unread.
-    this.advance(Math.max(seq, Number.isFinite(this.seq) ? this.seq : 0));
+    this.marker = seq;
     this.read_at = Date.now();
     this.listed_mentions = 0;
   }

@@ -59,7 +59,8 @@ export class Unread {
    */
   mark_read(room, seq) {
     if (seq <= (room.reading.marker ?? -1)) return;
-    room.reading.read(seq);
+    // Looking at old history does not make the messages up to the baseline unread.
+    room.reading.read(Math.max(seq, Number.isFinite(room.reading.seq) ? room.reading.seq : 0));
     if (!room.unread) room.is_pinned = false;
     this.save_marker(room);
     this.#chat.by.counts();
