@@ -68,3 +68,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its {{ $labels.of }}"
           description: From 75%, requests from users above their fair share are rejected. At 100%, requests from all users are rejected.
+      - alert: SyncNetAlertsUntracked
+        expr: max(syncnet_alerts_untracked{job="syncnet"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: An alert of the last hour did not fit in the list of open alerts
+          description: The alert was posted, but is not listed and will not escalate. Look for it in the rooms, and resolve old alerts or mark them as done.

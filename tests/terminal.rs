@@ -1,6 +1,8 @@
 //! Tests the programs on a terminal. Typed input must survive incoming messages and server failures, and other users
 //! must not be able to inject escape sequences.
 
+#[path = "terminal/alerts.rs"]
+mod alerts;
 mod support;
 
 use support::cluster::{Cluster, Options};
@@ -566,7 +568,8 @@ fn users_on_different_servers_share_a_private_room() {
     let posted = ["tail", "--json", "--after", "1", "--count", "1", "plans"];
     assert_eq!(read("ann", &posted).code(0).texts("text"), ["@bob the disk is empty again"]);
     let mut bob = start_chat(&cluster, "bob", &["-s", &cluster.address("server3"), "lobby"]);
-    bob.expect_text("unread: plans 1, 1 mentioning you; use /since in a room to read them");
+    // The direct messages were displayed, but not in the current room.
+    bob.expect_text("unread: ann & bob 1, ann & bob & cy 1, plans 1, 1 mentioning you; use /since in a room to read");
     bob.enter("/join plans");
     bob.expect_text("ann: @bob the disk is empty again");
     bob.type_text("/sear");

@@ -68,3 +68,10 @@ pub const CLIENT_HELD_TEXTS_MAX: usize = CLIENT_CALLS_MAX;
 pub const CLIENT_HISTORY_LINES_MAX: usize = 1000;
 /// Delays before a rejected token is verified again: a new token may not have replicated to this server yet.
 pub(crate) const CLIENT_TOKEN_RETRIES: [Span; 2] = [Span::from_ms(300); 2];
+/// Maximum messages per room that the terminal tracks, so that later events and commands can refer to them. This is
+/// several screens.
+pub(crate) const CLIENT_TIMELINE_MESSAGES_MAX: usize = 200;
+/// Maximum versions tracked per message. Users amend the version that they see, which is a recent one.
+pub(crate) const CLIENT_TIMELINE_VERSIONS_MAX: usize = 64;
+/// Maximum reactions tracked per message. More would not fit on its line.
+pub(crate) const CLIENT_TIMELINE_REACTIONS_MAX: usize = 16;

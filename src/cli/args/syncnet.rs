@@ -16,6 +16,7 @@ pub static CHAT: Table = Table {
         "[OPTIONS] [ROOM]",
         "send [OPTIONS] ROOM [TEXT...]",
         "tail [OPTIONS] ROOM",
+        "tail [OPTIONS] --inbox",
         "search [OPTIONS] WORD...",
         "login|logout|password [OPTIONS]",
         "token new|list|revoke [OPTIONS]",
@@ -57,7 +58,7 @@ pub static SEND: Table = Table {
 pub static TAIL: Table = Table {
     name: "syncnet tail",
     summary: "Print a room's last 10 messages and follow new ones",
-    usage: &["[OPTIONS] ROOM"],
+    usage: &["[OPTIONS] ROOM", "[OPTIONS] --inbox"],
     options: &[
         &[
             Opt::value("after", "SEQ", "Start after message number SEQ; 0 starts at the beginning"),
@@ -70,6 +71,7 @@ pub static TAIL: Table = Table {
             Opt::flag("stale", "Read the server's local copy without checking that it is up to date"),
             Opt::flag("events", "Also print joins, topic changes and other room events"),
             Opt::flag("markdown", "Print a Markdown timeline for an incident report"),
+            Opt::flag("inbox", "Print your mentions, direct messages and alerts from all rooms, instead of a room"),
         ],
         CLIENT_OPTIONS,
     ],
@@ -132,7 +134,7 @@ pub enum Command {
     },
     /// `syncnet tail`.
     Tail {
-        /// The room name.
+        /// The room name, or `--inbox` for the inbox.
         room: String,
         /// Where to start reading.
         from: TailStart,
@@ -162,6 +164,9 @@ pub enum TailStart {
     /// Start at the time given by the unparsed value of `--since`.
     Since(String),
 }
+
+/// Stands for the inbox in place of the room of `tail`. No room name starts with a dash.
+pub(crate) const INBOX: &str = "--inbox";
 
 /// Default for `tail --last`.
 pub const LAST_DEFAULT: u32 = 10;
@@ -236,8 +241,17 @@ fn parse_send(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
 
 fn parse_tail(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
     let mut rest = table.positionals(matches)?.into_iter();
-    let room = rest.next().ok_or_else(|| table.usage_error("ROOM is missing"))?;
+    let room = match (rest.next(), matches.flag("inbox")) {
+        (Some(room), false) => room,
+        (None, true) => INBOX.to_string(),
+        (None, false) => return Err(table.usage_error("ROOM is missing")),
+        (Some(_), true) => return Err(table.usage_error("--inbox covers all rooms and takes no ROOM")),
+    };
     table.reject_extra(rest.map(OsString::from))?;
+    let room_option = ["wait", "stale", "events", "markdown"].into_iter().find(|name| matches.flag(name));
+    if let Some(name) = room_option.filter(|_| room == INBOX) {
+        return Err(table.usage_error(format!("--{name} applies to a room and cannot be used with --inbox")));
+    }
     let time_arg = |name: &str| matches.last(name).map(|value| table.text(name, value)).transpose();
     let until = time_arg("until")?;
     let from = match (table.number(matches, "after")?, table.number(matches, "last")?, time_arg("since")?) {
@@ -395,6 +409,18 @@ mod tests {
         assert!(usage_error("tail ops --last -1").contains("--last"));
         assert!(usage_error("tail ops more").contains("\"more\""));
         assert!(usage_error("--after 1 tail").contains("--after"));
+    }
+
+    #[test]
+    fn inbox_takes_no_room_and_no_room_options() {
+        let command = run("tail --inbox --last 3 --no-follow").command;
+        assert!(
+            matches!(command, Command::Tail { room, from: TailStart::Last(3), follow: false, .. } if room == INBOX)
+        );
+        assert!(usage_error("tail --inbox ops").contains("takes no ROOM"));
+        for option in ["--wait", "--stale", "--events", "--markdown"] {
+            assert!(usage_error(&format!("tail --inbox {option}")).contains(&format!("{option} applies to a room")));
+        }
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 
+pub use super::timeline::{edit, replaces};
 use crate::model::{Amendment, EventKind, RoomEvent};
 use crate::types::Position;
 
@@ -67,27 +68,6 @@ impl Backlog {
     pub fn finish(&mut self) -> Vec<RoomEvent<'static>> {
         std::mem::take(&mut self.buffered).into()
     }
-}
-
-/// Replaces a message's text. If the editor is not the author, the editor's name is appended so that readers do not
-/// attribute the new text to the author.
-pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
-    let text = if editor == message.user { text.to_string() } else { format!("{text} (edited by {editor})") };
-    match &mut message.what {
-        EventKind::Notice(notice) => notice.text = text.into(),
-        kind => *kind = EventKind::Message(text.into()),
-    }
-}
-
-/// Returns true if `later` replaces `earlier`, which must be in the same room. This requires that both have the same
-/// author, and that the key of `later` matches either the key or the ID of `earlier`.
-pub fn replaces(later: &RoomEvent, earlier: &RoomEvent) -> bool {
-    let EventKind::Notice(notice) = &later.what else { return false };
-    let has_key = match &earlier.what {
-        EventKind::Notice(earlier) => earlier.key == notice.key,
-        _ => false,
-    };
-    !notice.key.is_empty() && later.user == earlier.user && (has_key || earlier.id() == notice.key)
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::time::rfc3339;
-use crate::model::{Amendment, EventKind, Notice, RoomEvent, RoomRole};
+use crate::model::{Amendment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, RoomRole};
 use crate::types::{Lamport, Seq};
 
 /// Formats an acknowledged line of `send`.
@@ -116,6 +116,28 @@ pub fn room_event(room: &str, item: &RoomEvent) -> String {
             }
         }
     })
+}
+
+/// Formats an item of `tail --inbox`.
+pub(super) fn inbox_item(item: &InboxItem) -> String {
+    #[derive(Serialize)]
+    struct ItemJson<'a> {
+        id: Lamport,
+        reason: InboxReason,
+        room: &'a str,
+        seq: Seq,
+        time: String,
+        user: &'a str,
+        text: &'a str,
+        priority: u8,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        title: &'a str,
+        #[serde(skip_serializing_if = "str::is_empty")]
+        link: &'a str,
+        unread: bool,
+    }
+    let InboxItem { id, reason, seq, priority, unread, ref room, ref user, ref title, ref text, ref link, .. } = *item;
+    to_json(&ItemJson { id, reason, room, seq, time: rfc3339(item.time), user, text, priority, title, link, unread })
 }
 
 /// Formats an inclusive range of messages that are no longer retained.

@@ -3,15 +3,16 @@
 pub mod accounts;
 pub mod backlog;
 pub mod chat;
+mod inbox;
 pub mod json;
 pub mod lines;
-pub mod recent;
 pub mod render;
 pub mod requester;
 pub mod search;
 pub mod send;
 pub mod tail;
 pub mod time;
+pub mod timeline;
 
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -59,6 +60,11 @@ pub fn leader_excluded_warning(leader: &ServerAddress) -> String {
         leader.id,
         render::sanitize(&leader.address)
     )
+}
+
+/// Returns the warning shown when a message mentions users who cannot read its room.
+pub(crate) fn unreached_warning(users: &[String]) -> String {
+    format!("not notified, because they cannot read the room: {}", render::sanitize(&users.join(", ")))
 }
 
 /// Returns the exit code for a rejection.

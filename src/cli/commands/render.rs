@@ -90,7 +90,7 @@ impl Style {
     }
 
     /// Formats a notice as `!! title: text <link> #tag`, with one `!` for priority 4 and two for priority 5.
-    fn notice(self, notice: &Notice) -> String {
+    pub(super) fn notice(self, notice: &Notice) -> String {
         let title = sanitize(&notice.title);
         let title = if self.colour && !title.is_empty() { format!("\x1b[1m{title}\x1b[0m") } else { title };
         let text = sanitize_lines(&notice.text);
@@ -172,7 +172,7 @@ impl Style {
                 Amendment::Reaction(reaction, false) => format!("removed {} from {target}", sanitize(reaction)),
                 Amendment::Taken => format!("took on {target}"),
                 Amendment::Released => format!("released {target}"),
-                Amendment::Settled => format!("settled {target}"),
+                Amendment::Settled => format!("marked {target} as done"),
                 Amendment::Reminder { .. } => format!("set a reminder for {target}"),
                 Amendment::Text(_) | Amendment::Deleted => return self.event_line_with_target(time, event, target),
             },

@@ -12,6 +12,7 @@ use super::lines::{self, InputLine};
 use super::render;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket, room_name, user_name};
+use crate::client::core::notifications::NotificationEvent;
 use crate::client::key::idempotency_key;
 use crate::client::link::{Client, ClientStopped};
 use crate::limits;
@@ -308,6 +309,10 @@ impl LineSender {
             }
             Event::Elsewhere { leader } => {
                 print_error(&commands::leader_excluded_warning(&leader));
+                Ok(())
+            }
+            Event::Notifications(NotificationEvent::Unreached { users, .. }) => {
+                print_error(&commands::unreached_warning(&users));
                 Ok(())
             }
             Event::Closed => Err(commands::EXIT_UNKNOWN),

@@ -5,11 +5,12 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
 use super::backlog::Backlog;
-use super::json;
-use super::recent::ShownMessages;
 use super::render::{self, Style};
 use super::time::LocalClock;
+use super::timeline::Timeline;
+use super::{inbox, json};
 use crate::chat::authorization::AUDIT_ROOM;
+use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
 use crate::client::core::subscriptions;
@@ -20,7 +21,7 @@ use crate::tls::trust::TlsConnector;
 use crate::types::{Position, RoomId, Seq};
 
 /// How often to check for a closed stdout while there is nothing to print.
-const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+pub(super) const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Where to start reading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,7 +37,7 @@ pub enum StartPosition {
 /// Options of `syncnet tail`.
 #[derive(Clone, Debug)]
 pub struct TailOptions {
-    /// The room name.
+    /// The room name, or `--inbox` for the inbox.
     pub room: String,
     /// Where to start reading.
     pub begin: StartPosition,
@@ -87,6 +88,9 @@ pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
             return commands::EXIT_REJECTED;
         }
     };
+    if tail.room == INBOX {
+        return inbox::run(&client, &events, tail);
+    }
     let mut reader = TailReader {
         tail,
         client,
@@ -97,7 +101,7 @@ pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
         was_awaited: false,
         room: None,
         backlog: Backlog::new(Position(0)),
-        shown: ShownMessages::default(),
+        timeline: Timeline::default(),
         has_heading: false,
     };
     let end = reader.event_loop(&events);
@@ -121,7 +125,7 @@ struct TailReader {
     was_awaited: bool,
     room: Option<RoomId>,
     backlog: Backlog,
-    shown: ShownMessages,
+    timeline: Timeline,
     has_heading: bool,
 }
 
@@ -303,9 +307,13 @@ impl TailReader {
         if is_early || !is_wanted {
             return Ok(());
         }
-        let target = self.shown.describe_target(room_event);
+        let target = self.timeline.describe_target(room_event);
         if is_human_readable {
-            self.shown.record(room_event);
+            let is_repeat = self.timeline.repeats_resolution(room_event);
+            self.timeline.record(room_event);
+            if is_repeat && !self.tail.markdown && !self.tail.events {
+                return Ok(());
+            }
         }
         if self.tail.markdown {
             self.print_markdown(room_event, &target)?;

@@ -10,6 +10,9 @@ use crate::types::ServerId;
 /// The maximum number of log entries that a server may lag behind the leader and still count as caught up.
 pub const LAG_MAX: u64 = 1000;
 
+const UNTRACKED_ALERTS: &str = "an alert of the last hour did not fit in the list of open alerts: \
+    look for it in the rooms, and resolve old alerts or mark them as done";
+
 /// The known state of one server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerRow {
@@ -203,6 +206,7 @@ fn faults(rows: &[ServerRow], online: &[&StatusRow], leader: ServerId) -> Vec<St
     fault(names(&|row| row.repairing), "is repairing", "are repairing");
     fault(names(&|row| row.role == Role::Learner), "doesn't vote", "don't vote");
     faults.extend(auth_disagreement(online));
+    faults.extend(online.iter().any(|row| row.has_untracked_alerts).then(|| UNTRACKED_ALERTS.to_string()));
     faults
 }
 
@@ -346,6 +350,15 @@ mod tests {
         change(&mut rows, 1, |row| row.repairing = true);
         change(&mut rows, 2, |row| row.role = Role::Learner);
         expect(&rows, Health::Degraded, "server1 is repairing; server2 doesn't vote");
+    }
+
+    #[test]
+    fn untracked_alerts_are_degraded_and_reported_once() {
+        let mut rows = cluster(3);
+        for n in 1..=2 {
+            change(&mut rows, n, |row| row.has_untracked_alerts = true);
+            expect(&rows, Health::Degraded, UNTRACKED_ALERTS);
+        }
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use super::notifications::{NotificationEvent, NotificationQuery};
 use crate::chat::admission;
 use crate::model::{
     AccountRequest, AccountResponse, ErrorCode, Hits, Name, Operation, Outcome, Request, Response, RoomEvent, RoomInfo,
@@ -92,6 +93,8 @@ pub enum Query {
     Ping,
     /// An account request.
     Account(AccountRequest),
+    /// A query about alerts or notifications.
+    Notifications(NotificationQuery),
 }
 
 /// A call from the application.
@@ -373,6 +376,8 @@ pub enum Event {
     },
     /// A message from the server to show to the user.
     Remark(String),
+    /// The response to [`Query::Notifications`], or a notice about a mention.
+    Notifications(NotificationEvent),
     /// The client has shut down. This is the last event.
     Closed,
 }

@@ -4,6 +4,7 @@
 
 pub mod calls;
 pub(crate) mod keepalive;
+pub mod notifications;
 pub mod outbox;
 pub mod proxy_pool;
 pub mod proxy_session;
@@ -21,6 +22,7 @@ use crate::types::{ClientSeq, Lamport, RoomId, Seq, ServerId, SessionId, Span, T
 use crate::util::rng::Rng;
 use calls::{Call, DeliveryStatus, Event, Input, Options, Output, Ticket};
 use keepalive::{Expectation, Keepalive, Liveness};
+use notifications::NotificationEvent;
 use outbox::Outbox;
 use queries::{ClientQueries, QueryResult};
 use quorum::QuorumSearch;
@@ -33,6 +35,8 @@ released_paths!(client::core);
 /// Query IDs start above this value. A rejection carries either a query ID or a command's sequence number in the same
 /// field, so the two ranges must not overlap.
 const QUERY_ID_BASE: u64 = 1 << 40;
+
+const SERVER_TOO_OLD: &str = "this server is too old to support this request: upgrade it";
 
 /// The ticket of operations that the core submits itself.
 const INTERNAL_TICKET: Ticket = Ticket(u64::MAX);
@@ -267,8 +271,7 @@ impl ClientCore {
             Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
                 let is_first = self.auth.is_none();
                 self.auth = auth;
-                let needs_identify = self.always_identify || auth > Some(AuthMode::Open);
-                if is_first && auth.is_some() && needs_identify && !self.key.is_none() {
+                if is_first && self.identifies() {
                     // Authenticate. The server then sends a second welcome with the details that this key is allowed to
                     // see.
                     self.link =
@@ -317,6 +320,10 @@ impl ClientCore {
                 let events = self.subscriptions.end(room);
                 self.emit_all(events);
             }
+            Response::Refused { id: 0, code: ErrorCode::Malformed, text } => match self.queries.pop_unknown() {
+                Some(ticket) => self.reject_as_unsupported(ticket),
+                None => self.emit(Event::Remark(text)),
+            },
             Response::Refused { id, code, text } if id <= QUERY_ID_BASE => self.on_command_rejected(now, code, &text),
             Response::Refused { id, code, text } => {
                 if let Some(events) = self.subscriptions.on_rejected(now, id, code, &text) {
@@ -336,17 +343,26 @@ impl ClientCore {
             | Response::Found { .. }
             | Response::Status { .. }
             | Response::Pong { .. }
-            | Response::Account { .. }) => self.on_query_response(now, response),
-            // The core never sends the requests that produce these responses.
-            Response::Usage { .. }
-            | Response::Past { .. }
-            | Response::Done { .. }
+            | Response::Account { .. }
             | Response::Alerts { .. }
             | Response::Inbox { .. }
-            | Response::NotificationSettings { .. }
-            | Response::Changed(_)
-            | Response::Unreached { .. } => {}
+            | Response::NotificationSettings { .. }) => self.on_query_response(now, response),
+            Response::Changed(watched) => self.queries.on_changed(watched),
+            Response::Unreached { room, users } => {
+                self.emit(Event::Notifications(NotificationEvent::Unreached { room, users }));
+            }
+            // The core never sends the requests that produce these responses.
+            Response::Usage { .. } | Response::Past { .. } | Response::Done { .. } => {}
         }
+    }
+
+    /// Returns whether the client authenticates during the handshake. Otherwise its session identifies it.
+    fn identifies(&self) -> bool {
+        self.auth.is_some_and(|auth| self.always_identify || auth > AuthMode::Open) && !self.key.is_none()
+    }
+
+    fn reject_as_unsupported(&mut self, ticket: Ticket) {
+        self.emit(Event::AskRefused { ticket, code: ErrorCode::NotYet, text: SERVER_TOO_OLD.to_string() });
     }
 
     fn on_query_response(&mut self, now: Tick, response: Response) {
@@ -354,7 +370,12 @@ impl ClientCore {
         match self.queries.on_response(now, response, is_last_server) {
             QueryResult::Emit(event) => {
                 self.servers.reset_backoff();
-                if matches!(event, Event::Room { fresh: true, .. }) {
+                let is_fresh = match &event {
+                    Event::Room { fresh, .. } | Event::Notifications(NotificationEvent::Alerts { fresh, .. }) => *fresh,
+                    Event::Notifications(NotificationEvent::Inbox { page, .. }) => page.fresh,
+                    _ => false,
+                };
+                if is_fresh {
                     self.quorum_search.inferred = false;
                 }
                 self.emit(event);
@@ -538,7 +559,7 @@ impl ClientCore {
     fn expectation(&self) -> Expectation {
         let awaits_response = self.outbox.unacknowledged() > 0
             || self.session.is_requested()
-            || !self.queries.is_empty()
+            || self.queries.awaits_response()
             || self.subscriptions.awaits_response();
         if awaits_response {
             let silence = match self.outbox.sent_bytes() {
@@ -547,7 +568,7 @@ impl ClientCore {
             };
             let transmit = self.session.attached().map_or(Span(0), |_| self.transmit_time());
             Expectation::Response(Span(silence.0 + transmit.0))
-        } else if self.subscriptions.is_empty() && !self.wants_quorum() {
+        } else if self.subscriptions.is_empty() && self.queries.is_empty() && !self.wants_quorum() {
             Expectation::Nothing
         } else {
             // Keep pinging while waiting for a quorum too, because a server that loses power does not close its
@@ -628,9 +649,9 @@ impl ClientCore {
         while self.auth.is_none()
             && let Some(ticket) = self.queries.pop_unsupported()
         {
-            let text = "this server is too old to support this request: upgrade it".to_string();
-            self.emit(Event::AskRefused { ticket, code: ErrorCode::NotYet, text });
+            self.reject_as_unsupported(ticket);
         }
+        self.queries.set_anonymous(self.session.pending() && !self.identifies(), quorum);
         loop {
             let id = self.last_id + 1;
             let subscribe = |core: &mut ClientCore| core.subscriptions.next_request(now, id, quorum);

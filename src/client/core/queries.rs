@@ -1,8 +1,9 @@
 //! The application's pending queries. They are resent on the next connection, in their original order.
 
 use super::calls::{Event, Query, Ticket};
+use super::notifications::{Next, NotificationQuery, Progress};
 use crate::limits;
-use crate::model::{ErrorCode, Request, Response};
+use crate::model::{ErrorCode, Request, Response, Watched};
 use crate::types::{RoomId, Tick};
 use crate::util::rng::Rng;
 
@@ -21,12 +22,31 @@ struct PendingQuery {
     after: RoomId,
     /// Whether a fresh lookup was sent as a stale one because the server has no quorum.
     is_downgraded: bool,
+    /// The pages and the watch of a notification query.
+    progress: Progress,
+    /// Whether the query must wait until the server knows the user.
+    is_held: bool,
+}
+
+impl PendingQuery {
+    /// Returns whether the query is to be sent, now or at `not_before`.
+    fn is_unsent(&self) -> bool {
+        self.sent.is_none() && !self.is_held && !self.progress.is_idle
+    }
+
+    fn on_changed(&mut self, watched: Option<Watched>) {
+        if let Query::Notifications(query) = &self.query {
+            self.progress.on_changed(query, watched);
+        }
+    }
 }
 
 /// All queries that have no response yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ClientQueries {
     pending: Vec<PendingQuery>,
+    /// Whether the server has yet to learn who the user is.
+    is_anonymous: bool,
 }
 
 /// The result of handling a response.
@@ -54,6 +74,8 @@ impl ClientQueries {
                 not_before: Tick(0),
                 after: RoomId(0),
                 is_downgraded: false,
+                progress: Progress::default(),
+                is_held: false,
             });
         }
         has_capacity
@@ -64,10 +86,42 @@ impl ClientQueries {
         self.pending.is_empty()
     }
 
+    /// Returns whether any query is doing more than waiting for a change or for the session.
+    pub(super) fn awaits_response(&self) -> bool {
+        self.pending.iter().any(|entry| entry.sent.is_some() || entry.is_unsent())
+    }
+
+    /// Holds back notification queries while the server would answer them as it would for a guest. Without a quorum, the
+    /// session cannot be attached, and a list of alerts that is marked as out of date is better than none.
+    pub(super) fn set_anonymous(&mut self, is_anonymous: bool, quorum: bool) {
+        self.is_anonymous = is_anonymous;
+        for entry in &mut self.pending {
+            entry.is_held = match entry.query {
+                Query::Notifications(NotificationQuery::Alerts { watch: false }) => is_anonymous && quorum,
+                Query::Notifications(_) => is_anonymous,
+                _ => false,
+            };
+        }
+    }
+
+    /// Repeats the queries that watch something that may have changed.
+    pub(super) fn on_changed(&mut self, watched: Watched) {
+        self.pending.iter_mut().for_each(|entry| entry.on_changed(Some(watched)));
+    }
+
+    /// Removes the query that a server has rejected as unknown, and returns its ticket. Such a rejection has no id, but
+    /// the server sends one for each request, in order.
+    pub(super) fn pop_unknown(&mut self) -> Option<Ticket> {
+        let newer = self.pending.iter().enumerate().filter(|(_, entry)| matches!(entry.query, Query::Notifications(_)));
+        let (_, at) = newer.filter_map(|(at, entry)| Some((entry.sent?.0, at))).min()?;
+        Some(self.pending.remove(at).ticket)
+    }
+
     /// Removes a query that a server without account support would not understand, and returns its ticket.
     pub fn pop_unsupported(&mut self) -> Option<Ticket> {
-        let is_newer =
-            |entry: &PendingQuery| matches!(entry.query, Query::Account(_) | Query::OwnRooms | Query::Search { .. });
+        let is_newer = |entry: &PendingQuery| {
+            matches!(entry.query, Query::Account(_) | Query::OwnRooms | Query::Search { .. } | Query::Notifications(_))
+        };
         let at = self.pending.iter().position(is_newer)?;
         Some(self.pending.remove(at).ticket)
     }
@@ -75,7 +129,9 @@ impl ClientQueries {
     /// Returns whether any query needs a server with a quorum.
     #[must_use]
     pub fn need_quorum(&self) -> bool {
-        self.pending.iter().any(|entry| matches!(entry.query, Query::Lookup { fresh: true, .. } | Query::Account(_)))
+        self.pending.iter().any(|entry| {
+            matches!(entry.query, Query::Lookup { fresh: true, .. } | Query::Account(_) | Query::Notifications(_))
+        })
     }
 
     /// Marks all queries for resending on a new connection.
@@ -83,20 +139,21 @@ impl ClientQueries {
         for entry in &mut self.pending {
             entry.sent = None;
             entry.not_before = Tick(0);
+            entry.on_changed(None);
         }
     }
 
     /// Returns when the next query is due to be sent.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
-        let unsent = self.pending.iter().filter(|entry| entry.sent.is_none());
+        let unsent = self.pending.iter().filter(|entry| entry.is_unsent());
         unsent.map(|entry| entry.not_before).min()
     }
 
     /// Returns the next request that is due, with `id` as its request ID. If the server has no quorum, a fresh lookup
     /// is sent as a stale one, because the server would otherwise hold it until it timed out.
     pub fn next_request(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Request> {
-        let due = |entry: &&mut PendingQuery| entry.sent.is_none() && entry.not_before <= now;
+        let due = |entry: &&mut PendingQuery| entry.is_unsent() && entry.not_before <= now;
         let entry = self.pending.iter_mut().find(due)?;
         entry.sent = Some((id, now));
         entry.is_downgraded = !quorum && matches!(entry.query, Query::Lookup { fresh: true, .. });
@@ -109,6 +166,7 @@ impl ClientQueries {
             Query::Status => Request::Status { id },
             Query::Ping => Request::Ping { id },
             Query::Account(request) => Request::Account { id, once: entry.retry_key, ask: request.clone().into() },
+            Query::Notifications(query) => entry.progress.request(query, id, self.is_anonymous),
         })
     }
 
@@ -122,6 +180,9 @@ impl ClientQueries {
             | Response::Status { id, .. }
             | Response::Pong { id }
             | Response::Account { id, .. }
+            | Response::Alerts { id, .. }
+            | Response::Inbox { id, .. }
+            | Response::NotificationSettings { id, .. }
             | Response::Refused { id, .. } => *id,
             _ => return QueryResult::Nothing,
         };
@@ -162,10 +223,24 @@ impl ClientQueries {
                 return QueryResult::Nothing;
             }
             Response::Refused { code, text, .. } => Event::AskRefused { ticket, code, text },
-            _ => return QueryResult::Nothing,
+            response => return self.on_notification_response(now, at, response, is_last_server),
         };
         self.pending.remove(at);
         QueryResult::Emit(event)
+    }
+
+    fn on_notification_response(&mut self, now: Tick, at: usize, response: Response, is_last: bool) -> QueryResult {
+        let Some(entry) = self.pending.get_mut(at) else { return QueryResult::Nothing };
+        let Query::Notifications(query) = &mut entry.query else { return QueryResult::Nothing };
+        let (event, next) = entry.progress.on_response((entry.ticket, query), response, is_last);
+        entry.sent = None;
+        match next {
+            Next::Done => drop(self.pending.remove(at)),
+            Next::Request => {}
+            Next::Retry => entry.not_before = now.after(limits::CLIENT_BUSY_RETRY_DELAY),
+            Next::Quorum => return QueryResult::NotFresh,
+        }
+        event.map_or(QueryResult::Nothing, |event| QueryResult::Emit(Event::Notifications(event)))
     }
 }
 

@@ -1,5 +1,7 @@
 //! Tests of the client core against scripted server behavior.
 
+mod notifications;
+
 use super::calls::Query;
 use super::*;
 use crate::model::{

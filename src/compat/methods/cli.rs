@@ -3,10 +3,10 @@
 use crate::cli::commands::ConnectionStatus;
 use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::chat::model::ChatModel;
-use crate::cli::commands::recent::{ShownMessage, ShownMessages};
 use crate::cli::commands::render::Style;
 use crate::cli::commands::requester::{Failure, Requester};
 use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::timeline::{Message, Timeline};
 use crate::cli::status::health::ServerRow;
 use crate::client::core::calls::{Event, Query, Ticket};
 use crate::model::{RoomEvent, ServerAddress, StatusRow};
@@ -57,8 +57,8 @@ impl ChatModel {
 }
 
 #[doc(hidden)]
-impl ShownMessages {
-    pub fn take(&mut self, event: &RoomEvent<'static>) -> Option<&ShownMessage> {
+impl Timeline {
+    pub fn take(&mut self, event: &RoomEvent<'static>) -> Option<&Message> {
         self.record(event)
     }
 
@@ -66,7 +66,7 @@ impl ShownMessages {
         self.describe_target(event)
     }
 
-    pub fn with(&self, words: &str) -> impl Iterator<Item = &ShownMessage> {
+    pub fn with(&self, words: &str) -> impl Iterator<Item = &Message> {
         self.matching(words)
     }
 }

@@ -61,7 +61,7 @@ pub mod send {
 }
 
 pub mod shown {
-    pub use crate::cli::commands::recent::{ShownMessage, ShownMessages};
+    pub use crate::cli::commands::timeline::{Message as ShownMessage, Timeline as ShownMessages};
 }
 
 pub mod tail {

@@ -127,7 +127,7 @@ mod tests {
         names.record(&Event::Rooms { ticket: Ticket(1), rooms: vec![room("ops"), room("annex")], more: false });
         for (line, start, expected) in [
             ("/hi", 0, &["/history "][..]),
-            ("/re", 0, &["/react ", "/remind ", "/remove ", "/rename ", "/reply "]),
+            ("/re", 0, &["/react ", "/release ", "/remind ", "/remove ", "/rename ", "/reply "]),
             ("an", 0, &["Ann", "anton"]),
             ("ask @zo", 5, &["Zoë"]),
             ("/msg bob,an", 9, &["Ann", "anton"]),

@@ -1,7 +1,7 @@
 //! Parses a line of chat input: a message or a slash command.
 
 use crate::limits;
-use crate::model::{Amendment, RoomRole};
+use crate::model::{Amendment, NotificationLevel, RoomRole};
 use crate::types::Span;
 use crate::util::plain_text::is_blank;
 
@@ -42,8 +42,11 @@ pub enum ChatInput {
     Archive(bool),
     /// `/delete ROOM`
     Delete(String),
-    /// `/edit`, `/undo`, `/react`, `/take`, `/settle` or `/remind`, with optional words that select the target message.
+    /// `/edit`, `/undo`, `/react`, `/take`, `/release`, `/done` or `/remind`, with optional words that select the target
+    /// message.
     Amend(Amendment<'static>, String),
+    /// `/alerts`, `/inbox`, `/notify` or `/escalate`
+    Notifications(NotificationCommand),
     /// `/reply TEXT`
     Reply(String),
     /// `/since [TIME]`
@@ -60,6 +63,24 @@ pub enum ChatInput {
     Quit,
     /// An invalid command, with the error message.
     Wrong(String),
+}
+
+/// A command about alerts or notifications.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NotificationCommand {
+    /// `/alerts`
+    Alerts,
+    /// `/inbox`
+    Inbox,
+    /// `/notify`
+    ShowLevel,
+    /// `/notify LEVEL`. `None` restores the default.
+    SetLevel(Option<NotificationLevel>),
+    /// `/escalate`
+    ShowEscalation,
+    /// `/escalate DELAY USER...`, or `/escalate off` if there are no users.
+    SetEscalation(Span, Vec<String>),
 }
 
 impl ChatInput {
@@ -86,6 +107,9 @@ impl ChatInput {
             // `/msg` does not use the current room, but it must not overtake earlier lines, because `/edit` applies to
             // the last message sent.
             ChatInput::Tell(..) => true,
+            ChatInput::Notifications(command) => {
+                !matches!(command, NotificationCommand::Alerts | NotificationCommand::Inbox)
+            }
             ChatInput::Nothing
             | ChatInput::Rooms
             | ChatInput::WhereAmI
@@ -118,9 +142,15 @@ pub const HELP: &str = "\
 /edit TEXT            Edit your last message
 /undo [WORDS]         Delete your last message, or the one matching WORDS
 /reply TEXT           Reply to the last message from another user
-/take [WORDS]         Take on the last message, or the one matching WORDS
-/ack [WORDS]          Same as /take
-/settle [WORDS]       Mark a message as resolved
+/alerts               List the open alerts of all rooms
+/take [N|WORDS]       Take alert N, the one matching WORDS, or the last message
+/ack [N|WORDS]        Same as /take
+/release [N|WORDS]    Release an alert, so that it is untaken again
+/done [N|WORDS]       Mark an alert or a message as done
+/settle [N|WORDS]     Same as /done
+/inbox                Show your latest mentions, direct messages and alerts
+/notify [LEVEL]       Show or set notifications: all, mentions, muted, default
+/escalate TIME NAME   Notify NAME of alerts left untaken; /escalate off ends it
 /react EMOJI [WORDS]  Add or remove a reaction
 /remind TIME [WORDS]  Repeat a message every TIME until it is taken
 /topic [TEXT]         Show or set the room's topic
@@ -192,7 +222,13 @@ pub fn parse(line: &str) -> ChatInput {
         "react" if rest.is_empty() => usage("EMOJI"),
         "react" => ChatInput::Amend(Amendment::Reaction(first.to_string().into(), true), more.to_string()),
         "take" | "ack" => ChatInput::Amend(Amendment::Taken, rest.to_string()),
-        "settle" => ChatInput::Amend(Amendment::Settled, rest.to_string()),
+        "release" => ChatInput::Amend(Amendment::Released, rest.to_string()),
+        "done" | "settle" => ChatInput::Amend(Amendment::Settled, rest.to_string()),
+        "alerts" => ChatInput::Notifications(NotificationCommand::Alerts),
+        "inbox" => ChatInput::Notifications(NotificationCommand::Inbox),
+        "notify" => parse_notify(rest).map_or_else(|| usage("[all|mentions|muted|default]"), ChatInput::Notifications),
+        "escalate" => parse_escalate(rest)
+            .map_or_else(|| usage("TIME NAME... (TIME is 1s to 24h), or /escalate off"), ChatInput::Notifications),
         "since" => match Span::parse(rest) {
             Some(ago) => ChatInput::Since(Some(ago)),
             None if rest.is_empty() => ChatInput::Since(None),
@@ -221,6 +257,29 @@ pub fn parse(line: &str) -> ChatInput {
     }
 }
 
+fn parse_notify(argument: &str) -> Option<NotificationCommand> {
+    let levels = [NotificationLevel::All, NotificationLevel::Mentions, NotificationLevel::Muted];
+    Some(match argument.to_ascii_lowercase().as_str() {
+        "" => NotificationCommand::ShowLevel,
+        "default" => NotificationCommand::SetLevel(None),
+        name => NotificationCommand::SetLevel(Some(levels.into_iter().find(|level| level.name() == name)?)),
+    })
+}
+
+fn parse_escalate(arguments: &str) -> Option<NotificationCommand> {
+    let mut words = arguments.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty());
+    let Some(first) = words.next().map(str::to_ascii_lowercase) else {
+        return Some(NotificationCommand::ShowEscalation);
+    };
+    let users: Vec<String> = words.map(|user| user.strip_prefix('@').unwrap_or(user).to_string()).collect();
+    if users.is_empty() {
+        return (first == "off").then_some(NotificationCommand::SetEscalation(Span(0), users));
+    }
+    let (min, max) = limits::ESCALATION_DELAY_RANGE;
+    let delay = Span::parse(&first).filter(|delay| (min..=max).contains(delay))?;
+    Some(NotificationCommand::SetEscalation(delay, users))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -239,6 +298,21 @@ mod tests {
         assert!(matches!(parse("/join"), ChatInput::Wrong(_)));
         assert!(matches!(parse("/history x"), ChatInput::Wrong(_)));
         assert!(matches!(parse("/jion ops"), ChatInput::Wrong(text) if text.contains("/help")));
+    }
+
+    #[test]
+    fn escalation_accepts_mentions_and_commas() {
+        let set = |ms, users: &[&str]| {
+            let users = users.iter().map(ToString::to_string).collect();
+            ChatInput::Notifications(NotificationCommand::SetEscalation(Span::from_ms(ms), users))
+        };
+        for line in ["/escalate 10m ann bob", "/escalate 10M @ann, @bob", "/escalate  10m ann,bob,"] {
+            assert_eq!(parse(line), set(600_000, &["ann", "bob"]), "{line}");
+        }
+        assert_eq!(parse("/escalate OFF"), set(0, &[]));
+        for line in ["/escalate 10m", "/escalate ann", "/escalate off ann", "/escalate 25h ann", "/notify loud"] {
+            assert!(matches!(parse(line), ChatInput::Wrong(_)), "{line}");
+        }
     }
 
     #[test]
@@ -262,6 +336,12 @@ mod tests {
             "reply yes",
             "remind 10m disk",
             "settle",
+            "done 2",
+            "release",
+            "alerts",
+            "inbox",
+            "notify Muted",
+            "escalate",
             "topic",
             "set ann muted",
             "invite ann",

@@ -63,12 +63,8 @@ impl ChatModel {
             Event::Invited(info) => self.on_invited(info),
             // The chat sends no account requests.
             Event::Account { .. } => {}
-            Event::AskRefused { ticket, text, .. } => {
-                // `OwnRooms` is a background query, so its failure is not shown.
-                if self.requests.remove(&ticket) != Some(PendingRequest::OwnRooms) {
-                    self.note(&render::sanitize(&text));
-                }
-            }
+            Event::AskRefused { ticket, code, text } => self.on_query_rejected(ticket, code, &text),
+            Event::Notifications(event) => self.on_notification_event(event),
             Event::Room { ticket, room, .. } => self.show_topic(ticket, room),
             Event::Rooms { ticket, rooms, more } => self.show_rooms(ticket, &rooms, more),
             Event::Who { ticket, users, away } => self.show_members(ticket, &users, &away),
@@ -97,6 +93,7 @@ impl ChatModel {
             Some(PendingRequest::Post { text, .. }) => {
                 self.note(&format!("? this may or may not have been posted: {}", render::excerpt(&text)));
             }
+            Some(PendingRequest::Confirm(text)) => self.note(&format!("? this may or may not have happened: {text}")),
             // A join is safe whether or not the request took effect, and deferred input is waiting for the room.
             Some(PendingRequest::Create(room) | PendingRequest::Join(room)) => self.join(room),
             // Do not fall back to a join here, because a public room may have the same name.
@@ -147,6 +144,7 @@ impl ChatModel {
         self.session = Some(session);
         // A direct message may have been started while the client was disconnected.
         self.query_own_rooms();
+        self.follow_inbox();
         if first {
             self.note(&format!("you are {}; /help lists the commands", render::sanitize(&name)));
         }
@@ -230,6 +228,7 @@ impl ChatModel {
                     ));
                 }
             }
+            (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
             (PendingRequest::Name(name), Outcome::Done) => {
                 self.note(&format!("you are now {}", render::sanitize(&name)));
                 self.name = name;
@@ -266,6 +265,10 @@ impl ChatModel {
         self.has_message_elsewhere = false;
         if let Some(known) = self.rooms.get_mut(&room) {
             known.name = name;
+            // Messages that were displayed while another room was current count as read from now on.
+            if known.displayed > Seq(0) {
+                self.effects.push_back(Effect::Call(Call::Seen(room, known.displayed)));
+            }
         } else {
             self.rooms.insert(room, JoinedRoom::new(name, position, false));
             self.follow(room, StartAt::Last(SHOWN_AT_JOIN));
@@ -284,14 +287,21 @@ impl ChatModel {
             _ => false,
         };
         room.seen = room.seen.max(event.position);
-        if event.what.is_message() && (self.current == Some(event.room) || room.is_direct) {
-            self.effects.push_back(Effect::Call(Call::Seen(event.room, event.seq)));
+        room.received = room.received.max(event.seq);
+        // The backlog holds the history back until it is complete.
+        let is_read = event.position >= room.history && room.displayed < room.received;
+        let marker = is_read.then_some((event.room, room.received));
+        if is_read {
+            room.displayed = room.received;
         }
         // On a terminal, replaced messages are rewritten in place, so the backlog must not drop them. This way the
         // display still shows who took an earlier version of an alert.
         room.backlog.keeps_replaced = !self.is_recorded;
         for event in room.backlog.push(event) {
             self.show(&event);
+        }
+        if let Some((room, seq)) = marker.filter(|(room, _)| self.current == Some(*room)) {
+            self.effects.push_back(Effect::Call(Call::Seen(room, seq)));
         }
         if is_renamed {
             // Fetch the name as this user should see it. The server adds an ID suffix if the new name is ambiguous.
@@ -308,8 +318,13 @@ impl ChatModel {
             self.last_received_room = Some(event.room);
             self.has_message_elsewhere |= self.current != Some(event.room);
         }
-        let target = room.shown.describe_target(event);
-        let changed = room.shown.record(event).map(|changed| {
+        let mut target = room.timeline.describe_target(event);
+        if let Some(user) = room.timeline.taken_from(event) {
+            target += &format!(", taking over from {}", render::sanitize(user));
+        }
+        let was_announced = self.inbox.take_announced((event.room, event.seq)) && self.current != Some(event.room);
+        let is_repeat = was_announced || room.timeline.repeats_resolution(event);
+        let changed = room.timeline.record(event).map(|changed| {
             let (_, time) = self.clock.clone().format(changed.item.time_ms);
             ((event.room, changed.first), format!("{prefix}{}", changed.line(time, self.style)))
         });
@@ -319,7 +334,7 @@ impl ChatModel {
             EventKind::Amended(..) | EventKind::Placed(..) | EventKind::Titled(_) | EventKind::Archived(_)
         );
         let own = is_typed && Some(event.session) == self.session && !((history || self.is_recorded) && message);
-        if own || (history && !message && changed.is_none()) {
+        if own || is_repeat || (history && !message && changed.is_none()) {
             return;
         }
         let (day, time) = self.clock.format(event.time_ms);

@@ -1,8 +1,8 @@
 //! The chat's state for each room that it follows.
 
 use crate::cli::commands::backlog::Backlog;
-use crate::cli::commands::recent::ShownMessages;
-use crate::types::Position;
+use crate::cli::commands::timeline::Timeline;
+use crate::types::{Position, Seq};
 
 /// A room that the user follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,7 +15,11 @@ pub(super) struct JoinedRoom {
     pub history: Position,
     pub backlog: Backlog,
     /// Recent messages that commands can refer to.
-    pub shown: ShownMessages,
+    pub timeline: Timeline,
+    /// The latest message received, including those that the backlog still holds.
+    pub received: Seq,
+    /// The latest message displayed.
+    pub displayed: Seq,
     /// Whether this is a direct conversation. The chat subscribes to those without joining them.
     pub is_direct: bool,
 }
@@ -23,7 +27,8 @@ pub(super) struct JoinedRoom {
 impl JoinedRoom {
     /// Creates the state for a room whose latest event is at `position`.
     pub fn new(name: String, position: Position, is_direct: bool) -> JoinedRoom {
-        let (backlog, shown) = (Backlog::new(position), ShownMessages::default());
-        JoinedRoom { name, seen: position, history: position, backlog, shown, is_direct }
+        let (backlog, timeline) = (Backlog::new(position), Timeline::default());
+        let (received, displayed) = (Seq(0), Seq(0));
+        JoinedRoom { name, seen: position, history: position, backlog, timeline, received, displayed, is_direct }
     }
 }

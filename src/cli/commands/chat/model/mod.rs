@@ -1,25 +1,29 @@
 //! The chat's state machine, without I/O. It takes typed lines and client events, and returns lines to print and client
 //! calls to make. This file handles the input; the `events` module handles the client events.
 
+mod alerts;
 mod connection;
 mod events;
 mod joined;
+mod notifications;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::input::{self, ChatInput};
+use super::input::{self, ChatInput, NotificationCommand};
 use crate::cli::commands::backlog::Backlog;
-use crate::cli::commands::recent::ShownMessage;
 use crate::cli::commands::render::{self, Style};
 use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{self, search};
 use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
 use crate::limits;
-use crate::model::{Amendment, Operation, RoomChange, RoomRole, StartAt, StopAt};
+use crate::model::{Amendment, InboxItem, Operation, RoomChange, RoomRole, StartAt, StopAt};
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
+use alerts::AlertAction;
 use connection::ChatConnection;
 use joined::JoinedRoom;
+use notifications::InboxFollower;
 
 const OUTBOX_FULL: &str = "too many pending messages; try again later";
 
@@ -69,6 +73,15 @@ enum PendingRequest {
     Search,
     Ping,
     Status,
+    Alerts,
+    AlertAction(AlertAction),
+    /// An operation whose success is reported with this text.
+    Confirm(String),
+    /// `/inbox`, with the items received so far.
+    Inbox(Vec<InboxItem>),
+    FollowInbox,
+    /// A command that shows or changes the notification settings of a room.
+    Settings(RoomId, NotificationCommand),
 }
 
 /// The state of the interactive chat.
@@ -95,6 +108,9 @@ pub struct ChatModel {
     /// For each room that had unread messages at startup, the last message that had been read. `None` until a server
     /// has reported the read markers.
     read_markers: Option<BTreeMap<RoomId, Seq>>,
+    /// The room and first message of each alert in the last numbered list.
+    listed_alerts: Vec<(RoomId, Seq)>,
+    inbox: InboxFollower,
     requests: BTreeMap<Ticket, PendingRequest>,
     last_ticket: u64,
     /// Input lines that depend on the current room and are held back until a room switch completes.
@@ -120,6 +136,8 @@ impl ChatModel {
             has_message_elsewhere: false,
             has_unsent_line: false,
             read_markers: None,
+            listed_alerts: Vec::new(),
+            inbox: InboxFollower::default(),
             requests: BTreeMap::new(),
             last_ticket: 0,
             deferred: VecDeque::new(),
@@ -175,6 +193,9 @@ impl ChatModel {
         if plain.had_sequences {
             self.note(SEQUENCES_REMOVED);
         }
+        if self.inbox.awaits_upgrade {
+            self.follow_inbox();
+        }
         let input = input::parse(&plain.text);
         if input.needs_room() && self.is_switching() {
             return self.defer(&plain.text);
@@ -213,6 +234,10 @@ impl ChatModel {
             ChatInput::Title(name) => self.change_room(RoomChange::Name(room_name(&name))),
             ChatInput::Archive(is_archived) => self.change_room(RoomChange::Archived(is_archived)),
             ChatInput::Delete(name) => self.delete_room(&name),
+            ChatInput::Amend(amendment @ (Amendment::Taken | Amendment::Released | Amendment::Settled), words) => {
+                self.act_on_alert(amendment, &words);
+            }
+            ChatInput::Notifications(command) => self.execute_notification_command(command),
             ChatInput::Amend(amendment, words) => self.amend(amendment, &words),
             ChatInput::Since(ago) => self.since(ago),
             ChatInput::Reply(text) => self.reply(&text, was_deferred),
@@ -297,10 +322,11 @@ impl ChatModel {
         self.note(&format!("… pending ({pending})"));
     }
 
-    /// Returns true if input is waiting for a room switch.
+    /// Returns true if input is waiting for a room switch, or for a query that precedes its operation.
     #[must_use]
     pub fn has_deferred(&self) -> bool {
-        !self.deferred.is_empty()
+        let is_waiting = |request| matches!(request, &PendingRequest::AlertAction(_) | &PendingRequest::Settings(..));
+        !self.deferred.is_empty() || self.requests.values().any(is_waiting)
     }
 
     /// Executes deferred lines in order, stopping if one of them starts another room switch.
@@ -413,8 +439,8 @@ impl ChatModel {
         let is_own = match amendment {
             _ if !words.is_empty() => None,
             Amendment::Text(_) | Amendment::Deleted => Some(true),
-            Amendment::Reaction(..) | Amendment::Taken | Amendment::Settled | Amendment::Released => Some(false),
             Amendment::Reminder { .. } => None,
+            _ => Some(false),
         };
         if is_own == Some(true) {
             if self.requests.values().any(|pending_request| {
@@ -440,8 +466,8 @@ impl ChatModel {
             Amendment::Reminder { text, .. } => *text = render::excerpt(&message.text()).into(),
             Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled | Amendment::Released => {}
         }
-        let targets_alert = matches!(amendment, Amendment::Taken | Amendment::Settled | Amendment::Reminder { .. });
-        let seq = message.reminded.filter(|_| targets_alert).unwrap_or(message.item.seq);
+        let is_reminder = matches!(amendment, Amendment::Reminder { .. });
+        let seq = message.reminded.filter(|_| is_reminder).unwrap_or(message.item.seq);
         self.submit(PendingRequest::Change, Operation::Amend { room: message.item.room, seq, amendment });
     }
 
@@ -475,14 +501,13 @@ impl ChatModel {
     /// Returns the most recent message that contains `words`, and the number of other matches. Tells the user if
     /// nothing matches. `is_own` restricts the search to the user's own messages (`true`) or to those of other users
     /// (`false`).
-    fn find_target(&mut self, words: &str, is_own: Option<bool>) -> Option<(ShownMessage, usize)> {
+    fn find_target(&mut self, words: &str, is_own: Option<bool>) -> Option<(Message, usize)> {
         let Some(room) = self.current.and_then(|id| self.rooms.get(&id)) else {
             self.report_no_room(None);
             return None;
         };
-        let has_author =
-            |message: &&ShownMessage| is_own.is_none_or(|is_own| is_own == (message.item.user == self.name));
-        let all: Vec<_> = room.shown.matching(words).filter(has_author).collect();
+        let has_author = |message: &&Message| is_own.is_none_or(|is_own| is_own == (message.item.user == self.name));
+        let all: Vec<_> = room.timeline.matching(words).filter(has_author).collect();
         if let Some((last, others)) = all.split_first() {
             return Some(((*last).clone(), others.len()));
         }
@@ -556,9 +581,10 @@ impl ChatModel {
     }
 
     fn query(&mut self, pending_request: PendingRequest, query: Query) {
+        let is_background = matches!(pending_request, PendingRequest::OwnRooms | PendingRequest::FollowInbox);
         let ticket = self.track(pending_request);
         self.effects.push_back(Effect::Call(Call::Ask { ticket, question: query }));
-        if self.connection.server().is_none() && self.requests.get(&ticket) != Some(&PendingRequest::OwnRooms) {
+        if self.connection.server().is_none() && !is_background {
             self.note("not connected; the request will be sent after reconnecting");
         }
     }

@@ -1,5 +1,7 @@
 //! Tests the chat with scripted input and client events.
 
+mod alerts;
+
 use super::*;
 use crate::client::core::calls::Event;
 use crate::model::{ErrorCode, EventKind, Outcome, RoomEvent};

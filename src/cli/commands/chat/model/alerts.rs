@@ -1,0 +1,181 @@
+//! The chat's commands for alerts. They work on the server's list of open alerts, so they do not depend on which rooms
+//! the user has joined or how much history has been shown.
+
+use super::{ChatModel, PendingRequest};
+use crate::cli::commands::render;
+use crate::cli::commands::timeline::Message;
+use crate::client::core::calls::Query;
+use crate::client::core::notifications::NotificationQuery;
+use crate::model::{AlertState, Amendment, Notice, OpenAlert, Operation};
+use crate::types::{RoomId, Seq};
+
+const OUT_OF_DATE: &str = "no quorum; the list of alerts may be out of date";
+
+/// A `/take`, `/release` or `/done` that is waiting for the list of open alerts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct AlertAction {
+    amendment: Amendment<'static>,
+    selector: Selector,
+    /// The current room when the command was typed.
+    room: Option<RoomId>,
+    /// The displayed message that the command selected when it was typed. It is the target if no alert is.
+    message: Option<Box<Message>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Selector {
+    /// An alert of the last list, by its room and first message.
+    Listed((RoomId, Seq)),
+    /// Lowercase words.
+    Words(String),
+    Nothing,
+}
+
+impl ChatModel {
+    pub(super) fn list_alerts(&mut self) {
+        self.query_alerts(PendingRequest::Alerts);
+    }
+
+    fn query_alerts(&mut self, request: PendingRequest) {
+        self.query(request, Query::Notifications(NotificationQuery::Alerts { watch: false }));
+    }
+
+    pub(super) fn show_alerts(&mut self, mut alerts: Vec<OpenAlert>, fresh: bool) {
+        // The newest alert is directly above the prompt.
+        alerts.sort_by_key(|alert| alert.first_time);
+        self.listed_alerts = alerts.iter().map(|alert| (alert.room_id, alert.first_seq)).collect();
+        let mut clock = self.clock.clone();
+        for (number, alert) in (1..).zip(&alerts) {
+            let (day, time) = clock.format(alert.first_time);
+            if let Some(day) = day {
+                self.print(self.style.dim(&day));
+            }
+            let summary = alert.text.lines().next().unwrap_or_default().into();
+            let (title, priority) = (alert.title.as_str().into(), alert.priority);
+            let content = self.style.notice(&Notice { title, text: summary, priority, ..Notice::default() });
+            let (room, state) = (render::sanitize(&alert.room), describe_state(alert));
+            self.print(format!("{number:>3}. {time} [{room}] ({state}) {content}"));
+        }
+        match (fresh, alerts.is_empty()) {
+            (true, true) => self.note("no open alerts"),
+            (true, false) => {}
+            (false, true) => self.note(&format!("{OUT_OF_DATE}; this server knows of no open alerts")),
+            (false, false) => self.note(OUT_OF_DATE),
+        }
+    }
+
+    /// Starts a `/take`, `/release` or `/done`. `argument` is a number from the last list, or words.
+    pub(super) fn act_on_alert(&mut self, amendment: Amendment<'static>, argument: &str) {
+        let selector = if argument.is_empty() {
+            Selector::Nothing
+        } else if argument.bytes().all(|byte| byte.is_ascii_digit()) {
+            let index = argument.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
+            match index.and_then(|index| self.listed_alerts.get(index)) {
+                Some(id) => Selector::Listed(*id),
+                None => return self.note(&format!("no alert has the number {argument}; /alerts lists them")),
+            }
+        } else {
+            Selector::Words(argument.to_lowercase())
+        };
+        let room = self.current.and_then(|id| self.rooms.get(&id));
+        let mut shown = room.into_iter().flat_map(|room| room.timeline.matching(argument));
+        let message = match selector {
+            Selector::Listed(_) => None,
+            Selector::Words(_) => shown.next(),
+            Selector::Nothing => shown.find(|message| message.item.user != self.name),
+        };
+        let action = AlertAction { amendment, selector, room: self.current, message: message.cloned().map(Box::new) };
+        drop(shown);
+        self.query_alerts(PendingRequest::AlertAction(action));
+    }
+
+    /// Completes an action once the open alerts are known.
+    pub(super) fn finish_alert_action(&mut self, action: AlertAction, mut alerts: Vec<OpenAlert>, fresh: bool) {
+        alerts.retain(|alert| action.selects(alert, &self.name));
+        let is_here = |alert: &OpenAlert| Some(alert.room_id) == action.room;
+        if alerts.iter().any(is_here) {
+            alerts.retain(is_here);
+        }
+        if alerts.len() > 1 {
+            self.note(&format!("{} alerts match; repeat the command with one of these numbers", alerts.len()));
+            return self.show_alerts(alerts, fresh);
+        }
+        if !fresh {
+            self.note(OUT_OF_DATE);
+        }
+        match alerts.first() {
+            Some(alert) => self.amend_alert(action.amendment, alert),
+            None => self.amend_shown_message(action),
+        }
+    }
+
+    /// Completes an action on a cluster that does not track alerts yet. Such a cluster cannot release a message.
+    pub(super) fn finish_without_alerts(&mut self, action: AlertAction, reason: &str) {
+        if action.message.is_none() || action.amendment == Amendment::Released {
+            return self.note(&render::sanitize(reason));
+        }
+        self.amend_shown_message(action);
+    }
+
+    fn amend_alert(&mut self, amendment: Amendment<'static>, alert: &OpenAlert) {
+        let subject = render::excerpt(if alert.title.is_empty() { &alert.text } else { &alert.title });
+        let subject = format!("\"{subject}\" in {}", render::sanitize(&alert.room));
+        let other = alert.assignee.as_deref().filter(|user| *user != self.name && alert.state == AlertState::Taken);
+        let confirmation = match (&amendment, other.map(render::sanitize)) {
+            (Amendment::Released, _) if alert.assignee.is_none() => {
+                return self.note(&format!("no one has taken {subject}"));
+            }
+            (Amendment::Released, Some(other)) => format!("you released {subject}, which {other} had taken"),
+            (Amendment::Released, None) => format!("you released {subject}"),
+            (Amendment::Taken, Some(other)) => format!("you took over {subject} from {other}"),
+            (Amendment::Taken, None) => format!("you took {subject}"),
+            _ => format!("you marked {subject} as done"),
+        };
+        let operation = Operation::Amend { room: alert.room_id, seq: alert.seq, amendment };
+        self.submit(PendingRequest::Confirm(confirmation), operation);
+    }
+
+    fn amend_shown_message(&mut self, action: AlertAction) {
+        let Some(message) = action.message else {
+            return self.note(match action.selector {
+                Selector::Listed(_) => "that alert is no longer open; /alerts lists the open ones",
+                Selector::Words(_) => "no open alert or displayed message matches; /alerts lists the open alerts",
+                Selector::Nothing => "no recent message from another user in this room; /alerts lists the open alerts",
+            });
+        };
+        let (room, seq) = (message.item.room, message.reminded.unwrap_or(message.item.seq));
+        self.submit(PendingRequest::Change, Operation::Amend { room, seq, amendment: action.amendment });
+    }
+}
+
+impl AlertAction {
+    fn selects(&self, alert: &OpenAlert, own_name: &str) -> bool {
+        match &self.selector {
+            Selector::Listed(id) => *id == (alert.room_id, alert.first_seq),
+            Selector::Words(words) => {
+                let text = format!("{} {}: {}", alert.room, alert.title, alert.text).to_lowercase();
+                words.split_whitespace().all(|word| text.contains(word)) || self.selects_message_of(alert)
+            }
+            Selector::Nothing if self.amendment == Amendment::Released => {
+                alert.state == AlertState::Taken && alert.assignee.as_deref() == Some(own_name)
+            }
+            Selector::Nothing => self.selects_message_of(alert),
+        }
+    }
+
+    fn selects_message_of(&self, alert: &OpenAlert) -> bool {
+        self.message.as_ref().is_some_and(|message| {
+            message.item.room == alert.room_id && (message.first == alert.first_seq || message.item.seq == alert.seq)
+        })
+    }
+}
+
+fn describe_state(alert: &OpenAlert) -> String {
+    let user = render::sanitize(alert.assignee.as_deref().unwrap_or_default());
+    match alert.state {
+        AlertState::Firing if alert.escalated => "firing, escalated".to_string(),
+        AlertState::Firing => "firing".to_string(),
+        AlertState::Taken => format!("taken by {user}"),
+        AlertState::Done => format!("done by {user}, but still firing"),
+    }
+}

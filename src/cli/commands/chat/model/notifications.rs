@@ -1,0 +1,187 @@
+//! The chat's inbox, and its commands for notification levels and escalations.
+
+use std::collections::VecDeque;
+
+use super::super::input::NotificationCommand;
+use super::{ChatModel, PendingRequest};
+use crate::cli::commands::{self, inbox, render};
+use crate::client::core::calls::{Query, Ticket, user_name};
+use crate::client::core::notifications::{NotificationEvent, NotificationQuery};
+use crate::limits;
+use crate::model::{
+    ErrorCode, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, Operation, StartAt,
+    format_delay,
+};
+use crate::types::{Lamport, RoomId, Seq};
+
+/// Number of items that `/inbox` shows.
+const INBOX_SHOWN: u32 = 20;
+
+/// The state of the background query that follows the inbox.
+#[derive(Clone, Debug, Default)]
+pub(super) struct InboxFollower {
+    /// Where to continue if the query is rejected and started again.
+    cursor: Option<Lamport>,
+    /// Whether the query was rejected because the cluster has not been upgraded yet.
+    pub awaits_upgrade: bool,
+    /// The latest messages that were announced. A direct conversation that is discovered later must not repeat them.
+    announced: VecDeque<(RoomId, Seq)>,
+}
+
+impl InboxFollower {
+    /// Returns whether a message was announced, and forgets it.
+    pub fn take_announced(&mut self, message: (RoomId, Seq)) -> bool {
+        self.announced.iter().position(|other| *other == message).and_then(|at| self.announced.remove(at)).is_some()
+    }
+}
+
+impl ChatModel {
+    pub(super) fn execute_notification_command(&mut self, command: NotificationCommand) {
+        match (command, self.current) {
+            (NotificationCommand::Alerts, _) => self.list_alerts(),
+            (NotificationCommand::Inbox, _) => {
+                let query = NotificationQuery::Inbox { from: StartAt::Last(INBOX_SHOWN), watch: false };
+                self.query(PendingRequest::Inbox(Vec::new()), Query::Notifications(query));
+            }
+            // A change also starts with a query. An older server can reject that, but would close the connection each
+            // time that it receives an operation that it does not know.
+            (command, Some(room)) => {
+                let query = Query::Notifications(NotificationQuery::Settings { room: Some(room) });
+                self.query(PendingRequest::Settings(room, command), query);
+            }
+            (_, None) => self.report_no_room(None),
+        }
+    }
+
+    /// Starts following the inbox, unless the chat already does.
+    pub(super) fn follow_inbox(&mut self) {
+        self.inbox.awaits_upgrade = false;
+        if !self.requests.values().any(|request| *request == PendingRequest::FollowInbox) {
+            let from = self.inbox.cursor.map_or(StartAt::Last(0), StartAt::After);
+            let query = NotificationQuery::Inbox { from, watch: true };
+            self.query(PendingRequest::FollowInbox, Query::Notifications(query));
+        }
+    }
+
+    pub(super) fn on_notification_event(&mut self, event: NotificationEvent) {
+        match event {
+            NotificationEvent::Alerts { ticket, alerts, fresh } => match self.requests.remove(&ticket) {
+                Some(PendingRequest::AlertAction(action)) => self.finish_alert_action(action, alerts, fresh),
+                _ => self.show_alerts(alerts, fresh),
+            },
+            NotificationEvent::Inbox { ticket, page } => self.on_inbox_page(ticket, page),
+            NotificationEvent::Settings { ticket, settings } => {
+                if let Some(PendingRequest::Settings(room, command)) = self.requests.remove(&ticket) {
+                    self.on_settings(room, command, &settings);
+                }
+            }
+            NotificationEvent::Unreached { room, users } => {
+                self.note(&format!("{}{}", self.prefix(room), commands::unreached_warning(&users)));
+            }
+        }
+    }
+
+    pub(super) fn on_query_rejected(&mut self, ticket: Ticket, code: ErrorCode, text: &str) {
+        match (self.requests.remove(&ticket), code) {
+            // These are background queries, so their failure is not shown.
+            (Some(PendingRequest::OwnRooms), _) => {}
+            (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
+            (Some(PendingRequest::Inbox(_)), ErrorCode::LoginNeeded) => self.note(inbox::LOGIN_NEEDED),
+            (Some(PendingRequest::AlertAction(action)), ErrorCode::NotYet) => self.finish_without_alerts(action, text),
+            _ => self.note(&render::sanitize(text)),
+        }
+    }
+
+    fn on_inbox_page(&mut self, ticket: Ticket, page: InboxPage) {
+        match self.requests.get_mut(&ticket) {
+            Some(PendingRequest::FollowInbox) => {
+                self.inbox.cursor = Some(page.cursor);
+                page.items.iter().for_each(|item| self.announce(item));
+            }
+            Some(PendingRequest::Inbox(items)) => {
+                items.extend(page.items);
+                if !page.more {
+                    let items = std::mem::take(items);
+                    self.requests.remove(&ticket);
+                    self.show_inbox(&items, page.fresh);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Shows a new inbox item, unless it reaches the user through a subscription or as an invitation.
+    fn announce(&mut self, item: &InboxItem) {
+        if self.rooms.contains_key(&item.room_id) || item.reason == InboxReason::Invitation {
+            return;
+        }
+        if self.inbox.announced.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
+            self.inbox.announced.pop_front();
+        }
+        self.inbox.announced.push_back((item.room_id, item.seq));
+        // `/reply` must not answer in the current room if the user means this message.
+        self.has_message_elsewhere = true;
+        let (day, time) = self.clock.format(item.time);
+        if let Some(day) = day {
+            self.print(self.style.dim(&day));
+        }
+        self.print(inbox::line(&time, item, self.style));
+    }
+
+    fn show_inbox(&mut self, items: &[InboxItem], fresh: bool) {
+        let mut clock = self.clock.clone();
+        for item in items {
+            let (day, time) = clock.format(item.time);
+            if let Some(day) = day {
+                self.print(self.style.dim(&day));
+            }
+            let mark = if item.unread { "(unread) " } else { "" };
+            self.print(format!("  {mark}{}", inbox::line(&time, item, self.style)));
+        }
+        if !fresh {
+            self.note("no quorum; newer items may exist");
+        } else if items.is_empty() {
+            self.note("your inbox is empty");
+        }
+    }
+
+    fn on_settings(&mut self, room: RoomId, command: NotificationCommand, settings: &NotificationSettings) {
+        let Some(joined) = self.rooms.get(&room) else { return self.report_no_room(None) };
+        let name = render::sanitize(&joined.name);
+        let default = if joined.is_direct { NotificationLevel::All } else { NotificationLevel::Mentions };
+        let describe = |level: Option<NotificationLevel>| {
+            let suffix = if level.is_none() { " (the default)" } else { "" };
+            format!("notification level of {name}: {}{suffix}", level.unwrap_or(default).name())
+        };
+        match (command, &settings.topic) {
+            (NotificationCommand::ShowLevel | NotificationCommand::SetLevel(_), None) => self.note(inbox::LOGIN_NEEDED),
+            (NotificationCommand::ShowLevel, Some(topic)) => {
+                self.note(&describe(settings.levels.iter().find(|(id, _)| *id == room).map(|(_, level)| *level)));
+                self.note(&format!("your inbox as an ntfy topic: {}", render::sanitize(topic)));
+            }
+            (NotificationCommand::SetLevel(level), _) => {
+                self.submit(PendingRequest::Confirm(describe(level)), Operation::SetNotificationLevel { room, level });
+            }
+            (NotificationCommand::SetEscalation(after, users), _) => {
+                let confirmation = describe_escalation(&name, after.as_ms(), &users);
+                let users = users.iter().map(|user| user_name(user)).collect();
+                let operation = Operation::SetEscalation { room, after_ms: after.as_ms(), users };
+                self.submit(PendingRequest::Confirm(confirmation), operation);
+            }
+            (NotificationCommand::ShowEscalation, _) => {
+                let escalation = settings.escalation.clone().unwrap_or_default();
+                self.note(&describe_escalation(&name, escalation.after_ms, &escalation.users));
+            }
+            // These do not query the settings.
+            (NotificationCommand::Alerts | NotificationCommand::Inbox, _) => {}
+        }
+    }
+}
+
+fn describe_escalation(room: &str, after_ms: u64, users: &[String]) -> String {
+    if users.is_empty() {
+        return format!("alerts in {room} do not escalate");
+    }
+    let (users, delay) = (render::sanitize(&users.join(", ")), format_delay(after_ms));
+    format!("alerts in {room} escalate to {users} if no one takes them for {delay}")
+}

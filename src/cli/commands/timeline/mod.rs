@@ -1,0 +1,286 @@
+//! Folds a room's events into its messages and their current state. Does no I/O.
+//!
+//! The web UI follows the same rules, and both pass the cases in `tests/cases/timeline.json`.
+
+use std::collections::VecDeque;
+
+use super::render::{self, Style};
+use crate::limits;
+use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, Notice, RESOLVED_TAG, RoomEvent};
+use crate::types::{Lamport, Seq};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    /// The message is not an alert.
+    Ordinary,
+    Firing,
+    /// A user marked the message as done.
+    Done,
+    /// A user marked the alert as done, but its source has reported it as firing since.
+    Disputed,
+    Resolved,
+}
+
+/// A message with all later changes applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Message {
+    /// The latest version.
+    pub item: RoomEvent<'static>,
+    /// The sequence number of the original message, before any replacement.
+    pub first: Seq,
+    /// The sequence number that the message had when a reminder was set on it. It is needed to cancel the reminder.
+    pub reminded: Option<Seq>,
+    /// The replacement key of the first version.
+    key: String,
+    /// The number and id of each version, oldest first.
+    versions: Vec<(Seq, Lamport)>,
+    state: State,
+    /// Whether any version was firing. An ordinary message can also be marked as done.
+    is_alert: bool,
+    /// The user who has taken the message or marked it as done.
+    assignee: Option<String>,
+    /// The last user to edit the latest version.
+    editor: Option<String>,
+    /// The last user to set a reminder.
+    reminded_by: Option<String>,
+    is_deleted: bool,
+    /// Pairs of a reaction and its user, oldest first.
+    reactions: Vec<(String, String)>,
+}
+
+impl Message {
+    fn new(event: &RoomEvent<'static>) -> Message {
+        let mut message = Message {
+            item: event.clone(),
+            first: event.seq,
+            reminded: None,
+            key: key_of(event).to_string(),
+            versions: Vec::new(),
+            state: State::Ordinary,
+            is_alert: false,
+            assignee: None,
+            editor: None,
+            reminded_by: None,
+            is_deleted: false,
+            reactions: Vec::new(),
+        };
+        message.add_version(event);
+        message
+    }
+
+    #[must_use]
+    pub fn text(&self) -> String {
+        match &self.attributed().what {
+            EventKind::Notice(notice) => notice.plain(),
+            kind => kind.text().unwrap_or_default().to_string(),
+        }
+    }
+
+    #[must_use]
+    pub fn has_reaction(&self, emoji: &str, user: &str) -> bool {
+        self.reactions.iter().any(|(other, by)| other == emoji && by == user)
+    }
+
+    /// Formats the message, followed by annotations such as `edited`, `taken by ann` or `+1 bob`.
+    #[must_use]
+    pub fn line(&self, time: String, style: Style) -> String {
+        let line = style.event_line(time, &self.attributed());
+        let mut notes = Vec::new();
+        notes.extend((self.editor.as_deref() == Some(&*self.item.user)).then(|| "edited".to_string()));
+        notes.extend(self.assignee.as_ref().map(|user| match self.state {
+            State::Done | State::Disputed => format!("done by {user}"),
+            State::Ordinary | State::Firing | State::Resolved => format!("taken by {user}"),
+        }));
+        notes.extend((self.state == State::Resolved).then(|| "resolved".to_string()));
+        notes.extend(self.reminded_by.as_ref().map(|user| format!("{user} set a reminder")));
+        notes.extend(self.reactions.iter().map(|(emoji, user)| format!("{emoji} {user}")));
+        if notes.is_empty() {
+            return line;
+        }
+        format!("{line}  {}", style.dim(&render::sanitize(&format!("[{}]", notes.join(", ")))))
+    }
+
+    /// Returns the latest version, with the name of its editor if that is not the author.
+    fn attributed(&self) -> RoomEvent<'static> {
+        let mut event = self.item.clone();
+        if let (Some(editor), Some(text)) = (&self.editor, self.item.what.text()) {
+            edit(&mut event, editor, text);
+        }
+        event
+    }
+
+    fn has_seq(&self, seq: Seq) -> bool {
+        self.reminded == Some(seq) || self.versions.iter().any(|(version, _)| *version == seq)
+    }
+
+    fn is_named_by(&self, later: &RoomEvent<'_>) -> bool {
+        let ids = self.versions.iter().map(|(_, id)| *id);
+        names(later, &self.item.user, &[&self.key, key_of(&self.item)], ids)
+    }
+
+    /// Returns whether `later`, which names this message, is a version of it rather than a new message.
+    fn is_continued_by(&self, later: &RoomEvent<'_>) -> bool {
+        let is_closed = matches!(self.state, State::Done | State::Disputed | State::Resolved);
+        let fires = notice_of(later).is_some_and(|notice| notice.is_firing() && !notice.has_tag(MARKED_DONE_TAG));
+        !(self.is_deleted || is_closed && fires)
+    }
+
+    fn add_version(&mut self, event: &RoomEvent<'static>) {
+        self.state = match notice_of(event).filter(|notice| notice.is_firing()) {
+            Some(notice) if notice.has_tag(MARKED_DONE_TAG) => State::Disputed,
+            Some(_) => State::Firing,
+            None if self.is_alert => State::Resolved,
+            None => self.state,
+        };
+        self.is_alert |= matches!(self.state, State::Firing | State::Disputed);
+        (self.item, self.editor) = (event.clone(), None);
+        if self.versions.len() == limits::CLIENT_TIMELINE_VERSIONS_MAX {
+            // Keep the first version, which identifies the message.
+            self.versions.remove(1);
+        }
+        self.versions.push((event.seq, event.lamport));
+    }
+
+    fn amend(&mut self, seq: Seq, user: &str, amendment: &Amendment<'_>) {
+        match amendment {
+            _ if self.is_deleted => {}
+            Amendment::Text(text) => {
+                set_text(&mut self.item, text.to_string());
+                self.editor = Some(user.to_string());
+            }
+            Amendment::Deleted => {
+                (self.item, self.is_deleted, self.state) = (self.item.clone().redacted(), true, State::Ordinary);
+                (self.assignee, self.editor, self.reminded_by, self.reactions) = Default::default();
+            }
+            Amendment::Reaction(emoji, is_on) => {
+                self.reactions.retain(|(other, by)| other != emoji || by != user);
+                self.reactions.extend(is_on.then(|| (emoji.to_string(), user.to_string())));
+                if self.reactions.len() > limits::CLIENT_TIMELINE_REACTIONS_MAX {
+                    self.reactions.remove(0);
+                }
+            }
+            // The server no longer lists a closed alert, so it ignores these too.
+            Amendment::Taken | Amendment::Released | Amendment::Settled
+                if self.is_alert && matches!(self.state, State::Done | State::Resolved) => {}
+            Amendment::Taken | Amendment::Released => {
+                self.assignee = (*amendment == Amendment::Taken).then(|| user.to_string());
+                self.state = if self.is_alert { State::Firing } else { State::Ordinary };
+            }
+            Amendment::Settled => (self.state, self.assignee) = (State::Done, Some(user.to_string())),
+            Amendment::Reminder { .. } => (self.reminded, self.reminded_by) = (Some(seq), Some(user.to_string())),
+        }
+    }
+}
+
+/// A room's recent messages, in the order of their latest versions.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Timeline(VecDeque<Message>);
+
+impl Timeline {
+    /// Records the next event. If the event changes an earlier message that is still tracked, returns that message.
+    pub fn record(&mut self, event: &RoomEvent<'static>) -> Option<&Message> {
+        if let EventKind::Amended(seq, amendment) = &event.what {
+            let message = self.0.iter_mut().rfind(|message| message.has_seq(*seq))?;
+            message.amend(*seq, &event.user, amendment);
+            return Some(message);
+        }
+        if !event.what.is_message() {
+            return None;
+        }
+        // If history is being replayed, drop the tracked messages from this one on. They will be recorded again.
+        while self.0.pop_back_if(|message| message.item.seq >= event.seq).is_some() {}
+        if let Some(mut message) = self.replaced_by(event).and_then(|at| self.0.remove(at)) {
+            message.add_version(event);
+            self.0.push_back(message);
+            return self.0.back();
+        }
+        if self.0.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
+            self.0.pop_front();
+        }
+        self.0.push_back(Message::new(event));
+        None
+    }
+
+    /// Returns the index of the message of which `event` is a new version.
+    fn replaced_by(&self, event: &RoomEvent<'_>) -> Option<usize> {
+        let (at, message) = self.0.iter().enumerate().rfind(|(_, message)| message.is_named_by(event))?;
+        message.is_continued_by(event).then_some(at)
+    }
+
+    /// Returns whether an event only repeats a resolution, as the second server of an HA pair does. Must be called
+    /// before [`Timeline::record`] records the event.
+    pub(crate) fn repeats_resolution(&self, event: &RoomEvent<'_>) -> bool {
+        let earlier = self.replaced_by(event).and_then(|at| self.0.get(at));
+        earlier.is_some_and(|earlier| {
+            let is_tagged = notice_of(event).is_some_and(|notice| notice.has_tag(RESOLVED_TAG));
+            let is_resolved = earlier.state == State::Resolved || is_tagged;
+            is_resolved && earlier.item.seq < event.seq && earlier.item.what == event.what
+        })
+    }
+
+    /// Returns the user from whom an event takes over a message. Must be called before [`Timeline::record`] records the
+    /// event.
+    pub(crate) fn taken_from(&self, event: &RoomEvent<'_>) -> Option<&str> {
+        let EventKind::Amended(seq, amendment) = &event.what else { return None };
+        let message = self.0.iter().rfind(|message| message.has_seq(*seq))?;
+        let is_takeover = **amendment == Amendment::Taken && matches!(message.state, State::Ordinary | State::Firing);
+        message.assignee.as_deref().filter(|user| is_takeover && *user != event.user)
+    }
+
+    /// Describes the message that an event changes. Must be called before [`Timeline::record`] records the event.
+    #[must_use]
+    pub fn describe_target(&self, event: &RoomEvent<'_>) -> String {
+        let EventKind::Amended(seq, amendment) = &event.what else { return String::new() };
+        match self.0.iter().rfind(|message| message.has_seq(*seq)) {
+            // Do not repeat the text of a deleted message.
+            Some(message) if **amendment == Amendment::Deleted => {
+                format!("a message of {}", render::sanitize(&message.item.user))
+            }
+            Some(message) => format!("\"{}\"", render::excerpt(&message.text())),
+            None => format!("message {seq}"),
+        }
+    }
+
+    /// Returns the messages that contain `words`, newest first.
+    pub fn matching(&self, words: &str) -> impl Iterator<Item = &Message> {
+        let words = words.to_lowercase();
+        self.0.iter().rev().filter(move |message| !message.is_deleted && message.text().to_lowercase().contains(&words))
+    }
+}
+
+/// Replaces a message's text. If the editor is not the author, the editor's name is appended so that readers do not
+/// attribute the new text to the author.
+pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
+    set_text(message, if editor == message.user { text.to_string() } else { format!("{text} (edited by {editor})") });
+}
+
+fn set_text(message: &mut RoomEvent, text: String) {
+    match &mut message.what {
+        EventKind::Notice(notice) => notice.text = text.into(),
+        kind => *kind = EventKind::Message(text.into()),
+    }
+}
+
+/// Returns true if `later` replaces `earlier`, which must be in the same room. This requires that both have the same
+/// author, and that the key of `later` matches either the key or the ID of `earlier`.
+pub fn replaces(later: &RoomEvent, earlier: &RoomEvent) -> bool {
+    names(later, &earlier.user, &[key_of(earlier)], [earlier.lamport])
+}
+
+/// Returns whether `later` is by `author`, and its key is one of these keys or message ids.
+fn names(later: &RoomEvent<'_>, author: &str, keys: &[&str], ids: impl IntoIterator<Item = Lamport>) -> bool {
+    let key = key_of(later);
+    let is_id = |id: Lamport| ids.into_iter().any(|other| other == id) && id.message_id() == key;
+    !key.is_empty() && later.user == author && (keys.contains(&key) || Lamport::from_message_id(key).is_some_and(is_id))
+}
+
+fn notice_of<'a>(event: &'a RoomEvent<'_>) -> Option<&'a Notice<'a>> {
+    if let EventKind::Notice(notice) = &event.what { Some(notice) } else { None }
+}
+
+fn key_of<'a>(event: &'a RoomEvent<'_>) -> &'a str {
+    notice_of(event).map_or("", |notice| &notice.key)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,140 @@
+//! Queries for the open alerts, the inbox and the notification settings: their pages, cursors and watches.
+
+use super::calls::Ticket;
+use crate::limits;
+use crate::model::{InboxPage, NotificationSettings, OpenAlert, Request, Response, StartAt, Watched};
+use crate::types::RoomId;
+
+/// A query about alerts or notifications. With `watch`, it stays active on every later connection, until it is rejected.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum NotificationQuery {
+    /// List the open alerts. With `watch`, list them again whenever they may have changed.
+    Alerts { watch: bool },
+    /// Read the inbox. With `watch`, also deliver new items. Each item is delivered once, in order.
+    Inbox { from: StartAt, watch: bool },
+    /// Get the user's notification settings, and the escalation of `room`.
+    Settings { room: Option<RoomId> },
+}
+
+/// An event about alerts or notifications.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum NotificationEvent {
+    /// All open alerts. `fresh` is false if the list may be out of date.
+    Alerts { ticket: Ticket, alerts: Vec<OpenAlert>, fresh: bool },
+    /// The next page of the inbox.
+    Inbox { ticket: Ticket, page: InboxPage },
+    /// The notification settings.
+    Settings { ticket: Ticket, settings: NotificationSettings },
+    /// A message that the client has sent mentions users who cannot read its room.
+    Unreached { room: RoomId, users: Vec<String> },
+}
+
+impl NotificationQuery {
+    fn watched(&self) -> Option<Watched> {
+        match self {
+            NotificationQuery::Alerts { watch: true } => Some(Watched::Alerts),
+            NotificationQuery::Inbox { watch: true, .. } => Some(Watched::Inbox),
+            _ => None,
+        }
+    }
+}
+
+/// What a query needs after a response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Next {
+    /// Nothing: it is complete.
+    Done,
+    /// Another request, once [`Progress::is_idle`] is false.
+    Request,
+    /// The same request after a delay.
+    Retry,
+    /// A server with a quorum.
+    Quorum,
+}
+
+/// How far a query has come.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Progress {
+    /// The alerts of the pages so far.
+    alerts: Vec<OpenAlert>,
+    /// Whether any of those pages may be out of date.
+    is_stale: bool,
+    /// Whether something may have changed since the first page was requested.
+    is_changed: bool,
+    /// Whether the query has delivered everything and is waiting for a change.
+    pub is_idle: bool,
+}
+
+impl Progress {
+    /// Returns the next request. `is_anonymous` means that the server does not know the user yet, and will therefore
+    /// leave out private rooms.
+    pub fn request(&mut self, query: &NotificationQuery, id: u64, is_anonymous: bool) -> Request {
+        if self.alerts.is_empty() {
+            (self.is_stale, self.is_changed) = (false, false);
+        }
+        self.is_stale |= is_anonymous;
+        match *query {
+            NotificationQuery::Alerts { watch } => {
+                let after = self.alerts.last().map(|alert| (alert.room_id, alert.first_seq));
+                Request::Alerts { id, after: after.unwrap_or_default(), watch }
+            }
+            NotificationQuery::Inbox { from, watch } => Request::Inbox { id, from, watch },
+            NotificationQuery::Settings { room } => Request::NotificationSettings { id, room },
+        }
+    }
+
+    /// Records that `watched` may have changed. `None` stands for everything, because a new connection has no watches.
+    pub fn on_changed(&mut self, query: &NotificationQuery, watched: Option<Watched>) {
+        if watched.is_none() || watched == query.watched() {
+            (self.is_changed, self.is_idle) = (true, false);
+        }
+    }
+
+    /// Handles a response, and advances the start of an inbox query. `is_last_server` means that no other server is
+    /// left to try.
+    pub fn on_response(
+        &mut self,
+        (ticket, query): (Ticket, &mut NotificationQuery),
+        response: Response,
+        is_last_server: bool,
+    ) -> (Option<NotificationEvent>, Next) {
+        let is_watching = query.watched().is_some();
+        let (event, more) = match (response, query) {
+            (
+                Response::Alerts { fresh: false, .. } | Response::Inbox { page: InboxPage { fresh: false, .. }, .. },
+                _,
+            ) if !is_watching && !is_last_server => {
+                return (None, Next::Quorum);
+            }
+            (Response::Alerts { alerts, more, fresh, .. }, NotificationQuery::Alerts { .. }) => {
+                let last = |alerts: &[OpenAlert]| alerts.last().map(|alert| (alert.room_id, alert.first_seq));
+                // A page that does not advance would be requested forever.
+                let continues = more && last(&alerts) > last(&self.alerts) && self.alerts.len() < limits::ALERTS_MAX;
+                self.alerts.extend(alerts);
+                self.is_stale |= !fresh || more != continues;
+                if continues {
+                    return (None, Next::Request);
+                }
+                let alerts = std::mem::take(&mut self.alerts);
+                (NotificationEvent::Alerts { ticket, alerts, fresh: !self.is_stale }, false)
+            }
+            (Response::Inbox { page, .. }, NotificationQuery::Inbox { from, .. }) => {
+                // A server that lags behind would start too early, and old items would appear to be new.
+                if is_watching && !page.fresh && matches!(from, StartAt::Last(_)) {
+                    return (None, Next::Retry);
+                }
+                *from = StartAt::After(page.cursor);
+                let more = page.more;
+                (NotificationEvent::Inbox { ticket, page }, more)
+            }
+            (Response::NotificationSettings { settings, .. }, NotificationQuery::Settings { .. }) => {
+                (NotificationEvent::Settings { ticket, settings }, false)
+            }
+            _ => return (None, Next::Retry),
+        };
+        self.is_idle = !more && !self.is_changed;
+        (Some(event), if more || is_watching { Next::Request } else { Next::Done })
+    }
+}

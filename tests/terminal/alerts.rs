@@ -1,0 +1,128 @@
+//! Tests alerts, the inbox and notification settings in the chat and in `tail --inbox`.
+
+use std::process::Command;
+
+use super::{member, register, start_chat};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::run::{run, spawn};
+use crate::support::wait_until;
+
+/// Returns a `syncnet` command that uses the key of `name`.
+fn as_user(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
+    let mut command = cluster.command("syncnet", args);
+    command.env("SYNCNET_USER", name).env("SYNCNET_KEY_FILE", cluster.path(&format!("{name}.key")));
+    command
+}
+
+/// Posts a message that replaces the earlier one with the same title.
+fn publish(cluster: &Cluster, room: &str, title: &str, query: &str) {
+    let head = format!("POST /{room}/{title}?title={title}&{query} HTTP/1.0\r\nContent-Length: 0\r\n");
+    let response = cluster.http_request("server1", &head);
+    assert!(response.starts_with("HTTP/1.1 200 "), "{response}");
+}
+
+#[test]
+fn alerts_of_other_rooms_are_announced_listed_and_handled() {
+    let cluster = Cluster::start(Options::default());
+    let mut ann = member(&cluster, "ann", "server1");
+    let mut bob = member(&cluster, "bob", "server2");
+    bob.enter("/create staging");
+    bob.enter("/leave");
+    bob.expect_text("you are now in lobby");
+    for chat in [&mut ann, &mut bob] {
+        chat.enter("/inbox");
+        chat.expect_text("your inbox is empty");
+    }
+    publish(&cluster, "prod", "DiskFull", "priority=4&message=db1");
+    publish(&cluster, "staging", "DiskSlow", "priority=5&message=db2");
+    ann.expect_text("[staging] alert from web: DiskSlow: db2");
+    ann.enter("/alerts");
+    assert!(ann.expect_text("[prod] (firing) ! DiskFull: db1").starts_with("  1. "));
+    ann.enter("/take 1");
+    ann.expect_text("you took \"DiskFull\" in prod");
+
+    publish(&cluster, "prod", "DiskFull", "priority=5&message=worse");
+    bob.enter("/take disk");
+    bob.expect_text("2 alerts match");
+    bob.expect_text("[prod] (taken by ann) !! DiskFull: worse");
+    bob.enter("/take disk PROD");
+    bob.expect_text("you took over \"DiskFull\" in prod from ann");
+    bob.enter("/release");
+    bob.expect_text("you released \"DiskFull\" in prod");
+    bob.enter("/done diskfull");
+    bob.expect_text("you marked \"DiskFull\" in prod as done");
+    ann.enter("/take 1");
+    ann.expect_text("that alert is no longer open");
+
+    bob.enter("/join staging");
+    bob.enter("/escalate 1s @ann");
+    ann.expect_text("[staging] escalation from web: @ann no one has taken this alert for 1s: DiskSlow");
+    bob.enter("/escalate");
+    bob.wait_until("the setting is shown", |bob| bob.count("alerts in staging escalate to ann if no one") == 2);
+    assert_eq!([ann.count("alert from web: DiskSlow"), ann.count("escalation from")], [1, 1], "{ann:?}");
+
+    bob.enter("/notify muted");
+    bob.expect_text("notification level of staging: muted");
+    bob.enter("/notify");
+    bob.expect_text("your inbox as an ntfy topic: -inbox-");
+    assert_eq!(bob.count("notification level of staging: muted"), 2, "{bob:?}");
+
+    bob.enter("/private plans");
+    bob.enter("@ann knows nothing");
+    bob.expect_text("not notified, because they cannot read the room: ann");
+    let sent = run(as_user(&cluster, "bob", &["send", "--no-create", "plans", "@ann again"]), "").code(0);
+    assert!(sent.stderr.contains("cannot read the room: ann"), "{}", sent.stderr);
+}
+
+#[test]
+fn each_inbox_item_is_shown_once_when_the_leader_dies() {
+    let mut cluster = Cluster::start(Options::default());
+    cluster.await_leader("server3");
+    register(&cluster, &["ann", "bob"]);
+    let guest = run(as_user(&cluster, "eve", &["tail", "--inbox"]), "").code(5);
+    assert!(guest.stderr.contains("log in with syncnet login"), "{}", guest.stderr);
+
+    let leader = cluster.address("server3");
+    let mut chat = start_chat(&cluster, "ann", &["-s", &leader, "lobby"]);
+    chat.expect_text("you are in lobby");
+    chat.enter("/inbox");
+    chat.expect_text("your inbox is empty");
+    let tail = spawn(as_user(&cluster, "ann", &["tail", "--inbox", "--json", "--count", "31", "-s", &leader]));
+    let texts: Vec<String> = (1..=30).map(|n| format!("@ann item {n}.")).collect();
+    let send = |cluster: &Cluster, args: &[&str], texts: &[String]| {
+        run(as_user(cluster, "bob", args), &(texts.join("\n") + "\n")).code(0);
+    };
+    send(&cluster, &["send", "ops"], &texts[..3]);
+    wait_until("tail prints the first items", || tail.output().lines().count() == 3);
+    cluster.kill("server3");
+    send(&cluster, &["send", "ops"], &texts[3..]);
+    send(&cluster, &["send", "--to", "ann"], &["the last".to_string()]);
+
+    let printed = tail.wait().code(0);
+    assert_eq!(printed.texts("text")[..30], texts);
+    assert_eq!(printed.texts("reason")[29..], ["mention", "direct"]);
+    chat.expect_text("bob: the last");
+    chat.expect_text("[ops] mention from bob: @ann item 30.");
+    chat.enter("/inbox");
+    chat.wait_until("the inbox is listed", |chat| chat.count("(unread) ") == 20);
+    let announced =
+        |text: &str| chat.rows().iter().filter(|row| row.ends_with(text) && !row.contains("(unread)")).count();
+    assert!(texts.iter().map(String::as_str).chain(["the last"]).all(|text| announced(text) == 1), "{chat:?}");
+
+    let read = |args: &[&str]| {
+        run(as_user(&cluster, "ann", &[&["tail", "--inbox", "--no-follow"], args].concat()), "").code(0)
+    };
+    assert_eq!(read(&["--since", "1h"]).lines().len(), 31, "more than one page");
+    let after = printed.numbers("id")[29].to_string();
+    assert_eq!(read(&["--json", "--after", &after]).texts("text"), ["the last"]);
+    assert!(read(&["--last", "2"]).lines()[0].ends_with(" [ops] mention from bob: @ann item 30."));
+
+    // A server without a quorum still lists the alerts that it knows.
+    publish(&cluster, "ops", "DiskFull", "priority=4&message=db1");
+    chat.expect_text("alert from web: DiskFull");
+    cluster.kill("server2");
+    chat.expect_text("no reachable server has a quorum");
+    chat.enter("/alerts");
+    chat.expect_text("the list of alerts may be out of date");
+    chat.expect_text("[ops] (firing) ! DiskFull: db1");
+}
