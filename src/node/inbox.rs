@@ -106,6 +106,10 @@ impl Node {
 
     /// Responds to a request, or makes it wait for the first text that it lacks.
     fn continue_inbox(&mut self, conn: ConnId, request: InboxRequest, may_read: bool) {
+        // If the account was suspended during a log read, an empty page would move the cursor past its items.
+        if let Err(code) = self.authorize_any_read(conn) {
+            return self.reject(conn, request.id, code);
+        }
         let Some(account) = self.account_on(conn) else { return self.reject(conn, request.id, ErrorCode::LoginNeeded) };
         let latest = self.state.clock().lamport;
         let range = (request.after.next()..=latest, false);
