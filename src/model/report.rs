@@ -18,7 +18,8 @@ pub enum Report {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AlertGroup {
-    /// A hash of the sender's key for the group. Admission sets it from the key of the notice.
+    /// A hash of the sender's key for the group. Admission sets it from the key of the notice, and from the cluster
+    /// token if one was used.
     pub group: u64,
     /// Alerts of the payload in ascending order of fingerprint, without duplicates. At most
     /// `limits::REPORT_MEMBERS_MAX`.

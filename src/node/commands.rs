@@ -94,6 +94,14 @@ impl Node {
         changed |= admission::check(operation, self.config.chat.message_size_max)?;
         self.check_local_auth(conn, head.session, operation)?;
         self.confusables.check(&self.state, || self.account_on(conn), operation)?;
+        // All cluster tokens post with the same key id, and differ only in their origin. The session lacks the origin
+        // if this server opened it before it had applied the feature level.
+        if let Operation::Report { report, .. } = operation
+            && let Report::Alerts(group) = &mut **report
+            && self.origin_of(conn).is_cluster_token()
+        {
+            group.group ^= self.origin_of(conn).0;
+        }
         changed |= self.name_target(head.session, operation);
         if let Operation::Rename { .. } = operation {
             let rooms = self.state.session(head.session).map_or(0, |session| session.rooms().len());

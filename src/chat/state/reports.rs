@@ -6,7 +6,6 @@
 
 use super::super::admission::shorten;
 use super::super::alerts::{Alert, AlertId, GroupState, Merged, Status};
-use super::super::command::KeyId;
 use super::super::sessions::Session;
 use super::super::shares::Owner;
 use super::super::versions::Slot;
@@ -40,9 +39,7 @@ impl GroupUpdate {
 
 impl State {
     fn plan(&self, session: &Session, room: RoomId, report: &AlertGroup) -> GroupUpdate {
-        // All cluster tokens post with the same key id, and differ only in their origin.
-        let token = if session.key == KeyId::PROXY && session.origin.is_cluster_token() { session.origin.0 } else { 0 };
-        let group = Slot::of(&format!("{} {token}", hex::encode(session.key.0)), &report.group.to_string());
+        let group = Slot::of(&hex::encode(session.key.0), &report.group.to_string());
         let sites = || self.alerts.in_group(room, group);
         let matching = |is_match: &dyn Fn(&GroupState) -> bool| {
             sites().filter(|(_, alert)| alert.group.as_ref().is_some_and(|(_, state)| is_match(state))).collect()
