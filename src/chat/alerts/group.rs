@@ -25,8 +25,18 @@ pub(in crate::chat) struct GroupState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Member {
     alert: GroupMember,
-    /// The log age at which the member was added or changed its state.
+    /// The log age at which the member was added, or changed its state or time.
     changed_at: u64,
+}
+
+impl Member {
+    /// Takes the time of a later event that leaves the state unchanged. Otherwise a delayed notification from between
+    /// the two events would appear to be new.
+    fn advance(&mut self, alert: GroupMember, now: u64) {
+        if alert.is_firing == self.alert.is_firing && alert.time_ms > self.alert.time_ms {
+            *self = Member { alert, changed_at: now };
+        }
+    }
 }
 
 /// Describes the latest notification that did not list all of its firing alerts.
@@ -97,17 +107,32 @@ impl GroupState {
         }
     }
 
+    /// Records the times in a notification that is not posted.
+    pub fn advance(&mut self, report: &AlertGroup, now: u64) {
+        for alert in &report.members {
+            if let Ok(at) = self.position(alert.fingerprint) {
+                self.members[at].advance(*alert, now);
+            }
+        }
+    }
+
     /// Merges a notification that arrives at the log age `now`.
     pub fn merge(&mut self, report: &AlertGroup, now: u64) -> Merged {
         let mut merged = Merged::default();
-        for alert in &report.members {
+        let superseded_until = self.superseded_until(report, now);
+        let is_superseded = |time_ms: u64| (1..=superseded_until).contains(&time_ms);
+        merged.is_contradicted = superseded_until > 0;
+        for alert in report.members.iter().filter(|alert| !alert.is_firing || !is_superseded(alert.time_ms)) {
             self.merge_member(*alert, now, &mut merged);
         }
         let is_status_complete = self.omitted.is_some_and(|omitted| omitted.is_status_complete);
         if !report.is_firing && report.firing == 0 && (report.truncated == 0 || is_status_complete) {
             self.resolve_omitted(report, now, &mut merged);
-        } else if omits_firing(report) {
+        } else if omits_firing(report) && !is_superseded(report.time_ms) {
             self.add_omitted(report, now, &mut merged);
+        } else if !omits_firing(report) && total(report) > report.members.len() as u64 {
+            // The notification names all of its firing alerts, but not all of the resolved ones.
+            self.resolve_unnamed(report, now, &mut merged);
         }
         // A complete notification that lacks an alert that has just started was written before that.
         let is_newer = |member: &Member| member.alert.time_ms > report.time_ms && is_recent(member.changed_at, now);
@@ -124,6 +149,22 @@ impl GroupState {
         merged
     }
 
+    /// Returns the time up to which a newer notification has replaced the firing alerts of a delayed one, or 0.
+    ///
+    /// In a large group, the delayed notification can name alerts whose resolution the newer one only counted. They
+    /// would fire forever. If they do still fire, the newer one has named them or has set `omitted`.
+    fn superseded_until(&self, report: &AlertGroup, now: u64) -> u64 {
+        if self.members.len() < limits::REPORT_MEMBERS_MAX {
+            return 0;
+        }
+        let ends = report.members.iter().filter(|alert| alert.is_firing).filter_map(|alert| {
+            let known = self.members[self.position(alert.fingerprint).ok()?];
+            let has_ended = !known.alert.is_firing && (1..=known.alert.time_ms).contains(&alert.time_ms);
+            (has_ended && is_recent(known.changed_at, now)).then_some(known.alert.time_ms)
+        });
+        ends.max().unwrap_or(0)
+    }
+
     fn merge_member(&mut self, alert: GroupMember, now: u64, merged: &mut Merged) {
         let new = Member { alert, changed_at: now };
         let known = match self.position(alert.fingerprint) {
@@ -136,7 +177,7 @@ impl GroupState {
         };
         let (time_ms, known_ms) = (alert.time_ms, known.alert.time_ms);
         let is_change = if alert.is_firing == known.alert.is_firing {
-            known.alert.time_ms = known_ms.max(time_ms);
+            known.advance(alert, now);
             // The notifications in between were lost or are delayed.
             time_ms > known_ms.saturating_add(ALERT_TIME_TOLERANCE.as_ms())
         } else {
@@ -184,8 +225,13 @@ impl GroupState {
             return;
         }
         merged.has_news |= self.omitted.take().is_some();
+        self.resolve_unnamed(report, now, merged);
+    }
+
+    /// Resolves the members that a notification would name as firing if they still were.
+    fn resolve_unnamed(&mut self, report: &AlertGroup, now: u64, merged: &mut Merged) {
         for member in &mut self.members {
-            if member.alert.is_firing && member.alert.time_ms <= report.time_ms {
+            if member.alert.is_firing && member.alert.time_ms <= report.time_ms && !names(report, member) {
                 (member.alert.is_firing, member.alert.time_ms, member.changed_at) = (false, report.time_ms, now);
                 merged.has_news = true;
             }

@@ -131,6 +131,10 @@ impl Alerts {
         self.alerts.get(&id)
     }
 
+    pub(super) fn group_mut(&mut self, id: AlertId) -> Option<&mut GroupState> {
+        self.alerts.get_mut(&id)?.group.as_mut().map(|(_, state)| &mut **state)
+    }
+
     pub(super) fn in_room(&self, room: RoomId) -> impl Iterator<Item = AlertId> {
         self.alerts.range((room, Seq(0))..=(room, Seq(u64::MAX))).map(|(id, _)| *id)
     }

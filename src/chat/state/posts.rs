@@ -81,7 +81,7 @@ impl State {
         self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         let name = session.name.clone();
         let update = match notice.zip(report) {
-            Some((notice, Report::Alerts(group))) => match self.accept_group(session, room, group, notice)? {
+            Some((notice, Report::Alerts(group))) => match self.accept_group(id, room, group, notice)? {
                 None => return Ok(Outcome::Done),
                 update => update,
             },

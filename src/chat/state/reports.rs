@@ -135,14 +135,20 @@ impl State {
     /// # Errors
     /// [`ErrorCode::Busy`] if the notice was rewritten for a different state.
     pub(super) fn accept_group(
-        &self,
-        session: &Session,
+        &mut self,
+        id: SessionId,
         room: RoomId,
         report: &AlertGroup,
         notice: &Notice<'_>,
     ) -> Result<Option<GroupUpdate>, ErrorCode> {
+        let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
         let update = self.plan(session, room, report);
         if update.is_outdated() {
+            for id in update.linked {
+                if let Some(state) = self.alerts.group_mut(id) {
+                    state.advance(report, self.clock.age_ms);
+                }
+            }
             return Ok(None);
         }
         let is_current = notice.is_firing() == update.state.is_firing()
