@@ -21,6 +21,8 @@ const FIXED_STANDARD: u64 = 200;
 const FIXED_SWARM: u64 = 40;
 /// The number of fixed seeds of the authorization mix.
 const FIXED_AUTHORIZATION: u64 = 50;
+/// The number of fixed seeds of the alerts mix.
+const FIXED_ALERTS: u64 = 50;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
 
@@ -102,6 +104,11 @@ fn the_reference_model_permits_every_credential_write_and_read() {
 }
 
 #[test]
+fn alerts_escalations_and_inboxes_match_the_reference_models() {
+    assert_seeds_pass(Mix::Alerts, 1, FIXED_ALERTS, 1, 1);
+}
+
+#[test]
 fn regression_seeds_and_commit_seeds_pass() {
     let drawn = commit_seeds().into_iter();
     let drawn = drawn.flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
@@ -114,7 +121,7 @@ fn regression_seeds_and_commit_seeds_pass() {
 
 #[test]
 fn runs_are_deterministic() {
-    for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization] {
+    for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts] {
         let case = Case::new(mix, 7);
         assert_eq!(case.run().coverage, case.run().coverage);
     }
@@ -207,7 +214,8 @@ fn server_reports_live_state_that_diverges_from_the_log() {
 fn case_from_env() -> Option<Case> {
     let seed = env_number("SYNCNET_SEED")?;
     let mix = std::env::var("SYNCNET_MIX").unwrap_or_else(|_| "swarm".to_string());
-    let mut case = Case::new(Mix::from_name(&mix).expect("SYNCNET_MIX: standard, swarm, early or authorization"), seed);
+    let mut case =
+        Case::new(Mix::from_name(&mix).expect("SYNCNET_MIX: standard, swarm, early, authorization or alerts"), seed);
     if let Ok(name) = std::env::var("SYNCNET_SABOTAGE") {
         case.sabotage = Some(Sabotage::from_name(&name).expect("SYNCNET_SABOTAGE: the name of a sabotage"));
     }
@@ -251,7 +259,9 @@ fn many() {
     let Some(count) = env_number("SYNCNET_SEEDS") else { return };
     let mixes = match std::env::var("SYNCNET_MIX").as_deref() {
         Ok("both") | Err(_) => vec![Mix::Standard, Mix::Swarm],
-        Ok(name) => vec![Mix::from_name(name).expect("SYNCNET_MIX: standard, swarm, early, authorization or both")],
+        Ok(name) => {
+            vec![Mix::from_name(name).expect("SYNCNET_MIX: standard, swarm, early, authorization, alerts or both")]
+        }
     };
     let from = env_number("SYNCNET_FROM").unwrap_or(1);
     let threads = env_number("SYNCNET_JOBS").unwrap_or(1) as usize;

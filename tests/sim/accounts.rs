@@ -240,9 +240,9 @@ pub struct PrivateRoomAccess {
 impl PrivateRoomAccess {
     /// Records memberships from the state after `command` was applied.
     pub fn record(&mut self, command: &Command<'_>, state: &State) {
-        let room = match command {
-            Command::Act(SequencedOperation { act: Operation::Gather { .. }, .. }) => Some(RoomId(state.applied().0)),
-            Command::Act(SequencedOperation { act: Operation::Place { room, .. }, .. }) => Some(*room),
+        let room = match command.operation().map(|operation| &operation.act) {
+            Some(Operation::Gather { .. }) => Some(RoomId(state.applied().0)),
+            Some(Operation::Place { room, .. }) => Some(*room),
             _ => None,
         };
         let group = room.and_then(|room| Some((room, state.room(room)?.group.as_deref()?)));
@@ -265,7 +265,7 @@ impl PrivateRoomAccess {
 
 /// Checks that a command's author is authorized, based on the state before the command.
 pub fn check_author(state: &State, command: &Command<'_>, time_ms: u64) -> Result<(), String> {
-    let Command::Act(SequencedOperation { head, user, act: operation }) = command else { return Ok(()) };
+    let Some(SequencedOperation { head, user, act: operation }) = command.operation() else { return Ok(()) };
     let key = state.session(head.session).map_or(KeyId::default(), |session| session.key);
     if let Operation::Post { room, .. } = operation
         && let Some(group) = state.room(*room).and_then(|room| room.group.as_deref())

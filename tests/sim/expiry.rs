@@ -31,8 +31,8 @@ impl ExpiryChecker {
     /// Captures the state before a command is applied.
     pub fn before(&self, command: &Command, model: &State) -> PriorState {
         let session = session_of(command).and_then(|id| model.session(id));
-        let key = match command {
-            Command::Act(SequencedOperation { head, act: operation, .. }) => {
+        let key = match command.operation() {
+            Some(SequencedOperation { head, act: operation, .. }) => {
                 let session = session.filter(|session| session.last.next() == head.seq);
                 session.and_then(|session| Some((session.key, key_of(operation)?)))
             }
@@ -83,8 +83,8 @@ impl ExpiryChecker {
                 }
             }
         }
-        match (before.key, command) {
-            (Some(key), Command::Act(SequencedOperation { head, .. })) => {
+        match (before.key, command.operation()) {
+            (Some(key), Some(SequencedOperation { head, .. })) => {
                 let outcome = model.outcome(head.session, head.seq);
                 self.check_keyed_post(key, age, before.expiry_ms, produced_event, outcome, counts)
             }
@@ -135,7 +135,7 @@ impl ExpiryChecker {
 /// Returns an operation's idempotency key.
 pub fn key_of(operation: &Operation<'_>) -> Option<IdempotencyKey> {
     match operation {
-        Operation::Post { dedup, .. } | Operation::Notify { dedup, .. } => *dedup,
+        Operation::Post { dedup, .. } | Operation::Notify { dedup, .. } | Operation::Report { dedup, .. } => *dedup,
         _ => None,
     }
 }

@@ -83,6 +83,9 @@ impl World {
                 ProxyAction::Tell(requester, response) if self.authorization.is_some() => {
                     self.answer_workload(requester, &response)
                 }
+                ProxyAction::Tell(requester, response) if self.responses.is_some() => {
+                    self.queue_response(at, requester, &response)
+                }
                 ProxyAction::Tell(requester, response) => {
                     let delay = self.plan.client.draw(&mut Rng::new(requester.0));
                     self.schedule_after(delay, SimEvent::HttpResponse { requester, answer: response });

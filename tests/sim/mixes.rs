@@ -1,14 +1,15 @@
-//! A mix is a distribution from which a seed draws its plan. There are four mixes:
+//! A mix is a distribution from which a seed draws its plan. There are five mixes:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
 //! - `Swarm` varies everything: one to seven servers, other timeouts, small limits and frequent faults.
 //! - `Early` is the original swarm, kept so that the entries of `seeds.txt` without a mix name still reproduce.
 //! - `Authorization` checks requests of many principals against a reference model.
+//! - `Alerts` checks open alerts, escalations and inboxes against reference models.
 
 use std::sync::Arc;
 
-use syncnet::config::{Election, LeaderMode, Retention, Routing};
+use syncnet::config::{Config, Election, LeaderMode, Retention, Routing};
 use syncnet::model::AuthMode;
 use syncnet::types::Span;
 use syncnet::util::rng::Rng;
@@ -29,6 +30,7 @@ pub enum Mix {
     Swarm,
     Early,
     Authorization,
+    Alerts,
 }
 
 impl Mix {
@@ -38,11 +40,14 @@ impl Mix {
             Mix::Swarm => "swarm",
             Mix::Early => "early",
             Mix::Authorization => "authorization",
+            Mix::Alerts => "alerts",
         }
     }
 
     pub fn from_name(name: &str) -> Option<Mix> {
-        [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization].into_iter().find(|mix| mix.name() == name)
+        [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts]
+            .into_iter()
+            .find(|mix| mix.name() == name)
     }
 
     /// Generates the plan for a seed.
@@ -52,6 +57,7 @@ impl Mix {
             Mix::Swarm => maybe_require_login(extend_swarm(Plan::draw(seed))),
             Mix::Early => Plan::draw(seed),
             Mix::Authorization => authorization(seed),
+            Mix::Alerts => alerts(seed),
         }
     }
 }
@@ -83,6 +89,21 @@ fn authorization(seed: u64) -> Plan {
         Fault::HungDisk,
     ];
     plan.fault_span = Delay::new(50_000, 3_000_000);
+    plan
+}
+
+/// Generates a plan for the alerts mix. Its sessions do not expire, and lost disks make servers install checkpoints.
+fn alerts(seed: u64) -> Plan {
+    let mut plan = authorization(seed);
+    let mut config = Config { chat: Plan::fault_free(3).config.chat.clone(), ..(*plan.config).clone() };
+    if seed % 4 == 1 {
+        // A checkpoint is sent only if the leader has trimmed its log.
+        (config.log.segment_size, config.log.checkpoint_every) = (16 * 1024, 50);
+        config.log.retention = Retention::Size(32 * 1024);
+    }
+    plan.config = Arc::new(config);
+    plan.short_expiry = false;
+    plan.faults.extend([Fault::Kill, Fault::Kill, Fault::LostDisk, Fault::LostDisk]);
     plan
 }
 

@@ -12,7 +12,7 @@
 //! - Invariants: `oracle`, `expiry`, `sequences`, `quorums`, `durability`.
 //! - Coverage: `coverage`, `coverage_minimums`.
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
-//! - `authorization` is a mix with its own clients and reference model.
+//! - `authorization` and `alerts` are mixes with their own clients and reference models.
 //!
 //! The standard mix runs three servers with default timeouts for one virtual minute, with at least 500 client
 //! operations and a fault every five seconds. The swarm varies all of these. Both depend only on the seed:
@@ -66,7 +66,18 @@
 // Two test binaries share this module, and each uses only part of it.
 #![allow(dead_code)]
 
+/// Returns the formatted error unless the condition holds.
+macro_rules! ensure {
+    ($condition:expr, $($message:tt)+) => {
+        let holds: bool = $condition;
+        if !holds {
+            return Err(format!($($message)+));
+        }
+    };
+}
+
 pub mod accounts;
+pub mod alerts;
 pub mod authorization;
 pub mod client_hangs;
 pub mod clients;

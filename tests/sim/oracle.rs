@@ -9,7 +9,7 @@ use syncnet::chat::State;
 use syncnet::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::consensus::ReplicaRole;
 use syncnet::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind, Recovered};
-use syncnet::model::{EventKind, Notice, Outcome, RoomEvent};
+use syncnet::model::{EventKind, Notice, Operation, Outcome, RoomEvent};
 use syncnet::node::Node;
 use syncnet::protocol::wire::entry;
 use syncnet::protocol::wire::peer::PeerMessage;
@@ -31,7 +31,7 @@ pub struct LoggedEvent {
     pub user: String,
     pub kind: EventKind<'static>,
     pub index: LogIndex,
-    /// If a reminder posted this event, the original message that it repeats.
+    /// If a reminder or an escalation posted this event, the message that it quotes.
     pub repeats: Option<Seq>,
 }
 
@@ -337,10 +337,10 @@ impl Oracle {
         let logged = !applied.items.is_empty();
         self.expiry.after(&before, (stamp, command), &self.model, logged, coverage)?;
         self.sequences.check_applied((index, command), has_session, logged, &self.model)?;
-        let keyed = match command {
-            Command::Act(numbered) => expiry::key_of(&numbered.act).is_some(),
-            // Other commands, such as an operator's, may be repeated.
-            _ => true,
+        let keyed = match command.operation().map(|operation| &operation.act) {
+            // These operations, and other commands such as an operator's, may repeat a text.
+            Some(Operation::Report { .. } | Operation::SetEscalation { .. }) | None => true,
+            Some(operation) => expiry::key_of(operation).is_some(),
         };
         for &(room, position, seq) in applied.items.iter() {
             let item = command.event(stamp, (room, position, seq));
@@ -355,7 +355,9 @@ impl Oracle {
                 kind: owned(item.what),
                 index,
                 repeats: match command {
-                    Command::Leader(LeaderCommand::Remind { seq, .. }) => Some(*seq),
+                    Command::Leader(LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. }) => {
+                        Some(*seq)
+                    }
                     _ => None,
                 },
             };

@@ -74,7 +74,11 @@ impl Case {
         world.only = self.only.clone();
         world.log_trace(|| world.plan.summary());
         let started = world.now;
-        let run = if self.mix == Mix::Authorization { super::authorization::run } else { simulate };
+        let run = match self.mix {
+            Mix::Authorization => super::authorization::run,
+            Mix::Alerts => super::alerts::run,
+            Mix::Standard | Mix::Swarm | Mix::Early => simulate,
+        };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
         let virtual_ms = world.now.since(started).as_ms();
         world.coverage.add("virtual milliseconds", virtual_ms);

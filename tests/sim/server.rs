@@ -550,6 +550,7 @@ impl World {
                 let Some(process) = &mut self.servers[at].process else { return };
                 let Some(response) = process.proxy_sessions.on_response(now, conn, response) else { return };
                 self.answer_workload(conn, &response);
+                self.queue_response(at, conn, &response);
                 match &response {
                     Response::Redirect { .. } => self.coverage.increment("redirects"),
                     Response::Resend { .. } => self.coverage.increment("resends requested"),

@@ -11,6 +11,7 @@ use syncnet::types::{ConnId, Lsn, Span, Term, Tick};
 use syncnet::util::rng::Rng;
 
 use super::accounts::Operator;
+use super::alerts::connection::Received;
 use super::authorization::Authorization;
 use super::clients::{Conn, SimClient};
 use super::coverage::Coverage;
@@ -124,6 +125,8 @@ pub struct World {
     pub oracle: Oracle,
     /// Present in the authorization mix only.
     pub authorization: Option<Authorization>,
+    /// Present in the alerts mix only.
+    pub responses: Option<Vec<Received>>,
     pub quorums: QuorumChecker,
     pub coverage: Coverage,
     pub sabotage: Option<Sabotage>,
@@ -173,6 +176,7 @@ impl World {
             conn_count: 0,
             oracle: Oracle::new(count),
             authorization: None,
+            responses: None,
             quorums: QuorumChecker::new(count),
             coverage: Coverage::default(),
             sabotage: None,

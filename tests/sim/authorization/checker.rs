@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use syncnet::chat::command::{Command, KeyId, LeaderCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::model::{AuthMode, Operation, Outcome, RoomEvent, SequencedOperation};
+use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, SequencedOperation};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
 
@@ -100,8 +100,9 @@ impl Checker {
             }
             (_, Reply::Act { fate: OperationStatus::Outcome(Outcome::Refused(code)), .. }, None)
             | (_, Reply::Account { result: Err(code), .. }, None) => Ok(code.name()),
-            (Command::Act(operation), Reply::Act { session, seq, fate: OperationStatus::Outcome(outcome) }, _)
-                if self.done_operations.insert((*session, *seq)) =>
+            (_, Reply::Act { session, seq, fate: OperationStatus::Outcome(outcome) }, _)
+                if let Some(operation) = command.operation()
+                    && self.done_operations.insert((*session, *seq)) =>
             {
                 self.operation(operation, outcome, item.as_ref(), stamp.time_ms)
             }
@@ -122,6 +123,10 @@ impl Checker {
             }
             (Command::Leader(LeaderCommand::Remind { room, seq, .. }), _, Some(item)) => {
                 self.timelines.entry(*room).or_default().remind(&self.model, *seq, item, self.index)
+            }
+            (Command::Leader(LeaderCommand::Escalate { room, seq, .. }), _, Some(item)) => {
+                let (_, accounts) = self.model.escalations.get(room).ok_or("the room has no escalation")?;
+                self.timelines.entry(*room).or_default().escalate(*seq, item, accounts, self.index)
             }
             (Command::Leader(LeaderCommand::Admit { auth }), ..) => {
                 self.model.auth = *auth;
@@ -144,9 +149,9 @@ impl Checker {
         time_ms: u64,
     ) -> Result<&'static str, String> {
         let credential = *self.sessions.get(&head.session).ok_or("the session was never opened")?;
-        let sent =
-            operation.event_kind().text().map(|text| self.requests.texts.get(text).ok_or("no client sent this text"));
-        let sent = sent.transpose()?;
+        let kind = operation.event_kind();
+        let text = kind.text().filter(|_| !matches!(operation, Operation::SetEscalation { .. }));
+        let sent = text.map(|text| self.requests.texts.get(text).ok_or("no client sent this text")).transpose()?;
         let file_auth = sent.map_or(AuthMode::Open, |sent| sent.sender.file_auth);
         let actor = Actor::new(&self.model, credential, Context { file_auth, time_ms });
         if let Some(item) = item {
@@ -155,15 +160,26 @@ impl Checker {
             sent.map_or(Ok(()), |sent| self.check_intent(sent, actor, item.room))?;
         }
         match (operation, item, outcome) {
-            (Operation::Post { .. } | Operation::Notify { .. }, Some(item), _) => {
+            (Operation::Post { .. } | Operation::Notify { .. } | Operation::Report { .. }, Some(item), _) => {
                 actor.require(&self.model, Permission::Write(item.room))?;
                 if let Some(account) = actor.account {
                     names::confirm(&mut self.model, item.room, account);
                     self.model.rooms.entry(item.room).and_modify(|room| room.users.extend([account]));
                 }
-                let message =
-                    Message::new(item, actor.into(), sent.map_or("", |sent| &sent.replacement_key), self.index);
-                self.timelines.entry(item.room).or_default().post(message)
+                let key = match operation {
+                    // The server chooses the key of an alert group.
+                    Operation::Report { notice, report, .. } if matches!(**report, Report::Alerts(_)) => &notice.key,
+                    _ => sent.map_or("", |sent| &sent.replacement_key),
+                };
+                let message = Message::new(item, actor.into(), key, self.index);
+                let kind = self.timelines.entry(item.room).or_default().post(message)?;
+                Ok(if matches!(operation, Operation::Report { .. }) { "reports posted" } else { kind })
+            }
+            (Operation::SetEscalation { .. }, Some(item), _) => {
+                let mut message = Message::new(item, actor.into(), "", self.index);
+                message.is_announcement = true;
+                self.timelines.entry(item.room).or_default().post(message)?;
+                operations::apply(&mut self.model, actor, operation, outcome)
             }
             (_, None, Outcome::Posted { lamport, .. }) => {
                 let first = self.events.get(lamport).and_then(|item| self.sessions.get(&item.session));

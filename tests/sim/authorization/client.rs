@@ -91,11 +91,16 @@ impl Client {
     /// otherwise.
     pub fn operate(&mut self, operation: Operation<'static>, user: Option<&str>, requests: &mut Requests) {
         let Some(session) = self.session.clone() else { return };
-        if let Operation::Post { room, .. } | Operation::Notify { room, .. } | Operation::Amend { room, .. } =
-            &operation
+        if let Operation::Post { room, .. }
+        | Operation::Notify { room, .. }
+        | Operation::Report { room, .. }
+        | Operation::Amend { room, .. } = &operation
             && let Some(text) = operation.event_kind().text()
         {
-            let key = if let Operation::Notify { notice, .. } = &operation { &*notice.key } else { "" };
+            let key = match &operation {
+                Operation::Notify { notice, .. } | Operation::Report { notice, .. } => &*notice.key,
+                _ => "",
+            };
             let sent = SentText { sender: self.sender.clone(), target: Target::Id(*room), replacement_key: key.into() };
             requests.texts.insert(text.to_string(), sent);
         }

@@ -1,5 +1,6 @@
 //! Client-side encoding and decoding for the native, WebSocket and HTTP protocols.
 
+use serde::Deserialize;
 use serde_json::{Value, json};
 use syncnet::model::{
     AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, EventKind, Operation, Request, Response,
@@ -9,6 +10,7 @@ use syncnet::protocol::native::{VERSIONS, decode_response};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 
+use super::notifications;
 use super::reads::Disclosure;
 
 pub const UPGRADE_HEADERS: &str = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
@@ -79,6 +81,10 @@ fn native_response(response: Response) -> Decoded {
         ),
         Response::Account { id, told: AccountResponse::Keys(_) } => (id, vec![Disclosure::Keys]),
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
+        Response::Alerts { id, alerts, .. } => (id, notifications::alerts(alerts)),
+        Response::Inbox { id, page } => (id, notifications::inbox(page)),
+        Response::NotificationSettings { id, settings } => (id, notifications::settings(settings)),
+        Response::Unreached { room, .. } => (0, notifications::unreached(room)),
         Response::Who { id, .. } | Response::Subscribed { id, .. } | Response::Refused { id, .. } => (id, Vec::new()),
         _ => (0, Vec::new()),
     };
@@ -120,6 +126,9 @@ fn request_json(request: &Request) -> Option<Value> {
         Request::Search { id, search, .. } => {
             json!({"type": "search", "id": id, "words": search.words, "room": search.room})
         }
+        Request::Alerts { id, after, watch } => json!({"type": "alerts", "id": id, "after": after, "watch": watch}),
+        Request::Inbox { id, watch, .. } => json!({"type": "inbox", "id": id, "from": {"last": 10}, "watch": watch}),
+        Request::NotificationSettings { id, room } => json!({"type": "notification_settings", "id": id, "room": room}),
         Request::Account { id, once, ask } => {
             let mut object = match &**ask {
                 AccountRequest::Whoami => json!({"type": "whoami"}),
@@ -164,10 +173,18 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
         }
         Operation::Change { room, change: RoomChange::Archived(on) } => json!({"archive": {"room": room, "on": on}}),
         Operation::Change { room, change: RoomChange::Deleted } => json!({"remove": {"room": room}}),
+        Operation::SetNotificationLevel { room, level } => {
+            json!({"notification_level": {"room": room, "level": level}})
+        }
+        Operation::SetEscalation { room, after_ms, users } => {
+            let users: Vec<_> = users.iter().map(|name| &name.shown).collect();
+            json!({"escalation": {"room": room, "after_ms": after_ms, "users": users}})
+        }
         Operation::Amend { room, seq, amendment } => match amendment {
             Amendment::Text(text) => json!({"edit": {"room": room, "seq": seq, "text": text}}),
             Amendment::Deleted => json!({"delete": {"room": room, "seq": seq}}),
             Amendment::Taken => json!({"take": {"room": room, "seq": seq}}),
+            Amendment::Released => json!({"release": {"room": room, "seq": seq}}),
             Amendment::Reaction(sign, on) => json!({"react": {"room": room, "seq": seq, "sign": sign, "on": on}}),
             _ => return None,
         },
@@ -229,6 +246,10 @@ fn json_response(object: &Value) -> Decoded {
                 is_administrator: object["administrator"] == true,
             }]
         }
+        "alerts" => notifications::alerts(Deserialize::deserialize(&object["alerts"]).expect("alerts")),
+        "inbox" => notifications::inbox(Deserialize::deserialize(object).expect("an inbox page")),
+        "notification_settings" => notifications::settings(Deserialize::deserialize(object).expect("settings")),
+        "unreached" => notifications::unreached(room(object)),
         "refused" if object["code"] == "malformed" => panic!("the server cannot parse a request: {object}"),
         _ => Vec::new(),
     };

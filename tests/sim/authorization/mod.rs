@@ -4,22 +4,12 @@
 //! |---|---|
 //! | `model`, `names`, `timeline` | the reference model: permissions, room names, messages |
 //! | `checker`, `credentials`, `operations` | check each successful command at its log position |
-//! | `reads` | checks each response at the serving server's applied position |
+//! | `reads`, `notifications` | check each response at the serving server's applied position |
 //! | `workload`, `requests` | generate and record requests |
 //! | `client`, `codecs`, `connections` | send the requests through the server's real codecs |
 //!
 //! These checks cover only safety: every request that succeeded must have been permitted. `coverage_minimums` ensures
 //! that enough requests succeed for this to be meaningful.
-
-/// Returns the formatted error unless the condition holds.
-macro_rules! ensure {
-    ($condition:expr, $($message:tt)+) => {
-        let holds: bool = $condition;
-        if !holds {
-            return Err(format!($($message)+));
-        }
-    };
-}
 
 mod checker;
 mod client;
@@ -28,6 +18,7 @@ mod connections;
 mod credentials;
 mod model;
 mod names;
+mod notifications;
 mod operations;
 mod reads;
 mod requests;

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::model::{AccountRole, AuthMode, RoomRole, Scope};
+use syncnet::model::{AccountRole, AuthMode, NotificationLevel, RoomRole, Scope};
 use syncnet::types::{AccountId, LogIndex, RoomId};
 
 /// Identifies a key in the workload's key pool. The key's secret is this byte repeated 32 times.
@@ -38,8 +38,10 @@ pub enum Permission<'a> {
     ManageRoom(RoomId),
     CreatePublicRoom(&'a str),
     CreatePrivateRoom(&'a str),
-    /// Change the account's password, and list, issue or revoke its keys.
+    /// Change the account's password and notification levels, and list, issue or revoke its keys.
     ManageAccount(AccountId),
+    /// Read the account's inbox and notification settings. Each item also requires `Read`.
+    ReadInbox(AccountId),
     Administer,
 }
 
@@ -144,6 +146,9 @@ pub struct Model {
     /// Former names of public rooms. An invitation to a private room with such a name does not make the name refer to
     /// the private room.
     pub former_public_names: BTreeSet<String>,
+    pub levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
+    /// The delay and the users of each room's escalation.
+    pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,
 }
 
 impl Model {
@@ -164,6 +169,7 @@ impl Model {
             Permission::CreatePublicRoom(name) => writes && may_create(name),
             Permission::CreatePrivateRoom(name) => writes && key.is_some() && may_create(name),
             Permission::ManageAccount(account) => has_full_access && key.is_some_and(|key| key.account == account),
+            Permission::ReadInbox(account) => key.is_some_and(|key| key.account == account),
             Permission::Administer => match key {
                 Some(key) => has_full_access && self.accounts[&key.account].rank == AccountRole::Administrator,
                 None => credential == Credential::Operator,

@@ -57,6 +57,30 @@ pub fn apply(
         }
         (Operation::Change { room, change }, _) => change_room(model, actor, *room, change),
         (Operation::Topic { room, .. }, _) => actor.require(model, Permission::Write(*room)).map(|()| "topics set"),
+        (Operation::SetNotificationLevel { room, level }, _) => {
+            let account = actor.account.ok_or("a guest set a notification level")?;
+            actor.require(model, Permission::ManageAccount(account))?;
+            actor.require(model, Permission::Read(*room))?;
+            match level {
+                Some(level) => model.levels.insert((account, *room), *level),
+                None => model.levels.remove(&(account, *room)),
+            };
+            Ok("notification levels set")
+        }
+        (Operation::SetEscalation { room, after_ms, users }, _) => {
+            actor.require(model, Permission::Moderate(*room))?;
+            actor.require(model, Permission::Write(*room))?;
+            let accounts: Vec<_> = users.iter().filter_map(|name| model.account_named(&name.shown)).collect();
+            if accounts.is_empty() {
+                model.escalations.remove(room);
+            } else {
+                model.escalations.insert(*room, (*after_ms, accounts));
+            }
+            Ok("escalations set")
+        }
+        (Operation::Report { room, .. }, Outcome::Done) => {
+            actor.require(model, Permission::Write(*room)).map(|()| "outdated reports")
+        }
         (Operation::Rename { .. }, _) => actor.require(model, Permission::UseSession).map(|()| "session operations"),
         (Operation::Leave { .. } | Operation::Close, _) => Ok("session operations"),
         _ => Err(format!("the model has no rule for this operation with {outcome:?}")),

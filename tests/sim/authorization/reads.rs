@@ -7,6 +7,7 @@ use super::checker::Checker;
 use super::credentials::accepts_password;
 use super::model::{Context, Credential, Model, Permission};
 use super::names;
+use super::notifications::Notification;
 use super::timeline::DELETED;
 
 /// A piece of information that a response reveals, independent of the protocol.
@@ -33,6 +34,7 @@ pub enum Disclosure {
     Keys,
     /// The list of accounts or invitations.
     Directory,
+    Notification(Notification),
     /// An account request has succeeded.
     Success,
 }
@@ -105,6 +107,10 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
                 account_requests.any(|(_, request)| matches!(request, AccountRequest::Keys { name } if owns(name)));
             ("key lists read", is_own || permits(Permission::Administer))
         }
+        Disclosure::Notification(notification) => {
+            notification.check_text(checker, read.applied.0)?;
+            (notification.counter(), holds(&|model, it| notification.is_permitted(checker, read, model, it)))
+        }
         Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
         // The effects of account requests are checked through the log. A login or a `user add` with a wrong password
         // must fail even if it would have no effect, so check those two requests here.
@@ -142,7 +148,10 @@ fn check_text(
         let is_deleted = message.maybe_deleted_at.is_some_and(|index| index <= applied.1);
         ensure!(is_deleted, "a message is hidden although it was not deleted: {message:?}");
     } else {
-        ensure!(message.deleted_at.is_none_or(|index| index > applied.0), "a deleted text is readable: {message:?}");
+        ensure!(
+            !message.is_deleted(event.seq == message.item.seq, applied.0),
+            "a deleted text is readable: {message:?}"
+        );
         ensure!(super::codecs::text_of(event) == Some(text), "the text differs from {event:?}");
     }
     Ok(event.room)

@@ -31,15 +31,22 @@ pub struct Message {
     /// The replacement key as the client sent it.
     key: String,
     /// The original text and every edit.
-    texts: BTreeMap<Position, String>,
+    pub texts: BTreeMap<Position, String>,
     /// Links to other versions of this message: those that it replaces and those that replace it.
     links: Vec<(Seq, Link)>,
     /// The position from which clients show a later version instead.
     replaced_at: Option<Position>,
-    /// If a reminder posted this message, the original message that it repeats.
+    /// If a reminder or an escalation posted this message, the message that it quotes.
     repeats: Option<Seq>,
+    /// The accounts that this message notifies, if it is an escalation.
+    pub escalated_to: Vec<AccountId>,
+    /// For an escalation, the log index at which its alert was deleted. Known limitation: this hides the escalation,
+    /// but not the texts that users have supplied in edits of it and reminders on it.
+    alert_deleted_at: Option<LogIndex>,
+    /// Whether the server wrote the text, to announce a setting.
+    pub is_announcement: bool,
     /// The index of the last log entry that contains any of this message's texts.
-    quoted_at: LogIndex,
+    pub quoted_at: LogIndex,
     /// Whether retention has removed all log entries up to `quoted_at`. If so, servers may have forgotten the message's
     /// links to other versions.
     is_trimmed: bool,
@@ -62,6 +69,9 @@ impl Message {
             links: Vec::new(),
             replaced_at: None,
             repeats: None,
+            escalated_to: Vec::new(),
+            alert_deleted_at: None,
+            is_announcement: false,
             quoted_at: index,
             is_trimmed: false,
             deleted_at: None,
@@ -72,6 +82,11 @@ impl Message {
     fn link(&mut self, other: &mut Message, link: Link) {
         self.links.push((other.item.seq, link));
         other.links.push((self.item.seq, link));
+    }
+
+    /// Returns whether the original text, or else a later one, must be hidden at the log position `applied`.
+    pub fn is_deleted(&self, is_original: bool, applied: LogIndex) -> bool {
+        self.deleted_at.into_iter().chain(self.alert_deleted_at.filter(|_| is_original)).any(|index| index <= applied)
     }
 
     pub fn text_at(&self, position: Position) -> &str {
@@ -133,6 +148,7 @@ impl Timeline {
                 let is_tracked = !earlier.key.is_empty()
                     || (matches!(earlier.author, Author::Account(_))
                         && earlier.repeats.is_none()
+                        && !earlier.is_announcement
                         && earlier.links.iter().all(|(_, link)| *link == Link::Certain));
                 message.link(earlier, if is_tracked { Link::Certain } else { Link::Possible });
                 kind = "messages replaced";
@@ -217,8 +233,9 @@ impl Timeline {
                 let versions = self.versions(seq, Link::Certain);
                 let possible = self.versions(seq, Link::Possible);
                 for (seq, message) in &mut self.messages {
-                    for (set, at) in [(&versions, &mut message.deleted_at), (&possible, &mut message.maybe_deleted_at)]
-                    {
+                    let is_quote = !message.escalated_to.is_empty() && !versions.contains(seq);
+                    let deleted_at = if is_quote { &mut message.alert_deleted_at } else { &mut message.deleted_at };
+                    for (set, at) in [(&versions, deleted_at), (&possible, &mut message.maybe_deleted_at)] {
                         if set.contains(seq) || message.repeats.is_some_and(|seq| set.contains(&seq)) {
                             at.get_or_insert(index);
                         }
@@ -241,9 +258,10 @@ impl Timeline {
                 Ok("reminders set")
             }
             Amendment::Taken | Amendment::Settled => {
-                self.reminders.remove(&message.repeats.unwrap_or(seq));
+                self.reminders.remove(&message.repeats.filter(|_| message.escalated_to.is_empty()).unwrap_or(seq));
                 Ok("messages taken or settled")
             }
+            Amendment::Released => Ok("messages released"),
             Amendment::Reaction(..) => Ok("reactions"),
         }
     }
@@ -276,6 +294,22 @@ impl Timeline {
             .insert(item.seq, Message { repeats: Some(seq), ..Message::new(item, (*creator).into(), "", index) });
         self.messages.entry(seq).and_modify(|message| message.quoted_at = index);
         Ok(if *is_text_updated { "reminders fired with an updated text" } else { "reminders fired" })
+    }
+
+    /// Checks the message that escalates the alert `seq`, and adds it to the timeline.
+    pub fn escalate(
+        &mut self,
+        seq: Seq,
+        item: &RoomEvent<'_>,
+        accounts: &[AccountId],
+        index: LogIndex,
+    ) -> Result<&'static str, String> {
+        let alert = self.messages.get_mut(&seq).ok_or("a missing message was escalated")?;
+        ensure!(alert.deleted_at.is_none(), "a deleted message was escalated: {alert:?}");
+        alert.quoted_at = index;
+        let message = Message::new(item, alert.author, "", index);
+        self.messages.insert(item.seq, Message { repeats: Some(seq), escalated_to: accounts.to_vec(), ..message });
+        Ok("alerts escalated")
     }
 
     /// Passes a room's history, starting at the first event, through the real client's `Backlog`, which merges edits

@@ -2,8 +2,9 @@
 //! only to bias the choice toward requests that can succeed; any client may send any request.
 
 use syncnet::model::{
-    AccountChange, AccountRequest, AccountRole, AdminRequest, Amendment, IdempotencyKey, KeySecret, KeySpec, Notice,
-    Operation, Request, RoomChange, RoomRole, Scope, Search, SecretString, StartAt, StopAt, TokenScope,
+    AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, GroupMember, IdempotencyKey,
+    KeySecret, KeySpec, Notice, NotificationLevel, Operation, Report, Request, RoomChange, RoomRole, Scope, Search,
+    SecretString, StartAt, StopAt, TokenScope,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, Position, RoomId, Seq};
@@ -22,6 +23,7 @@ const GUESTS: &[&str] = &["gus", "gus", "dan", "web"];
 const PASSWORDS: &[&str] = &["password-1", "password-2", "password-3"];
 const INVITATIONS: &[&str] = &["invitation-1", "invitation-2"];
 const REPLACEMENT_KEYS: &[&str] = &["k1", "k2"];
+const MENTIONS: &[&str] = &["", "", "", "", " @ann", " @bob", " @eve", " @all"];
 const WORDS: &[&str] = &["red", "green", "blue", "black"];
 /// The request ids. They are larger than any operation's sequence number, because a rejected operation reports its
 /// sequence number in the same id field.
@@ -145,6 +147,15 @@ impl Workload<'_> {
                 self.client.query(id, request, &mut self.checker.requests);
             }
         }
+        if self.rng.chance(25) {
+            let operation = self.notification_operation();
+            self.client.operate(operation, None, &mut self.checker.requests);
+        }
+        if self.rng.chance(25) {
+            let id = self.pick(REQUEST_IDS);
+            let request = self.notification_request(id);
+            self.client.query(id, request, &mut self.checker.requests);
+        }
     }
 
     /// Repeats a recent account request of any client, possibly with another password.
@@ -213,7 +224,7 @@ impl Workload<'_> {
     }
 
     fn message_operation(&mut self) -> Operation<'static> {
-        let (room, text) = (self.room(Permission::Write), self.text().into());
+        let (room, text) = (self.room(Permission::Write), (self.text() + self.pick(MENTIONS)).into());
         let room = self.prefer(&[room], &[RoomId::LOBBY]);
         let dedup = self.rng.chance(5).then(|| IdempotencyKey([self.rng.below(2) as u8; 16]));
         let earlier =
@@ -224,7 +235,8 @@ impl Workload<'_> {
             ..4 => return Operation::Post { room, text, dedup },
             4..10 => {
                 let key = if roll < 8 { self.pick(REPLACEMENT_KEYS).into() } else { id.into() };
-                return Operation::Notify { room, notice: Notice { text, key, ..Notice::default() }.into(), dedup };
+                let notice = Notice { text, key, priority: self.pick(&[3, 4]), ..Notice::default() }.into();
+                return Operation::Notify { room, notice, dedup };
             }
             10..13 => Amendment::Text(text),
             13..15 => Amendment::Deleted,
@@ -232,6 +244,49 @@ impl Workload<'_> {
             _ => Amendment::Reminder { text: quoted.into(), every_ms: 60_000 },
         };
         Operation::Amend { room, seq, amendment }
+    }
+
+    fn notification_operation(&mut self) -> Operation<'static> {
+        let roll = self.rng.below(10);
+        let room = self.room(if roll < 3 { Permission::Moderate } else { Permission::Read });
+        match roll {
+            ..3 => {
+                let users = self.rng.chance(90).then(|| self.pick(USERS).into()).into_iter().collect();
+                Operation::SetEscalation { room, after_ms: self.rng.between(1_000, 3_000), users }
+            }
+            3..5 => {
+                let levels = [NotificationLevel::All, NotificationLevel::Mentions, NotificationLevel::Muted];
+                let level = self.rng.chance(85).then(|| self.prefer(&levels[..1], &levels));
+                Operation::SetNotificationLevel { room, level }
+            }
+            5..7 => {
+                let seq = self.message(room).map_or(Seq(1), |message| message.item.seq);
+                Operation::Amend { room, seq, amendment: Amendment::Released }
+            }
+            _ => {
+                let (mut group, mut member) = (AlertGroup::default(), GroupMember::default());
+                (member.is_firing, group.is_firing, group.firing) = (true, true, 1);
+                group.members.push(member);
+                let (key, report) = match roll {
+                    7 => ("group", Report::Alerts(group)),
+                    _ => (self.pick(REPLACEMENT_KEYS), Report::Version(self.rng.below(4))),
+                };
+                let notice = Notice { text: self.text().into(), key: key.into(), priority: 4, ..Notice::default() };
+                Operation::Report { room, notice: notice.into(), report: report.into(), dedup: None }
+            }
+        }
+    }
+
+    fn notification_request(&mut self, id: u64) -> Request {
+        let watch = self.rng.chance(50);
+        match self.rng.below(4) {
+            0 => Request::Alerts { id, after: (RoomId(0), Seq(0)), watch },
+            1 | 2 => Request::Inbox { id, from: self.pick(&[StartAt::Last(10), StartAt::After(Lamport(0))]), watch },
+            _ => {
+                let rooms: Vec<_> = self.checker.model.escalations.keys().copied().collect();
+                Request::NotificationSettings { id, room: self.rng.pick(&rooms).copied() }
+            }
+        }
     }
 
     fn room_operation(&mut self) -> Operation<'static> {

@@ -1,0 +1,209 @@
+//! Models the senders: sites whose alerts start and end at random, and the Alertmanagers that report them.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use syncnet::model::KeySecret;
+use syncnet::types::Origin;
+use syncnet::util::rng::Rng;
+
+/// The keys of the monitoring account.
+pub const ACCOUNT_KEYS: [u8; 2] = [101, 102];
+/// The most alerts of one notification that the servers track individually.
+const TRACKED_MAX: u64 = 128;
+
+/// One occurrence of an alert, in Unix milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Episode {
+    pub start: u64,
+    pub end: Option<u64>,
+}
+
+/// One Alertmanager's copy of a group.
+#[derive(Debug)]
+struct Instance {
+    url: String,
+    alerts: BTreeMap<u64, Episode>,
+    has_changes: bool,
+    next_flush: u64,
+}
+
+/// An alert group at one site.
+#[derive(Debug)]
+pub struct Site {
+    pub room: usize,
+    pub credential: (KeySecret, Origin),
+    /// The longest time for which the network holds a notification back.
+    pub delay_max: u64,
+    pub max_alerts: Option<usize>,
+    name: String,
+    label: &'static str,
+    hosts: u64,
+    /// The start time of each firing alert, by host.
+    firing: BTreeMap<u64, u64>,
+    next_change: u64,
+    /// Two instances are an HA pair that has lost its gossip, so both of them send.
+    instances: Vec<Instance>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Notification {
+    pub site: usize,
+    pub instance: usize,
+    pub created_ms: u64,
+    pub listed: Vec<(u64, Episode)>,
+    pub truncated: usize,
+    /// Whether any alert of the group fires, listed or not.
+    pub is_firing: bool,
+    /// Whether the sender gives up after one attempt, which may still arrive. It then reports the changes again.
+    pub is_abandoned: bool,
+}
+
+impl Notification {
+    /// Returns the host and start time of the listed alerts that fire.
+    pub fn firing(&self) -> impl Iterator<Item = (u64, u64)> {
+        self.listed.iter().filter(|(_, episode)| episode.end.is_none()).map(|(host, episode)| (*host, episode.start))
+    }
+}
+
+/// Returns two sites that use the same group key.
+pub fn draw_pair(group: usize, rooms: usize, rng: &mut Rng) -> [Site; 2] {
+    let (room, difference, shares_url) = (rng.below(rooms as u64) as usize, rng.below(4), rng.chance(50));
+    let hosts = if rng.chance(20) { rng.between(TRACKED_MAX + 1, 300) } else { rng.between(1, 6) };
+    let max_alerts = rng.chance(25).then(|| rng.between(1, 3) as usize);
+    [0, 1].map(|side| {
+        let cluster_token = |number: usize| (KeySecret::default(), Origin(0xFF << 56 | number as u64));
+        let (label, credential) = match difference {
+            0 | 1 => (["production", "staging"][side], cluster_token(0)),
+            2 => ("production", cluster_token(side)),
+            _ => ("production", (KeySecret([ACCOUNT_KEYS[side]; 32]), Origin(0))),
+        };
+        let instance = |number| Instance {
+            url: format!("http://alertmanager-{}-{number}.test:9093", if shares_url { 0 } else { side }),
+            alerts: BTreeMap::new(),
+            has_changes: false,
+            next_flush: 0,
+        };
+        Site {
+            room,
+            credential,
+            delay_max: *rng.pick(&[0, 4_000, 15_000, 15_000, 45_000]).expect("a delay"),
+            max_alerts,
+            name: format!("Group{group}"),
+            label,
+            hosts,
+            firing: BTreeMap::new(),
+            next_change: 0,
+            instances: (0..rng.between(1, 2)).map(instance).collect(),
+        }
+    })
+}
+
+impl Site {
+    pub fn is_firing(&self) -> bool {
+        !self.firing.is_empty()
+    }
+
+    /// Returns whether the servers learn the state of every alert from every notification.
+    pub fn is_fully_tracked(&self) -> bool {
+        self.hosts <= TRACKED_MAX && self.max_alerts.is_none()
+    }
+
+    pub fn has_changes(&self) -> bool {
+        self.instances.iter().any(|instance| instance.has_changes)
+    }
+
+    /// Starts and ends some alerts, if a change is due.
+    pub fn change(&mut self, now: u64, rng: &mut Rng) {
+        if now < self.next_change {
+            return;
+        }
+        self.next_change = now + rng.between(500, 12_000);
+        let (starts, ends) = *rng.pick(&[(0, 100), (0, 100), (100, 0), (40, 0), (0, 50), (30, 30)]).expect("rates");
+        for host in 0..self.hosts {
+            let episode = match self.firing.get(&host) {
+                Some(&start) if rng.chance(ends) => Episode { start, end: Some(now) },
+                None if rng.chance(starts) => Episode { start: now, end: None },
+                _ => continue,
+            };
+            match episode.end {
+                Some(_) => self.firing.remove(&host),
+                None => self.firing.insert(host, now),
+            };
+            for instance in &mut self.instances {
+                instance.alerts.insert(host, episode);
+                instance.has_changes = true;
+            }
+        }
+    }
+
+    /// Makes every instance report the group again, as after its `repeat_interval`.
+    pub fn repeat(&mut self) {
+        self.instances.iter_mut().for_each(|instance| instance.has_changes = !instance.alerts.is_empty());
+    }
+
+    /// Returns the notifications of the instances whose `group_interval` has passed.
+    pub fn flush(&mut self, site: usize, now: u64, rng: &mut Rng) -> Vec<Notification> {
+        let mut notifications = Vec::new();
+        for (number, instance) in self.instances.iter_mut().enumerate().filter(|(_, it)| it.next_flush <= now) {
+            instance.next_flush = now + rng.between(1_000, 4_000);
+            if instance.alerts.is_empty() || !(instance.has_changes || rng.chance(8)) {
+                continue;
+            }
+            let all = instance.alerts.iter().map(|(host, episode)| (*host, *episode));
+            let listed: Vec<_> = all.take(self.max_alerts.unwrap_or(usize::MAX)).collect();
+            let (truncated, is_abandoned) = (instance.alerts.len() - listed.len(), rng.chance(10));
+            let is_firing = !self.firing.is_empty();
+            notifications.push(Notification {
+                site,
+                instance: number,
+                created_ms: now,
+                listed,
+                truncated,
+                is_firing,
+                is_abandoned,
+            });
+            instance.has_changes = is_abandoned;
+            // This also drops the resolved alerts that were truncated.
+            instance.alerts.retain(|_, episode| is_abandoned || episode.end.is_none());
+        }
+        notifications
+    }
+
+    /// Returns the webhook's body. As in Alertmanager, `status` and `commonLabels` cover only the listed alerts.
+    pub fn payload(&self, notification: &Notification) -> String {
+        let labels = |host: Option<u64>| {
+            let mut labels = json!({"alertname": self.name, "severity": "critical", "site": self.label});
+            host.into_iter().for_each(|host| labels["instance"] = json!(format!("host{host:03}:9100")));
+            labels
+        };
+        let status = |is_firing| if is_firing { "firing" } else { "resolved" };
+        let alert = |&(host, episode): &(u64, Episode)| {
+            json!({
+                "status": status(episode.end.is_none()),
+                "labels": labels(Some(host)),
+                "annotations": {},
+                "startsAt": timestamp(episode.start),
+                "endsAt": episode.end.map_or("0001-01-01T00:00:00Z".to_string(), timestamp),
+            })
+        };
+        let only_host = if let [(host, _)] = notification.listed[..] { Some(host) } else { None };
+        json!({
+            "version": "4",
+            "receiver": "syncnet",
+            "status": status(notification.firing().next().is_some()),
+            "alerts": notification.listed.iter().map(alert).collect::<Vec<Value>>(),
+            "groupKey": format!("{{}}:{{alertname=\"{}\"}}", self.name),
+            "groupLabels": {"alertname": self.name},
+            "commonLabels": labels(only_host),
+            "commonAnnotations": {},
+            "externalURL": self.instances[notification.instance].url,
+            "truncatedAlerts": notification.truncated,
+        })
+        .to_string()
+    }
+}
+
+fn timestamp(ms: u64) -> String {
+    jiff::Timestamp::from_millisecond(ms as i64).expect("a valid time").to_string()
+}

@@ -1,0 +1,100 @@
+//! The reference model of the inboxes.
+
+use syncnet::model::{InboxPage, InboxReason, RoomEvent};
+use syncnet::types::{Lamport, LogIndex, RoomId, Seq};
+
+use super::users::Rooms;
+use super::{ESCALATION_USERS, MUTING_USER, USERS};
+use crate::sim::coverage::Coverage;
+
+#[derive(Debug)]
+struct Item {
+    id: Lamport,
+    index: LogIndex,
+    /// The reason, room, message number, author and text.
+    content: (InboxReason, RoomId, Seq, String, String),
+    /// False if the manual allows both notifying and not notifying.
+    is_required: bool,
+}
+
+#[derive(Default)]
+pub struct Inboxes {
+    pub rooms: Rooms,
+    /// Retention may have removed the items up to this index.
+    pub trimmed: LogIndex,
+    items: [Vec<Item>; USERS.len()],
+}
+
+impl Inboxes {
+    fn add(&mut self, user: usize, reason: InboxReason, (event, index): (&RoomEvent<'_>, LogIndex), is_required: bool) {
+        let is_muted = user == MUTING_USER && event.room == self.rooms.public[0] && reason != InboxReason::Escalation;
+        let is_readable = user < 2 || event.room != self.rooms.direct;
+        if is_readable && !is_muted && event.user != USERS[user] {
+            let text = event.what.text().unwrap_or_default().to_string();
+            let content = (reason, event.room, event.seq, event.user.to_string(), text);
+            self.items[user].push(Item { id: event.lamport, index, content, is_required });
+        }
+    }
+
+    pub fn post(&mut self, event: &RoomEvent<'_>, index: LogIndex) {
+        let names = event.what.text().unwrap_or_default().split(' ').filter_map(|word| word.strip_prefix('@'));
+        for (user, own) in USERS.iter().enumerate() {
+            if names.clone().any(|name| name == *own || name == "all") {
+                self.add(user, InboxReason::Mention, (event, index), true);
+            } else if event.room == self.rooms.direct {
+                self.add(user, InboxReason::Direct, (event, index), true);
+            }
+        }
+    }
+
+    pub fn alert(&mut self, event: &RoomEvent<'_>, index: LogIndex, is_required: bool) {
+        (0..USERS.len()).for_each(|user| self.add(user, InboxReason::Alert, (event, index), is_required));
+    }
+
+    pub fn escalation(&mut self, event: &RoomEvent<'_>, index: LogIndex) {
+        ESCALATION_USERS.into_iter().for_each(|user| self.add(user, InboxReason::Escalation, (event, index), true));
+    }
+
+    fn after(&self, user: usize, cursor: Lamport) -> impl Iterator<Item = &Item> {
+        self.items[user][self.items[user].partition_point(|item| item.id <= cursor)..].iter()
+    }
+
+    fn is_due(&self, item: &Item) -> bool {
+        item.is_required && item.index > self.trimmed
+    }
+
+    /// Checks that a page has exactly the items between the two cursors, in order.
+    pub fn check_page(
+        &self,
+        user: usize,
+        from: Lamport,
+        page: &InboxPage,
+        counts: &mut Coverage,
+    ) -> Result<(), String> {
+        let name = USERS[user];
+        ensure!(page.cursor >= from, "the cursor of {name} went back from {from} to {}", page.cursor);
+        let mut received = page.items.iter().peekable();
+        for expected in self.after(user, from).take_while(|item| item.id <= page.cursor) {
+            let Some(item) = received.next_if(|item| item.id <= expected.id) else {
+                ensure!(!self.is_due(expected), "the inbox of {name} lacks {expected:?}");
+                continue;
+            };
+            let content = (item.reason, item.room_id, item.seq, item.user.clone(), item.text.clone());
+            let is_match = item.id == expected.id && content == expected.content;
+            ensure!(is_match, "the inbox of {name} has {item:?} instead of {expected:?}");
+            counts.increment(match item.reason {
+                InboxReason::Mention => "mentions received",
+                InboxReason::Direct => "direct messages received",
+                InboxReason::Alert => "alerts received",
+                _ => "escalations received",
+            });
+        }
+        received.next().map_or(Ok(()), |item| Err(format!("the inbox of {name} has the unexpected {item:?}")))
+    }
+
+    /// Checks that a server that has applied `applied` has no item after `cursor`.
+    pub fn check_nothing_after(&self, user: usize, cursor: Lamport, applied: LogIndex) -> Result<(), String> {
+        let unread = self.after(user, cursor).find(|item| self.is_due(item) && item.index <= applied);
+        unread.map_or(Ok(()), |item| Err(format!("{} has not received {item:?}", USERS[user])))
+    }
+}

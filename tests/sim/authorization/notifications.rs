@@ -1,0 +1,125 @@
+//! Checks what the open alerts, an inbox and the notification settings disclose.
+
+use syncnet::model::{
+    Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings, OpenAlert, Request,
+};
+use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
+
+use super::checker::Checker;
+use super::model::{Credential, Model, Permission, RoomKind};
+use super::reads::{Disclosure, Read};
+use super::timeline::Message;
+
+#[derive(Clone, Debug)]
+pub enum Notification {
+    /// A list of alerts, which may be empty.
+    AlertList,
+    Alert(Box<OpenAlert>),
+    /// An inbox page, which may be empty, or the name of an inbox topic.
+    Inbox,
+    Item(Box<InboxItem>),
+    Level(RoomId, NotificationLevel),
+    Escalation(Escalation),
+    /// Some users cannot read the room.
+    Unreached(RoomId),
+}
+
+fn disclose(notifications: impl IntoIterator<Item = Notification>) -> Vec<Disclosure> {
+    notifications.into_iter().map(Disclosure::Notification).collect()
+}
+
+pub fn alerts(alerts: Vec<OpenAlert>) -> Vec<Disclosure> {
+    disclose(alerts.into_iter().map(|alert| Notification::Alert(alert.into())).chain([Notification::AlertList]))
+}
+
+pub fn inbox(page: InboxPage) -> Vec<Disclosure> {
+    disclose(page.items.into_iter().map(|item| Notification::Item(item.into())).chain([Notification::Inbox]))
+}
+
+pub fn settings(settings: NotificationSettings) -> Vec<Disclosure> {
+    let levels = settings.levels.into_iter().map(|(room, level)| Notification::Level(room, level));
+    let topic = settings.topic.map(|_| Notification::Inbox);
+    disclose(levels.chain(topic).chain(settings.escalation.map(Notification::Escalation)))
+}
+
+pub fn unreached(room: RoomId) -> Vec<Disclosure> {
+    disclose([Notification::Unreached(room)])
+}
+
+impl Notification {
+    /// Returns the name of the coverage counter to increment.
+    pub fn counter(&self) -> &'static str {
+        match self {
+            Notification::AlertList => "alert lists read",
+            Notification::Alert(_) => "open alerts read",
+            Notification::Inbox => "inboxes read",
+            Notification::Item(item) => match item.reason {
+                InboxReason::Mention => "mentions read",
+                InboxReason::Escalation => "escalation items read",
+                _ => "other inbox items read",
+            },
+            Notification::Level(..) => "notification levels read",
+            Notification::Escalation(_) => "escalation settings read",
+            Notification::Unreached(_) => "unreached users reported",
+        }
+    }
+
+    /// Checks that a text is from its room, and that neither it nor its message was deleted by `applied`.
+    pub fn check_text(&self, checker: &Checker, applied: LogIndex) -> Result<(), String> {
+        let (room, seq, text) = match self {
+            Notification::Alert(alert) => (alert.room_id, alert.seq, &alert.text),
+            Notification::Item(item) if item.seq > Seq(0) => (item.room_id, item.seq, &item.text),
+            _ => return Ok(()),
+        };
+        let messages = &checker.timelines.get(&room).ok_or("the room has no messages")?.messages;
+        let message = messages.get(&seq).ok_or("the message is not in the log")?;
+        // An alert also shows an edit of one of its earlier messages.
+        let earlier = messages.range(..seq).rev().map(|(_, it)| it).filter(|_| matches!(self, Notification::Alert(_)));
+        let source = [message].into_iter().chain(earlier).find(|it| it.texts.values().any(|other| other == text));
+        for message in [message, source.ok_or("the text is not that of the message")?] {
+            let is_original = message.item.what.text() == Some(text);
+            ensure!(!message.is_deleted(is_original, applied), "a deleted text is readable: {message:?}");
+        }
+        Ok(())
+    }
+
+    pub fn is_permitted(&self, checker: &Checker, read: &Read, model: &Model, credential: Credential) -> bool {
+        let permits = |permission| model.permits(credential, permission, read.context);
+        let account = model.key(credential, read.context).map(|key| key.account);
+        let account = account.filter(|account| permits(Permission::ReadInbox(*account)));
+        match self {
+            Notification::AlertList => permits(Permission::UseSession),
+            Notification::Alert(alert) => permits(Permission::Read(alert.room_id)),
+            Notification::Inbox => account.is_some(),
+            Notification::Item(item) => {
+                let message = checker.timelines.get(&item.room_id).and_then(|it| it.messages.get(&item.seq));
+                permits(Permission::Read(item.room_id)) && account.is_some_and(|it| is_for(model, it, item, message))
+            }
+            Notification::Level(room, level) => {
+                permits(Permission::Read(*room)) && account.and_then(|it| model.levels.get(&(it, *room))) == Some(level)
+            }
+            Notification::Escalation(escalation) => read.requests.iter().any(|(_, request)| {
+                let Request::NotificationSettings { room: Some(room), .. } = request else { return false };
+                let is_current = model.escalations.get(room).is_some_and(|(ms, _)| *ms == escalation.after_ms);
+                is_current && permits(Permission::Read(*room))
+            }),
+            Notification::Unreached(room) => permits(Permission::Write(*room)),
+        }
+    }
+}
+
+/// Returns whether an item belongs in this account's inbox. `message` is `None` for an invitation.
+fn is_for(model: &Model, account: AccountId, item: &InboxItem, message: Option<&Message>) -> bool {
+    let kind = model.rooms[&item.room_id].kind;
+    let Some(message) = message else { return item.reason == InboxReason::Invitation && kind == RoomKind::Private };
+    let mentions = |name: &str| message.texts.values().any(|text| text.ends_with(&format!("@{name}")));
+    // An account does not inherit the items of a deleted one with the same name. Its id is the index of its creation.
+    message.quoted_at.0 > account.0
+        && match item.reason {
+            InboxReason::Mention => mentions(&model.accounts[&account].name) || mentions("all"),
+            InboxReason::Direct => kind == RoomKind::Direct,
+            InboxReason::Message => model.levels.get(&(account, item.room_id)) == Some(&NotificationLevel::All),
+            InboxReason::Escalation => message.escalated_to.contains(&account),
+            reason => reason == InboxReason::Alert,
+        }
+}
