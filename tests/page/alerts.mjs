@@ -85,6 +85,21 @@ export default async function alerts() {
     await mara.shows("#overview-status", /^$/);
     assert.deepEqual(await mara.notifications(), [], "old alerts do not notify");
 
+    // A rejected request never looks like an empty list, and is retried while the server is busy.
+    const refusals = ["not_yet", "busy", "busy"];
+    await guest.page.routeWebSocket(/chat/, (socket) => {
+      const server = socket.connectToServer();
+      socket.onMessage((frame) => {
+        const { type, id } = JSON.parse(frame);
+        const code = type === "alerts" && refusals.pop();
+        if (code) socket.send(JSON.stringify({ type: "refused", id, code, text: code }));
+        else server.send(frame);
+      });
+    });
+    await guest.page.goto(`http://127.0.0.1:${http[1]}/?view=alerts`);
+    await guest.shows("#overview-status", /until all servers are upgraded/);
+    await guest.context.close();
+
     // Without a quorum, the list says that it may be outdated, and an action waits.
     for (const n of [1, 2]) running[n].kill("SIGKILL");
     await mara.shows("#overview-status", /may be out of date/);

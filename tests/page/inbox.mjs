@@ -83,15 +83,14 @@ export default async function inbox() {
     assert.equal((await mara.notifications()).length, 1);
     await mara.attention("focused");
 
-    // The token from Settings can read, and cannot post.
+    // The token from Settings reads the inbox topic, and cannot post.
     await page.click("#settings");
     await page.click("text=Create read-only token");
     await mara.shows(".subscription", /syncnet_/);
     await mara.pictured("phone-settings");
     const [topic, server, token] = await page.locator(".subscription code").allTextContents();
     const headers = { Authorization: `Basic ${btoa(`mara:${token}`)}` };
-    assert.match(topic, /^-inbox-[0-9a-f]+$/);
-    assert.match(await (await fetch(`${server}/deploys/json?poll=1`, { headers })).text(), /no one has taken/);
+    assert.match(await (await fetch(`${server}/${topic}/json?poll=1`, { headers })).text(), /no one has taken/);
     assert.equal((await fetch(`${server}/ops`, { method: "POST", body: "hello", headers })).status, 403);
     await page.keyboard.press("Escape");
 
