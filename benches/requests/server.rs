@@ -211,9 +211,10 @@ impl Server {
             entry: self.log[&index].clone(),
         };
         match request {
-            ReadRequest::Items { token, room, from: ReadFrom::Position(start @ Position(1)), bytes_max } => {
+            ReadRequest::Items { token, room, from: ReadFrom::Position(start), bytes_max } => {
                 // Assume 64 bytes per event, about the size of a short command.
-                let events = self.events[&room].iter().take(bytes_max / 64).map(load).collect();
+                let events =
+                    self.events[&room][start.0 as usize - 1..].iter().take(bytes_max.div_ceil(64)).map(load).collect();
                 ReadResponse::Items { token, room, start, before: Seq(0), items: events }
             }
             ReadRequest::Search { token, .. } => {
