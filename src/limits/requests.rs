@@ -15,9 +15,9 @@ pub(crate) const PUBLISH_ACTIONS_MAX: usize = 16;
 /// Maximum size of a published text before it is decoded and its control sequences are removed, in bytes. This allows
 /// the largest message in UTF-16. Anything longer is rejected, or treated as a file, without being scanned.
 pub(crate) const PUBLISH_TEXT_BYTES_MAX: usize = 2 * super::MESSAGE_BYTES_CEILING;
-/// Maximum size of a published message that includes the text of an uploaded file, in bytes. A larger file is left out,
-/// so that the message itself is not rejected. The margin is for separators and a repeated title.
-pub(crate) const PUBLISH_FILE_TEXT_BYTES_MAX: usize = super::MESSAGE_BYTES_DEFAULT - 2 * super::NOTICE_LINE_BYTES_MAX;
+/// The text of an uploaded file is left out unless the message stays this far below the size limit, so that the message
+/// itself is not rejected. The margin is for separators and a repeated title.
+pub(crate) const PUBLISH_MARGIN_BYTES: usize = 2 * super::NOTICE_LINE_BYTES_MAX;
 /// Maximum values in a WebSocket request, which serde buffers at up to 256 bytes each. The largest valid request has
 /// 41.
 pub(crate) const WEBSOCKET_VALUES_MAX: usize = 1024;

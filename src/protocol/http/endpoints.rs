@@ -58,7 +58,7 @@ impl Call<'_> {
             Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
             Route::Publish(room, key) => {
                 inbox::check_not_topic(room)?;
-                return Ok(self.publish(publish::read(request, room, key)?, outgoing));
+                return Ok(self.publish(publish::read(request, room, key, access.message_bytes_max)?, outgoing));
             }
             Route::PublishJson => {
                 let posting = publish::read_json(request)?;

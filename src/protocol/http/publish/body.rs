@@ -11,7 +11,7 @@ use crate::util::plain_text::{self, InvalidText};
 ///
 /// # Errors
 /// Fails if the body cannot be shown as text, and there is no message, title or file name to post instead.
-pub fn read(request: &HttpRequest, draft: &mut Draft) -> Result<(), HttpError> {
+pub fn read(request: &HttpRequest, draft: &mut Draft, bytes_max: usize) -> Result<(), HttpError> {
     // With `Attach`, the file name belongs to that URL.
     let filename = if draft.attach.is_empty() { plain_text::repair_line(&draft.filename) } else { "".into() };
     let (is_named, has_message) = (!filename.is_empty(), !draft.message.trim().is_empty());
@@ -28,7 +28,7 @@ pub fn read(request: &HttpRequest, draft: &mut Draft) -> Result<(), HttpError> {
                 text
             }
         }
-        Ok(text) if !draft.has_room_for(text.len() + note().len()) => note(),
+        Ok(text) if !draft.has_room_for(text.len() + note().len(), bytes_max) => note(),
         // Some clients upload a long message as a file.
         Ok(text) if !is_named || !has_message && !text.is_empty() => text,
         Ok(text) => format!("{}\n{text}", note()),

@@ -34,9 +34,9 @@ impl Draft {
         fields.into_iter().chain(actions).map(String::len).sum()
     }
 
-    /// Returns true if the message can grow by `bytes` and still be within the default size limit.
-    pub fn has_room_for(&self, bytes: usize) -> bool {
-        self.len() + bytes <= limits::PUBLISH_FILE_TEXT_BYTES_MAX
+    /// Returns true if the message can grow by `bytes` and still be within the size limit `bytes_max`.
+    pub fn has_room_for(&self, bytes: usize, bytes_max: usize) -> bool {
+        self.len() + bytes + limits::PUBLISH_MARGIN_BYTES <= bytes_max
     }
 
     /// Builds a notice that the cluster accepts, if it is within the configured size limit.
@@ -138,7 +138,7 @@ fn tags(tags: &str, text: &mut String) -> String {
     kept.to_string()
 }
 
-fn priority(text: &str) -> Result<u8, HttpError> {
+pub fn priority(text: &str) -> Result<u8, HttpError> {
     Ok(match text.trim().to_lowercase().as_str() {
         "" | "0" | "3" | "default" => 3,
         "1" | "min" => 1,

@@ -1,7 +1,7 @@
 //! Reads a message that is posted as a JSON object.
 
-use super::draft::Draft;
-use super::parameters::UNSUPPORTED;
+use super::draft::{self, Draft};
+use super::parameters::{CLICK, MESSAGE, PRIORITY, SEQUENCE, TAGS, TITLE, UNSUPPORTED};
 use super::{actions, charset};
 use crate::limits;
 use crate::protocol::http::error::HttpError;
@@ -11,7 +11,8 @@ use crate::protocol::webhooks::repair_json;
 const EXAMPLE: &str = r#"{"topic": "ROOM", "message": "TEXT"}"#;
 
 /// Overwrites the parts of `draft` that the JSON sets, and returns the room name. As in ntfy, field names are
-/// case-insensitive, have no aliases, and are ignored if unknown.
+/// case-insensitive and ignored if unknown. Unlike there, the names of the corresponding headers work too, because
+/// earlier releases accepted them.
 ///
 /// # Errors
 /// Fails if the body is not JSON, names no room, or uses an unsupported feature.
@@ -27,19 +28,26 @@ pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
     for feature in &UNSUPPORTED {
         feature.field.map_or(Ok(()), |name| feature.check(&text(field(message, name))))?;
     }
-    for (name, part) in [
-        ("title", &mut draft.title),
-        ("message", &mut draft.message),
-        ("priority", &mut draft.priority),
-        ("tags", &mut draft.tags),
-        ("click", &mut draft.click),
-        ("sequence_id", &mut draft.key),
-        ("attach", &mut draft.attach),
-        ("filename", &mut draft.filename),
+    for (name, aliases, part) in [
+        ("title", TITLE, &mut draft.title),
+        ("message", MESSAGE, &mut draft.message),
+        ("priority", PRIORITY, &mut draft.priority),
+        ("tags", TAGS, &mut draft.tags),
+        ("click", CLICK, &mut draft.click),
+        ("sequence_id", SEQUENCE, &mut draft.key),
+        ("attach", &[], &mut draft.attach),
+        ("filename", &[], &mut draft.filename),
     ] {
-        let value = text(field(message, name));
+        // A short key may be the sender's own data, which must not cause a rejection.
+        let is_usable = |value: &String| match name {
+            "priority" => draft::priority(value).is_ok(),
+            "sequence_id" => value.len() <= limits::NOTICE_KEY_BYTES_MAX,
+            _ => true,
+        };
+        let aliased = aliases.iter().map(|alias| text(field(message, alias))).filter(is_usable);
+        let mut values = [text(field(message, name))].into_iter().chain(aliased);
         // Senders that always write every field use priority 0 for "not set".
-        if !(value.trim().is_empty() || name == "priority" && value == "0") {
+        if let Some(value) = values.find(|value| !(value.trim().is_empty() || name == "priority" && value == "0")) {
             *part = value;
         }
     }

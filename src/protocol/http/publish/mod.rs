@@ -26,16 +26,16 @@ pub(super) use parameters::{MESSAGE, PRIORITY, TAGS, TITLE, parameter};
 pub(crate) const AUTHOR: &str = "web";
 
 /// Parses a message to post to `room`. `key` is the optional replacement key from the URL path: a message replaces an
-/// earlier one with the same key.
+/// earlier one with the same key. `bytes_max` is the message size limit.
 ///
 /// # Errors
 /// Fails if the message is invalid or uses an unsupported feature.
-pub fn read(request: &HttpRequest, room: &str, key: Option<&str>) -> Result<ProxyMessage, HttpError> {
+pub fn read(request: &HttpRequest, room: &str, key: Option<&str>, bytes_max: usize) -> Result<ProxyMessage, HttpError> {
     let mut draft = parameters::read(request)?;
     if let Some(key) = key {
         draft.key = key.to_string();
     }
-    body::read(request, &mut draft)?;
+    body::read(request, &mut draft, bytes_max)?;
     posting(request, room, draft.into_notice()?)
 }
 

@@ -10,11 +10,11 @@ pub const TITLE: &[&str] = &["x-title", "title", "t"];
 pub const MESSAGE: &[&str] = &["x-message", "message", "m"];
 pub const PRIORITY: &[&str] = &["x-priority", "priority", "prio", "p"];
 pub const TAGS: &[&str] = &["x-tags", "tags", "tag", "ta"];
-const CLICK: &[&str] = &["x-click", "click"];
+pub const CLICK: &[&str] = &["x-click", "click"];
 const ACTIONS: &[&str] = &["x-actions", "actions", "action"];
 const ATTACH: &[&str] = &["x-attach", "attach", "a"];
 const FILENAME: &[&str] = &["x-filename", "filename", "file", "f"];
-const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"];
+pub const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"];
 
 /// An ntfy feature that changes what is delivered, when or to whom. A request that uses one is rejected, because the
 /// sender relies on it. Features that only change how a message looks or is stored are ignored instead.
