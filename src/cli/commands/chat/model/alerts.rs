@@ -66,9 +66,11 @@ impl ChatModel {
 
     /// Starts a `/take`, `/release` or `/done`. `argument` is a number from the last list, or words.
     pub(super) fn act_on_alert(&mut self, amendment: Amendment<'static>, argument: &str) {
+        // Without a list, a long number is a word of the message, such as a status code.
+        let may_be_index = argument.len() < 3 || !self.listed_alerts.is_empty();
         let selector = if argument.is_empty() {
             Selector::Nothing
-        } else if argument.bytes().all(|byte| byte.is_ascii_digit()) {
+        } else if may_be_index && argument.bytes().all(|byte| byte.is_ascii_digit()) {
             let index = argument.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
             match index.and_then(|index| self.listed_alerts.get(index)) {
                 Some(id) => Selector::Listed(*id),

@@ -77,7 +77,7 @@ fn a_repeated_resolution_is_not_shown() {
 }
 
 #[test]
-fn a_number_never_selects_a_message_by_its_text() {
+fn a_short_number_never_selects_a_message_by_its_text() {
     let mut chat = Harness::in_lobby();
     chat.event(message(6, SessionId(2), "db1 is full"));
     let calls = chat.calls.len();
