@@ -95,7 +95,7 @@ fn authorization(seed: u64) -> Plan {
 /// Generates a plan for the alerts mix. Its sessions do not expire, and lost disks make servers install checkpoints.
 fn alerts(seed: u64) -> Plan {
     let mut plan = authorization(seed);
-    let mut config = Config { chat: Plan::fault_free(3).config.chat.clone(), ..(*plan.config).clone() };
+    let mut config = Config { chat: Plan::fault_free(3).config.chat, ..(*plan.config).clone() };
     if seed % 4 == 1 {
         // A checkpoint is sent only if the leader has trimmed its log.
         (config.log.segment_size, config.log.checkpoint_every) = (16 * 1024, 50);
