@@ -18,7 +18,7 @@ export default async function closed() {
     const ann = await person("ann", http[0], { password: "correct horse battery" });
     await ann.page.click("#settings");
     await ann.page.click("text=Create invite link");
-    const link = await ann.page.textContent(".box code");
+    const link = await ann.page.textContent(".box code:has-text('#join=')");
     await ann.page.keyboard.press("Escape");
     const bob = await person("bob", http[1], { password: "battery horse", room: link.split("#")[1] });
     await bob.goes("ops");
