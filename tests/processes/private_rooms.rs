@@ -94,6 +94,8 @@ impl RawClient {
             Operation::Place { room, person: self.name.into(), standing: None },
             Operation::Change { room, change: RoomChange::Deleted },
             Operation::Amend { room, seq: Seq(1), amendment: Amendment::Taken },
+            Operation::SetNotificationLevel { room, level: None },
+            Operation::SetEscalation { room, after_ms: 60_000, users: vec![self.name.into()] },
         ];
         let search = Search { room: Some(name.to_string()), ..Search::default() };
         let requests = [
@@ -102,6 +104,7 @@ impl RawClient {
             Request::Who { id: 1, room },
             Request::Subscribe { id: 1, room, from: StartAt::Last(9), until: StopAt::Forever },
             Request::Search { id: 1, search, before: None },
+            Request::NotificationSettings { id: 1, room: Some(room) },
         ];
         format!(
             "{:?} {:?}",

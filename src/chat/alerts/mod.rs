@@ -101,6 +101,7 @@ pub(crate) struct Alerts {
     alerts: BTreeMap<AlertId, Alert>,
     by_slot: BTreeMap<(RoomId, Slot), Seq>,
     by_group: BTreeSet<(RoomId, Slot, Seq)>,
+    by_latest: BTreeMap<(RoomId, Seq), Seq>,
     /// The alert that each escalation message is about.
     by_escalation: BTreeMap<(RoomId, Seq), Seq>,
     closed: BTreeSet<(u64, AlertId)>,
@@ -149,6 +150,10 @@ impl Alerts {
         ids.filter_map(|(room, _, seq)| Some(((*room, *seq), self.get((*room, *seq))?)))
     }
 
+    pub(super) fn with_latest(&self, room: RoomId, seq: Seq) -> Option<AlertId> {
+        self.by_latest.get(&(room, seq)).map(|seq| (room, *seq))
+    }
+
     pub(super) fn escalated_by(&self, room: RoomId, seq: Seq) -> Option<AlertId> {
         self.by_escalation.get(&(room, seq)).map(|seq| (room, *seq))
     }
@@ -168,6 +173,7 @@ impl Alerts {
             self.remove(replaced);
         }
         self.by_slot.insert((room, alert.slot), seq);
+        self.by_latest.insert((room, alert.seq), seq);
         self.by_group.extend(alert.group.as_ref().map(|(group, _)| (room, *group, seq)));
         self.by_escalation.extend(alert.escalation.map(|message| ((room, message), seq)));
         self.escalations.extend(alert.escalate_at.map(|at| (at, id)));
@@ -184,6 +190,7 @@ impl Alerts {
     pub(super) fn remove(&mut self, id @ (room, seq): AlertId) -> Option<Alert> {
         let alert = self.alerts.remove(&id)?;
         self.by_slot.remove(&(room, alert.slot));
+        self.by_latest.remove(&(room, alert.seq));
         if let Some((group, _)) = &alert.group {
             self.by_group.remove(&(room, *group, seq));
         }

@@ -36,7 +36,7 @@ impl State {
             return Some((room, seq));
         }
         let Some(version) = self.versions.table().get(&(room, seq)) else {
-            return self.alerts.in_room(room).find(|id| self.alerts.get(*id).is_some_and(|alert| alert.seq == seq));
+            return self.alerts.with_latest(room, seq);
         };
         let id = [version.key, version.id].into_iter().find_map(|slot| self.alerts.in_slot(room, slot));
         // An older message with the same key was about an earlier occurrence.
