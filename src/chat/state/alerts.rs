@@ -64,6 +64,9 @@ impl State {
         notice: &Notice<'_>,
         update: Option<GroupUpdate>,
     ) -> Urgency {
+        if !self.has_notifications() {
+            return Urgency::Ordinary;
+        }
         let (room, now, is_firing) = (posted.room, self.clock.age_ms, notice.is_firing());
         let replaced = match &update {
             Some(update) => update.linked.clone(),

@@ -11,8 +11,8 @@ use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
 use super::alerts::Urgency;
 use super::{EventLocations, State};
-use crate::model::{ErrorCode, IdempotencyKey, Name, Notice, Operation, Outcome, Report};
-use crate::types::{Lamport, RoomId, Seq, SessionId};
+use crate::model::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
+use crate::types::{AccountId, Lamport, RoomId, Seq, SessionId};
 use std::borrow::Cow;
 
 /// The identity behind a session, independent of the user name that the session uses.
@@ -56,7 +56,7 @@ impl State {
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let is_hardened = self.is_hardened();
-        let session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
+        let mut session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
         let key = dedup.map(|dedup| (session.key, dedup));
         if let Some(key) = &key {
             if let Some(posted) = self.idempotency_keys.get(key) {
@@ -78,20 +78,24 @@ impl State {
         if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
             return Err(ErrorCode::NotAuthor);
         }
-        self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
-        let name = session.name.clone();
-        let update = match notice.zip(report) {
-            Some((notice, Report::Alerts(group))) => match self.accept_group(id, room, group, notice)? {
-                None => return Ok(Outcome::Done),
-                update => update,
-            },
-            Some((notice, Report::Version(version)))
-                if !self.accept_version((&name.shown, author.owner), room, &notice.key, *version) =>
-            {
+
+        let mut update = None;
+        if let Some((notice, report)) = notice.zip(report) {
+            self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+            let is_current = match report {
+                Report::Alerts(group) => {
+                    update = self.accept_group(id, room, group, notice)?;
+                    update.is_some()
+                }
+                Report::Version(version) => {
+                    self.accept_version((&session.name.shown.clone(), author.owner), room, &notice.key, *version)
+                }
+            };
+            if !is_current {
                 return Ok(Outcome::Done);
             }
-            _ => None,
-        };
+            session = self.sessions.get(id).ok_or(ErrorCode::NoSuchSession)?;
+        }
 
         let location @ (room, position, seq) = self.rooms.get_mut(room).ok_or(ErrorCode::NoSuchRoom)?.next_event(true);
         let posted = PostedMessage { room, seq, position, lamport: stamp.lamport, time_ms: stamp.time_ms };
@@ -103,14 +107,19 @@ impl State {
                 self.idempotency_keys.charge(author.owner, 1);
             }
         }
-        self.record_author(&name, author, &posted);
-        if let Some(notice) = replacement {
-            self.add_version(&name.shown, author, &posted, notice);
+        if is_hardened {
+            self.versions.posted(&session.name, author.id, author.owner, stamp.lamport);
         }
-        let urgency = match notice.filter(|_| self.has_notifications()) {
-            Some(notice) => self.track_alert((&name.shown, author.owner), &posted, notice, update),
-            None => Urgency::Ordinary,
-        };
+        let notice = notice.map(|notice| (notice, session.name.shown.clone()));
+        if let Owner::Account(account) = author.owner {
+            self.make_editable(account, &posted);
+        }
+        let urgency = notice.map_or(Urgency::Ordinary, |(notice, user)| {
+            if replacement.is_some() {
+                self.add_version(&user, author, &posted, notice);
+            }
+            self.track_alert((&user, author.owner), &posted, notice, update)
+        });
         if !self.accounts.is_unused() {
             let text = operation.message_text().unwrap_or_default();
             if self.has_notifications() {
@@ -122,20 +131,14 @@ impl State {
         Ok(posted.outcome())
     }
 
-    /// Records who posted a message, and may therefore replace, edit and delete it.
-    fn record_author(&mut self, name: &Name, author: Author, posted: &PostedMessage) {
+    /// Records that an account may edit and delete a message.
+    fn make_editable(&mut self, author: AccountId, posted: &PostedMessage) {
+        let message = RecentMessage { room: posted.room, seq: posted.seq, author, time_ms: self.clock.time_ms };
         if self.is_hardened() {
-            self.versions.posted(name, author.id, author.owner, posted.lamport);
-        }
-        if let Owner::Account(account) = author.owner {
-            let message =
-                RecentMessage { room: posted.room, seq: posted.seq, author: account, time_ms: self.clock.time_ms };
-            if self.is_hardened() {
-                self.editable.push(self.clock.lamport, message);
-                self.rooms.confirm(account, posted.room);
-            } else {
-                self.recent.push(message);
-            }
+            self.editable.push(self.clock.lamport, message);
+            self.rooms.confirm(author, posted.room);
+        } else {
+            self.recent.push(message);
         }
     }
 
