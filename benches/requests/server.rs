@@ -13,7 +13,7 @@ use syncnet::node::{Effect, HashResult, Input, Node, Setup};
 use syncnet::protocol::Codec;
 use syncnet::protocol::native::{RequestFrame, decode_request, encode_request, encode_response};
 use syncnet::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest, ReadResponse};
-use syncnet::types::{Boot, ClientSeq, ConnId, DirectoryId, LogIndex, Now, Origin, Position, RoomId, Seq, Tick};
+use syncnet::types::{Boot, ClientSeq, ConnId, DirectoryId, LogIndex, Now, Origin, RoomId, Seq, Tick};
 use syncnet::{config, limits};
 
 use crate::cpu_time;

@@ -134,6 +134,14 @@ impl Inbox {
         })
     }
 
+    /// Returns the accounts that a message mentions by name or with `@here`.
+    pub fn mentioned_in(&self, room: RoomId, seq: Seq) -> impl Iterator<Item = AccountId> {
+        self.of_message(room, seq).filter_map(|item| match item {
+            (Audience::Account(account), _, InboxReason::Mention) => Some(account),
+            _ => None,
+        })
+    }
+
     /// Returns the audiences of the items that the event with this Lamport time has added for a message.
     pub fn added_by(&self, id: Lamport, room: RoomId, seq: Seq) -> impl Iterator<Item = Audience> {
         self.of_message(room, seq).filter(move |(_, other, _)| *other == id).map(|(audience, ..)| audience)

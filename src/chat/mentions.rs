@@ -35,9 +35,9 @@ pub(crate) fn find(text: &str, is_name: impl Fn(&str) -> bool) -> Vec<String> {
         let length = match first {
             '`' => code_length(rest),
             '@' if starts_word => {
-                let name = name_ends(&rest[1..]).take_while(|_| take_one(&mut lookups)).find_map(|end| {
-                    let folded = fold_user(&rest[1..=end]).ok()?.folded;
-                    is_name(&folded).then(|| (end, folded.to_string()))
+                let name = name_ends(&rest[1..]).find_map(|end| {
+                    let folded = fold_candidate(&rest[1..=end], &mut lookups)?;
+                    is_name(&folded).then_some((end, folded))
                 });
                 let length = 1 + name.as_ref().map_or(0, |(end, _)| *end);
                 names.extend(name.map(|(_, name)| name));
@@ -53,8 +53,17 @@ pub(crate) fn find(text: &str, is_name: impl Fn(&str) -> bool) -> Vec<String> {
     names
 }
 
-fn take_one(budget: &mut usize) -> bool {
-    budget.checked_sub(1).map(|left| *budget = left).is_some()
+/// Case-folds a possible name, and subtracts the cost from the remaining lookups.
+fn fold_candidate(text: &str, lookups: &mut usize) -> Option<String> {
+    if *lookups == 0 || (text.is_ascii() && text.len() > limits::NAME_BYTES_MAX) {
+        return None;
+    }
+    if text.is_ascii() {
+        *lookups -= 1;
+        return Some(text.to_ascii_lowercase());
+    }
+    *lookups = lookups.saturating_sub(limits::UNICODE_LOOKUP_COST);
+    Some(fold_user(text).ok()?.folded.to_string())
 }
 
 /// Returns the lengths at which a name at the start of `text` could end, longest first.
@@ -130,6 +139,13 @@ mod tests {
             assert_eq!(found.first().map(String::as_str), Some("bob"), "{noise:?}");
             assert!(found.len() <= 1 + noise.matches("@ann").count() + noise.matches("@𝐚").count(), "{noise:?}");
         }
+    }
+
+    #[test]
+    fn a_mention_after_a_pasted_log_is_found() {
+        let line = r#"{"@timestamp":"2026-01-01T00:00:00Z","@version":"1","level":"error","message":"disk full"}"#;
+        let text = format!("{line}\n").repeat(limits::MESSAGE_BYTES_DEFAULT / line.len() / 2) + "@ann look";
+        assert_eq!(find(&text, |name| name == "ann"), ["ann"]);
     }
 
     #[test]

@@ -46,8 +46,12 @@ pub(crate) const ESCALATION_USERS_MAX: usize = 16;
 /// Maximum accounts that one message mentions by name or with `@here`. Their ids must fit into the log entry beside the
 /// longest message. Beyond this, the message mentions everyone.
 pub(crate) const MENTIONS_PER_MESSAGE_MAX: usize = 128;
-/// Maximum name lookups for the mentions of one message. A mention usually takes one or two.
-pub(crate) const MENTION_LOOKUPS_MAX: usize = 512;
+/// Maximum name lookups for the mentions of one message, about a millisecond of work. A mention takes one or two, and
+/// a line of a JSON log with `@timestamp` about ten. A name outside ASCII counts as `UNICODE_LOOKUP_COST` lookups.
+pub(crate) const MENTION_LOOKUPS_MAX: usize = 8192;
+pub(crate) const UNICODE_LOOKUP_COST: usize = 8;
+/// Adding one inbox item costs about as much as applying this many messages.
+pub(crate) const MESSAGES_PER_MENTION: usize = 2;
 /// Maximum inbox items addressed to single accounts, at about 350 bytes each. The oldest item of the sender with the
 /// most items is evicted first.
 pub(crate) const INBOX_PERSONAL_MAX: usize = 131_072;

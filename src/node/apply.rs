@@ -10,7 +10,7 @@ use crate::chat::{OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind};
 use crate::limits;
-use crate::model::{Ack, Amendment, Name, Operation, Outcome, Response, RoomEvent, RoomRole};
+use crate::model::{Ack, Amendment, Name, Operation, Outcome, Response, RoomEvent, RoomRole, SequencedOperation};
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
 use crate::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};
@@ -210,6 +210,16 @@ impl Node {
         let trimmed = self.state.trimmed();
         let extra_cost = command.operation().map_or(0, |operation| self.extra_cost(&operation.act));
         let applied = self.state.command(stamp, command);
+        match command {
+            Command::Mentioning(mentioning) => {
+                iteration.extra_cost += extra_cost + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
+            }
+            // A report is compared with its group whatever its outcome.
+            Command::Act(SequencedOperation { act: Operation::Report { .. }, .. }) => {
+                iteration.extra_cost += extra_cost
+            }
+            _ => {}
+        }
         self.confusables.applied(&self.state, command);
         if self.state.trimmed() > trimmed {
             iteration.deferred.push_back(Effect::Trim(self.state.trimmed()));

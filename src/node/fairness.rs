@@ -84,7 +84,11 @@ impl Node {
     /// Returns the extra cost to charge to the rate limit. It is zero if the sender cannot read the room, because the
     /// resulting delay would reveal that the room exists.
     pub(crate) fn extra_weight(&self, conn: ConnId, operation: &Operation<'_>) -> u64 {
-        let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
+        let (Operation::Place { room, .. } | Operation::Change { room, .. } | Operation::SetEscalation { room, .. }) =
+            operation
+        else {
+            return 0;
+        };
         if matches!(self.room_for(conn, *room), Ok(Some(_))) { self.extra_cost(operation) as u64 } else { 0 }
     }
 

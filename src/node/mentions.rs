@@ -7,7 +7,7 @@ use crate::chat::admission::fold_user;
 use crate::chat::authorization::{Permission, authorize};
 use crate::chat::mentions::{self, Mentions};
 use crate::limits;
-use crate::model::{Response, SequencedOperation};
+use crate::model::{Operation, Response, SequencedOperation};
 use crate::protocol::Codec;
 use crate::types::ConnId;
 
@@ -44,7 +44,14 @@ impl Node {
             }
         }
         let mut ids: Vec<_> = names.iter().filter_map(|name| accounts.named(name)).map(|account| account.id).collect();
+        // An edit does not withdraw `@here` from the users who have gone offline since.
+        if let Operation::Amend { room, seq, .. } = operation.act
+            && names.contains(mentions::HERE)
+        {
+            ids.extend(self.state.inbox().mentioned_in(room, seq));
+        }
         ids.sort_unstable();
+        ids.dedup();
         everyone |= ids.len() > limits::MENTIONS_PER_MESSAGE_MAX;
         ids.truncate(limits::MENTIONS_PER_MESSAGE_MAX);
 

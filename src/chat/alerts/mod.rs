@@ -106,6 +106,8 @@ pub(crate) struct Alerts {
     by_escalation: BTreeMap<(RoomId, Seq), Seq>,
     closed: BTreeSet<(u64, AlertId)>,
     escalations: BTreeSet<(u64, AlertId)>,
+    /// The untaken alerts without a key, by owner and age.
+    unkeyed: BTreeSet<(Owner, u64, AlertId)>,
     open_counts: Counts<Owner>,
     /// When an alert last did not fit into the table, as Unix time in milliseconds.
     pub overflow_ms: Option<u64>,
@@ -167,6 +169,13 @@ impl Alerts {
         has_share(self.open_counts.get(owner), self.open_count(), limits::ALERTS_MAX)
     }
 
+    /// Removes an owner's oldest untaken alert without a key. Returns false if there is none. No source resolves such
+    /// alerts, so they would otherwise keep new ones from being listed and escalated.
+    pub(super) fn evict_unkeyed(&mut self, owner: Owner) -> bool {
+        let oldest = self.unkeyed.range((owner, 0, AlertId::default())..).next().filter(|(other, ..)| *other == owner);
+        oldest.map(|(.., id)| *id).and_then(|id| self.remove(id)).is_some()
+    }
+
     /// Adds an alert in place of any other with its id or slot.
     pub(super) fn insert(&mut self, id @ (room, seq): AlertId, alert: Alert) {
         for replaced in [Some(id), self.in_slot(room, alert.slot)].into_iter().flatten() {
@@ -174,6 +183,9 @@ impl Alerts {
         }
         self.by_slot.insert((room, alert.slot), seq);
         self.by_latest.insert((room, alert.seq), seq);
+        if alert.key.is_empty() && alert.assignee.is_none() {
+            self.unkeyed.insert((alert.owner, alert.first_ms, id));
+        }
         self.by_group.extend(alert.group.as_ref().map(|(group, _)| (room, *group, seq)));
         self.by_escalation.extend(alert.escalation.map(|message| ((room, message), seq)));
         self.escalations.extend(alert.escalate_at.map(|at| (at, id)));
@@ -191,6 +203,7 @@ impl Alerts {
         let alert = self.alerts.remove(&id)?;
         self.by_slot.remove(&(room, alert.slot));
         self.by_latest.remove(&(room, alert.seq));
+        self.unkeyed.remove(&(alert.owner, alert.first_ms, id));
         if let Some((group, _)) = &alert.group {
             self.by_group.remove(&(room, *group, seq));
         }

@@ -14,11 +14,11 @@ use crate::types::{Lamport, RoomId, Seq};
 /// What a notice means for the inboxes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Urgency {
-    /// The notice is not a firing alert.
+    /// The notice notifies like any other message, for example by mentioning a user.
     Ordinary,
     /// The alert is new, has become worse, or is still untaken after a while.
     Alert,
-    /// The notice repeats an alert that users know about.
+    /// The notice repeats the text of an alert that users know about.
     Repeat,
 }
 
@@ -72,14 +72,8 @@ impl State {
             Some(update) => update.linked.clone(),
             None => self.replaced_alert(room, user, &notice.key).into_iter().collect(),
         };
-        let mut replaced: Vec<_> = replaced.into_iter().filter_map(|id| Some((id, self.alerts.remove(id)?))).collect();
         let stays_done = update.as_ref().is_some_and(|update| update.stays_done);
-        let continues = |alert: &Alert| alert.status == Status::Open || stays_done;
-        // If several lines turn out to be the same site, any of them may have been taken.
-        let assignee =
-            replaced.iter().filter(|(_, alert)| continues(alert)).find_map(|(_, alert)| alert.assignee.clone());
-        replaced.truncate(1);
-        let previous = replaced.pop().filter(|(_, alert)| continues(alert));
+        let (previous, assignee) = self.take_replaced(replaced, stays_done);
         if !is_firing && update.is_none() {
             return Urgency::Ordinary;
         }
@@ -96,6 +90,7 @@ impl State {
         }
         (alert.seq, alert.position, alert.last_ms) = (posted.seq, posted.position, posted.time_ms);
         (alert.user, alert.assignee, alert.count) = (user.to_string(), assignee, alert.count.saturating_add(1));
+        let is_repeat = notice.title == alert.title && notice.text == alert.text;
         if update.as_ref().is_none_or(|update| update.describes_alert) || alert.title.len() + alert.text.len() == 0 {
             alert.describe(notice);
         }
@@ -110,20 +105,31 @@ impl State {
         let is_overdue = alert.assignee.is_none() && now >= alert.notified_at + limits::ALERT_RENOTIFY_INTERVAL.as_ms();
         let urgency = match alert.status {
             Status::Open if is_worse || is_overdue => Urgency::Alert,
-            Status::Open | Status::Disputed => Urgency::Repeat,
-            Status::Done(_) | Status::Resolved(_) => Urgency::Ordinary,
+            Status::Open | Status::Disputed if is_repeat => Urgency::Repeat,
+            _ => Urgency::Ordinary,
         };
         if urgency == Urgency::Alert {
             alert.notified_at = now;
         }
-        if fits && (!is_firing || was_open || self.alerts.has_share(owner)) {
+        let is_full = is_firing && !was_open && !self.alerts.has_share(owner);
+        if is_full || (is_firing && !fits) {
+            self.alerts.overflow_ms = Some(self.clock.time_ms);
+        }
+        if fits && (!is_full || self.alerts.evict_unkeyed(owner)) {
             let group = alert.group.as_ref().map(|(group, _)| *group);
             self.store_alert(id, alert);
             group.into_iter().for_each(|group| self.limit_sites(room, group));
-        } else if is_firing {
-            self.alerts.overflow_ms = Some(self.clock.time_ms);
         }
         urgency
+    }
+
+    /// Removes the alerts that a notice replaces. Returns the one that it continues, and the assignee. If several alerts
+    /// turn out to be the same site, any of them may have been taken.
+    fn take_replaced(&mut self, ids: Vec<AlertId>, stays_done: bool) -> (Option<(AlertId, Alert)>, Option<String>) {
+        let replaced: Vec<_> = ids.into_iter().filter_map(|id| Some((id, self.alerts.remove(id)?))).collect();
+        let continues = |(_, alert): &(AlertId, Alert)| alert.status == Status::Open || stays_done;
+        let assignee = replaced.iter().filter(|entry| continues(entry)).find_map(|(_, alert)| alert.assignee.clone());
+        (replaced.into_iter().next().filter(continues), assignee)
     }
 
     fn new_alert(&self, owner: Owner, slot: Slot, posted: &PostedMessage) -> Alert {

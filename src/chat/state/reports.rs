@@ -87,13 +87,17 @@ impl State {
 
     /// Rewrites a group's notice at admission, so that it has its site's key and shows the state of the merged group.
     pub(crate) fn restate(&self, id: SessionId, room: RoomId, report: &AlertGroup, notice: &mut Notice<'_>) {
-        let Some(session) = self.sessions.get(id) else { return };
+        let Ok((session, author)) = self.author_in(id) else { return };
         let update = self.plan(session, room, report);
         let previous = update.linked.first().and_then(|id| self.alerts.get(*id));
         let base = &notice.key[..notice.key.floor_char_boundary(limits::NOTICE_KEY_BYTES_MAX - 17)];
         let unique = |n: u64| format!("{base}~{n:x}");
-        let keys = [notice.key.to_string(), unique(report.members.first().map_or(0, |alert| alert.fingerprint))];
-        let keys = keys.into_iter().chain([unique(self.clock.lamport.0)]);
+        // The table protects only the keys of the alerts in it. The group's plain key may belong to a firing message of
+        // another site that is not, so a resolution without its alert never takes it, and nor does an untracked alert.
+        let is_tracked = update.state.is_firing() && update.fits && self.alerts.has_share(author.owner);
+        let site = report.members.first().map_or(0, |alert| alert.fingerprint) ^ report.group;
+        let keys =
+            is_tracked.then(|| notice.key.to_string()).into_iter().chain([site, self.clock.lamport.0].map(unique));
         let keys = keys.map(|key| self.qualified_key(id, room, &key).unwrap_or(key));
         let mut keys = previous.map(|alert| alert.key.clone()).into_iter().chain(keys);
         if let Some(key) = keys.find(|key| self.is_usable_key(&session.name.shown, room, key, &update)) {

@@ -179,7 +179,7 @@ fn a_group_that_was_marked_as_done_reopens_only_for_a_new_alert() {
 }
 
 #[test]
-fn a_full_table_still_posts_and_leaves_space_for_other_users() {
+fn a_full_table_drops_the_oldest_alert_without_a_key_and_leaves_space_for_other_users() {
     let (mut log, [ann, bob, _]) = with_notifications();
     for _ in 0..limits::ALERTS_MAX {
         let (outcome, _) =
@@ -188,8 +188,20 @@ fn a_full_table_still_posts_and_leaves_space_for_other_users() {
     }
     assert_eq!(log.state.alerts().open_count(), limits::ALERTS_MAX / 4 * 3);
     assert!(log.state.alerts().overflow_ms.is_some());
+    assert_eq!(log.open_alerts()[0].0, limits::ALERTS_MAX as u64 / 4 + 1);
     log.perform(bob, notice("", 5));
     assert_eq!(log.state.alerts().open_count(), limits::ALERTS_MAX / 4 * 3 + 1);
+}
+
+#[test]
+fn no_other_site_replaces_an_alert_that_did_not_fit() {
+    let (mut log, [ann, ..]) = with_notifications();
+    for n in 0..limits::ALERTS_MAX {
+        log.next(ann, |head, user| Command::Act(SequencedOperation { head, user, act: notice(&format!("k{n}"), 5) }));
+    }
+    let [production, staging, recovered] = [(1, FIRING, 10), (2, RESOLVED, 20), (1, RESOLVED, 30)]
+        .map(|alert| log.report(ann, group(&[alert], 0)).unwrap().0);
+    assert!(production != staging && production == recovered, "{production} {staging} {recovered}");
 }
 
 #[test]

@@ -152,6 +152,20 @@ fn here_mentions_the_users_who_have_joined_and_are_online() {
     team.submit(BOB, Operation::Join { room: Name::from("lobby") });
     team.post(ANN, RoomId::LOBBY, "@here");
     assert_eq!([BOB, CY].map(|conn| team.texts(conn).len()), [1, 0]);
+    team.submit(BOB, Operation::Leave { room: RoomId::LOBBY });
+    let amendment = Amendment::Text("@here!".into());
+    team.submit(ANN, Operation::Amend { room: RoomId::LOBBY, seq: Seq(1), amendment });
+    assert_eq!(team.texts(BOB), ["@here!"], "an edit keeps the users who were there");
+}
+
+#[test]
+fn an_update_of_an_alert_can_mention_a_user() {
+    let mut team = Team::new();
+    for text in ["disk full", "@bob please look", "@bob please look"] {
+        let notice = Notice { text: text.into(), key: "disk".into(), priority: 5, ..Notice::default() }.into();
+        team.submit(ANN, Operation::Notify { room: RoomId::LOBBY, notice, dedup: None });
+    }
+    assert_eq!([BOB, CY].map(|conn| team.texts(conn)), [vec!["disk full", "@bob please look"], vec!["disk full"]]);
 }
 
 #[test]

@@ -188,9 +188,12 @@ impl HttpProtocol {
             self.stage,
             HttpStage::Authorizing(_) | HttpStage::Uploading(_) | HttpStage::ListingAlerts(_) | HttpStage::Streaming(_)
         );
+        let is_upload = matches!(self.stage, HttpStage::Uploading(_));
         match self.credential {
             _ if !is_in_progress => Ok(()),
-            Credential::None if auth == AuthMode::Closed => Err("this cluster now requires authentication"),
+            Credential::None if auth == AuthMode::Closed || (is_upload && auth != AuthMode::Open) => {
+                Err("this cluster now requires authentication")
+            }
             Credential::ClusterToken(id) if !self.access.tokens.contains(id) => Err("the cluster token was revoked"),
             Credential::None | Credential::ClusterToken(_) | Credential::Key | Credential::UnverifiedSignature => {
                 Ok(())
