@@ -1,5 +1,5 @@
 //! The HTTP/1.1 API for scripts, alerts and monitoring. Messages arrive in the formats of the ntfy notification service
-//! or as [webhooks], and the server posts them on the client's behalf through a proxy session. Subscribers receive room
+//! or as webhooks, and the server posts them on the client's behalf through a proxy session. Subscribers receive room
 //! events through the same mechanism as all other clients.
 //!
 //! This file holds the state of a connection, which `input` and `output` advance. A request passes through these
