@@ -433,11 +433,14 @@ impl State {
             user: reminder.user.clone().into(),
             text: reminder.text.clone().into(),
         });
+        // Repeating the settings changes nothing but the clock.
+        let records_age = self.age_record_due().is_some_and(|due_ms| due_ms <= age_ms);
         releases
             .chain(expiries)
             .chain(forget.map(|_| LeaderCommand::ForgetKeys))
             .chain(reminders)
             .chain(self.due_escalations(age_ms))
+            .chain(records_age.then_some(LeaderCommand::Settings(self.settings)))
             .take(max)
             .map(Command::Leader)
             .collect()
@@ -455,6 +458,7 @@ impl State {
             self.key_expiry_due(),
             self.reminders.next().map(|(at_ms, ..)| at_ms),
             self.alerts.escalations().next().map(|(at_ms, _)| at_ms),
+            self.age_record_due(),
         ]
         .into_iter()
         .flatten()

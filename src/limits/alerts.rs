@@ -40,6 +40,9 @@ pub(crate) const KEY_VERSIONS_MAX: usize = 16_384;
 
 /// Minimum and maximum time for which an alert can stay untaken before it is escalated.
 pub(crate) const ESCALATION_DELAY_RANGE: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(24 * 3_600_000));
+/// While an escalation is pending, an idle leader writes an entry this often. A failover delays the escalation by at most
+/// this much, plus the election.
+pub(crate) const ESCALATION_AGE_INTERVAL: Span = Span::from_ms(2_000);
 /// Maximum users that an escalation notifies.
 pub(crate) const ESCALATION_USERS_MAX: usize = 16;
 

@@ -107,6 +107,24 @@ impl GroupState {
         }
     }
 
+    /// Replaces times that are still in the future with the time at which they arrived, if the notification has a
+    /// later, plausible time for the same alert. Otherwise all notifications until then would count as outdated.
+    /// Alertmanager reports such a time for an alert that was added with only an end time. `now` is the log age.
+    pub fn correct_future_times(&mut self, report: &AlertGroup, now: u64, now_ms: u64) {
+        for alert in &report.members {
+            let Ok(at) = self.position(alert.fingerprint) else { continue };
+            let known = &mut self.members[at];
+            let arrived_ms = now_ms.saturating_sub(now.saturating_sub(known.changed_at));
+            if known.alert.time_ms > now_ms && (arrived_ms..=now_ms).contains(&alert.time_ms) {
+                known.alert.time_ms = arrived_ms;
+                self.latest_ms = self.latest_ms.min(arrived_ms);
+                if let Some(omitted) = &mut self.omitted {
+                    omitted.time_ms = omitted.time_ms.min(arrived_ms);
+                }
+            }
+        }
+    }
+
     /// Records the times in a notification that is not posted.
     pub fn advance(&mut self, report: &AlertGroup, now: u64) {
         for alert in &report.members {

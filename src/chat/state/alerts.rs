@@ -225,6 +225,15 @@ impl State {
             .filter_map(|(_, id)| self.escalation_command(id))
     }
 
+    /// Returns the log age at which the leader must write an entry for the sake of a pending escalation. A new leader
+    /// continues from the age of the last entry, so an idle cluster would otherwise lose the time since then.
+    pub(super) fn age_record_due(&self) -> Option<u64> {
+        self.alerts
+            .escalations()
+            .next()
+            .map(|_| self.clock.age_ms.saturating_add(limits::ESCALATION_AGE_INTERVAL.as_ms()))
+    }
+
     /// Builds the command that escalates an alert. Its text is part of the replicated history.
     fn escalation_command(&self, id @ (room, first): AlertId) -> Option<LeaderCommand<'static>> {
         let (alert, policy) = (self.alerts.get(id)?, self.notification_settings.escalation(room)?);

@@ -56,6 +56,7 @@ impl State {
         states.for_each(|other| state.absorb(other));
         let was_done =
             linked.first().is_some_and(|(_, alert)| matches!(alert.status, Status::Done(_) | Status::Disputed));
+        state.correct_future_times(report, self.clock.age_ms, self.clock.time_ms);
         let merged = state.merge(report, self.clock.age_ms);
         if was_done && merged.has_new_alert {
             state.forget_unreported(report);

@@ -167,6 +167,32 @@ fn outdated_notifications_are_not_posted() {
 }
 
 #[test]
+fn an_alert_that_starts_in_the_future_can_be_resolved() {
+    let (mut log, [ann, ..]) = with_notifications();
+    let before_ms = log.stamp().time_ms;
+    log.report(ann, group(&[(1, FIRING, before_ms + 3_600_000)], 0));
+    log.age_ms += 5_000;
+    log.touch(ann);
+    assert_eq!(log.report(ann, group(&[(1, RESOLVED, before_ms)], 0)), None, "it is from before the alert arrived");
+    assert!(log.report(ann, group(&[(1, RESOLVED, before_ms + 4_000)], 0)).is_some());
+    assert_eq!(log.open_alerts(), []);
+}
+
+#[test]
+fn an_idle_leader_records_the_time_while_an_escalation_is_pending() {
+    let (mut log, [ann, ..]) = with_notifications();
+    let room = log.open_private_room(ann, Some("ops"), &[]).unwrap();
+    log.perform(ann, Operation::SetEscalation { room, after_ms: 30_000, users: vec![name("ann")] });
+    log.perform(ann, admitted(&log.state, ann, room, group(&[(1, FIRING, 10)], 0)));
+    log.age_ms += limits::ESCALATION_AGE_INTERVAL.as_ms();
+    assert_eq!(log.state.next_due(), Some(log.age_ms));
+    log.apply_due();
+    assert_eq!(log.state.clock().age_ms, log.age_ms, "a new leader continues from this age");
+    log.amend(ann, room, 2, Amendment::Taken);
+    assert_eq!(log.state.due(log.age_ms + 30_000, 1), []);
+}
+
+#[test]
 fn a_group_that_was_marked_as_done_reopens_only_for_a_new_alert() {
     let (mut log, [ann, bob, _]) = with_notifications();
     log.report(ann, group(&[(1, FIRING, 10)], 0));
