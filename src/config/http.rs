@@ -1,14 +1,12 @@
 //! The `[http]` section: host names, tokens, and which peers are trusted.
 
-use std::net::IpAddr;
-use std::ops::Range;
 use std::path::PathBuf;
 
 use ipnet::IpNet;
 use serde::Deserialize;
 use toml::Spanned;
 
-use super::{Config, HttpConfig};
+use super::{Config, HttpConfig, Invalid, PublicUrl, parse_range};
 use crate::model::AuthMode;
 
 /// Which HTTP peers are trusted as proxies or as local users.
@@ -37,10 +35,8 @@ pub(super) struct RawHttp {
     remote_page: bool,
     trusted_proxies: Option<Vec<Spanned<String>>>,
     trust_loopback: Option<bool>,
+    public_url: Option<Spanned<String>>,
 }
-
-/// A byte range in the file and an error message.
-type Invalid = (Range<usize>, String);
 
 impl RawHttp {
     pub fn validate(&self) -> Result<HttpConfig, Invalid> {
@@ -50,6 +46,7 @@ impl RawHttp {
             tokens: Vec::new(),
             remote_page: self.remote_page,
             trust: HttpTrust { proxies, loopback: self.trust_loopback.unwrap_or(true) },
+            public_url: self.public_url.as_ref().map(PublicUrl::validate).transpose()?,
         })
     }
 }
@@ -65,11 +62,10 @@ fn host_name(raw: &Spanned<String>) -> Result<String, Invalid> {
 
 fn proxy_range(raw: &Spanned<String>) -> Result<IpNet, Invalid> {
     let text = raw.get_ref();
-    let range = text.parse().or_else(|_| text.parse().map(|address: IpAddr| IpNet::from(address.to_canonical())));
-    let problem = match range {
-        Ok(range) if range.prefix_len() > 0 => return Ok(range),
-        Ok(_) => "would let every client spoof its address; list only the proxies",
-        Err(_) => "is not an address or range such as \"10.0.0.5\" or \"10.0.0.0/24\"",
+    let problem = match parse_range(text) {
+        Some(range) if range.prefix_len() > 0 => return Ok(range),
+        Some(_) => "would let every client spoof its address; list only the proxies",
+        None => "is not an address or range such as \"10.0.0.5\" or \"10.0.0.0/24\"",
     };
     Err((raw.span(), format!("trusted_proxies: {text:?} {problem}")))
 }

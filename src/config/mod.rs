@@ -2,6 +2,8 @@
 //! rest of the program sees only the validated [`Config`]. [`parse`] is pure, and [`load`] reads the files.
 
 mod http;
+mod local;
+mod public;
 mod quantity;
 mod schema;
 mod secret;
@@ -14,13 +16,18 @@ mod tests;
 
 use std::fmt;
 use std::net::IpAddr;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
+
+use ipnet::IpNet;
 
 use crate::limits;
 use crate::model::AuthMode;
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub use http::HttpTrust;
+pub use local::LocalConfig;
+pub use public::{PublicAddresses, PublicUrl};
 use quantity::format_duration;
 pub use schema::{ParsedConfig, parse};
 pub(crate) use schema::{decode_utf8, edit_distance, toml_error};
@@ -47,6 +54,7 @@ pub struct Config {
     pub chat: ChatConfig,
     pub http: HttpConfig,
     pub tls: TlsConfig,
+    pub local: LocalConfig,
     /// The servers, sorted by id.
     pub servers: Vec<ServerConfig>,
 }
@@ -170,13 +178,15 @@ pub struct HttpConfig {
     /// Whether remote browsers may use the web UI.
     pub remote_page: bool,
     pub trust: HttpTrust,
+    /// The URL of the whole cluster, typically that of a reverse proxy.
+    pub public_url: Option<PublicUrl>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ServerConfig {
     pub id: ServerId,
     pub ring: RingPosition,
-    /// The IP address or host name that clients and other servers connect to.
+    /// The IP address or host name that other servers connect to. Clients use it too, unless `public` overrides it.
     pub host: String,
     /// The address to bind. `None` means the address of `host`.
     pub listen: Option<String>,
@@ -185,6 +195,7 @@ pub struct ServerConfig {
     pub http_port: Option<u16>,
     pub heartbeat_port: u16,
     pub peer_port: u16,
+    pub public: PublicAddresses,
 }
 
 impl Config {
@@ -228,7 +239,7 @@ impl ServerConfig {
     /// Formats `host:port` for one of the server's ports.
     #[must_use]
     pub fn address(&self, port: u16) -> String {
-        if self.host.contains(':') { format!("[{}]:{port}", self.host) } else { format!("{}:{port}", self.host) }
+        join_host_port(&self.host, port)
     }
 }
 
@@ -330,6 +341,18 @@ pub fn own_server(config: &Config, given: Option<&str>, machine: &str) -> Result
             all()
         )),
     }
+}
+
+/// A byte range in the file and an error message.
+type Invalid = (Range<usize>, String);
+
+fn join_host_port(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
+/// Parses a CIDR range or a single address.
+fn parse_range(text: &str) -> Option<IpNet> {
+    text.parse().or_else(|_| text.parse().map(|address: IpAddr| IpNet::from(address.to_canonical()))).ok()
 }
 
 fn is_loopback(address: &str) -> bool {

@@ -7,12 +7,13 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 
 use super::http::RawHttp;
+use super::public::public_collision;
 use super::quantity::{self, Duration, Size, format_duration, format_size};
 use super::secret::SECRET_HINT;
 use super::tls::RawTls;
 use super::{
-    ChatConfig, Config, ConfigError, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing,
-    is_loopback,
+    ChatConfig, Config, ConfigError, Election, LeaderMode, LocalConfig, LogConfig, PublicAddresses, Retention, Routing,
+    ServerConfig, Timing, is_loopback,
 };
 use crate::limits;
 use crate::model::AuthMode;
@@ -64,6 +65,8 @@ struct RawCluster {
     election: Option<RawElection>,
     leader: Option<RawLeader>,
     routing: Option<RawRouting>,
+    #[serde(default)]
+    local_addresses: Vec<Spanned<String>>,
 }
 
 #[derive(Deserialize)]
@@ -133,6 +136,8 @@ struct RawServer {
     http_port: Option<u16>,
     heartbeat_port: u16,
     peer_port: u16,
+    public_client_address: Option<Spanned<String>>,
+    public_http_address: Option<Spanned<String>>,
 }
 
 /// A value and its byte range in the file. The range is `None` for a default value.
@@ -149,7 +154,7 @@ impl Validator<'_> {
     }
 
     fn validate(&self, raw: RawConfig) -> Result<ParsedConfig, ConfigError> {
-        let RawCluster { name, secret_file, election, leader, routing } = raw.cluster;
+        let RawCluster { name, secret_file, election, leader, routing, local_addresses } = raw.cluster;
         let is_valid = !name.get_ref().trim().is_empty() && !name.get_ref().chars().any(char::is_control);
         if !is_valid || name.get_ref().len() > limits::CLUSTER_NAME_BYTES_MAX {
             let max = limits::CLUSTER_NAME_BYTES_MAX;
@@ -185,6 +190,8 @@ impl Validator<'_> {
             chat: self.chat(&raw.chat)?,
             http: raw.http.validate().or_else(|(at, text)| self.error(Some(at), text))?,
             tls,
+            local: LocalConfig::validate(&local_addresses, secret_file.is_some())
+                .or_else(|(at, text)| self.error(Some(at), text))?,
             servers: servers.into_iter().map(|(server, _)| server).collect(),
         };
         let token_file = raw.http.token_file.map(resolve_path);
@@ -392,7 +399,10 @@ impl Validator<'_> {
         for server in raw {
             let at = server.span();
             let server = self.server(server.into_inner(), &at)?;
-            if let Some(text) = servers.iter().find_map(|(other, _)| collision(other, &server)) {
+            if let Some(text) = servers
+                .iter()
+                .find_map(|(other, _)| collision(other, &server).or_else(|| public_collision(other, &server)))
+            {
                 return self.error(Some(at), text);
             }
             servers.push((server, Some(at)));
@@ -435,6 +445,9 @@ impl Validator<'_> {
                 ),
             );
         }
+        let (client, http) = (raw.public_client_address.as_ref(), raw.public_http_address.as_ref());
+        let public =
+            PublicAddresses::validate(client, http, raw.http_port).or_else(|(at, text)| self.error(Some(at), text))?;
         let server = ServerConfig {
             id,
             ring: RingPosition(raw.ring_position),
@@ -444,6 +457,7 @@ impl Validator<'_> {
             http_port: raw.http_port,
             heartbeat_port: raw.heartbeat_port,
             peer_port: raw.peer_port,
+            public,
         };
         let mut tcp = server.tcp_ports();
         let all = tcp.clone().chain([("heartbeat_port", server.heartbeat_port)]);
@@ -552,7 +566,7 @@ fn collision(one: &ServerConfig, two: &ServerConfig) -> Option<String> {
     (one.heartbeat_port == two.heartbeat_port).then(|| both((port, one.heartbeat_port), (port, two.heartbeat_port)))
 }
 
-fn is_host(text: &str) -> bool {
+pub(super) fn is_host(text: &str) -> bool {
     let is_name = |text: &str| {
         !text.is_empty()
             && text.len() <= 253

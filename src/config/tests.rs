@@ -10,7 +10,7 @@ fn validate(text: &str) -> Result<Config, String> {
 }
 
 /// Returns the error for the shipped configuration with `old` replaced by `new`.
-fn rejected(old: &str, new: &str) -> String {
+pub(super) fn rejected(old: &str, new: &str) -> String {
     assert!(SHIPPED.contains(old), "{old}");
     match validate(&SHIPPED.replacen(old, new, 1)) {
         Ok(_) => panic!("{new} was accepted"),
@@ -18,7 +18,7 @@ fn rejected(old: &str, new: &str) -> String {
     }
 }
 
-fn accepted(old: &str, new: &str) -> Config {
+pub(super) fn accepted(old: &str, new: &str) -> Config {
     assert!(SHIPPED.contains(old), "{old}");
     validate(&SHIPPED.replacen(old, new, 1)).unwrap_or_else(|e| panic!("{new} was rejected: {e}"))
 }

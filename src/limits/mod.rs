@@ -25,6 +25,8 @@ pub const SERVERS_MAX: usize = 9;
 pub const SERVER_ID_BYTES_MAX: usize = 23;
 /// Maximum length of a cluster name, in bytes.
 pub const CLUSTER_NAME_BYTES_MAX: usize = 64;
+/// The length of `public_url`, which is repeated in HTTP headers and invitations. Leaves room for the longest host name.
+pub(crate) const PUBLIC_URL_BYTES_MAX: usize = 512;
 /// Minimum `heartbeat_interval`. Below this, the overhead outweighs the faster failure detection.
 pub const HEARTBEAT_INTERVAL_MIN: Span = Span::from_ms(10);
 /// Minimum `failure_timeout` and `election_timeout`, in heartbeat intervals. With a shorter timeout, one late heartbeat

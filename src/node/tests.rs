@@ -43,6 +43,7 @@ pub(super) fn config(retention: Retention) -> Config {
         interface: None,
         http: Default::default(),
         tls: Default::default(),
+        local: Default::default(),
         log: LogConfig {
             segment_size: 1 << 20,
             checkpoint_every: 1000,
@@ -67,6 +68,7 @@ pub(super) fn config(retention: Retention) -> Config {
             http_port: None,
             heartbeat_port: 0,
             peer_port: 0,
+            public: Default::default(),
         }],
     }
 }

@@ -206,6 +206,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
         interface: None,
         http: Default::default(),
         tls: Default::default(),
+        local: Default::default(),
         log: LogConfig {
             segment_size: limits::SEGMENT_BYTES_MIN,
             checkpoint_every: 100_000,
@@ -231,6 +232,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
                 http_port: None,
                 heartbeat_port: 8020,
                 peer_port: 8030,
+                public: Default::default(),
             })
             .collect(),
     }

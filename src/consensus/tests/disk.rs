@@ -177,6 +177,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
         http_port: None,
         heartbeat_port: 0,
         peer_port: 0,
+        public: Default::default(),
     };
     Config {
         name: "test".to_owned(),
@@ -194,6 +195,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
         interface: None,
         http: Default::default(),
         tls: Default::default(),
+        local: Default::default(),
         log: LogConfig {
             segment_size: 1 << 20,
             checkpoint_every: 1000,
