@@ -75,7 +75,12 @@ fn usage_errors_raise_no_alarm_and_point_to_the_help() {
     expect(&run(&["status", "--jsn"]), 3, "", "did you mean --json?; see syncnetctl status --help");
     expect(&run(&["status", "--json", "-s", "here"]), 3, "", "\"here\"");
     expect(&run(&["watch", "-i", "0"]), 2, "", "--interval must be greater than 0");
-    expect(&run(&[]), 2, "", "status, check, watch, lead, demo, user, invite, token, ban, audit, log, cert or bench");
+    expect(
+        &run(&[]),
+        2,
+        "",
+        "status, check, watch, lead, demo, user, invite, token, ban, audit, log, cert, bench or completions",
+    );
     expect(&run(&["bench"]), 2, "", "publish, fanout, failover or idle");
     expect(&run(&["bench", "publish", "--pin", "65000"]), 2, "", "--pin");
     let dir = tempfile::tempdir().unwrap();

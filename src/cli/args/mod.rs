@@ -3,6 +3,7 @@
 
 pub mod accounts;
 pub mod bench;
+mod completions;
 pub mod syncnet;
 pub mod syncnetctl;
 pub mod syncnetd;
@@ -116,6 +117,7 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &bench::FANOUT,
         &bench::FAILOVER,
         &bench::IDLE,
+        &completions::COMPLETIONS,
     ],
 ];
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use super::accounts::{self, AdminCommand};
 use super::bench::{self, Bench, COMMON};
+use super::completions::{self, COMPLETIONS};
 use super::{Opt, Parsed, Table, UsageError};
 use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId, Span};
@@ -23,6 +24,7 @@ pub static MAIN: Table = Table {
         "log verify|dump [OPTIONS] DIR",
         "cert [OPTIONS]",
         "bench publish|fanout|failover|idle [OPTIONS]",
+        "completions bash|zsh|fish [PROGRAM]",
     ],
     options: &[COMMON],
     subcommands: &[
@@ -39,6 +41,7 @@ pub static MAIN: Table = Table {
         ("log", "Inspect a server's data directory"),
         ("cert", "Create or renew TLS certificates"),
         ("bench", "Benchmark the cluster"),
+        ("completions", "Print a shell completion script"),
     ],
     notes: "Environment: SYNCNET_SERVERS (like -s; comma- or space-separated), SYNCNET_TOKEN, SYNCNET_TLS.",
     misuse: 2,
@@ -275,10 +278,12 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
         "fanout" if table == &bench::BENCH => Some(&bench::FANOUT),
         "failover" if table == &bench::BENCH => Some(&bench::FAILOVER),
         "idle" if table == &bench::BENCH => Some(&bench::IDLE),
+        "completions" if table == &MAIN => Some(&COMPLETIONS),
         _ => accounts::admin_table(table, word),
     })?;
     let mut matches = match line {
         Parsed::Print(text) => return Ok(Parsed::Print(text)),
+        Parsed::Run(matches) if table == &COMPLETIONS => return completions::script(&matches).map(Parsed::Print),
         Parsed::Run(matches) => matches,
     };
     let admin = accounts::parse_admin(table, &mut matches)?;
