@@ -26,16 +26,24 @@ server_addresses() {
     ' "$config"
 }
 
-# Builds the binaries unless SYNCNET_BIN is set.
+# build [PROFILE]: builds the binaries with PROFILE (default: release) and points `bin` at them, unless SYNCNET_BIN is set.
+# shellcheck disable=SC2120  # most scripts use the default profile
 build() {
+    local profile=${1:-release}
     [[ -n ${SYNCNET_BIN:-} ]] && return
     if ! command -v cargo >/dev/null; then
         echo "cargo not found: install Rust (https://rustup.rs), or set SYNCNET_BIN to the directory with the binaries." >&2
         return 1
     fi
-    [[ -x $root/target/release/syncnetctl ]] || echo "Building SyncNet. The first build usually takes a minute or two."
+    case $profile in
+    dev | test) bin=$root/target/debug ;;
+    *) bin=$root/target/$profile ;;
+    esac
+    if [[ $profile == release && ! -x $bin/syncnetctl ]]; then
+        echo "Building SyncNet. The first release build takes several minutes; scripts/demo.sh starts sooner."
+    fi
     # Override any custom target directory, so that the binaries end up where the scripts expect them.
-    (cd "$root" && cargo build --release --locked --bins --target-dir "$root/target")
+    (cd "$root" && cargo build --profile "$profile" --locked --bins --target-dir "$root/target")
 }
 
 # running_pid ID: prints the PID of the server if these scripts started it, and fails otherwise. The PID in the file may
