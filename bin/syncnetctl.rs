@@ -5,7 +5,6 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use jiff::Timestamp;
 use syncnet::chat::authorization::AUDIT_ROOM;
 use syncnet::cli::args::accounts::AdminCommand;
 use syncnet::cli::args::syncnetctl::{Args, Command, StatusFormat, parse};
@@ -14,6 +13,7 @@ use syncnet::cli::benchmark;
 use syncnet::cli::commands::render::{Style, sanitize};
 use syncnet::cli::commands::time::{LocalClock, now_ms, rfc3339};
 use syncnet::cli::commands::{accounts, stdout_is_closed, tail};
+use syncnet::cli::setup;
 use syncnet::cli::status::demo;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
@@ -21,14 +21,13 @@ use syncnet::client::core::calls::Options;
 use syncnet::client::key;
 use syncnet::client::settings::ExplicitSettings;
 use syncnet::client::settings::{Environment, Settings};
-use syncnet::config::{self, Config, find_config, load};
+use syncnet::config::{Config, find_config, load};
 use syncnet::model::KeySecret;
 use syncnet::protocol::wire::auth::operator_key;
 use syncnet::storage::log::disk::read_only::ReadOnlyDisk;
 use syncnet::storage::maintenance::offline::dump::{DumpRange, dump};
 use syncnet::storage::maintenance::offline::verify::verify;
 use syncnet::storage::maintenance::offline::{OfflineDirectory, OfflineError, open};
-use syncnet::tls::issue::issue;
 use syncnet::tls::trust::{TlsConnector, TlsMode};
 use syncnet::types::{Seq, ServerId, Span};
 
@@ -46,7 +45,10 @@ fn main() -> ExitCode {
         Command::Dump { directory, json, from, to } => {
             return log_dump(directory, *json, &DumpRange { from: *from, to: *to });
         }
-        Command::Cert { config, out, json } => return cert(config.as_deref(), out.as_deref(), *json),
+        Command::Cert { config, out, json } => {
+            return finish_setup(setup::cert(config.as_deref(), out.as_deref(), *json));
+        }
+        Command::Setup(command) => return finish_setup(setup::run(command)),
         Command::Status { .. }
         | Command::Watch { .. }
         | Command::Lead { .. }
@@ -87,7 +89,7 @@ fn main() -> ExitCode {
         }
         Command::Bench(ref bench) => ExitCode::from(benchmark::run(bench, &settings, args.timeout, trust)),
         // Handled above; these commands do not contact a server.
-        Command::Verify { .. } | Command::Dump { .. } | Command::Cert { .. } => ExitCode::SUCCESS,
+        Command::Verify { .. } | Command::Dump { .. } | Command::Cert { .. } | Command::Setup(_) => ExitCode::SUCCESS,
     }
 }
 
@@ -242,16 +244,14 @@ fn log_dump(directory: &Path, json: bool, range: &DumpRange) -> ExitCode {
     }
 }
 
-fn cert(given: Option<&Path>, out: Option<&Path>, json: bool) -> ExitCode {
-    let path = find_config(given);
-    let parsed = match config::read(&path) {
-        Ok(parsed) => parsed,
-        Err(error) => return fail(&format!("syncnetctl: {error}"), 2),
-    };
-    let directory = out.map_or_else(|| path.with_file_name("tls"), Path::to_path_buf);
-    match issue(&parsed.config, &directory, Timestamp::now()) {
-        Ok(issued) => exit_code(print(&if json { issued.json() + "\n" } else { issued.text() }), 0),
-        Err(error) => fail(&format!("syncnetctl: {error}"), 1),
+fn finish_setup(result: Result<setup::Report, setup::SetupError>) -> ExitCode {
+    match result {
+        Ok(report) => {
+            let printed = print(&report.text);
+            report.warnings.iter().for_each(|warning| eprintln_quietly(&format!("syncnetctl: warning: {warning}")));
+            exit_code(printed, 0)
+        }
+        Err(error) => fail(&format!("syncnetctl: {error}"), error.code()),
     }
 }
 

@@ -13,7 +13,6 @@ use syncnet::server::startup;
 use syncnet::server::workers::certificates;
 use syncnet::server::workers::logging::Logging;
 use syncnet::types::ServerId;
-use syncnet::util::machine;
 
 fn main() -> ExitCode {
     let args = match syncnetd::parse(std::env::args_os().skip(1)) {
@@ -56,7 +55,7 @@ fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
         )));
     }
     let config = config::load(&path).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
-    let me = config::own_server(&config, args.server_id.as_deref(), &machine::hostname());
+    let me = config::find_own_server(&config, args.server_id.as_deref());
     if args.check_config {
         let warnings = config.warnings().into_iter().chain(certificates::check(&config.tls)?);
         let text = summarize(&config, warnings);

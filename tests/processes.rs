@@ -31,6 +31,8 @@ mod malformed_input;
 mod private_rooms;
 #[path = "processes/rejections.rs"]
 mod rejections;
+#[path = "processes/setup.rs"]
+mod setup;
 #[path = "processes/subscribers.rs"]
 mod subscribers;
 #[path = "processes/tls.rs"]

@@ -3,6 +3,7 @@
 pub mod args;
 pub mod benchmark;
 pub mod commands;
+pub mod setup;
 pub mod status;
 
 released_paths!(cli);

@@ -1,5 +1,6 @@
 //! The `[http]` section: host names, tokens, and which peers are trusted.
 
+use std::net::IpAddr;
 use std::path::PathBuf;
 
 use ipnet::IpNet;
@@ -53,7 +54,7 @@ impl RawHttp {
 
 fn host_name(raw: &Spanned<String>) -> Result<String, Invalid> {
     let name = raw.get_ref();
-    if name.is_empty() || name.contains(['/', ':', ' ', '*']) {
+    if name.parse::<IpAddr>().is_err() && (name.is_empty() || name.contains(['/', ':', ' ', '*'])) {
         let text = format!("names: {name:?} is not a host name such as \"chat.example.org\" (no http://, port or `*`)");
         return Err((raw.span(), text));
     }

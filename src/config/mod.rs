@@ -15,7 +15,7 @@ released_paths!(config);
 mod tests;
 
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, ToSocketAddrs};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -24,15 +24,17 @@ use ipnet::IpNet;
 use crate::limits;
 use crate::model::AuthMode;
 use crate::types::{GroupId, RingPosition, ServerId, Span};
+use crate::util::machine;
 
 pub use http::HttpTrust;
 pub use local::LocalConfig;
+pub(crate) use public::parse_host;
 pub use public::{PublicAddresses, PublicUrl};
 use quantity::format_duration;
 pub use schema::{ParsedConfig, parse};
 pub(crate) use schema::{decode_utf8, edit_distance, toml_error};
-pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
+pub(crate) use secret::{load as load_secret, quoted as shell_quoted};
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 
 /// A validated cluster configuration.
@@ -343,6 +345,28 @@ pub fn own_server(config: &Config, given: Option<&str>, machine: &str) -> Result
     }
 }
 
+/// Like [`own_server`] for this machine's host name, but falls back to the only server that has an address of this
+/// machine. The fallback resolves the servers' host names, which can block.
+///
+/// # Errors
+/// Fails if no server matches, or several do.
+pub fn find_own_server(config: &Config, given: Option<&str>) -> Result<ServerId, String> {
+    let by_name = own_server(config, given, &machine::hostname());
+    if by_name.is_ok() || given.is_some() {
+        return by_name;
+    }
+    let is_here = |server: &&ServerConfig| {
+        let is_specific = |listen: &&String| listen.parse::<IpAddr>().is_ok_and(|ip| !ip.is_unspecified());
+        let host = server.listen.as_ref().filter(is_specific).unwrap_or(&server.host);
+        (host.as_str(), 0).to_socket_addrs().is_ok_and(|mut all| all.any(|address| machine::has_address(address.ip())))
+    };
+    match config.servers.iter().filter(is_here).collect::<Vec<_>>()[..] {
+        [server] => Ok(server.id),
+        [] => by_name.map_err(|text| format!("no configured host is an address of this machine, and {text}")),
+        _ => by_name,
+    }
+}
+
 /// A byte range in the file and an error message.
 type Invalid = (Range<usize>, String);
 
@@ -355,6 +379,6 @@ fn parse_range(text: &str) -> Option<IpNet> {
     text.parse().or_else(|_| text.parse().map(|address: IpAddr| IpNet::from(address.to_canonical()))).ok()
 }
 
-fn is_loopback(address: &str) -> bool {
+pub(crate) fn is_loopback(address: &str) -> bool {
     address.eq_ignore_ascii_case("localhost") || address.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }

@@ -112,6 +112,14 @@ impl Authority {
     }
 }
 
+/// Returns the canonical spelling of an IP address or host name without a port. Errors are as for [`Authority::parse`].
+pub(crate) fn parse_host(text: &str) -> Result<String, &'static str> {
+    match Authority::parse(text.trim())? {
+        Authority { host, port: None } => Ok(host.parse::<IpAddr>().map_or(host, |ip| ip.to_canonical().to_string())),
+        Authority { .. } => Err("must not have a port"),
+    }
+}
+
 fn host_name(text: &str) -> Result<String, &'static str> {
     if !text.is_ascii() {
         return Err("has non-ASCII characters (write an international name in its xn-- form)");

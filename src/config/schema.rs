@@ -530,8 +530,22 @@ pub(crate) fn toml_error(text: &str, file: &Path, error: &toml::de::Error) -> Co
             break;
         }
     }
+    if let Some(duplicate) = error.span().filter(|_| message == "duplicate key").and_then(|at| duplicate(text, at)) {
+        message = duplicate;
+    }
     let hint = closest_match(&message).map(|word| format!("; did you mean `{word}`?"));
     ConfigError { file: file.to_path_buf(), line: line(text, error.span()), text: message + &hint.unwrap_or_default() }
+}
+
+/// Describes the repeated key or table name at `span`.
+fn duplicate(text: &str, span: Range<usize>) -> Option<String> {
+    let before = text.get(..span.start)?.rsplit('\n').next()?;
+    let name = text.get(span)?.escape_debug();
+    Some(if before.trim_start().starts_with('[') {
+        format!("duplicate key: the table [{name}] is defined twice; move these settings to the first [{name}]")
+    } else {
+        format!("duplicate key: `{name}` is set twice in this table; remove one of the lines")
+    })
 }
 
 /// Returns the value of an optional key, or its default.

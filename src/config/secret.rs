@@ -9,8 +9,7 @@ use super::{ConfigError, Secret};
 use crate::limits;
 
 /// The hint appended to every error about a missing or unusable cluster secret.
-pub const SECRET_HINT: &str =
-    "create one with: (umask 077; head -c 32 /dev/urandom | base64 > cluster.secret), and copy it to every server";
+pub const SECRET_HINT: &str = "create one with `syncnetctl secret cluster.secret`, and copy it to every server";
 
 /// The hint appended to errors about a missing or unusable token file.
 pub const TOKEN_HINT: &str = "add one with: (umask 077; head -c 24 /dev/urandom | base64 >> http.tokens), \
@@ -22,7 +21,7 @@ pub fn load<T>(path: &Path, hint: &str, decode: impl Fn(&str) -> Result<T, Strin
     loaded.map_err(|text| ConfigError { file: path.to_path_buf(), line: None, text })
 }
 
-/// Reads the file, provided that only its owner has access to it.
+/// Reads the file, provided that only its owner can change it, and only its owner and group can read it.
 fn read(path: &Path, hint: &str) -> Result<String, String> {
     let mut file = File::open(path).map_err(|e| match e.kind() {
         std::io::ErrorKind::NotFound => format!("the secret file does not exist; {hint}"),
@@ -32,7 +31,7 @@ fn read(path: &Path, hint: &str) -> Result<String, String> {
     if !metadata.is_file() {
         return Err(format!("the secret file is not a regular file; {hint}"));
     }
-    if metadata.mode() & 0o077 != 0 {
+    if metadata.mode() & 0o037 != 0 {
         return Err(format!(
             "the secret file is accessible by other users (mode {:03o}); restrict it with: chmod 600 {}",
             metadata.mode() & 0o777,
@@ -51,7 +50,7 @@ fn read(path: &Path, hint: &str) -> Result<String, String> {
 }
 
 /// Quotes a path for the shell if necessary.
-fn quoted(path: &Path) -> String {
+pub fn quoted(path: &Path) -> String {
     let path = path.display().to_string();
     if path.chars().all(|c| c.is_alphanumeric() || "/._-+:@%".contains(c)) {
         return path;
@@ -159,7 +158,7 @@ mod tests {
     fn rejects_short_and_malformed_secrets_with_a_hint() {
         for bad in ["", "secret", "c2hvcnQ=", "not base64 at all!", &"ab".repeat(31)] {
             let error = decode(bad).unwrap_err();
-            assert!(error.contains("/dev/urandom"), "{bad:?}: {error}");
+            assert!(error.contains("syncnetctl secret"), "{bad:?}: {error}");
         }
     }
 
@@ -176,7 +175,7 @@ mod tests {
         assert_eq!(secrets(wrapped), Ok(vec![Secret(long)]));
         assert_eq!(secrets(&format!("{old}\n\n{next}\n")).map(|all| all.len()), Ok(1));
         for bad in [format!("{old} next:"), format!("next: {old}"), format!("{old} next: {next} next: {old}")] {
-            assert!(secrets(&bad).unwrap_err().contains("/dev/urandom"), "{bad}");
+            assert!(secrets(&bad).unwrap_err().contains("syncnetctl secret"), "{bad}");
         }
         assert!(secrets(&format!("{old} next:")).unwrap_err().starts_with("next: the secret has 0 bytes"));
     }
@@ -198,9 +197,11 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("cluster.secret");
         let read = |path: &Path| load(path, SECRET_HINT, |text| Ok(text.to_string())).map_err(|error| error.text);
-        assert!(read(&path).unwrap_err().contains("/dev/urandom"));
+        assert!(read(&path).unwrap_err().contains("syncnetctl secret"));
         std::fs::write(&path, "00").unwrap();
-        for (mode, good) in [(0o600, true), (0o400, true), (0o640, false), (0o604, false), (0o601, false)] {
+        let accepted = [0o600, 0o400, 0o640, 0o440].map(|mode| (mode, true));
+        let rejected = [0o660, 0o644, 0o604, 0o601].map(|mode| (mode, false));
+        for (mode, good) in accepted.into_iter().chain(rejected) {
             std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
             assert_eq!(read(&path).is_ok(), good, "{mode:o}");
         }

@@ -187,7 +187,7 @@ fn non_loopback_addresses_require_a_secret() {
         ("# listen = \"0.0.0.0\"", "listen = \"0.0.0.0\""),
     ] {
         let error = rejected(old, new);
-        assert!(error.contains("secret_file") && error.contains("/dev/urandom"), "{error}");
+        assert!(error.contains("secret_file") && error.contains("syncnetctl secret"), "{error}");
         let text = SHIPPED.replacen(old, new, 1).replace("# secret_file", "secret_file");
         let parsed = parse(&text, Path::new("conf/cluster.toml")).unwrap();
         assert_eq!(parsed.secret_file, Some(PathBuf::from("conf/cluster.secret")));
@@ -264,5 +264,17 @@ fn trust_settings_are_checked() {
         let config = with(settings).unwrap();
         assert!(config.warnings()[0].contains("secret_file"), "{settings}");
         assert!(Config { secrets: vec![Secret(vec![1; 32])], ..config }.warnings().is_empty());
+    }
+}
+
+#[test]
+fn a_duplicate_key_or_table_is_named() {
+    for (text, line, expected) in [
+        ("[chat]\nauth = \"open\"\n\n [ chat ]\n", 4, "the table [chat] is defined twice"),
+        ("[chat]\r\nauth = \"open\"\r\nauth = \"closed\"\r\n", 3, "`auth` is set twice"),
+        ("[[server]]\n[server]\n", 2, "the table [server] is defined twice"),
+    ] {
+        let error = parse(text, Path::new("cluster.toml")).unwrap_err();
+        assert!(error.line == Some(line) && error.text.contains(expected), "{error}");
     }
 }

@@ -17,7 +17,7 @@ use time::{Duration, OffsetDateTime};
 
 use super::identity::{format_date, validity};
 use super::pin::Pin;
-use crate::config::Config;
+use crate::config::{Config, PublicUrl};
 
 released_paths!(tls::issue);
 
@@ -123,11 +123,13 @@ fn names(config: &Config) -> Vec<String> {
     let is_address = |name: &&String| name.parse::<IpAddr>().is_ok_and(|ip| !ip.is_unspecified());
     let hosts = config.servers.iter().map(|server| &server.host);
     let listens = config.servers.iter().filter_map(|server| server.listen.as_ref()).filter(is_address);
-    let local = ["localhost", "127.0.0.1", "::1"].map(str::to_string);
     let mut names: Vec<String> = Vec::new();
-    for name in hosts.chain(listens).chain(&config.http.names).chain(&local) {
+    let public = config.servers.iter().flat_map(|server| server.public.hosts());
+    let public = public.chain(config.http.public_url.as_ref().map(PublicUrl::host));
+    let configured = hosts.chain(listens).chain(&config.http.names).map(String::as_str);
+    for name in configured.chain(public).chain(["localhost", "127.0.0.1", "::1"]) {
         if !names.iter().any(|known| known.eq_ignore_ascii_case(name)) {
-            names.push(name.clone());
+            names.push(name.to_string());
         }
     }
     names

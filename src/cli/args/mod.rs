@@ -4,6 +4,7 @@
 pub mod accounts;
 pub mod bench;
 mod completions;
+pub mod setup;
 pub mod syncnet;
 pub mod syncnetctl;
 pub mod syncnetd;
@@ -111,6 +112,9 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &accounts::KEYS,
         &accounts::KEYS_LIST,
         &accounts::AUDIT,
+        &setup::INIT,
+        &setup::INSTALL,
+        &setup::SECRET,
         &syncnetctl::CERT,
         &bench::BENCH,
         &bench::PUBLISH,

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use super::accounts::{self, AdminCommand};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
+use super::setup::{self, SetupCommand};
 use super::{Opt, Parsed, Table, UsageError};
 use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId, Span};
@@ -22,6 +23,9 @@ pub static MAIN: Table = Table {
         "demo",
         "user|invite|token|ban|audit [OPTIONS]",
         "log verify|dump [OPTIONS] DIR",
+        "init --out DIR [OPTIONS] HOST...",
+        "install [OPTIONS] DIR",
+        "secret FILE",
         "cert [OPTIONS]",
         "bench publish|fanout|failover|idle [OPTIONS]",
         "completions bash|zsh|fish [PROGRAM]",
@@ -39,6 +43,9 @@ pub static MAIN: Table = Table {
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),
         ("log", "Inspect a server's data directory"),
+        ("init", "Create the configuration, secret and certificates of a closed TLS cluster"),
+        ("install", "Install a server's files on this machine and start it"),
+        ("secret", "Create a cluster secret"),
         ("cert", "Create or renew TLS certificates"),
         ("bench", "Benchmark the cluster"),
         ("completions", "Print a shell completion script"),
@@ -161,7 +168,11 @@ pub static CERT: Table = Table {
             "FILE",
             "Cluster configuration [default: conf/cluster.toml, or /etc/syncnet/cluster.toml]",
         ),
-        Opt::value("out", "DIR", "Directory for certificates and keys [default: tls, next to the configuration]"),
+        Opt::value(
+            "out",
+            "DIR",
+            "Directory for certificates and keys [default: the configuration's if it has ca.crt, else tls in it]",
+        ),
         Opt::flag("json", "Print one JSON object"),
     ]],
     subcommands: &[],
@@ -240,6 +251,8 @@ pub enum Command {
     },
     /// Run a benchmark.
     Bench(Bench),
+    /// Create or install the files of a cluster.
+    Setup(SetupCommand),
 }
 
 /// Output format of the cluster status.
@@ -279,6 +292,7 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
         "failover" if table == &bench::BENCH => Some(&bench::FAILOVER),
         "idle" if table == &bench::BENCH => Some(&bench::IDLE),
         "completions" if table == &MAIN => Some(&COMPLETIONS),
+        _ if table == &MAIN => setup::table(word).or_else(|| accounts::admin_table(table, word)),
         _ => accounts::admin_table(table, word),
     })?;
     let mut matches = match line {
@@ -287,6 +301,7 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
         Parsed::Run(matches) => matches,
     };
     let admin = accounts::parse_admin(table, &mut matches)?;
+    let setup = setup::parse(table, &mut matches)?;
     let mut rest = std::mem::take(&mut matches.positional).into_iter();
     let positive = |long, default| match table.seconds(&matches, long)? {
         Some(Span(0)) => Err(table.usage_error(format!("--{long} must be greater than 0"))),
@@ -296,6 +311,8 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
     let command = if let Some(admin) = admin {
         let (json, config) = (matches.flag("json"), matches.last("config").map(PathBuf::from));
         Command::Admin { admin, json, config }
+    } else if let Some(setup) = setup {
+        Command::Setup(setup)
     } else if table == &STATUS {
         let form = match (matches.flag("json"), matches.flag("simple")) {
             (true, true) => return Err(table.usage_error("--json and --simple are mutually exclusive")),

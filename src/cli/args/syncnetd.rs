@@ -17,7 +17,11 @@ pub static TABLE: Table = Table {
             "FILE",
             "Cluster configuration [default: conf/cluster.toml, or /etc/syncnet/cluster.toml]",
         ),
-        Opt::value("server-id", "ID", "This server's ID in the configuration [default: matched by hostname]"),
+        Opt::value(
+            "server-id",
+            "ID",
+            "This server's ID in the configuration [default: matched by hostname or address]",
+        ),
         Opt::value("data-dir", "DIR", "Data directory [default: data/ID; /var/lib/syncnet/ID with the system config]"),
         Opt::flag("check-config", "Validate the configuration and exit"),
         Opt::value("log-level", "LEVEL", "Log level: error, warn, info, debug or trace [default: info]"),

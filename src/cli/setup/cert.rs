@@ -1,0 +1,53 @@
+//! `syncnetctl cert`: finds the configuration and the CA, and issues the server certificate.
+
+use std::path::{Path, PathBuf};
+
+use jiff::Timestamp;
+
+use super::{CONFIG_FILE, Report, SetupError};
+use crate::config;
+use crate::tls::issue::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, issue};
+use crate::tls::trust::TlsMode;
+
+/// Creates or renews the certificate of the configuration `given`, in the directory `out`.
+///
+/// # Errors
+/// Fails if the configuration is invalid or the certificate cannot be created.
+pub fn cert(given: Option<&Path>, out: Option<&Path>, json: bool) -> Result<Report, SetupError> {
+    let here = Path::new(CONFIG_FILE);
+    let path = config::find_config(given.or((here.exists() && is_next_to_authority(here)).then_some(here)));
+    let config = config::read(&path)?.config;
+    let directory = out.map_or_else(|| default_directory(&path), Path::to_path_buf);
+    // Read this first, because `issue` may replace the file.
+    let installed = config.tls.files.as_ref().and_then(|files| {
+        TlsMode::from_certificate(&files.certificate).ok().map(|trust| (files.certificate.display(), trust))
+    });
+    let issued = issue(&config, &directory, Timestamp::now()).map_err(SetupError::Failed)?;
+    let difference = |trust| match issued.files.contains(&AUTHORITY_KEY) {
+        true => Some("a new CA was created, but the certificate in use was issued by another"),
+        false => (trust != TlsMode::Key(issued.pin)).then_some("the certificate in use has another key"),
+    };
+    let warning = installed.and_then(|(file, trust)| {
+        Some(format!(
+            "{} ({file}); clients that trust it may reject the new one. To renew it instead, run this command with \
+             --out set to the directory that has its ca.key and server.key",
+            difference(trust)?
+        ))
+    });
+    Ok(Report {
+        text: if json { issued.json() + "\n" } else { issued.text() },
+        warnings: warning.into_iter().collect(),
+    })
+}
+
+/// Returns whether the CA is in the configuration's own directory, where `init` puts it, rather than in `tls`.
+fn is_next_to_authority(config: &Path) -> bool {
+    config.with_file_name(AUTHORITY_CERTIFICATE).exists() && !config.with_file_name("tls").exists()
+}
+
+fn default_directory(config: &Path) -> PathBuf {
+    if !is_next_to_authority(config) {
+        return config.with_file_name("tls");
+    }
+    config.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")).to_path_buf()
+}

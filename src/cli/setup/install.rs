@@ -1,0 +1,218 @@
+//! `syncnetctl install`: copies a server's files to `/etc/syncnet` and starts the service. Everything is checked before
+//! the first change, and a run that was interrupted can be repeated.
+
+use std::fs::{self, Permissions};
+use std::io::{self, ErrorKind};
+use std::net::IpAddr;
+use std::os::unix::fs::{PermissionsExt, chown};
+use std::path::{Component, Path, PathBuf};
+use std::process::Command;
+
+use jiff::Timestamp;
+
+use super::files::{self, PRIVATE, PUBLIC, failed};
+use super::{CONFIG_FILE, Report, SetupError};
+use crate::cli::args::setup::InstallOptions;
+use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG, shell_quoted};
+use crate::server::startup::check;
+use crate::tls::identity::TlsIdentity;
+use crate::tls::issue::AUTHORITY_KEY;
+use crate::types::ServerId;
+use crate::util::machine;
+
+/// The user that the systemd unit runs the server as.
+const USER: &str = "syncnet";
+/// The unit's `EnvironmentFile`, relative to the root directory.
+const DEFAULTS: &str = "etc/default/syncnetd";
+
+/// A file to install.
+struct Item {
+    target: PathBuf,
+    content: Vec<u8>,
+    mode: u32,
+}
+
+pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
+    let root = options.root.as_deref().unwrap_or(Path::new("/"));
+    if options.root.is_none() && !rustix::process::geteuid().is_root() {
+        return Err(SetupError::Failed("installing to /etc/syncnet requires root; run this command with sudo".into()));
+    }
+    let source = options.directory.join(CONFIG_FILE);
+    if !source.is_file() {
+        let text = format!("{} does not exist; specify the directory from `syncnetctl init`", source.display());
+        return Err(SetupError::Invalid(text));
+    }
+    let config = config::load(&source)?;
+    let mut warnings = config.warnings();
+    warnings.extend(check_certificate(&config)?);
+    let me = identify(&config, options.server_id.as_deref())?;
+    let owner = service_user(root)?;
+
+    let directory = root.join(SYSTEM_CONFIG.trim_start_matches('/').trim_end_matches(CONFIG_FILE));
+    let mut items = server_files(&options.directory, &directory)?;
+    items.iter().try_for_each(check_unchanged)?;
+    items.extend(server_id_file(&root.join(DEFAULTS), &config, me)?);
+    create_public_directory(&directory).map_err(failed("create", &directory))?;
+    for item in &items {
+        put(item, owner).map_err(failed("install", &item.target))?;
+    }
+
+    let mut text = format!("Installed {me} of cluster \"{}\" in {}\n", config.name, directory.display());
+    if options.root.is_none() {
+        text += &start(me)?;
+    }
+    let has_authority = |directory: &Path| directory.join(AUTHORITY_KEY).exists();
+    if has_authority(&directory) {
+        warnings.push(format!("a server does not need {}; move it elsewhere", directory.join(AUTHORITY_KEY).display()));
+    } else if !has_authority(&options.directory) && fs::canonicalize(&options.directory).ok() != Some(directory) {
+        text +=
+            &format!("You can now delete the copies of the secret and the key in {}\n", options.directory.display());
+    }
+    Ok(Report { text, warnings })
+}
+
+/// Returns a warning if the certificate expires soon.
+fn check_certificate(config: &Config) -> Result<Option<String>, SetupError> {
+    let Some(files) = &config.tls.files else { return Ok(None) };
+    match TlsIdentity::load(files)?.validity_problem(Timestamp::now()) {
+        Some(problem) if problem.is_invalid() => {
+            Err(SetupError::Invalid(format!("{}: {problem}", files.certificate.display())))
+        }
+        problem => Ok(problem.map(|problem| problem.to_string())),
+    }
+}
+
+/// Returns this machine's server, after checking that it can run here.
+fn identify(config: &Config, given: Option<&str>) -> Result<ServerId, SetupError> {
+    let me = config::find_own_server(config, given).map_err(SetupError::Invalid)?;
+    let listen = config.server(me).and_then(|own| own.listen.as_ref().unwrap_or(&own.host).parse::<IpAddr>().ok());
+    if let Some(address) = listen.filter(|address| !machine::has_address(*address)) {
+        return Err(SetupError::Invalid(format!(
+            "{me} binds {address}, which is not an address of this machine; select another server with --server-id, \
+             or set listen = \"0.0.0.0\" for it if that address is forwarded here"
+        )));
+    }
+    check(config, me).map_err(|error| SetupError::Invalid(error.to_string()))?;
+    Ok(me)
+}
+
+/// Returns the user and group IDs of the service user.
+fn service_user(root: &Path) -> Result<(u32, u32), SetupError> {
+    let path = root.join("etc/passwd");
+    let users = fs::read(&path).map_err(failed("read", &path))?;
+    let ids = |line: &str| match line.split(':').collect::<Vec<_>>()[..] {
+        [USER, _, user, group, ..] => user.parse().ok().zip(group.parse().ok()),
+        _ => None,
+    };
+    String::from_utf8_lossy(&users).lines().find_map(ids).ok_or_else(|| {
+        SetupError::Failed(format!(
+            "the user {USER} does not exist; install the package, or run: sudo useradd --system --user-group {USER}"
+        ))
+    })
+}
+
+/// Reads the configuration in `from`, and the files that it names by a relative path. The configuration comes last, so
+/// that it is never installed without them.
+fn server_files(from: &Path, to: &Path) -> Result<Vec<Item>, SetupError> {
+    let source = from.join(CONFIG_FILE);
+    let text = fs::read_to_string(&source).map_err(failed("read", &source))?;
+    // A bare file name as the base leaves the paths as they are written.
+    let ParsedConfig { config, secret_file, token_file } = config::parse(&text, Path::new(CONFIG_FILE))?;
+    let (certificate, key) = config.tls.files.map(|files| (files.certificate, files.key)).unzip();
+    // One file may contain both the certificate and the key.
+    let certificate = certificate.filter(|certificate| Some(certificate) != key.as_ref());
+    let private = [secret_file, token_file, key].into_iter().flatten().map(|path| (path, PRIVATE));
+    let public = certificate.into_iter().chain([CONFIG_FILE.into()]).map(|path| (path, PUBLIC));
+    let mut items = Vec::new();
+    for (path, mode) in private.chain(public).filter(|(path, _)| path.is_relative()) {
+        if path.ends_with(AUTHORITY_KEY) || path.components().any(|part| part == Component::ParentDir) {
+            return Err(SetupError::Invalid(format!(
+                "{}: cannot install {}; name a file inside this directory other than {AUTHORITY_KEY}, or use an \
+                 absolute path",
+                source.display(),
+                path.display()
+            )));
+        }
+        let content = fs::read(from.join(&path)).map_err(failed("read", &from.join(&path)))?;
+        items.push(Item { target: to.join(path), content, mode });
+    }
+    Ok(items)
+}
+
+fn check_unchanged(item: &Item) -> Result<(), SetupError> {
+    match fs::read(&item.target) {
+        Ok(content) if content != item.content => Err(SetupError::Failed(format!(
+            "{} already exists with different contents, so nothing was installed; if you mean to replace it, run: \
+             sudo rm {}",
+            item.target.display(),
+            shell_quoted(&item.target)
+        ))),
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(failed("read", &item.target)(error)),
+        _ => Ok(()),
+    }
+}
+
+/// Returns the file that tells the service which server it is, unless the operator already has one. The server could
+/// find that out itself, but not if it starts before the machine has its address.
+fn server_id_file(path: &Path, config: &Config, me: ServerId) -> Result<Option<Item>, SetupError> {
+    let line = format!("SYNCNETD_OPTIONS=--server-id={me}");
+    if !files::exists(path) {
+        return Ok(Some(Item { target: path.to_path_buf(), content: format!("{line}\n").into_bytes(), mode: PUBLIC }));
+    }
+    let text = fs::read_to_string(path).map_err(failed("read", path))?;
+    let settings = text.lines().filter(|line| line.trim_start().starts_with("SYNCNETD_OPTIONS"));
+    let mut words = settings.flat_map(|line| line.split([' ', '=', '"', '\''])).filter(|word| !word.is_empty());
+    let given = words.find(|word| *word == "--server-id").and_then(|_| words.next());
+    if config::find_own_server(config, given) == Ok(me) {
+        return Ok(None);
+    }
+    Err(SetupError::Failed(format!("{} does not select {me}, so nothing was installed; set {line}", path.display())))
+}
+
+/// Creates the file unless it exists, and sets its owner and mode.
+fn put(item: &Item, (user, group): (u32, u32)) -> io::Result<()> {
+    if let Some(directory) = item.target.parent() {
+        create_public_directory(directory)?;
+    }
+    if !files::exists(&item.target) {
+        files::create(&item.target, &item.content, item.mode)?;
+    }
+    if item.mode == PRIVATE {
+        chown(&item.target, Some(user), Some(group))?;
+    }
+    fs::set_permissions(&item.target, Permissions::from_mode(item.mode))
+}
+
+/// Creates a directory that the service user can enter, regardless of the umask.
+fn create_public_directory(path: &Path) -> io::Result<()> {
+    if !path.exists() {
+        path.parent().filter(|parent| !parent.exists()).map_or(Ok(()), create_public_directory)?;
+        fs::create_dir(path)?;
+    }
+    fs::set_permissions(path, Permissions::from_mode(path.metadata()?.permissions().mode() | 0o055))
+}
+
+/// Enables and starts the service. Without systemd, returns the commands that start the server.
+fn start(me: ServerId) -> Result<String, SetupError> {
+    // This is the test that sd_booted(3) documents.
+    if !Path::new("/run/systemd/system").is_dir() {
+        return Ok(format!(
+            "systemd is not running. Start the server with these commands, or from your init system:\n  \
+             sudo install -d -o {USER} -g {USER} -m 700 /var/lib/syncnet\n  \
+             sudo -u {USER} syncnetd --config {SYSTEM_CONFIG} --server-id {me}\n"
+        ));
+    }
+    let cause = match Command::new("systemctl").args(["enable", "--quiet", "--now", "syncnetd.service"]).status() {
+        Ok(status) if status.success() => {
+            return Ok("syncnetd is running, and starts at boot. A new cluster forms once all its servers have \
+                       started; check with: sudo syncnetctl status\n"
+                .to_string());
+        }
+        Ok(status) => status.to_string(),
+        Err(error) => error.to_string(),
+    };
+    Err(SetupError::Failed(format!(
+        "the files are installed, but `systemctl enable --now syncnetd` failed ({cause}); see `journalctl -u \
+         syncnetd`, and then run this command again"
+    )))
+}
