@@ -135,7 +135,9 @@ fn summarize(config: &Config, warnings: impl Iterator<Item = String>) -> String 
             server.address(server.peer_port),
             config.multicast.map_or_else(|| server.address(server.heartbeat_port), |group| group.to_string()),
         );
+        text.extend(server.describe_public_addresses().map(|addresses| format!("    {addresses}\n")));
     }
+    text.extend(config.http.public_url.as_ref().map(|url| format!("  public URL: {url}\n")));
     for warning in warnings {
         text += &format!("  warning: {warning}\n");
     }

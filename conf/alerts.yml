@@ -3,6 +3,11 @@
 #   scrape_configs:
 #     - job_name: syncnet
 #       static_configs: [{targets: ["10.0.0.1:8010", "10.0.0.2:8010", "10.0.0.3:8010"]}]
+#       # With TLS:
+#       scheme: https
+#       tls_config: {ca_file: /etc/prometheus/ca.crt}
+#       # Unless auth = "open". Create the token with `syncnet token new --scope read prometheus`:
+#       authorization: {credentials_file: /etc/prometheus/syncnet.token}
 groups:
   - name: syncnet
     rules:

@@ -5,6 +5,8 @@ mod support;
 
 #[path = "processes/accounts.rs"]
 mod accounts;
+#[path = "processes/addresses.rs"]
+mod addresses;
 #[path = "processes/alerts.rs"]
 mod alerts;
 #[path = "processes/bench.rs"]
@@ -19,12 +21,16 @@ mod corruption;
 mod disk_full;
 #[path = "processes/faults.rs"]
 mod faults;
+#[path = "processes/host_names.rs"]
+mod host_names;
 #[path = "processes/hostile.rs"]
 mod hostile;
 #[path = "processes/inbox_topic.rs"]
 mod inbox_topic;
 #[path = "processes/keys.rs"]
 mod keys;
+#[path = "processes/local_clients.rs"]
+mod local_clients;
 #[path = "processes/malformed_input.rs"]
 mod malformed_input;
 #[path = "processes/private_rooms.rs"]

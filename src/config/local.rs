@@ -5,18 +5,32 @@ use toml::Spanned;
 
 use super::{Invalid, parse_range};
 
-/// The clients that count as the server's own machine, in addition to those on loopback.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+/// Which clients count as the server's own machine.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct LocalConfig {
+    /// The ranges that count like loopback.
     pub(crate) ranges: Vec<IpNet>,
     /// Whether the default IPv4 gateway is included. The server looks it up at startup.
     pub(crate) gateway: bool,
+    /// Whether a server that listens on one specific address also listens on loopback.
+    pub(crate) listen_loopback: bool,
+}
+
+impl Default for LocalConfig {
+    fn default() -> LocalConfig {
+        LocalConfig { ranges: Vec::new(), gateway: false, listen_loopback: true }
+    }
 }
 
 impl LocalConfig {
-    pub(super) fn validate(addresses: &[Spanned<String>], has_secret: bool) -> Result<LocalConfig, Invalid> {
+    pub(super) fn validate(
+        addresses: &[Spanned<String>],
+        listen_loopback: Option<bool>,
+        has_secret: bool,
+    ) -> Result<LocalConfig, Invalid> {
         let mut local = LocalConfig::default();
+        local.listen_loopback = listen_loopback.unwrap_or(local.listen_loopback);
         for raw in addresses {
             let text = raw.get_ref();
             let invalid = |problem: &str| Err((raw.span(), format!("local_addresses: {text:?} {problem}")));

@@ -61,6 +61,14 @@ impl ServerConfig {
         Some(self.public_address(self.public.http.as_ref(), self.http_port?))
     }
 
+    /// Describes the public addresses for the log and `--check-config`. Returns `None` if none is configured.
+    #[must_use]
+    pub fn describe_public_addresses(&self) -> Option<String> {
+        let http = self.public_http_address().unwrap_or_else(|| "none".to_string());
+        (self.public != PublicAddresses::default())
+            .then(|| format!("public addresses: clients {}, HTTP {http}", self.public_client_address()))
+    }
+
     fn public_address(&self, public: Option<&Authority>, port: u16) -> String {
         match public {
             Some(public) => join_host_port(&public.host, public.port.unwrap_or(port)),

@@ -67,6 +67,7 @@ struct RawCluster {
     routing: Option<RawRouting>,
     #[serde(default)]
     local_addresses: Vec<Spanned<String>>,
+    listen_loopback: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -154,7 +155,7 @@ impl Validator<'_> {
     }
 
     fn validate(&self, raw: RawConfig) -> Result<ParsedConfig, ConfigError> {
-        let RawCluster { name, secret_file, election, leader, routing, local_addresses } = raw.cluster;
+        let RawCluster { name, secret_file, election, leader, routing, local_addresses, listen_loopback } = raw.cluster;
         let is_valid = !name.get_ref().trim().is_empty() && !name.get_ref().chars().any(char::is_control);
         if !is_valid || name.get_ref().len() > limits::CLUSTER_NAME_BYTES_MAX {
             let max = limits::CLUSTER_NAME_BYTES_MAX;
@@ -190,7 +191,7 @@ impl Validator<'_> {
             chat: self.chat(&raw.chat)?,
             http: raw.http.validate().or_else(|(at, text)| self.error(Some(at), text))?,
             tls,
-            local: LocalConfig::validate(&local_addresses, secret_file.is_some())
+            local: LocalConfig::validate(&local_addresses, listen_loopback, secret_file.is_some())
                 .or_else(|(at, text)| self.error(Some(at), text))?,
             servers: servers.into_iter().map(|(server, _)| server).collect(),
         };

@@ -529,6 +529,18 @@ pub const CLIENT_FRAMES_PER_ITERATION: usize = 16_384;
 pub const HANDSHAKES_MAX: usize = 32;
 /// Maximum size of a peer handshake frame, in bytes.
 pub const HANDSHAKE_BYTES_MAX: usize = 4096;
+/// How long a starting server waits for host names that it does not have to bind. They are resolved again in the
+/// background, so this only has to cover a working name server.
+pub(crate) const RESOLVE_STARTUP_WAIT: Span = Span::from_ms(250);
+/// The same for a server that would bind only a loopback address, and has to know whether its peers are remote.
+pub(crate) const RESOLVE_STARTUP_WAIT_LOOPBACK: Span = Span::from_ms(1_000);
+/// Interval between lookups of the host name of a peer without a link, which may be starting or moving.
+pub(crate) const RESOLVE_INTERVAL: Span = Span::from_ms(1_000);
+/// The host name of a peer with a link is looked up once in this many intervals.
+pub(crate) const RESOLVE_INTERVALS_LINKED: u64 = 5;
+/// Maximum number of unfinished lookups per host name, each of which is a thread. A silent name server blocks a lookup
+/// for ten intervals by default.
+pub(crate) const RESOLVE_PENDING_MAX: usize = 16;
 /// Maximum delay between attempts to connect to an unreachable peer.
 pub const DIAL_BACKOFF_MAX: Span = Span::from_ms(1_000);
 /// How long a client has to read the final error before its connection is closed.

@@ -14,7 +14,7 @@ use crate::chat::accounts::Principal;
 use crate::chat::authorization::{AUDIT_ROOM, Permission, authorize};
 use crate::chat::command::{Command, KeyId, OpenCommand, ServerCommand};
 use crate::chat::{Room, admission};
-use crate::config::Routing;
+use crate::config::{Routing, ServerConfig};
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::model::{
@@ -367,13 +367,13 @@ impl Node {
         self.reply(conn, Response::OpenRefused { code, text: code.to_string() });
     }
 
-    /// Returns the client addresses of all servers.
+    /// Returns the public client addresses of all servers.
     pub(super) fn addresses(&self) -> Vec<ServerAddress> {
         let servers = self.config.servers.iter();
         servers
             .map(|server| ServerAddress {
                 id: server.id,
-                address: server.address(server.client_port),
+                address: server.public_client_address(),
                 ring: server.ring.0,
                 heartbeat_port: server.heartbeat_port,
             })
@@ -401,7 +401,7 @@ impl Node {
             applied: self.state.applied().0,
             last_log: self.cluster.last().index.0,
             repairing: self.halted.is_some() || self.cluster.is_repairing(),
-            address: me.map_or_else(String::new, |me| me.address(me.client_port)),
+            address: me.map_or_else(String::new, ServerConfig::public_client_address),
             level: self.state.level(),
             supports: feature_levels::SUPPORTED_LEVEL,
             serves: self.is_serving(),

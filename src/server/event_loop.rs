@@ -5,17 +5,16 @@
 //! - All of the node's effects are collected before anything is sent.
 
 use std::io::ErrorKind;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crossbeam_channel::Receiver;
-use mio::net::TcpStream;
 use mio::{Events, Poll, Token};
 
 use super::clients::{Clients, LocalRequest, SendBudget};
 use super::clock::Clock;
 use super::listener::{Accepted, Listeners};
+use super::local_clients::LocalClients;
 use super::loop_stats::LoopStats;
 use super::peers::Peers;
 use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
@@ -24,7 +23,7 @@ use super::timers::Timers;
 use super::warnings::WarningLimiter;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
-use super::workers::resolve::ResolvedHost;
+use super::workers::resolve::{LinkFlags, ResolvedHost};
 use super::workers::secrets::{ReloadedSecrets, SecretReloader};
 use super::workers::storage::{StorageResult, StorageWorkers};
 use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey};
@@ -37,7 +36,7 @@ use crate::node::{Effect, Input, Node};
 use crate::protocol::wire::auth::key_id;
 use crate::protocol::{ClientProtocol, http, native};
 use crate::storage::log::data_directory::DataDir;
-use crate::types::{AppendId, ConnId, LogLevel, Now, Origin, ServerId, Tick, Usage};
+use crate::types::{AppendId, ConnId, LogLevel, Now, ServerId, Tick, Usage};
 use crate::util::machine;
 
 /// The poll token of the native client listener. Connections get tokens above [`LAST_FIXED_TOKEN`].
@@ -98,6 +97,7 @@ pub struct Server {
     disk: StorageWorkers,
     hashing: HashWorker,
     listeners: Listeners,
+    local_clients: LocalClients,
     clients: Clients,
     proxy_sessions: ProxyPool,
     /// The HTTP access settings.
@@ -108,6 +108,7 @@ pub struct Server {
     secrets: SecretReloader,
     logging: Logging,
     resolved: Option<Receiver<ResolvedHost>>,
+    link_flags: LinkFlags,
     ports: Vec<(ServerId, u16, u16)>,
     /// Holds the data directory lock while the server runs.
     _data: DataDir,
@@ -137,6 +138,7 @@ pub(super) struct ServerParts {
     pub(super) disk: StorageWorkers,
     pub(super) hashing: HashWorker,
     pub(super) listeners: Listeners,
+    pub(super) local_clients: LocalClients,
     pub(super) clients: Clients,
     pub(super) proxy_sessions: ProxyPool,
     /// The HTTP access settings.
@@ -147,6 +149,7 @@ pub(super) struct ServerParts {
     pub(super) secrets: SecretReloader,
     pub(super) logging: Logging,
     pub(super) resolved: Option<Receiver<ResolvedHost>>,
+    pub(super) link_flags: LinkFlags,
     pub(super) ports: Vec<(ServerId, u16, u16)>,
     pub(super) data: DataDir,
 }
@@ -180,6 +183,7 @@ impl Server {
             disk: parts.disk,
             hashing: parts.hashing,
             listeners: parts.listeners,
+            local_clients: parts.local_clients,
             clients: parts.clients,
             proxy_sessions: parts.proxy_sessions,
             access: parts.access,
@@ -189,6 +193,7 @@ impl Server {
             secrets: parts.secrets,
             logging: parts.logging,
             resolved: parts.resolved,
+            link_flags: parts.link_flags,
             ports: parts.ports,
             _data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
@@ -343,8 +348,13 @@ impl Server {
         let mut forwarded = false;
         while let Some(input) = self.peers.take_input() {
             forwarded = true;
-            if let Input::LinkUp { server, directory, boot, .. } = input {
-                self.datagrams.confirm_boot(server, directory, boot);
+            match input {
+                Input::LinkUp { server, directory, boot, .. } => {
+                    self.datagrams.confirm_boot(server, directory, boot);
+                    self.link_flags.set(server, true);
+                }
+                Input::LinkDown { server } => self.link_flags.set(server, false),
+                _ => {}
             }
             self.node.step(self.now, input);
         }
@@ -365,7 +375,7 @@ impl Server {
                 match listener.accept() {
                     Accepted::None => break,
                     Accepted::One(stream, address) => {
-                        let from = (address, origin(&stream, address.ip()));
+                        let from = self.local_clients.identify(address, stream.local_addr().ok());
                         match kind {
                             ListenerKind::Peer => self.peers.accept(stream, address, context!(self)),
                             ListenerKind::Client => {
@@ -375,7 +385,8 @@ impl Server {
                             }
                             ListenerKind::Web => {
                                 let access = Arc::clone(&self.access);
-                                let web = http::HttpProtocol::new(access, (address.ip(), from.1), self.node.auth());
+                                let mut web = http::HttpProtocol::new(access, (from.0.ip(), from.1), self.node.auth());
+                                web.set_socket_address(address.ip());
                                 let (web, sender) = (ClientProtocol::Web(web.into()), self.node.sender());
                                 self.clients.accept(stream, from, web, &self.node, context!(self, sender));
                             }
@@ -456,7 +467,7 @@ impl Server {
         }
         self.datagrams.set_address(server, &with(heartbeat_port));
         self.peers.set_addresses(server, with(peer_port));
-        self.peers.dial(server, context!(self));
+        self.peers.redial(server, context!(self));
     }
 
     fn on_timer(&mut self, timer: TimerKey) {
@@ -668,14 +679,5 @@ impl Server {
 
     fn is_flushed(&self, last: AppendId, wait_for_blocked: bool) -> bool {
         self.clients.is_flushed(wait_for_blocked) && self.peers.is_flushed() && self.disk.is_durable(last)
-    }
-}
-
-/// Returns the [`Origin`] (the rate-limit key) of a client. A connection from the server's own IP address counts as
-/// local, even if that is not a loopback address.
-fn origin(stream: &TcpStream, from: IpAddr) -> Origin {
-    match stream.local_addr() {
-        Ok(own) if own.ip().to_canonical() == from.to_canonical() => Origin(0),
-        _ => Origin::of(from),
     }
 }

@@ -17,11 +17,15 @@ use crate::util::machine;
 
 released_paths!(server::listener);
 
-/// A listening socket.
+/// The listening sockets of one port. They share a poll token.
 #[derive(Debug)]
 pub struct Listener {
     socket: TcpListener,
-    /// Whether the socket was reported ready and its backlog has not been drained since.
+    /// Sockets on further addresses.
+    additional: Vec<TcpListener>,
+    /// The index of the socket to try first. It rotates, so that a busy socket cannot starve the others.
+    first: usize,
+    /// Whether a socket was reported ready and the backlogs have not been drained since.
     pub ready: bool,
     /// Whether accepting is paused because file descriptors ran out.
     pub resting: bool,
@@ -44,18 +48,17 @@ impl Listener {
     /// # Errors
     /// Returns the OS error, usually because the address is in use.
     pub fn bind(address: SocketAddr, registry: &Registry, token: Token) -> io::Result<Listener> {
-        // mio's own `bind` would limit the backlog to 128.
-        let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
-        socket.set_reuse_address(true)?;
-        socket.bind(&address.into())?;
-        socket.listen(limits::ACCEPT_QUEUE)?;
-        socket.set_nonblocking(true)?;
-        let mut socket = TcpListener::from_std(socket.into());
-        registry.register(&mut socket, token, Interest::READABLE)?;
-        Ok(Listener { socket, ready: false, resting: false })
+        let socket = listen(address, registry, token)?;
+        Ok(Listener { socket, additional: Vec::new(), first: 0, ready: false, resting: false })
     }
 
-    /// Returns the local address.
+    /// Also listens on `address`. `token` must be the one that was passed to [`Listener::bind`].
+    pub(super) fn add(&mut self, address: SocketAddr, registry: &Registry, token: Token) -> io::Result<()> {
+        self.additional.push(listen(address, registry, token)?);
+        Ok(())
+    }
+
+    /// Returns the local address of the first socket.
     ///
     /// # Errors
     /// Returns the OS error.
@@ -73,7 +76,7 @@ impl Listener {
     pub fn accept(&mut self) -> Accepted {
         let mut failures = 0;
         loop {
-            match self.socket.accept() {
+            match self.accept_from_any() {
                 Ok((stream, address)) => return Accepted::One(stream, address),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => {
                     self.ready = false;
@@ -88,6 +91,27 @@ impl Listener {
             }
         }
     }
+
+    /// Fails with `WouldBlock` only if no socket has a pending connection.
+    fn accept_from_any(&mut self) -> io::Result<(TcpStream, SocketAddr)> {
+        let count = 1 + self.additional.len();
+        self.first = (self.first + 1) % count;
+        let sockets = std::iter::once(&self.socket).chain(&self.additional).cycle().skip(self.first).take(count);
+        let is_empty = |result: &io::Result<_>| result.as_ref().is_err_and(|e| e.kind() == ErrorKind::WouldBlock);
+        sockets.map(TcpListener::accept).find(|result| !is_empty(result)).unwrap_or(Err(ErrorKind::WouldBlock.into()))
+    }
+}
+
+fn listen(address: SocketAddr, registry: &Registry, token: Token) -> io::Result<TcpListener> {
+    // mio's own `bind` would limit the backlog to 128.
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP))?;
+    socket.set_reuse_address(true)?;
+    socket.bind(&address.into())?;
+    socket.listen(limits::ACCEPT_QUEUE)?;
+    socket.set_nonblocking(true)?;
+    let mut socket = TcpListener::from_std(socket.into());
+    registry.register(&mut socket, token, Interest::READABLE)?;
+    Ok(socket)
 }
 
 fn out_of_descriptors(error: &io::Error) -> bool {
@@ -226,6 +250,20 @@ mod tests {
         let connect = |_| std::net::TcpStream::connect_timeout(&address, std::time::Duration::from_secs(5));
         let connected: Result<Vec<_>, _> = (0..200).map(connect).collect();
         assert!(connected.is_ok(), "{connected:?}");
+    }
+
+    #[test]
+    fn the_sockets_of_a_listener_take_turns_until_all_are_drained() {
+        let poll = mio::Poll::new().unwrap();
+        let mut listener = Listener::bind((Ipv4Addr::LOCALHOST, 0).into(), poll.registry(), Token(0)).unwrap();
+        listener.add((Ipv4Addr::LOCALHOST, 0).into(), poll.registry(), Token(0)).unwrap();
+        let (busy, other) = (listener.address().unwrap(), listener.additional[0].local_addr().unwrap());
+        let _clients = [busy, busy, busy, busy, other].map(|address| std::net::TcpStream::connect(address).unwrap());
+        let mut accepted = Vec::new();
+        while let Accepted::One(stream, _) = listener.accept() {
+            accepted.push(stream.local_addr().unwrap());
+        }
+        assert!(accepted.len() == 5 && accepted[..2].contains(&other), "{accepted:?}");
     }
 
     #[test]

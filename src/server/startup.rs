@@ -17,13 +17,15 @@ use super::event_loop::{
     CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER,
 };
 use super::listener::{Listener, Listeners, connections_max};
+use super::local_clients::LocalClients;
+use super::loopback::add_loopback;
 use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
 use super::peers::{PeerAddress, Peers};
 use super::signals::{SignalAction, Signals};
 use super::workers::certificates::Certificates;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
-use super::workers::resolve::{HostWatcher, resolve, resolve_all};
+use super::workers::resolve::{HostWatcher, resolve, resolve_all, resolve_within};
 use super::workers::secrets::SecretReloader;
 use super::workers::storage::StorageWorkers;
 use crate::client::core::proxy_pool::ProxyPool;
@@ -68,14 +70,17 @@ impl Server {
         let clients_max = connections_max();
 
         // Do the slow steps before binding. Otherwise clients could connect and would wait without being served.
-        let hosts = ResolvedHosts::lookup(&config, me);
+        let hosts = ResolvedHosts::lookup(&config, own);
         hosts.check_reachable(own)?;
         let certificates = Certificates::load(&config.tls)?;
 
         // Bind before opening the data directory. If this server is already running, binding fails and the second
         // process exits without touching the data.
-        let listen = listen_address(own)?;
-        let listeners = bind_listeners(own, listen, registry)?;
+        let listen = hosts.listen_address(own)?;
+        let mut listeners = bind_listeners(own, listen, registry)?;
+        if config.local.listen_loopback {
+            bind_loopback(&mut listeners, &config, &hosts, registry);
+        }
         let datagrams = open_heartbeat_socket(&config, &route(&config, own, listen, &hosts), registry)?;
 
         let Some((dir, opened)) = open_data_when_space_allows(&config, me, data, quarantine_reason, &mut signals)?
@@ -98,7 +103,9 @@ impl Server {
         let secrets = SecretReloader::new(path, notify.clone());
         let hashing =
             HashWorker::spawn(move || notify()).map_err(system_error("cannot spawn password hashing thread"))?;
-        let resolved = hosts.names(&config, me).watch(&waker).map_err(system_error("cannot spawn resolver thread"))?;
+        let watcher = hosts.names(&config, me);
+        let link_flags = watcher.link_flags();
+        let resolved = watcher.watch(&waker).map_err(system_error("cannot spawn resolver thread"))?;
         let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, hosts.peers(&config, own));
         log_addresses(&config, own, &listeners)?;
         log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
@@ -109,6 +116,7 @@ impl Server {
             disk: StorageWorkers::new(workers, maintenance),
             hashing,
             listeners,
+            local_clients: LocalClients::load(&config.local),
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),
             proxy_sessions: proxy_sessions(seed)?,
             access: Arc::new(http_access(&config)),
@@ -118,6 +126,7 @@ impl Server {
             secrets,
             logging,
             resolved,
+            link_flags,
             ports: config.servers.iter().map(|s| (s.id, s.peer_port, s.heartbeat_port)).collect(),
             data: dir,
         })))
@@ -145,6 +154,15 @@ fn bind_listeners(own: &ServerConfig, listen: SocketAddr, registry: &mio::Regist
     Ok(Listeners { peer, client: Some(client), http })
 }
 
+fn bind_loopback(listeners: &mut Listeners, config: &Config, hosts: &ResolvedHosts, registry: &mio::Registry) {
+    for (listener, token) in [(&mut listeners.client, CLIENT_LISTENER), (&mut listeners.http, HTTP_LISTENER)] {
+        let others = config.servers.iter().flat_map(|server| hosts.addresses_of(server.id).map(move |ip| (server, ip)));
+        if let Some(listener) = listener {
+            add_loopback(listener, others, registry, token);
+        }
+    }
+}
+
 fn open_heartbeat_socket(
     config: &Config,
     route: &DatagramRoute,
@@ -166,6 +184,12 @@ fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> 
         own.client_port,
         own.peer_port
     );
+    if let Some(addresses) = own.describe_public_addresses() {
+        log::info!("{addresses}");
+    }
+    if let Some(url) = &config.http.public_url {
+        log::info!("public URL: {url}");
+    }
     Ok(())
 }
 
@@ -305,17 +329,29 @@ fn corruption_error(disk: &RealDisk, file: &str, text: String) -> ServerError {
 struct ResolvedHosts {
     /// This server's addresses. Empty if its host does not resolve.
     own: Vec<IpAddr>,
+    /// Why this server's host does not resolve.
+    own_error: Option<io::Error>,
     known: Vec<(ServerId, Vec<IpAddr>)>,
 }
 
 impl ResolvedHosts {
-    fn lookup(config: &Config, me: ServerId) -> ResolvedHosts {
-        let own = config.server(me).and_then(|own| resolve(&own.host, 0).ok());
-        let mut hosts = ResolvedHosts { own: own.iter().flatten().map(SocketAddr::ip).collect(), known: Vec::new() };
-        let others = config.servers.iter().filter(|server| server.id != me);
-        for (id, found) in resolve_all(others.map(|server| (server.id, server.host.clone())), |host| resolve(host, 0)) {
-            match found {
-                Ok(addresses) => hosts.known.push((id, addresses.iter().map(SocketAddr::ip).collect())),
+    /// Resolves the hosts. Waits for the name server without a time limit only if the server has to bind its own host.
+    fn lookup(config: &Config, own: &ServerConfig) -> ResolvedHosts {
+        let to_bind = own.listen.is_none().then(|| resolve(&own.host, 0));
+        let rest = config.servers.iter().filter(|server| server.id != own.id || to_bind.is_none());
+        let rest = rest.map(|server| (server.id, server.host.clone()));
+        let mut found = match &to_bind {
+            // `check_reachable` needs the other servers' addresses to tell whether this is a mistake.
+            Some(Ok(all)) if all.iter().all(|own| own.ip().is_loopback()) => resolve_all(rest, |host| resolve(host, 0)),
+            _ => resolve_within(limits::RESOLVE_STARTUP_WAIT, rest, |host| resolve(host, 0)),
+        };
+        found.extend(to_bind.map(|addresses| (own.id, addresses)));
+        let mut hosts = ResolvedHosts { own: Vec::new(), own_error: None, known: Vec::new() };
+        for (id, found) in found {
+            match found.map(|addresses| addresses.iter().map(SocketAddr::ip).collect()) {
+                Ok(ips) if id == own.id => hosts.own = ips,
+                Err(error) if id == own.id => hosts.own_error = Some(error),
+                Ok(ips) => hosts.known.push((id, ips)),
                 Err(error) => {
                     let host = config.server(id).map_or("", |server| &server.host);
                     log::warn!("cannot resolve host \"{host}\" of {id}: {error}; will retry");
@@ -323,6 +359,20 @@ impl ResolvedHosts {
             }
         }
         hosts
+    }
+
+    /// Returns the address on which this server binds its ports.
+    fn listen_address(&self, own: &ServerConfig) -> Result<SocketAddr, ServerError> {
+        let ip = own.listen.as_ref().map_or(self.own.first().copied(), |listen| listen.parse().ok());
+        // Report this as a retryable error: after a power failure, the DNS server may come up later than this machine.
+        ip.map(|ip| SocketAddr::new(ip, 0)).ok_or_else(|| {
+            let cause = self.own_error.as_ref().map_or("not an IP address".to_string(), ToString::to_string);
+            ServerError::Taken(format!(
+                "{}: cannot resolve listen address \"{}\": {cause}; set listen to an IP address to start without DNS",
+                own.id,
+                own.listen.as_ref().unwrap_or(&own.host)
+            ))
+        })
     }
 
     /// Returns whether any other server is known to be on another machine.
@@ -380,20 +430,7 @@ impl ResolvedHosts {
 /// Returns [`ServerError::Misconfigured`] if the other servers could not reach it.
 pub fn check(config: &Config, me: ServerId) -> Result<(), ServerError> {
     let own = config.server(me);
-    own.map_or(Ok(()), |own| ResolvedHosts::lookup(config, me).check_reachable(own))
-}
-
-/// Returns the address on which a server binds its ports.
-fn listen_address(own: &ServerConfig) -> Result<SocketAddr, ServerError> {
-    let host = own.listen.as_deref().unwrap_or(&own.host);
-    // Report this as a retryable error: after a power failure, the DNS server may come up later than this machine.
-    let addresses = resolve(host, 0).map_err(|error| {
-        ServerError::Taken(format!("{}: cannot resolve listen address \"{host}\": {error}", own.id))
-    })?;
-    addresses
-        .first()
-        .copied()
-        .ok_or_else(|| ServerError::Misconfigured(format!("{}: \"{host}\" has no addresses", own.id)))
+    own.map_or(Ok(()), |own| ResolvedHosts::lookup(config, own).check_reachable(own))
 }
 
 fn bind(
@@ -433,7 +470,7 @@ fn route(config: &Config, own: &ServerConfig, mut address: SocketAddr, hosts: &R
         };
         return DatagramRoute::Unicast(address, hosts.known.iter().filter_map(target).collect());
     };
-    let host = hosts.own.iter().find_map(|ip| match ip {
+    let host = hosts.own.iter().chain([&address.ip()]).find_map(|ip| match ip {
         // Multicast on loopback would not reach other machines.
         IpAddr::V4(ip) if !(ip.is_loopback() && hosts.has_remote_server()) => Some(*ip),
         _ => None,

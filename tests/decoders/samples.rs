@@ -86,11 +86,14 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
 }
 
 const CONFIGURATION: &str = "[cluster]\nname = \"x\"\nsecret_file = \"s\"\nelection = \"lcr\"\nleader = \"sticky\"\n\
-    routing = \"redirect\"\n[timing]\nheartbeat_interval = \"1500ms\"\nfailure_timeout = \"5s\"\nelection_timeout = \"5s\"\n\
+    routing = \"redirect\"\nlocal_addresses = [\"gateway\", \"10.0.0.0/24\"]\n\
+    [http]\npublic_url = \"https://[fd00::1]:8443/chat/\"\n\
+    [timing]\nheartbeat_interval = \"1500ms\"\nfailure_timeout = \"5s\"\nelection_timeout = \"5s\"\n\
     connect_timeout = \"3s\"\n[heartbeat]\nmulticast = \"239.1.2.3:8020\"\ninterface = \"10.0.0.5\"\n[log]\n\
     segment_size = \"16MiB\"\ncheckpoint_every = 1000\nretention = \"90d\"\n[chat]\nmessage_size_max = \"64KiB\"\n\
     session_expiry = \"24h\"\n[[server]]\nid = \"a\"\nring_position = 0\nhost = \"h\"\nlisten = \"0.0.0.0\"\n\
-    client_port = 1\nhttp_port = 2\nheartbeat_port = 3\npeer_port = 4\n";
+    client_port = 1\nhttp_port = 2\nheartbeat_port = 3\npeer_port = 4\n\
+    public_client_address = \"gw.example:9001\"\npublic_http_address = \"fd00::2\"\n";
 const CLIENT: &str = "servers = [\"a:1\", \"[::1]:8000\"]\nuser = \"ann\"\nkey_file = \"~/key\"\n";
 const ARGUMENTS: &[&str] = &[
     "--config FILE --server-id ID --data-dir DIR --check-config --log-level debug --log-file FILE",

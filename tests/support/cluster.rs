@@ -68,7 +68,7 @@ pub struct Server {
 pub struct Host {
     /// The address that other hosts use to reach this host.
     pub address: String,
-    /// The network namespace, or `None` for that of the test process.
+    /// The name or absolute path of the network namespace, or `None` for that of the test process.
     pub namespace: Option<String>,
 }
 
@@ -84,7 +84,7 @@ impl Host {
             return Command::new(program);
         };
         let mut command = Command::new("nsenter");
-        command.arg(format!("--net=/run/netns/{namespace}")).arg("--").arg(program);
+        command.arg(format!("--net={}", Path::new("/run/netns").join(namespace).display())).arg("--").arg(program);
         command
     }
 }

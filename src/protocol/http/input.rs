@@ -112,7 +112,7 @@ impl HttpProtocol {
         gate: &mut dyn Gate,
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
-        let source = RequestSource::of(request, self.peer, &self.access.trust);
+        let source = RequestSource::of(request, self.peer, self.socket_address, &self.access.trust);
         let route = route(request);
         (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
         let admitted = admission::admit(request, route, &source, (&self.access, self.auth), gate)?;

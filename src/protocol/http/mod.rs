@@ -105,6 +105,8 @@ pub struct HttpProtocol {
     access: Arc<HttpAccess>,
     /// The address and network of the TCP peer, which may be a proxy.
     peer: (IpAddr, Origin),
+    /// The address that the TCP peer connected from. It differs from `peer` for a client in `local_addresses`.
+    socket_address: IpAddr,
     /// The network of the client that sent the current request.
     origin: Origin,
     auth: AuthMode,
@@ -155,6 +157,7 @@ impl HttpProtocol {
         HttpProtocol {
             access,
             peer: (from, origin),
+            socket_address: from,
             origin,
             auth,
             credential: Credential::None,
@@ -169,6 +172,11 @@ impl HttpProtocol {
             endpoint: NO_ENDPOINT,
             rejected: Vec::new(),
         }
+    }
+
+    /// Records the address that the TCP peer connected from, so that `trusted_proxies` can match it.
+    pub(crate) fn set_socket_address(&mut self, address: IpAddr) {
+        self.socket_address = address;
     }
 
     /// Returns the network of the client that sent the current request. Behind a trusted proxy, this comes from the

@@ -75,8 +75,14 @@ impl Gate for NoGate {
 
 impl RequestSource {
     /// Identifies the client that sent `request`. `peer_origin` is `Origin(0)` if the TCP peer is on this machine, even
-    /// if it connected from a non-loopback address.
-    pub(super) fn of(request: &HttpRequest, (peer, peer_origin): (IpAddr, Origin), trust: &HttpTrust) -> RequestSource {
+    /// if it connected from a non-loopback address. For a client in `local_addresses`, `peer` is a loopback address, and
+    /// `trusted_proxies` can list either that or its `socket_address`.
+    pub(super) fn of(
+        request: &HttpRequest,
+        (peer, peer_origin): (IpAddr, Origin),
+        socket_address: IpAddr,
+        trust: &HttpTrust,
+    ) -> RequestSource {
         let peer = peer.to_canonical();
         let present = || HEADERS.into_iter().filter(|name| request.header(name).is_some());
         if trust.loopback && present().next().is_none() {
@@ -86,7 +92,7 @@ impl RequestSource {
             Some(ranges) => ranges.iter().any(|range| range.contains(&address)),
             None => address.is_loopback() || (address == peer && peer_origin == Origin(0)),
         };
-        let trusted = present().filter(|_| is_proxy(peer));
+        let trusted = present().filter(|_| is_proxy(peer) || is_proxy(socket_address.to_canonical()));
         let mut claims: Vec<Option<IpAddr>> = trusted.map(|name| client_in(request, name, is_proxy)).collect();
         // In a chain of proxies, X-Real-IP may contain the address of the previous proxy instead of the client. Ignore
         // proxy addresses unless there are no others.
@@ -171,7 +177,7 @@ mod tests {
     }
 
     fn source(peer: &str, headers: &str, trust: &HttpTrust) -> RequestSource {
-        RequestSource::of(&request(headers), (peer.parse().unwrap(), origin(peer)), trust)
+        RequestSource::of(&request(headers), (peer.parse().unwrap(), origin(peer)), peer.parse().unwrap(), trust)
     }
 
     #[test]
@@ -197,7 +203,8 @@ mod tests {
     #[test]
     fn by_default_only_this_machine_is_a_proxy() {
         let (request, peer) = (request("X-Real-IP: 192.0.2.7"), "10.0.0.1".parse().unwrap());
-        let resolve = |peer_origin| RequestSource::of(&request, (peer, peer_origin), &HttpTrust::default()).origin;
+        let resolve =
+            |peer_origin| RequestSource::of(&request, (peer, peer_origin), peer, &HttpTrust::default()).origin;
         assert_eq!((resolve(Origin(0)), resolve(Origin::of(peer))), (origin("192.0.2.7"), Origin::of(peer)));
     }
 

@@ -171,6 +171,17 @@ impl Peers {
         }
     }
 
+    /// Dials a server whose addresses have changed. Abandons an attempt to connect to a former address, which could
+    /// otherwise take until `connect_timeout`.
+    pub(super) fn redial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
+        let Some(peer) = self.peers.get(&server) else { return };
+        let pending = peer.pending.and_then(|id| self.links.get(&id));
+        if let Some(link) = pending.filter(|link| !peer.addresses.contains(&link.address)) {
+            self.drop_link(link.id, &format!("{} is no longer its address", link.address.ip()), context);
+        }
+        self.dial(server, context);
+    }
+
     /// Dials a server after receiving a datagram from it. Dials at most twice per heartbeat interval.
     pub fn on_datagram(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
         let Some(peer) = self.peers.get(&server) else { return };

@@ -1,25 +1,20 @@
-//! Host name resolution. This server's own host must resolve at startup. The other servers' hosts do not have to, so a
-//! DNS outage does not prevent startup. Their addresses can also change when a server moves, so they are re-resolved
-//! periodically. This runs on a background thread, because lookups block.
+//! Host name resolution. Only a host that this server binds must resolve at startup, so a DNS outage does not have to
+//! prevent startup. The other servers' addresses can change when a server moves, so they are re-resolved periodically.
+//! Lookups block and cannot be canceled, so each runs on its own thread.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{Receiver, bounded};
+use crossbeam_channel::{Receiver, Sender, bounded};
 use mio::Waker;
 
 use crate::limits;
-use crate::types::ServerId;
-
-/// Interval between re-resolutions.
-const RESOLVE_INTERVAL: Duration = Duration::from_secs(5);
-/// How long startup waits for the other servers' hosts to resolve. Without this limit, an unresponsive DNS server would
-/// delay startup by ten seconds per name.
-const STARTUP_TIMEOUT: Duration = Duration::from_secs(1);
+use crate::types::{ServerId, Span};
 
 /// Resolves a host to socket addresses, in order of preference for binding and dialing.
 ///
@@ -51,6 +46,15 @@ pub fn resolve_all<R>(
 where
     R: Fn(&str) -> io::Result<Vec<SocketAddr>> + Clone + Send + 'static,
 {
+    resolve_within(limits::RESOLVE_STARTUP_WAIT_LOOPBACK, hosts, resolve)
+}
+
+/// Like [`resolve_all`], with the given timeout.
+pub(crate) fn resolve_within(
+    timeout: Span,
+    hosts: impl Iterator<Item = (ServerId, String)>,
+    resolve: impl Fn(&str) -> io::Result<Vec<SocketAddr>> + Clone + Send + 'static,
+) -> BTreeMap<ServerId, io::Result<Vec<SocketAddr>>> {
     let (sender, results) = bounded(limits::SERVERS_MAX);
     let mut found = BTreeMap::new();
     for (id, host) in hosts {
@@ -66,7 +70,7 @@ where
         }
     }
     drop(sender);
-    let end = Instant::now() + STARTUP_TIMEOUT;
+    let end = Instant::now() + Duration::from_micros(timeout.0);
     while let Ok((id, addresses)) = results.recv_deadline(end) {
         found.insert(id, addresses);
     }
@@ -76,32 +80,84 @@ where
 /// A server id and the new addresses of its host. The port in each address is 0.
 pub type ResolvedHost = (ServerId, Vec<SocketAddr>);
 
+/// Tells a [`HostWatcher`] to which servers the event loop has a link.
+#[derive(Clone, Debug)]
+pub(crate) struct LinkFlags(Arc<BTreeMap<ServerId, AtomicBool>>);
+
+impl LinkFlags {
+    pub(crate) fn set(&self, server: ServerId, is_linked: bool) {
+        if let Some(flag) = self.0.get(&server) {
+            flag.store(is_linked, Ordering::Relaxed);
+        }
+    }
+
+    fn get(&self, server: ServerId) -> bool {
+        self.0.get(&server).is_some_and(|flag| flag.load(Ordering::Relaxed))
+    }
+}
+
+#[derive(Debug)]
+struct WatchedHost {
+    name: String,
+    addresses: BTreeSet<SocketAddr>,
+    /// The round of the latest successful lookup. Lookups overlap, so an earlier one may finish later.
+    resolved_in: u64,
+    /// The number of unfinished lookups.
+    pending: usize,
+    /// Whether the server had a link in the previous round.
+    was_linked: bool,
+}
+
 /// The host names that are re-resolved periodically, with their last known addresses.
 #[derive(Debug)]
-pub struct HostWatcher(Vec<(ServerId, String, Vec<SocketAddr>)>);
+pub struct HostWatcher {
+    hosts: BTreeMap<ServerId, WatchedHost>,
+    links: LinkFlags,
+}
 
 impl HostWatcher {
     /// Creates a watcher from each server's id, host and current addresses (empty if unresolved). Hosts that are IP
     /// addresses are skipped, since they never change.
     #[must_use]
     pub fn of(hosts: impl Iterator<Item = (ServerId, String, Vec<SocketAddr>)>) -> HostWatcher {
-        HostWatcher(hosts.filter(|(_, host, _)| host.parse::<IpAddr>().is_err()).collect())
+        let watch = |(id, name, addresses): (_, _, Vec<_>)| {
+            let addresses = addresses.into_iter().collect();
+            (id, WatchedHost { name, addresses, resolved_in: 0, pending: 0, was_linked: false })
+        };
+        let hosts: BTreeMap<_, _> = hosts.filter(|(_, host, _)| host.parse::<IpAddr>().is_err()).map(watch).collect();
+        let links = LinkFlags(Arc::new(hosts.keys().map(|&id| (id, AtomicBool::new(false))).collect()));
+        HostWatcher { hosts, links }
     }
 
-    /// Resolves all names once and returns those that changed. A failed lookup keeps the previous addresses.
-    fn refresh(&mut self, resolve: impl Fn(&str) -> io::Result<Vec<SocketAddr>>) -> Vec<ResolvedHost> {
-        // Compare as sets, because DNS servers rotate the order of addresses.
-        let sorted = |addresses: &[SocketAddr]| addresses.iter().copied().collect::<BTreeSet<_>>();
-        let mut found = Vec::new();
-        for (id, host, last) in &mut self.0 {
-            if let Ok(addresses) = resolve(host)
-                && sorted(&addresses) != sorted(last)
-            {
-                last.clone_from(&addresses);
-                found.push((*id, addresses));
+    pub(crate) fn link_flags(&self) -> LinkFlags {
+        self.links.clone()
+    }
+
+    /// Returns the names to look up in a round, and counts those lookups as unfinished.
+    fn begin_round(&mut self, round: u64) -> Vec<(ServerId, String)> {
+        let mut due = Vec::new();
+        for (&id, host) in &mut self.hosts {
+            // A server that has just connected may have done so from a new address.
+            let is_linked = self.links.get(id);
+            let is_settled = std::mem::replace(&mut host.was_linked, is_linked) && is_linked;
+            let is_due = !is_settled || round.is_multiple_of(limits::RESOLVE_INTERVALS_LINKED);
+            if is_due && host.pending < limits::RESOLVE_PENDING_MAX {
+                host.pending += 1;
+                due.push((id, host.name.clone()));
             }
         }
-        found
+        due
+    }
+
+    /// Records the result of a lookup, and returns it if the addresses have changed. A failure keeps the previous ones.
+    fn finish(&mut self, id: ServerId, round: u64, result: io::Result<Vec<SocketAddr>>) -> Option<ResolvedHost> {
+        let host = self.hosts.get_mut(&id)?;
+        host.pending -= 1;
+        let addresses = result.ok().filter(|_| round >= host.resolved_in)?;
+        host.resolved_in = round;
+        // Compare as sets, because DNS servers rotate the order of addresses.
+        let previous = std::mem::replace(&mut host.addresses, addresses.iter().copied().collect());
+        (previous != host.addresses).then_some((id, addresses))
     }
 
     /// Spawns a thread that re-resolves the names and wakes the event loop on changes. Returns `None` if there are no
@@ -109,25 +165,36 @@ impl HostWatcher {
     ///
     /// # Errors
     /// Fails if the thread cannot be spawned.
-    pub fn watch(mut self, waker: &Arc<Waker>) -> io::Result<Option<Receiver<ResolvedHost>>> {
-        if self.0.is_empty() {
+    pub fn watch(self, waker: &Arc<Waker>) -> io::Result<Option<Receiver<ResolvedHost>>> {
+        if self.hosts.is_empty() {
             return Ok(None);
         }
-        let (sender, receiver) = bounded(limits::SERVERS_MAX);
-        let loop_waker = Arc::downgrade(waker);
-        thread::Builder::new().name("resolve".to_owned()).spawn(move || {
-            // Run until the event loop is dropped.
-            while let Some(waker) = loop_waker.upgrade() {
-                for found in self.refresh(|host| resolve(host, 0)) {
+        let (changes, receiver) = bounded(limits::SERVERS_MAX);
+        let waker = Arc::downgrade(waker);
+        thread::Builder::new().name("resolve".to_owned()).spawn(move || self.run(&changes, &waker))?;
+        Ok(Some(receiver))
+    }
+
+    /// Runs until the event loop is dropped.
+    fn run(mut self, changes: &Sender<ResolvedHost>, waker: &Weak<Waker>) {
+        let (sender, results) = bounded(limits::SERVERS_MAX);
+        for round in (0..).take_while(|_| waker.strong_count() > 0) {
+            let end = Instant::now() + Duration::from_micros(limits::RESOLVE_INTERVAL.0);
+            for (id, name) in self.begin_round(round) {
+                let sender = sender.clone();
+                let lookup = move || sender.send((id, round, resolve(&name, 0)));
+                if let Err(error) = thread::Builder::new().name("resolve".to_owned()).spawn(lookup) {
+                    self.finish(id, round, Err(error));
+                }
+            }
+            while let Ok((id, round, result)) = results.recv_deadline(end) {
+                if let Some((change, waker)) = self.finish(id, round, result).zip(waker.upgrade()) {
                     // Both calls fail only if the event loop is gone.
-                    let _ = sender.send(found);
+                    let _ = changes.send(change);
                     let _ = waker.wake();
                 }
-                drop(waker);
-                thread::sleep(RESOLVE_INTERVAL);
             }
-        })?;
-        Ok(Some(receiver))
+        }
     }
 }
 
@@ -160,23 +227,41 @@ mod tests {
         assert_eq!(found[&server(2)].as_ref().unwrap(), &[([192, 0, 2, 2], 0).into()]);
     }
 
+    fn at(ends: &[u8]) -> Vec<SocketAddr> {
+        ends.iter().map(|&n| ([192, 0, 2, n], 0).into()).collect()
+    }
+
+    /// Returns a watcher for one name and one IP address, and the id of the server with the name.
+    fn watcher() -> (HostWatcher, ServerId) {
+        let [one, two] = ["server1", "server2"].map(|id| ServerId::new(id).unwrap());
+        let hosts = [(one, "one.example".to_owned(), at(&[1, 2])), (two, "192.0.2.3".to_owned(), at(&[3]))];
+        (HostWatcher::of(hosts.into_iter()), one)
+    }
+
     #[test]
     fn detects_a_changed_address() {
-        let server = |n: u8| ServerId::new(&format!("server{n}")).unwrap();
-        let at = |ends: &[u8]| -> Vec<SocketAddr> { ends.iter().map(|&n| ([192, 0, 2, n], 0).into()).collect() };
-        let hosts = [
-            (server(1), "one.example".to_owned(), at(&[1, 2])),
-            (server(2), "two.example".to_owned(), Vec::new()),
-            (server(3), "192.0.2.3".to_owned(), at(&[3])),
-        ];
-        let mut names = HostWatcher::of(hosts.into_iter());
-        let unknown = || Err(io::Error::from(io::ErrorKind::NotFound));
-        assert!(names.refresh(|_| unknown()).is_empty());
-        let rotated = |host: &str| {
-            if host == "one.example" { Ok(at(&[2, 1])) } else { unknown() }
+        let (mut watcher, id) = watcher();
+        for round in 0..5 {
+            assert_eq!(watcher.begin_round(round), [(id, "one.example".to_owned())]);
+        }
+        assert_eq!(watcher.finish(id, 0, Err(io::ErrorKind::NotFound.into())), None);
+        assert_eq!(watcher.finish(id, 1, Ok(at(&[2, 1]))), None, "only the order changed");
+        assert_eq!(watcher.finish(id, 3, Ok(at(&[9]))), Some((id, at(&[9]))));
+        assert_eq!(watcher.finish(id, 2, Ok(at(&[1, 2]))), None, "a late result is outdated");
+        assert_eq!(watcher.finish(id, 4, Ok(at(&[9]))), None, "a change is reported once");
+    }
+
+    #[test]
+    fn lookups_are_rare_while_there_is_a_link_and_bounded_while_they_hang() {
+        let (mut watcher, id) = watcher();
+        let links = watcher.link_flags();
+        let mut due = |rounds: std::ops::Range<u64>| -> Vec<u64> {
+            rounds.filter(|&round| !watcher.begin_round(round).is_empty()).collect()
         };
-        assert!(names.refresh(rotated).is_empty(), "only the order changed");
-        assert_eq!(names.refresh(|_| Ok(at(&[9]))), [(server(1), at(&[9])), (server(2), at(&[9]))]);
-        assert!(names.refresh(|_| Ok(at(&[9]))).is_empty(), "a change is reported once");
+        links.set(id, true);
+        assert_eq!(due(1..12), [1, 5, 10]);
+        links.set(id, false);
+        assert_eq!(due(12..14), [12, 13]);
+        assert_eq!(due(14..100).len(), limits::RESOLVE_PENDING_MAX - 5);
     }
 }

@@ -1,0 +1,171 @@
+//! Tests which clients count as a server's own machine, in network namespaces with non-loopback addresses.
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
+
+use socket2::{Domain, Socket, Type};
+
+use crate::support::cluster::{Cluster, Options};
+use crate::support::namespace::Namespace;
+use crate::support::run::run;
+use crate::support::{TIMEOUT, wait_until};
+
+const LOOPBACK: &str = "127.0.0.1";
+const GATEWAY: &str = "10.77.0.1";
+const SERVER: &str = "10.77.0.2";
+const NEIGHBOR: &str = "10.77.0.3";
+const LISTED: &str = "10.77.0.4";
+const PROXIED: &str = "Host: x\r\nX-Forwarded-For: 192.0.2.7\r\n";
+
+/// Returns a namespace with the address `SERVER`, and one with its gateway and two more clients.
+fn network() -> Option<(Namespace, Namespace)> {
+    let (inside, outside) = (Namespace::create()?, Namespace::create()?);
+    outside.ip(&format!("link add eth0 type veth peer name eth0 netns {}\nlink set eth0 up", inside.pid));
+    outside.ip(&[GATEWAY, NEIGHBOR, LISTED].map(|address| format!("address add {address}/24 dev eth0")).join("\n"));
+    inside.ip(&format!("address add {SERVER}/24 dev eth0\nlink set eth0 up\nroute add default via {GATEWAY}"));
+    Some((inside, outside))
+}
+
+fn configure(servers: &Namespace, hosts: &[&str], clients: &Namespace, settings: &'static str) -> Cluster {
+    let options = Options { cluster: settings, secret: true, unicast: true, ..Options::default() };
+    let hosts: Vec<_> = hosts.iter().map(|host| servers.host(host)).collect();
+    Cluster::configured_on(options, &hosts, clients.host(""), &std::env::temp_dir())
+}
+
+fn launch(cluster: &mut Cluster, id: &str) {
+    cluster.launch(id);
+    wait_until(&format!("{id} has started"), || cluster.log(id).contains("data directory id"));
+}
+
+/// Sends a GET request from one address to `server1`'s HTTP port on another. Returns the status code, or `None` if the
+/// connection is refused.
+fn get(cluster: &Cluster, namespace: &Namespace, (from, to): (&str, &str), path: &str, headers: &str) -> Option<u16> {
+    let [from, to] = [from, to].map(|address| address.parse::<IpAddr>().unwrap());
+    let to = SocketAddr::new(to, cluster.servers[0].http_port);
+    let socket = namespace.enter(|| Socket::new(Domain::for_address(to), Type::STREAM, None).unwrap());
+    socket.bind(&SocketAddr::new(from, 0).into()).unwrap();
+    socket.connect(&to.into()).ok()?;
+    let (mut stream, mut start) = (TcpStream::from(socket), [0; 12]);
+    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    stream.write_all(format!("GET {path} HTTP/1.0\r\nAccept: text/html\r\n{headers}\r\n").as_bytes()).unwrap();
+    stream.read_exact(&mut start).unwrap();
+    Some(String::from_utf8_lossy(&start[9..]).parse().unwrap())
+}
+
+#[test]
+fn a_server_on_one_address_also_serves_its_machine_on_loopback() {
+    let Some((inside, _outside)) = network() else { return };
+    let mut cluster = configure(&inside, &[SERVER], &inside, "");
+    launch(&mut cluster, "server1");
+    let address = format!("{LOOPBACK}:{}", cluster.servers[0].client_port);
+    run(cluster.bare_command("syncnet", &["send", "--only", "-s", &address, "ops", "hello"]), "").code(0);
+    let read = |address| get(&cluster, &inside, (address, address), "/ops/json?poll=1", "");
+    assert_eq!(read(LOOPBACK), Some(200));
+    assert_eq!(read(SERVER), Some(403), "a proxy on this machine may connect to this address");
+    if inside.enter(|| TcpListener::bind("[::1]:0").is_ok()) {
+        assert_eq!(read("::1"), Some(200));
+    }
+    assert!(inside.enter(|| TcpStream::connect((LOOPBACK, cluster.servers[0].peer_port)).is_err()));
+}
+
+#[test]
+fn loopback_is_not_bound_if_it_is_disabled_or_the_host_is_a_loopback_address() {
+    let Some((inside, _outside)) = network() else { return };
+    for (host, settings) in [(SERVER, "listen_loopback = false"), ("127.0.0.2", "")] {
+        let mut cluster = configure(&inside, &[host], &inside, settings);
+        launch(&mut cluster, "server1");
+        let live = |address| get(&cluster, &inside, (address, address), "/livez", "");
+        assert_eq!((live(host), live(LOOPBACK)), (Some(200), None));
+    }
+}
+
+#[test]
+fn a_loopback_port_in_use_is_only_a_warning() {
+    let Some((inside, _outside)) = network() else { return };
+    let mut cluster = configure(&inside, &[SERVER], &inside, "");
+    let port = cluster.servers[0].client_port;
+    let _other_program = inside.enter(|| TcpListener::bind((LOOPBACK, port)).unwrap());
+    launch(&mut cluster, "server1");
+    cluster.await_leader("server1");
+    let log = cluster.log("server1");
+    assert!(log.contains(&format!("cannot also listen on {LOOPBACK}:{port}")), "{log}");
+    assert!(inside.enter(|| TcpStream::connect(("::1", port)).is_err()), "localhost must not mean two programs");
+}
+
+#[test]
+fn servers_with_the_same_port_leave_loopback_alone_only_if_they_share_a_machine() {
+    let Some((inside, _outside)) = network() else { return };
+    inside.ip("address add 10.77.0.5/24 dev eth0");
+    inside.enter(|| fs::write("/proc/sys/net/ipv4/ip_nonlocal_bind", "1").ok());
+    for (other, expected) in [("10.77.0.5", None), (LOOPBACK, None), (NEIGHBOR, Some(200))] {
+        let mut cluster = configure(&inside, &[SERVER, other], &inside, "");
+        let [first, second] = [0, 1].map(|n| format!("http_port = {}\n", cluster.servers[n].http_port));
+        let file = cluster.path("cluster.toml");
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace(&second, &first)).unwrap();
+        launch(&mut cluster, "server1");
+        assert_eq!(get(&cluster, &inside, (LOOPBACK, LOOPBACK), "/livez", ""), expected, "{other}");
+    }
+}
+
+#[test]
+fn local_addresses_may_use_plaintext() {
+    let Some((inside, outside)) = network() else { return };
+    for (settings, is_local) in [
+        ("local_addresses = [\"gateway\"]\n[tls]\nplain = \"loopback\"", true),
+        ("local_addresses = [\"10.77.0.4\"]\n[tls]\nplain = \"loopback\"", false),
+        ("[tls]\nplain = \"loopback\"", false),
+    ] {
+        let mut cluster = configure(&inside, &[SERVER], &outside, settings);
+        launch(&mut cluster, "server1");
+        // The client connects from the first address of its namespace, which is the server's gateway.
+        let status = cluster.status(&["--simple"]);
+        assert_eq!(
+            (status.stdout.contains("server1"), format!("{status:?}").contains("requires TLS")),
+            (is_local, !is_local),
+            "{status:?}"
+        );
+    }
+}
+
+#[test]
+fn local_addresses_are_local_http_clients_under_the_usual_conditions() {
+    let Some((inside, outside)) = network() else { return };
+    let mut cluster = configure(&inside, &[SERVER], &outside, "local_addresses = [\"gateway\", \"10.77.0.4/31\"]");
+    launch(&mut cluster, "server1");
+    cluster.await_leader("server1");
+    assert!(cluster.log("server1").contains("clients from 10.77.0.4/31, 10.77.0.1/32 count as local"));
+    for (from, headers, status) in [
+        (GATEWAY, "", 200),
+        (LISTED, "", 200),
+        (NEIGHBOR, "", 403),
+        (GATEWAY, PROXIED, 403),
+        (GATEWAY, "Host: rebound.example\r\n", 421),
+        (GATEWAY, "Host: x\r\nOrigin: http://other.example\r\n", 403),
+    ] {
+        for path in ["/", "/lobby/json?poll=1"] {
+            assert_eq!(get(&cluster, &outside, (from, SERVER), path, headers), Some(status), "{from} {path} {headers}");
+        }
+    }
+
+    let mut cluster =
+        configure(&inside, &[SERVER], &outside, "local_addresses = [\"gateway\"]\n[http]\ntrust_loopback = false");
+    launch(&mut cluster, "server1");
+    assert_eq!(get(&cluster, &outside, (GATEWAY, SERVER), "/", ""), Some(403));
+}
+
+#[test]
+fn a_local_address_is_a_trusted_proxy_by_default_or_if_it_is_listed() {
+    let Some((inside, outside)) = network() else { return };
+    for (settings, status) in [
+        ("local_addresses = [\"gateway\"]", 403),
+        ("local_addresses = [\"gateway\"]\n[http]\ntrusted_proxies = [\"10.77.0.1\"]", 403),
+        ("local_addresses = [\"gateway\"]\n[http]\ntrusted_proxies = []", 200),
+    ] {
+        let mut cluster = configure(&inside, &[SERVER], &outside, settings);
+        launch(&mut cluster, "server1");
+        cluster.await_leader("server1");
+        run(cluster.bare_command("syncnetctl", &["ban", "add", "192.0.2.7", "--config", "cluster.toml"]), "").code(0);
+        assert_eq!(get(&cluster, &outside, (GATEWAY, SERVER), "/livez", PROXIED), Some(status), "{settings}");
+    }
+}
