@@ -1,5 +1,7 @@
 //! The `syncnet` binary: parses arguments, loads settings and runs the chat or a subcommand.
 
+mod commit;
+
 use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -28,6 +30,7 @@ const LOBBY: &str = "lobby";
 const SEND_TIMEOUT: Duration = Duration::from_secs(60);
 
 fn main() -> ExitCode {
+    commit::register();
     let args = match parse(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(args)) => args,
         Ok(Parsed::Print(text)) => {

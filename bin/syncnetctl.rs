@@ -1,5 +1,7 @@
 //! The `syncnetctl` binary: cluster status, administration, benchmarks, data directory inspection and a local demo.
 
+mod commit;
+
 use std::io::{BufWriter, ErrorKind, IsTerminal, Write};
 use std::path::Path;
 use std::process::ExitCode;
@@ -35,6 +37,7 @@ use syncnet::types::{Seq, ServerId, Span};
 const EXIT_WRITE_FAILED: u8 = 3;
 
 fn main() -> ExitCode {
+    commit::register();
     let args = match parse(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(args)) => args,
         Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),

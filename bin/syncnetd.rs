@@ -1,6 +1,8 @@
 //! The `syncnetd` binary, which runs one server of a SyncNet cluster. This file handles arguments, startup and exit
 //! codes.
 
+mod commit;
+
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 use std::process::ExitCode;
@@ -13,8 +15,10 @@ use syncnet::server::startup;
 use syncnet::server::workers::certificates;
 use syncnet::server::workers::logging::Logging;
 use syncnet::types::ServerId;
+use syncnet::util::build;
 
 fn main() -> ExitCode {
+    commit::register();
     let args = match syncnetd::parse(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(args)) => args,
         Ok(Parsed::Print(text)) => {
@@ -96,7 +100,7 @@ fn print(text: &str) -> Result<(), ServerError> {
 }
 
 fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Logging) -> Result<(), ServerError> {
-    let version = env!("CARGO_PKG_VERSION");
+    let version = build::version();
     config.warnings().iter().for_each(|warning| log::warn!("{warning}"));
     log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
     let mut quarantine_reason = None;

@@ -30,7 +30,7 @@ fi
 
 rm -rf "$work/source"
 mkdir -p "$work/source"
-cp -R Cargo.toml Cargo.lock README.md benches bin conf docs examples man src tests "$work/source"
+cp -R Cargo.toml Cargo.lock README.md benches bin build.rs conf docs examples man src tests "$work/source"
 cd "$work/source"
 
 for name; do

@@ -127,7 +127,7 @@ fn programs_print_the_help_from_their_option_tables() {
             String::from_utf8(output.stdout).expect("UTF-8")
         };
         assert_eq!(run("--help"), table.help());
-        assert!(run("--version").ends_with(concat!(" ", env!("CARGO_PKG_VERSION"), "\n")));
+        assert_eq!(run("--version").split_whitespace().nth(1), Some(env!("CARGO_PKG_VERSION")));
     }
 }
 

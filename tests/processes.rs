@@ -13,6 +13,8 @@ mod alerts;
 mod bench;
 #[path = "processes/brute_force.rs"]
 mod brute_force;
+#[path = "processes/completions.rs"]
+mod completions;
 #[path = "processes/contract.rs"]
 mod contract;
 #[path = "processes/corruption.rs"]
@@ -47,5 +49,7 @@ mod tls;
 mod trust;
 #[path = "processes/untrusted_peers.rs"]
 mod untrusted_peers;
+#[path = "processes/version.rs"]
+mod version;
 #[path = "processes/web.rs"]
 mod web;

@@ -99,7 +99,7 @@ fn send_with_an_id_needs_a_persistent_key() {
 fn help_and_version_go_to_stdout() {
     expect(&run(&["--help"]), 0, "Usage: syncnetctl status", "");
     expect(&run(&["status", "--help"]), 0, "--simple", "");
-    expect(&run(&["--version"]), 0, &format!("syncnetctl {}\n", env!("CARGO_PKG_VERSION")), "");
+    expect(&run(&["--version"]), 0, &format!("syncnetctl {}", env!("CARGO_PKG_VERSION")), "");
 }
 
 #[test]

@@ -220,6 +220,9 @@ pub struct Usage {
     pub turn_most_us: u64,
     /// The duration of the longest poll loop iteration in the same period, in microseconds.
     pub turn_longest_us: u64,
+    /// Whether the program was built without optimization. Encoded separately, because protocol version 1 lacks it.
+    #[serde(skip)]
+    pub is_unoptimized: bool,
 }
 
 /// The `id` of a server in the configuration, stored inline so that it is `Copy`.

@@ -25,6 +25,7 @@ pub fn usage() -> Usage {
         processor: u16::try_from(sched_getcpu()).unwrap_or(u16::MAX),
         turn_most_us: 0,
         turn_longest_us: 0,
+        is_unoptimized: super::build::IS_UNOPTIMIZED,
     }
 }
 

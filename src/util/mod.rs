@@ -1,5 +1,6 @@
 //! Small utilities that know nothing about chat or consensus.
 
+pub mod build;
 pub mod machine;
 pub mod mailbox;
 pub mod ordered_table;

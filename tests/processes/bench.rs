@@ -43,6 +43,10 @@ fn benchmark_counts_match_the_stored_messages() {
         assert!(server["processors"].as_array().is_some_and(|list| !list.is_empty()), "{server}");
     }
     assert!(published["servers_cpu_s"].as_f64() > Some(0.0), "{published}");
+    for processes in ["server1, server2, server3", "load generator"] {
+        let warns = published["warnings"].to_string().contains(&format!("{processes}: unoptimized build"));
+        assert_eq!(warns, cfg!(unoptimized), "{published}");
+    }
 
     let args = ["publish", "--json", "--rate", "100", "--seconds", "0.5", "--size", "1000"];
     let rate_limited = result(&bench(&cluster, &args).code(0));

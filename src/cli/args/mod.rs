@@ -17,6 +17,7 @@ use crate::client::settings::host_port;
 use crate::config::edit_distance;
 use crate::tls::trust::TlsMode;
 use crate::types::Span;
+use crate::util::build;
 
 /// A command-line option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -324,7 +325,7 @@ impl Table {
                 "help" => return Ok((table, Parsed::Print(table.help()))),
                 "version" => {
                     let program = table.name.split(' ').next().unwrap_or(table.name);
-                    let text = format!("{program} {}\n", env!("CARGO_PKG_VERSION"));
+                    let text = format!("{program} {}\n", build::version());
                     return Ok((table, Parsed::Print(text)));
                 }
                 _ => {}
@@ -403,6 +404,12 @@ impl Table {
             Some(word) => Err(self.usage_error(format!("unexpected argument {word:?}"))),
         }
     }
+}
+
+/// Returns text as one word for sh, zsh and fish, in quotes if it needs them.
+pub(crate) fn shell_quote(text: &str) -> String {
+    let is_plain = !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
+    if is_plain { text.to_string() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 /// The longest duration accepted (ten years). Larger values are most likely typos and could overflow time arithmetic.

@@ -135,7 +135,7 @@ mod tests {
     fn prints_help_and_version() {
         let Ok(Parsed::Print(help)) = run("--config x --help") else { panic!("help") };
         assert!(help.contains("Usage: syncnetd [OPTIONS]"));
-        let version = format!("syncnetd {}\n", env!("CARGO_PKG_VERSION"));
+        let version = format!("syncnetd {}\n", crate::util::build::version());
         assert_eq!(run("-V"), Ok(Parsed::Print(version)));
     }
 }

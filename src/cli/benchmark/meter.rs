@@ -26,6 +26,7 @@ pub struct ProcessUsage {
     pub processor: u16,
     /// The 99.9th percentile and maximum duration of recent event loop iterations, in microseconds.
     pub turns_us: (u64, u64),
+    pub is_unoptimized: bool,
 }
 
 impl ProcessUsage {
@@ -38,6 +39,7 @@ impl ProcessUsage {
             processors: after.processors.clone(),
             processor: after.processor,
             turns_us: (after.turn_most_us, after.turn_longest_us),
+            is_unoptimized: after.is_unoptimized,
         }
     }
 

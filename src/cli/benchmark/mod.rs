@@ -38,7 +38,7 @@ use crate::cli::commands::render;
 use crate::client::settings::Settings;
 use crate::tls::trust::TlsConnector;
 use crate::types::Span;
-use crate::util::machine;
+use crate::util::{build, machine};
 
 /// An error that ends a run early.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,13 +117,16 @@ pub fn run(bench: &Bench, settings: &Settings, timeout: Span, trust: TlsConnecto
         Workload::Idle(idle) => idle::run(setup, idle),
         Workload::Failover(failover) => failover::run(setup, failover, bench.json),
     };
-    let report = match done {
+    let mut report = match done {
         Ok(report) => report,
         Err(trouble) => {
             print_error(&trouble.text);
             return trouble.code;
         }
     };
+    if build::IS_UNOPTIMIZED {
+        report.unoptimized("load generator");
+    }
     let text = if bench.json { report.json() + "\n" } else { report.table() };
     let mut out = std::io::stdout().lock();
     if out.write_all(text.as_bytes()).and_then(|()| out.flush()).is_err() {

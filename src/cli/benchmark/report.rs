@@ -168,6 +168,12 @@ impl BenchReport {
                 "{unreported}: resource usage not reported; the server is down, was restarted, or runs an older version"
             ));
         }
+        let unoptimized =
+            usage.servers.iter().filter(|(.., used)| used.as_ref().is_some_and(|used| used.is_unoptimized));
+        let unoptimized: Vec<&str> = unoptimized.map(|(id, ..)| id.as_str()).collect();
+        if !unoptimized.is_empty() {
+            report.unoptimized(&unoptimized.join(", "));
+        }
         let all = || usage.servers.iter().filter_map(|(.., used)| used.as_ref());
         report.servers_cpu_s = unreported.is_empty().then(|| round3(all().map(ProcessUsage::seconds).sum()));
         let local = cluster.servers.iter().filter(|(_, address)| is_local(address)).count();
@@ -303,6 +309,13 @@ impl BenchReport {
         if count > 0 {
             self.warning(format!("{count} messages were overdue and still unsent when the benchmark was interrupted"));
         }
+    }
+
+    /// Warns that the named processes were built without optimization.
+    pub fn unoptimized(&mut self, processes: &str) {
+        self.warning(format!(
+            "{processes}: unoptimized build, which is many times slower; measure a package or `cargo build --release`"
+        ));
     }
 
     /// Records a correctness failure, which makes the exit code nonzero.
@@ -455,6 +468,7 @@ mod tests {
             processors: processors.to_vec(),
             processor: 1,
             turns_us: (1_250, 3_000),
+            is_unoptimized: false,
         }
     }
 

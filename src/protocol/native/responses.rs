@@ -137,7 +137,10 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Refused { id, code, text } => out.field((REJECTED, id, known(code), text)),
             Response::Fatal { text } => out.field((FATAL, text)),
             Response::Gap { room, positions, seqs } => out.field((GAP, room, positions, seqs)),
-            Response::Usage { id, usage } => out.field((USAGE, id, usage)),
+            Response::Usage { id, usage } => {
+                out.field((USAGE, id, usage));
+                if version >= RECORDS_VERSION { out.field(usage.is_unoptimized) } else { out }
+            }
             Response::Past { id, past } => out.field((CLUSTER_HISTORY, id, past)),
             Response::Done { id } => out.field((DONE, id)),
             Response::Alerts { id, alerts, more, fresh } => {
@@ -276,7 +279,11 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         REJECTED => Response::Refused { id: fields.field()?, code: fields.field()?, text: fields.field()? },
         FATAL => Response::Fatal { text: fields.field()? },
         GAP => Response::Gap { room: fields.field()?, positions: fields.field()?, seqs: fields.field()? },
-        USAGE => Response::Usage { id: fields.field()?, usage: fields.field::<Usage>()? },
+        USAGE => {
+            let (id, usage) = (fields.field()?, fields.field()?);
+            let is_unoptimized = version >= RECORDS_VERSION && fields.field()?;
+            Response::Usage { id, usage: Usage { is_unoptimized, ..usage } }
+        }
         CLUSTER_HISTORY if version >= RECORDS_VERSION => Response::Past { id: fields.field()?, past: fields.field()? },
         DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
         ALERTS if version >= RECORDS_VERSION => {

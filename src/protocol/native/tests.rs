@@ -78,6 +78,7 @@ fn golden_responses() -> Vec<(Response, &'static str)> {
         processor: 1,
         turn_most_us: 250,
         turn_longest_us: 300,
+        is_unoptimized: false,
     };
     vec![
         (Response::Opened { session: SessionId(300), last: ClientSeq(7), name: "Ann".into() }, "01fb2c010703416e6e"),
@@ -123,6 +124,15 @@ fn version_1_responses_match_the_golden_bytes() {
         let longer = [&body[..], &[0]].concat();
         assert!(decode_response(1, &longer).is_err(), "{golden}");
     }
+}
+
+#[test]
+fn usage_reports_an_unoptimized_build_in_a_trailing_field() {
+    let usage = |is_unoptimized| Response::Usage { id: 5, usage: Usage { is_unoptimized, ..Usage::default() } };
+    let (old, new) = (body(1, &usage(true)), body(2, &usage(true)));
+    assert_eq!(new, [&old[..], &[1]].concat());
+    assert_eq!(decode_response(2, &new), Ok(ResponseFrame::Answer(usage(true))));
+    assert_eq!(decode_response(2, &old), Ok(ResponseFrame::Answer(usage(false))));
 }
 
 #[test]

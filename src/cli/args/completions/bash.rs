@@ -1,6 +1,6 @@
 //! The completion script for bash. It does not need the bash-completion package.
 
-use super::{Command, Paths, Values, quote, spellings};
+use super::{Command, Paths, Values, shell_quote, spellings};
 
 /// Follows the subcommands on the command line, and offers the candidates that `_PROGRAM_describe` lists for the last.
 const DRIVER: &str = r#"
@@ -56,10 +56,10 @@ pub(super) fn script(program: &str, commands: &[Command]) -> String {
         }
         text += &format!(
             "    {})\n        subcommands={} arguments={}\n        options={}\n        values=({values} )\n        ;;\n",
-            quote(&command.name),
-            quote(&subcommands.join(" ")),
+            shell_quote(&command.name),
+            shell_quote(&subcommands.join(" ")),
             candidates(command.arguments),
-            quote(&options.join(" ")),
+            shell_quote(&options.join(" ")),
         );
     }
     text + "    esac\n}\n" + &DRIVER.replace("PROGRAM", program)
@@ -71,5 +71,5 @@ fn candidates(values: Values) -> String {
         Paths::Files => "@file",
         Paths::Directories => "@directory",
     });
-    quote(&values.words.iter().copied().chain(action).collect::<Vec<_>>().join(" "))
+    shell_quote(&values.words.iter().copied().chain(action).collect::<Vec<_>>().join(" "))
 }

@@ -4,7 +4,7 @@ mod bash;
 mod fish;
 mod zsh;
 
-use super::{Matches, Opt, PROGRAMS, Table, UsageError};
+use super::{Matches, Opt, PROGRAMS, Table, UsageError, shell_quote};
 
 /// `syncnetctl completions`.
 pub(super) static COMPLETIONS: Table = Table {
@@ -108,11 +108,6 @@ impl Values {
 /// Returns an option's long and short form, with dashes.
 fn spellings(opt: &Opt) -> impl Iterator<Item = String> {
     [format!("--{}", opt.long)].into_iter().chain(opt.short.map(|short| format!("-{short}")))
-}
-
-/// Quotes text as one word for bash, zsh and fish.
-fn quote(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The completion script for zsh, with one function per command. It works in `fpath` and when sourced.
 
-use super::{Command, Opt, Paths, Values, quote};
+use super::{Command, Opt, Paths, Values, shell_quote};
 
 pub(super) fn script(program: &str, commands: &[Command]) -> String {
     let functions: String = commands.iter().map(function).collect();
@@ -15,10 +15,12 @@ fn function(command: &Command) -> String {
     let mut specs: Vec<String> = command.options.iter().flat_map(|opt| option_specs(opt)).collect();
     let mut dispatch = String::new();
     if command.subcommands.is_empty() {
-        specs.push(format!("*: :{}", action(command.arguments)));
+        // An empty action would show a message, which keeps Tab from completing an option.
+        let action = if command.arguments == Values::NONE { "false".to_string() } else { action(command.arguments) };
+        specs.push(format!("*: :{action}"));
     } else {
         specs.extend([": :->command".to_string(), "*:: :->arguments".to_string()]);
-        let described = command.subcommands.iter().map(|(word, help)| quote(&format!("{word}:{help}")));
+        let described = command.subcommands.iter().map(|(word, help)| shell_quote(&format!("{word}:{help}")));
         dispatch = format!(
             "    local subcommands=(\n        {}\n    )\n    case $state in\n    \
              command) _describe command subcommands && ret=0 ;;\n    \
@@ -26,7 +28,7 @@ fn function(command: &Command) -> String {
             described.collect::<Vec<_>>().join("\n        ")
         );
     }
-    let specs: String = specs.iter().map(|spec| format!(" \\\n        {}", quote(spec))).collect();
+    let specs: String = specs.iter().map(|spec| format!(" \\\n        {}", shell_quote(spec))).collect();
     format!(
         "\n{name}() {{\n    local curcontext=$curcontext state state_descr line ret=1\n    local -A opt_args\n    \
          _arguments -C -S{specs} && ret=0\n{dispatch}    return ret\n}}\n"
