@@ -1,149 +1,175 @@
-//! Runs the commands of the README's quick start, in a temporary directory and on free ports.
+//! Runs the README's quick start, and the commands that the demo suggests, in a temporary checkout.
 
 mod support;
 
 use std::fs;
-use std::os::unix::fs::symlink;
-use std::path::PathBuf;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use support::cluster::{Cluster, Options, current_build};
-use support::package_dir;
-use support::run::{RunOutput, run};
+use support::cluster::current_build;
+use support::run::{Running, spawn};
+use support::{package_dir, wait_until};
+use tempfile::TempDir;
 
-const START: &str = "scripts/start_all_servers.sh";
-const STOP: &str = "scripts/stop_all_servers.sh";
+const DEMO: &str = "scripts/demo.sh";
+const WEB_UI: &str = "http://127.0.0.1:8010/";
 
-/// The quick start's commands, in order. Each entry has the command's prefix and the strings that its standard output
-/// must contain.
+/// The quick start's commands after the first, in order. Each entry has the command's prefix and the strings that its
+/// output must contain.
 const STEPS: &[(&str, &[&str])] = &[
-    (START, &["server1 started", "server2 started", "server3 started", "HEALTHY"]),
     ("export PATH=", &[]),
     ("syncnet send ", &[]),
     ("curl ", &[r#""message":"backup done""#]),
     ("syncnet tail ", &["the disk of db1 is full", "backup done"]),
     ("syncnet search ", &["the disk of db1 is full"]),
     ("syncnetctl status", &["3/3 servers online", "HEALTHY"]),
-    (STOP, &["server1 stopped", "server2 stopped", "server3 stopped"]),
 ];
+
+/// Replaces `cargo build --profile PROFILE`, so that the tests need no second build. It provides the test's programs.
+const CARGO: &str = r#"#!/bin/sh
+[ "$1 $2" = 'build --profile' ] && grep -qx "\[profile.$3\]" Cargo.toml && mkdir -p "target/$3" || exit 101
+for program in syncnet syncnetctl syncnetd; do
+    ln "$PROGRAMS/$program" "target/$3" 2>/dev/null || cp "$PROGRAMS/$program" "target/$3"
+done
+"#;
+
+/// Runs each input line, and prints its exit status after it.
+const SHELL: &str = r#"trap 'kill $! 2>/dev/null' EXIT
+while read -r line; do eval "$line" </dev/null 2>&1; printf '\n[exit %s]\n' $?; done"#;
 
 fn read(path: &str) -> String {
     fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Returns the commands in the first code block of the quick start.
-fn quick_start_commands(readme: &str) -> Vec<&str> {
-    let (_, section) = readme.split_once("\n## Quick start\n").expect("a quick start section");
-    let block = section.split("```").nth(1).expect("a code block");
-    block.lines().filter_map(|line| line.strip_prefix("$ ")).collect()
+fn succeeds(program: &str, args: &[&str]) -> bool {
+    Command::new(program).args(args).output().is_ok_and(|output| output.status.success())
 }
 
-/// Returns the HTTP address of the first server in the shipped configuration.
-fn default_http_address() -> String {
-    let config = read("conf/cluster.toml");
-    let port = config.lines().find_map(|line| line.strip_prefix("http_port = ")?.split(' ').next());
-    format!("127.0.0.1:{}", port.expect("an http_port"))
-}
-
-/// A stand-in for a built checkout: the real scripts, the test's binaries, and a configuration with free ports.
-/// Dropping it stops its servers.
-struct Checkout {
-    cluster: Cluster,
+/// A shell in a temporary checkout whose path needs quoting.
+struct Terminal {
+    shell: Running,
+    commands: usize,
     root: PathBuf,
-    /// The `export` commands run so far. Each command runs in a new shell, so these are replayed first.
-    exports: String,
+    _directory: TempDir,
 }
 
-impl Checkout {
-    fn new() -> Checkout {
-        let cluster = Cluster::configured(Options { unicast: true, slow_timing: true, ..Options::default() });
-        let root = cluster.path("checkout");
-        for directory in ["scripts", "conf", "target", "home"] {
-            fs::create_dir_all(root.join(directory)).expect("a writable directory");
+impl Terminal {
+    /// Opens the terminal in private namespaces if it can, because the demo has fixed ports.
+    fn open() -> Terminal {
+        let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
+        let root = directory.path().join("ann's checkout");
+        for name in ["scripts", "tools", "home", "tmp"] {
+            fs::create_dir_all(root.join(name)).expect("a writable directory");
         }
         // The scripts find the checkout by resolving their own path, so they must be copies.
-        for entry in fs::read_dir(package_dir().join("scripts")).expect("a readable directory") {
-            let script = entry.expect("a directory entry");
-            if script.path().is_file() {
-                fs::copy(script.path(), root.join("scripts").join(script.file_name())).expect("a writable directory");
-            }
+        for file in [DEMO, "scripts/common.sh", "Cargo.toml"] {
+            fs::copy(package_dir().join(file), root.join(file)).expect("a writable directory");
         }
-        fs::copy(cluster.path("cluster.toml"), root.join("conf/cluster.toml")).expect("a writable directory");
-        symlink(current_build(), root.join("target/release")).expect("a writable directory");
-        Checkout { cluster, root, exports: String::new() }
-    }
-
-    fn shell(&self, line: &str) -> Command {
-        let servers: Vec<String> =
-            self.cluster.servers.iter().map(|server| format!("127.0.0.1:{}", server.client_port)).collect();
-        let mut shell = Command::new("bash");
-        shell.args(["-e", "-c", &format!("{}{line}", self.exports)]).current_dir(&self.root);
+        fs::write(root.join("tools/cargo"), CARGO).expect("a writable directory");
+        fs::set_permissions(root.join("tools/cargo"), fs::Permissions::from_mode(0o755)).expect("our own file");
+        let mut shell = Command::new("env");
+        if succeeds("unshare", &["-rnpf", "ip", "link", "set", "lo", "up"]) {
+            shell.args(["unshare", "-rnpf", "--kill-child", "sh", "-c", r#"ip link set lo up && exec "$@""#, "sh"]);
+        }
+        shell.args(["bash", "-c", SHELL]).current_dir(&root);
         // Keep the user's own settings, keys and proxies out of the test.
-        shell.env_clear().env("PATH", std::env::var_os("PATH").expect("a PATH"));
-        shell.env("HOME", self.root.join("home")).env("USER", "ann");
-        shell.env("SYNCNET_BIN", self.root.join("target/release")).env("SYNCNET_SERVERS", servers.join(","));
-        shell
+        let path = format!("{}:{}", root.join("tools").display(), std::env::var("PATH").expect("a PATH"));
+        shell.env_clear().env("PATH", path).env("PROGRAMS", current_build()).env("USER", "ann");
+        shell.env("HOME", root.join("home")).env("TMPDIR", root.join("tmp"));
+        Terminal { shell: spawn(shell), commands: 0, root, _directory: directory }
     }
 
-    /// Runs a command against this checkout's ports, and asserts that it succeeds.
+    /// Runs a command, and returns its output and exit status.
     #[track_caller]
-    fn run(&mut self, line: &str) -> RunOutput {
-        let default_address = default_http_address();
-        assert!(
-            !line.replace(&default_address, "").contains("127.0.0.1"),
-            "not an address of the first server: {line}"
-        );
-        let line = line.replace(&default_address, &self.cluster.http("server1"));
-        let output = run(self.shell(&line), "").code(0);
-        if line.starts_with("export ") {
-            self.exports += &format!("{line}\n");
-        }
+    fn try_run(&mut self, line: &str) -> (String, String) {
+        let before = self.shell.output().len();
+        self.shell.write_stdin(&format!("{line}\n"));
+        self.commands += 1;
+        wait_until(line, || self.shell.output().matches("\n[exit ").count() == self.commands);
+        let output = self.shell.output().split_off(before);
+        let (text, status) = output.rsplit_once("\n[exit ").expect("an exit status");
+        (text.to_string(), status.trim_end_matches("]\n").to_string())
+    }
+
+    #[track_caller]
+    fn run(&mut self, line: &str) -> String {
+        let (output, status) = self.try_run(line);
+        assert_eq!(status, "0", "{line}\n{output}");
         output
     }
 
-    fn server_pids(&self) -> Vec<String> {
-        let pid = |id: &str| fs::read_to_string(self.root.join(format!("run/{id}.pid"))).expect("a PID file");
-        self.cluster.servers.iter().map(|server| pid(&server.id).trim().to_string()).collect()
+    /// Starts the demo in the background, and returns what it prints.
+    fn start_demo(&mut self) -> String {
+        self.run(&format!("{DEMO} >demo.log 2>&1 &"));
+        let log = || fs::read_to_string(self.root.join("demo.log")).unwrap_or_default();
+        wait_until("the demo starts or fails", || log().contains("Ctrl-C stops") || log().contains("syncnetctl:"));
+        let output = log();
+        assert!(output.contains("HEALTHY") && output.lines().any(|line| line.trim() == WEB_UI), "{output}");
+        output
     }
 }
 
-impl Drop for Checkout {
-    fn drop(&mut self) {
-        let _ = self.shell(STOP).output();
-    }
+fn is_empty(directory: &Path) -> bool {
+    fs::read_dir(directory).expect("a readable directory").next().is_none()
 }
 
+/// One test, because without namespaces only one demo can run at a time.
 #[test]
-fn the_quick_start_works() {
-    if Command::new("curl").arg("--version").output().is_err() {
+fn the_quick_start_and_the_demo_work_as_printed() {
+    if !succeeds("curl", &["--version"]) {
         assert!(std::env::var("CI").as_deref() != Ok("true"), "curl is required in CI");
         eprintln!("skipped: curl is not installed");
         return;
     }
-    let readme = read("README.md");
-    let commands = quick_start_commands(&readme);
-    assert_eq!(commands.len(), STEPS.len(), "update STEPS to match the README: {commands:#?}");
-    let web_ui = format!("http://{}/", default_http_address());
-    assert!(readme.contains(&format!("<{web_ui}>")), "README.md does not link to {web_ui}");
+    run_the_quick_start();
+    run_the_hints_and_kill_the_demo();
+}
 
-    let mut checkout = Checkout::new();
-    let mut pids = Vec::new();
-    for (command, (prefix, expected)) in commands.iter().zip(STEPS) {
+fn run_the_quick_start() {
+    let readme = read("README.md");
+    assert!(readme.contains(&format!("<{WEB_UI}> | `{DEMO}` |")), "README.md does not link to {WEB_UI}");
+    let (_, section) = readme.split_once("\n## Quick start\n").expect("a quick start section");
+    let lines = section.lines().take_while(|line| !line.starts_with("## "));
+    let commands: Vec<&str> = lines.filter_map(|line| line.strip_prefix("$ ")).collect();
+    assert_eq!(commands.len(), 1 + STEPS.len(), "update STEPS to match the README: {commands:#?}");
+    assert_eq!(commands[0].split("  #").next().map(str::trim_end), Some(DEMO));
+
+    let mut terminal = Terminal::open();
+    terminal.start_demo();
+    assert!(terminal.run(&format!("curl -fsS -H 'Accept: text/html' {WEB_UI}")).contains("<html"));
+    for (command, (prefix, expected)) in commands[1..].iter().zip(STEPS) {
         assert!(command.starts_with(prefix), "update STEPS to match the README: {command}");
-        let output = checkout.run(command);
+        let output = terminal.run(command);
         for text in *expected {
-            assert!(output.stdout.contains(text), "expected {text:?} in the output{output:?}");
-        }
-        if *prefix == START {
-            pids = checkout.server_pids();
-            let page = checkout.run(&format!("curl -fsS -H 'Accept: text/html' {web_ui}"));
-            assert!(page.stdout.contains("<html"), "{page:?}");
+            assert!(output.contains(text), "expected {text:?} from {command}\n{output}");
         }
     }
-    for pid in pids {
-        // A process that has exited but has not been reaped has an empty command line.
-        let command_line = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-        assert!(command_line.is_empty(), "server process {pid} is still running");
+    terminal.run("kill -INT $! && wait $!");
+    assert!(is_empty(&terminal.root.join("tmp")), "temporary files were left behind");
+}
+
+fn run_the_hints_and_kill_the_demo() {
+    let mut terminal = Terminal::open();
+    // The hints must override the settings for another cluster, and work in any directory.
+    terminal.run("export SYNCNET_SERVERS=127.0.0.1:1 SYNCNET_TLS=sha256:$(printf %064d 0)");
+    let output = terminal.start_demo();
+    terminal.run("cd home");
+    let hints: Vec<&str> = output.lines().filter(|line| line.contains("  # ")).collect();
+    let [chat, send, curl, watch, kill] = hints[..] else { panic!("{output}") };
+    terminal.run(send);
+    terminal.run(curl);
+    assert!(terminal.run(&watch.replace("  # ", " | head -n 1 # ")).contains("server1"));
+    terminal.run(kill);
+    terminal.run(&format!("echo 'after the failover' | {chat}"));
+    let lobby = terminal.run("curl -fsS '127.0.0.1:8010/lobby/raw?poll=1'");
+    assert_eq!(lobby.lines().collect::<Vec<_>>(), ["hello", "backup done", "after the failover"]);
+
+    terminal.run("kill -KILL $!");
+    wait_until("the demo's directory is removed", || is_empty(&terminal.root.join("tmp")));
+    for port in [8010, 8011, 8012] {
+        // curl exits with 7 if it cannot connect.
+        wait_until("the servers exit", || terminal.try_run(&format!("curl -s 127.0.0.1:{port}/healthz")).1 == "7");
     }
 }
 

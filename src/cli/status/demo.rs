@@ -14,9 +14,12 @@ use signal_hook::iterator::Signals;
 use super::health::Health;
 use super::query::{StatusClient, survey};
 use super::report::ClusterReport;
+use super::watchdog::Watchdog;
+use crate::cli::args::shell_quote;
 use crate::cli::commands::time::now_ms;
+use crate::client::settings::{Environment, ExplicitSettings, Settings};
 use crate::config;
-use crate::tls::trust::TlsConnector;
+use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::{ServerId, Span};
 
 const CONFIG: &str = include_str!("../../../conf/cluster.toml");
@@ -29,6 +32,7 @@ const TIMEOUT: Span = Span::from_ms(1_000);
 struct Demo {
     directory: PathBuf,
     servers: Vec<(ServerId, Child)>,
+    watchdog: Option<Watchdog>,
 }
 
 /// Runs the demo until a signal arrives, passing all output to `print`. `default_servers` are the addresses that
@@ -64,13 +68,35 @@ pub fn run(default_servers: &[String], mut print: impl FnMut(&str)) -> Result<()
         demo.check()?;
         std::thread::sleep(POLL_INTERVAL);
     };
+    let http = config.servers.iter().find_map(|server| Some(server.address(server.http_port?))).unwrap_or_default();
+    let hints = demo.hints(&report, &client_options(&addresses, default_servers), &http);
     print(&format!(
-        "\n{}\n{}",
-        report.table(now_ms()),
-        demo.hints(&report, if addresses == default_servers { None } else { addresses.first() })
+        "\n{}\nTry in a second terminal:\n{hints}\nOpen the web UI:\n\n    http://{http}/\n\n\
+         Ctrl-C stops the servers and removes their data.\n",
+        report.table(now_ms())
     ));
     signals.forever().next();
     Ok(())
+}
+
+/// Returns the options that direct a client to the demo's `addresses` if this machine is set up for another cluster.
+fn client_options(addresses: &[String], default_servers: &[String]) -> String {
+    let is_default = addresses == default_servers && !Path::new(config::SYSTEM_CONFIG).exists();
+    let servers: Vec<String> = addresses.iter().take(usize::from(!is_default)).cloned().collect();
+    let options: String = servers.iter().map(|server| format!(" -s {server}")).collect();
+    let settings =
+        Settings::resolve(&ExplicitSettings { servers, ..ExplicitSettings::default() }, &Environment::from_process());
+    options + if settings.is_ok_and(|settings| settings.tls != TlsMode::Off) { " --tls off" } else { "" }
+}
+
+/// Returns a shell word that runs the program `name` in any directory. All the programs are installed together, so the
+/// name is enough if this one was found in `PATH`.
+fn program_path(name: &str) -> String {
+    let has_path = std::env::args_os().next().is_some_and(|invoked_as| invoked_as.as_encoded_bytes().contains(&b'/'));
+    match std::env::current_exe() {
+        Ok(program) if has_path => shell_quote(&program.with_file_name(name).to_string_lossy()),
+        _ => name.to_string(),
+    }
 }
 
 /// Returns the path of the `syncnetd` next to this executable.
@@ -92,8 +118,9 @@ impl Demo {
         let name = format!("syncnet-demo-{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0));
         let directory = std::env::temp_dir().join(name);
         DirBuilder::new().mode(0o700).create(&directory)?;
-        fs::write(directory.join("cluster.toml"), CONFIG)?;
-        Ok(Demo { directory, servers: Vec::new() })
+        let demo = Demo { watchdog: Watchdog::start(&directory), directory, servers: Vec::new() };
+        fs::write(demo.directory.join("cluster.toml"), CONFIG)?;
+        Ok(demo)
     }
 
     fn log(&self, id: ServerId) -> PathBuf {
@@ -111,7 +138,11 @@ impl Demo {
                 .stderr(log)
                 .spawn()
         });
-        self.servers.push((id, child.map_err(|error| format!("{}: {error}", daemon.display()))?));
+        let child = child.map_err(|error| format!("{}: {error}", daemon.display()))?;
+        if let Some(watchdog) = &mut self.watchdog {
+            watchdog.watch(&child);
+        }
+        self.servers.push((id, child));
         Ok(())
     }
 
@@ -123,15 +154,13 @@ impl Demo {
         Err(format!("{id} exited: {}", log.lines().last().unwrap_or("its log is empty")))
     }
 
-    /// Returns example commands, with `-s` if `address` is given.
-    fn hints(&self, report: &ClusterReport, address: Option<&String>) -> String {
-        // Build the commands from the path used to invoke this program, since all the programs share a directory.
-        let invoked_as = std::env::args_os().next().map(PathBuf::from).unwrap_or_default();
-        let option = address.map_or(String::new(), |address| format!(" -s {address}"));
-        let program = |name: &str| format!("{}{option}", invoked_as.with_file_name(name).display());
+    /// Returns example commands, one per line.
+    fn hints(&self, report: &ClusterReport, options: &str, http: &str) -> String {
+        let program = |name: &str| program_path(name) + options;
         let mut hints = vec![
             (program("syncnet") + " lobby", "chat (/help lists the commands, /quit exits)"),
-            (program("syncnet") + " send ops 'hello'", "send a message, or each line of stdin if no text is given"),
+            (program("syncnet") + " send lobby 'hello'", "send a message"),
+            (format!("curl -d 'backup done' {http}/lobby"), "send a message over HTTP"),
             (program("syncnetctl") + " watch", "show cluster status every 5 seconds"),
         ];
         let leader = report.survey.rows.iter().find_map(|row| row.answer.as_ref()?.leader);
@@ -139,9 +168,7 @@ impl Demo {
             hints.push((format!("kill -9 {}", child.id()), "kill the leader; the chat keeps working"));
         }
         let width = hints.iter().map(|(command, _)| command.len()).max().unwrap_or(0);
-        let lines: String =
-            hints.iter().map(|(command, description)| format!("  {command:width$}  {description}\n")).collect();
-        format!("Try in a second terminal:\n{lines}\nCtrl-C stops the servers and removes their data.\n")
+        hints.iter().map(|(command, description)| format!("  {command:width$}  # {description}\n")).collect()
     }
 }
 

@@ -5,3 +5,4 @@ pub mod demo;
 pub mod health;
 pub mod query;
 pub mod report;
+mod watchdog;

@@ -1,0 +1,37 @@
+//! Cleans up a temporary cluster if this process dies without doing so itself, for example from SIGKILL.
+
+use std::io::Write;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+/// Reads process IDs until the pipe closes, which the kernel does when this process dies.
+const SCRIPT: &str = r#"pids=; while read -r pid; do pids="$pids $pid"; done; kill -KILL $pids; rm -rf -- "$1""#;
+
+/// A shell that outlives this process. Dropping it ends the shell without any cleanup.
+pub(super) struct Watchdog(Child);
+
+impl Watchdog {
+    /// Starts a watchdog that removes `directory`. Returns `None` on a system without a shell.
+    pub(super) fn start(directory: &Path) -> Option<Watchdog> {
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", SCRIPT, "syncnet-watchdog"]).arg(directory);
+        // In its own process group, it survives a signal to ours.
+        shell.process_group(0).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        shell.spawn().ok().map(Watchdog)
+    }
+
+    /// Adds a process to kill. Do not reap it while the watchdog runs, or its ID could be reused.
+    pub(super) fn watch(&mut self, child: &Child) {
+        if let Some(pipe) = &mut self.0.stdin {
+            let _ = pipe.write_all(format!("{}\n", child.id()).as_bytes());
+        }
+    }
+}
+
+impl Drop for Watchdog {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
