@@ -37,7 +37,7 @@ stage_files() {
     mkdir -p "$stage"/{bin,lib/systemd/system,share/doc/syncnet/examples}
     mkdir -p "$stage"/share/{bash-completion/completions,fish/vendor_completions.d,zsh/site-functions}
     for program in "${programs[@]}"; do
-        strip --remove-section=.comment -o "$stage/bin/$program" "$bin/$program"
+        strip --remove-section=.comment -o "$stage/bin/$program" "$bin"/"$program"
         "$bin/syncnetctl" completions bash "$program" >"$stage/share/bash-completion/completions/$program"
         "$bin/syncnetctl" completions fish "$program" >"$stage/share/fish/vendor_completions.d/$program.fish"
         "$bin/syncnetctl" completions zsh "$program" >"$stage/share/zsh/site-functions/_$program"
