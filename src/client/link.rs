@@ -276,7 +276,11 @@ impl ClientThread {
     }
 
     fn poll_connection(&mut self) {
-        if let Some(socket_event) = self.socket.progress(self.poll.registry()) {
+        let socket_event = self.socket.progress(self.poll.registry());
+        if let slots @ 2.. = self.socket.slots() {
+            self.core.set_address_slots(slots);
+        }
+        if let Some(socket_event) = socket_event {
             self.on_socket_event(socket_event);
         }
         if self.backpressured {
@@ -347,7 +351,7 @@ impl ClientThread {
         while let Some(output) = self.core.poll() {
             match output {
                 Output::Connect { address } => {
-                    if let Err(reason) = self.socket.connect(self.poll.registry(), &address) {
+                    if let Err(reason) = self.socket.connect(self.poll.registry(), &address, self.core.address_slot()) {
                         self.core.step(now, Input::ConnectFailed(reason));
                     }
                 }

@@ -43,11 +43,35 @@ enum SocketState {
 /// A host name and the result of resolving it.
 type LookupResult = (String, Result<Vec<SocketAddr>, String>);
 
+/// The addresses of a host name. Each IPv4 address is taken for a server of its own, and an IPv6 address for another way
+/// to reach one. They are sorted, because DNS servers rotate them.
+struct HostAddresses([Vec<SocketAddr>; 2]);
+
+impl HostAddresses {
+    fn new(mut addresses: Vec<SocketAddr>) -> HostAddresses {
+        addresses.sort();
+        addresses.dedup();
+        HostAddresses(<[_; 2]>::from(addresses.into_iter().partition::<Vec<_>, _>(SocketAddr::is_ipv4)))
+    }
+
+    fn slots(&self) -> usize {
+        self.0.iter().map(Vec::len).max().unwrap_or(0)
+    }
+
+    fn slot(&self, slot: usize) -> Vec<SocketAddr> {
+        self.0.iter().filter_map(|family| family.get(slot.checked_rem(family.len())?).copied()).collect()
+    }
+}
+
 /// The connection and its buffers.
 pub(super) struct ClientSocket {
     state: SocketState,
     connector: TlsConnector,
     address: String,
+    /// Which of the IP addresses of `address` to connect to.
+    slot: usize,
+    /// A random offset for `slot`, which spreads clients over the addresses of a name.
+    first_slot: usize,
     /// The protocol version chosen by the server.
     version: u16,
     waker: Arc<Waker>,
@@ -55,7 +79,7 @@ pub(super) struct ClientSocket {
     resolver: Option<(Sender<String>, Receiver<LookupResult>)>,
     /// The last resolved addresses of each host name. They are cached because a DNS lookup may take longer than the
     /// connect timeout.
-    known: BTreeMap<String, Vec<SocketAddr>>,
+    known: BTreeMap<String, HostAddresses>,
     /// Addresses that timed out, most recent last. They are tried after the other addresses of their host.
     unresponsive: Vec<SocketAddr>,
     readable: bool,
@@ -76,6 +100,8 @@ impl ClientSocket {
             state: SocketState::None,
             connector,
             address: String::new(),
+            slot: 0,
+            first_slot: usize::from(getrandom::u32().unwrap_or(0) as u16),
             version: 1,
             waker,
             resolver: None,
@@ -108,9 +134,19 @@ impl ClientSocket {
         matches!(self.state, SocketState::Open(_)) && self.readable
     }
 
-    /// Starts connecting.
-    pub(super) fn connect(&mut self, registry: &Registry, address: &str) -> Result<(), String> {
+    /// Returns the number of servers behind the current host name, or 0 if it has not been resolved.
+    pub(super) fn slots(&self) -> usize {
+        self.known.get(&self.address).map_or(0, HostAddresses::slots)
+    }
+
+    fn resolved(&self) -> Option<Vec<SocketAddr>> {
+        self.known.get(&self.address).map(|known| known.slot(self.first_slot + self.slot))
+    }
+
+    /// Starts connecting to one of the servers behind `address`.
+    pub(super) fn connect(&mut self, registry: &Registry, address: &str, slot: usize) -> Result<(), String> {
         self.close();
+        self.slot = slot;
         self.address = address.to_string();
         if let Ok(at) = address.parse::<SocketAddr>() {
             return self.connect_to(registry, vec![at]);
@@ -119,7 +155,7 @@ impl ClientSocket {
         let waker = Arc::clone(&self.waker);
         let (names, _) = self.resolver.get_or_insert_with(|| spawn_resolver(waker));
         let queued = names.try_send(address.to_string());
-        if let Some(known) = self.known.get(address).cloned() {
+        if let Some(known) = self.resolved() {
             // Use the cached addresses now. If they are stale, the lookup queued above updates them for a later
             // attempt.
             return self.connect_to(registry, known);
@@ -166,12 +202,12 @@ impl ClientSocket {
             && let Ok((name, addresses)) = found.try_recv()
         {
             if let Ok(addresses) = &addresses {
-                self.known.insert(name.clone(), addresses.clone());
+                self.known.insert(name.clone(), HostAddresses::new(addresses.clone()));
             }
             if !matches!(self.state, SocketState::Resolving) || name != self.address {
                 continue;
             }
-            let connecting = addresses.and_then(|addresses| self.connect_to(registry, addresses));
+            let connecting = addresses.and_then(|_| self.connect_to(registry, self.resolved().unwrap_or_default()));
             if let Err(reason) = connecting {
                 self.close();
                 return Some(SocketEvent::Failed(reason));
@@ -368,13 +404,13 @@ mod tests {
         let (names, _jobs) = bounded(1);
         let (results, found) = bounded(1);
         socket.resolver = Some((names, found));
-        socket.connect(poll.registry(), "server1:8000").unwrap();
+        socket.connect(poll.registry(), "server1:8000", 0).unwrap();
         socket.close();
         let addresses = vec![listener.local_addr().unwrap()];
         results.send(("server1:8000".to_string(), Ok(addresses))).unwrap();
         assert!(socket.progress(poll.registry()).is_none());
         // The cached addresses are used even though the resolver is busy.
-        socket.connect(poll.registry(), "server1:8000").unwrap();
+        socket.connect(poll.registry(), "server1:8000", 0).unwrap();
         assert!(matches!(socket.state, SocketState::Connecting(..)), "{:?}", socket.state);
     }
 

@@ -144,6 +144,16 @@ impl ClientCore {
         self.lamport
     }
 
+    /// Returns which of the host's IP addresses the last [`Output::Connect`] is for.
+    pub(crate) fn address_slot(&self) -> usize {
+        self.servers.slot()
+    }
+
+    /// Records how many IP addresses the host of the last [`Output::Connect`] has.
+    pub(crate) fn set_address_slots(&mut self, count: usize) {
+        self.servers.set_slots(count);
+    }
+
     /// Handles one input.
     pub fn step(&mut self, now: Tick, input: Input) {
         if self.link == LinkStage::Closed {
@@ -522,7 +532,9 @@ impl ClientCore {
                 if self.quorum_search.tried > 0 {
                     self.quorum_search.tried += 1;
                 }
-                self.emit(Event::Unreachable { address, reason });
+                if self.servers.record_failure() {
+                    self.emit(Event::Unreachable { address, reason });
+                }
             }
             LinkStage::Up { since, .. } => {
                 if now.since(since) >= limits::CLIENT_BACKOFF_MAX {

@@ -7,12 +7,26 @@ use crate::model::ServerAddress;
 use crate::types::{ServerId, Span};
 use crate::util::rng::Rng;
 
-/// A server that the client knows.
+/// An address at which the client expects a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct KnownServer {
     address: String,
+    /// Which of the host name's IP addresses this is. A name with several addresses has an entry for each.
+    slot: usize,
     /// The id of the server at that address, once it is known.
     id: Option<ServerId>,
+    /// Whether `id` comes from a connection to this address, rather than from what another server advertised.
+    is_confirmed: bool,
+    /// Whether the user gave the address. With mapped ports, only these addresses may be reachable.
+    is_given: bool,
+    /// Whether the last attempt to connect failed.
+    has_failed: bool,
+}
+
+impl KnownServer {
+    fn new(address: &str, id: Option<ServerId>, is_given: bool) -> KnownServer {
+        KnownServer { address: address.to_string(), slot: 0, id, is_confirmed: false, is_given, has_failed: false }
+    }
 }
 
 /// The known servers, and the position in the current round.
@@ -25,6 +39,8 @@ pub struct ServerList {
     preferred: Option<usize>,
     attempts: usize,
     rounds: u32,
+    /// The failed attempts that have not been reported, because their host name has further addresses.
+    unreported_failures: usize,
 }
 
 impl ServerList {
@@ -34,13 +50,13 @@ impl ServerList {
         let mut known: Vec<KnownServer> = Vec::new();
         for address in addresses {
             if known.len() < limits::CLIENT_SERVERS_MAX && !known.iter().any(|k| &k.address == address) {
-                known.push(KnownServer { address: address.clone(), id: None });
+                known.push(KnownServer::new(address, None, true));
             }
         }
         if !in_order {
             rng.shuffle(&mut known);
         }
-        ServerList { known, only, rng, current: None, preferred: None, attempts: 0, rounds: 0 }
+        ServerList { known, only, rng, current: None, preferred: None, attempts: 0, rounds: 0, unreported_failures: 0 }
     }
 
     #[must_use]
@@ -54,10 +70,46 @@ impl ServerList {
         self.current.and_then(|at| self.known.get(at)).map_or("", |known| &known.address)
     }
 
+    /// Returns which of the IP addresses of [`ServerList::address`] to connect to.
+    pub(super) fn slot(&self) -> usize {
+        self.current.and_then(|at| self.known.get(at)).map_or(0, |known| known.slot)
+    }
+
+    fn slots(&self) -> usize {
+        self.known.iter().filter(|known| known.address == self.address()).count()
+    }
+
+    /// Records that the current host name has `count` IP addresses. Each counts as a server from now on.
+    pub(super) fn set_slots(&mut self, count: usize) {
+        let Some((at, current)) = self.current.and_then(|at| Some((at, self.known.get(at)?))) else { return };
+        let entry = KnownServer::new(&current.address, None, current.is_given);
+        for slot in (self.slots()..count).take(limits::CLIENT_SERVERS_MAX.saturating_sub(self.known.len())) {
+            self.known.insert(at + 1, KnownServer { slot, ..entry.clone() });
+        }
+    }
+
+    /// Records that the current attempt failed. Returns whether the address as a whole counts as unreachable, which takes
+    /// a failure for each of its IP addresses.
+    pub(super) fn record_failure(&mut self) -> bool {
+        if let Some(known) = self.current.and_then(|at| self.known.get_mut(at)) {
+            known.has_failed = true;
+        }
+        let slots = self.slots();
+        if slots <= 1 {
+            return true;
+        }
+        self.unreported_failures = (self.unreported_failures + 1) % slots;
+        self.unreported_failures == 0
+    }
+
     /// Records the id of the current server, and the other servers that it reported.
     pub fn learn(&mut self, server: ServerId, all: &[ServerAddress]) {
+        self.unreported_failures = 0;
         if let Some(known) = self.current.and_then(|at| self.known.get_mut(at)) {
-            known.id = Some(server);
+            (known.id, known.is_confirmed, known.has_failed) = (Some(server), true, false);
+            if known.is_given {
+                self.forget_advertised(server);
+            }
         }
         if self.only {
             return;
@@ -70,12 +122,21 @@ impl ServerList {
         self.rng.shuffle(added);
     }
 
+    /// Removes the advertised address of a server that was found at a given one. Trying it may cost a connect timeout.
+    fn forget_advertised(&mut self, server: ServerId) {
+        let is_advertised = |known: &KnownServer| !known.is_given && !known.is_confirmed && known.id == Some(server);
+        if let Some(at) = self.known.iter().position(is_advertised) {
+            self.known.remove(at);
+            self.current = self.current.map(|current| current - usize::from(current > at));
+        }
+    }
+
     fn add(&mut self, other: &ServerAddress) -> Option<usize> {
         // If the server is already known by its ID, keep the existing address. The address that the user gave may be
         // the only one reachable from this machine.
-        let same = |known: &KnownServer| known.id == Some(other.id) || known.address == other.address;
-        if let Some(at) = self.known.iter().position(same) {
-            if let Some(known) = self.known.get_mut(at) {
+        let by_id = self.known.iter().position(|known| known.id == Some(other.id));
+        if let Some(at) = by_id.or_else(|| self.known.iter().position(|known| known.address == other.address)) {
+            if let Some(known) = self.known.get_mut(at).filter(|known| !known.is_confirmed) {
                 known.id = Some(other.id);
             }
             return Some(at);
@@ -83,13 +144,25 @@ impl ServerList {
         if self.only || self.known.len() >= limits::CLIENT_SERVERS_MAX {
             return None;
         }
-        self.known.push(KnownServer { address: other.address.clone(), id: Some(other.id) });
+        self.known.push(KnownServer::new(&other.address, Some(other.id), false));
         Some(self.known.len() - 1)
     }
 
-    /// Makes `server` the next one to try. Returns false if it is excluded or is already the current server.
+    /// Makes `server` the next one to try. Unless a given address is known to lead to it, tries the given addresses that
+    /// have not been identified before the advertised one. Returns false if it is excluded or is the current server.
     pub fn prefer(&mut self, server: &ServerAddress) -> bool {
-        self.preferred = self.add(server).filter(|&at| Some(at) != self.current);
+        self.preferred = None;
+        if self.add(server) == self.current && self.current.and_then(|at| self.known.get(at)?.id) == Some(server.id) {
+            return false;
+        }
+        let is_candidate = |known: &KnownServer| known.id.is_none_or(|id| id == server.id);
+        if self.known.iter().filter(|known| is_candidate(known)).all(|known| known.has_failed) {
+            self.known.iter_mut().for_each(|known| known.has_failed = false);
+        }
+        let others =
+            self.known.iter().enumerate().filter(|&(at, known)| Some(at) != self.current && is_candidate(known));
+        self.preferred =
+            others.min_by_key(|(_, known)| (known.has_failed, !known.is_given, known.id.is_none())).map(|(at, _)| at);
         self.preferred.is_some()
     }
 
@@ -162,6 +235,51 @@ mod tests {
         servers.learn(ServerId::new("s1").unwrap(), &[address("s3", "c:1")]);
         assert_eq!(servers.len(), 1);
         assert!(!servers.prefer(&address("s3", "c:1")));
+    }
+
+    /// Follows redirects to `s3` through the reachable addresses, and returns every address that was tried.
+    fn follow_redirects(given: &[&str], reachable: &[(&str, &str)], only: bool) -> Vec<String> {
+        let advertised = ["s1", "s2", "s3"].map(|id| address(id, &format!("{id}:1")));
+        let (mut servers, mut tried) = (ServerList::new(&addresses(given), true, only, Rng::new(1)), Vec::new());
+        while tried.len() < 20 {
+            tried.push(servers.choose().unwrap().to_string());
+            let Some((_, id)) = reachable.iter().find(|(address, _)| *address == servers.address()) else {
+                servers.record_failure();
+                continue;
+            };
+            servers.learn(ServerId::new(id).unwrap(), &advertised);
+            if *id == "s3" {
+                break;
+            }
+            assert!(servers.prefer(&advertised[2]), "{tried:?}");
+        }
+        tried
+    }
+
+    #[test]
+    fn a_redirect_finds_the_leader_at_a_given_address() {
+        let (given, mapped) = (["gw:1", "gw:2", "gw:3"], [("gw:1", "s1"), ("gw:2", "s2"), ("gw:3", "s3")]);
+        for only in [false, true] {
+            assert_eq!(follow_redirects(&given, &mapped, only), given);
+            assert_eq!(follow_redirects(&given, &[mapped[0], mapped[2]], only), given);
+        }
+        // A given address that is down does not hide the advertised one.
+        let tried = follow_redirects(&["gw:2", "gw:1"], &[mapped[0], ("s3:1", "s3")], false);
+        assert_eq!(tried, ["gw:2", "gw:1", "s3:1"]);
+    }
+
+    #[test]
+    fn a_name_is_unreachable_only_if_all_its_addresses_are() {
+        let mut servers = ServerList::new(&addresses(&["name:1", "b:1"]), true, true, Rng::new(1));
+        let mut attempt = || {
+            let count = if servers.choose() == Some("name:1") { 3 } else { 1 };
+            servers.set_slots(count);
+            (servers.address().to_string(), servers.slot(), servers.record_failure())
+        };
+        let round = [("name:1", 0, false), ("name:1", 2, false), ("name:1", 1, true), ("b:1", 0, true)];
+        for (address, slot, is_reported) in round.into_iter().cycle().take(8) {
+            assert_eq!(attempt(), (address.to_string(), slot, is_reported));
+        }
     }
 
     #[test]
