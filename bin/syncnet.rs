@@ -3,7 +3,6 @@
 mod commit;
 
 use std::io::{IsTerminal, Write};
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -18,10 +17,8 @@ use syncnet::cli::commands::tail;
 use syncnet::cli::commands::time::LocalClock;
 use syncnet::cli::commands::{self, Output, accounts, print_error};
 use syncnet::client::core::calls::Options;
-use syncnet::client::key;
-use syncnet::client::settings::ExplicitSettings;
-use syncnet::client::settings::{Environment, Settings};
-use syncnet::model::{AccountRequest, KeySecret};
+use syncnet::client::settings::{Environment, ExplicitSettings};
+use syncnet::client::target::Target;
 use syncnet::tls::trust::TlsConnector;
 
 /// The room to join if none is given.
@@ -49,7 +46,10 @@ fn main() -> ExitCode {
 
 fn run(args: Args) -> u8 {
     let environment = Environment::from_process();
-    let (options, trust, source) = match options(&args, &environment) {
+    if let Command::Own(command) = args.command {
+        return run_account(command, &args.common, &environment);
+    }
+    let (options, trust, has_token) = match options(&args, &environment) {
         Ok(found) => found,
         Err(error) => {
             print_error(&error);
@@ -60,7 +60,7 @@ fn run(args: Args) -> u8 {
     let terminal = std::io::stdout().is_terminal();
     let supports_ansi = terminal && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
     let style = Style::new(supports_ansi, std::env::var_os("NO_COLOR").as_deref());
-    if matches!(source, KeySource::Token) && !matches!(args.command, Command::Own(_)) {
+    if has_token {
         let timeout = commands::timeout(common.timeout, Some(SEND_TIMEOUT));
         if let Err((code, text)) = accounts::check_token(&options, &trust, timeout) {
             print_error(&text);
@@ -69,7 +69,8 @@ fn run(args: Args) -> u8 {
     }
     let context = Context { options, trust, common, is_terminal: terminal, style };
     match args.command {
-        Command::Own(command) => run_account(context, command, &source),
+        // Handled above.
+        Command::Own(_) => commands::EXIT_OK,
         Command::Chat { room } => run_chat(context, room, environment),
         Command::Send { room, to, text, id, replace, create } => {
             let (json, timeout) = (context.common.json, context.timeout(Some(SEND_TIMEOUT)));
@@ -125,29 +126,8 @@ impl Context {
     }
 }
 
-fn run_account(context: Context, command: AccountCommand, source: &KeySource) -> u8 {
-    let timeout = context.timeout(Some(SEND_TIMEOUT));
-    let Context { options, trust, common, .. } = context;
-    let machine = syncnet::util::machine::hostname();
-    let user = Some(&*options.name).filter(|name| !name.is_empty());
-    let prepared = accounts::account_request(command, KeySecret(options.key), user, &machine);
-    let response = prepared.and_then(|(request, success_text)| {
-        let response = match (&request, source) {
-            (AccountRequest::Login { .. } | AccountRequest::Register { .. }, KeySource::File(Some(path))) => {
-                accounts::log_in(options, trust, request, path, timeout)?
-            }
-            (
-                AccountRequest::Login { .. } | AccountRequest::Register { .. } | AccountRequest::Logout,
-                KeySource::Token,
-            ) => {
-                print_error("SYNCNET_TOKEN is set: this command acts on that token, not on the key file");
-                accounts::send_request(options, trust, request, timeout)?
-            }
-            _ => accounts::send_request(options, trust, request, timeout)?,
-        };
-        Ok(accounts::format_response(&response, &success_text, common.json))
-    });
-    match response {
+fn run_account(command: AccountCommand, given: &ExplicitSettings, environment: &Environment) -> u8 {
+    match accounts::run_own(command, given, environment, commands::timeout(given.timeout, Some(SEND_TIMEOUT))) {
         Ok(lines) => {
             let mut out = Output::default();
             let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
@@ -205,55 +185,29 @@ fn time_range(from: TailStart, until: Option<&str>) -> Result<(tail::StartPositi
     Ok((begin, until))
 }
 
-enum KeySource {
-    Token,
-    File(Option<PathBuf>),
-}
-
-/// Resolves the servers, user name, TLS trust and client key from the arguments, environment and config file.
-fn options(args: &Args, environment: &Environment) -> Result<(Options, TlsConnector, KeySource), String> {
-    let settings = Settings::resolve(&args.common, environment).map_err(|error| error.to_string())?;
-    let trust = settings.trust().map_err(|error| error.to_string())?;
+/// Resolves the servers, user name, TLS trust and client key. Also returns whether the key is a token.
+fn options(args: &Args, environment: &Environment) -> Result<(Options, TlsConnector, bool), String> {
+    let target = Target::resolve(&args.common, environment).map_err(|error| error.0)?;
+    target.warnings.iter().for_each(|warning| print_error(warning));
+    let trust = target.trust().map_err(|error| error.0)?;
     // A read-only client claims no name and needs no key.
     let is_read_only = matches!(args.command, Command::Tail { .. });
-    let source = if settings.token.is_some() { KeySource::Token } else { KeySource::File(settings.key_file.clone()) };
-    let (key, warning) = match settings.token {
-        Some(token) => (token.0, None),
-        None if is_read_only => (key::existing(settings.key_file.as_deref()).unwrap_or_default(), None),
-        None => key::load(settings.key_file.as_deref()),
-    };
+    let key =
+        if is_read_only { target.existing_key().map(|key| (key.unwrap_or_default(), None)) } else { target.key() };
+    let (key, warning) = key.map_err(|error| error.0)?;
     if let Some(warning) = warning {
         if matches!(args.command, Command::Send { id: Some(_), .. }) {
             // Without a stored key, the next run would count as a different client and its messages would not be
             // deduplicated.
             return Err(format!("{warning}; --id requires a persistent key: set SYNCNET_KEY_FILE to a writable path"));
         }
-        if matches!(args.command, Command::Own(_)) {
-            return Err(format!(
-                "{warning}; accounts require a persistent key: set SYNCNET_KEY_FILE to a writable path"
-            ));
-        }
         print_error(&warning);
     }
-    let name = match settings.user {
-        Some(name) => name,
-        None if is_read_only || matches!(args.command, Command::Own(_)) => String::new(),
-        None => return Err("cannot determine a user name; specify one with -u NAME".to_string()),
-    };
-    let options = Options {
-        servers: settings.servers,
-        in_order: settings.explicit,
-        only: settings.only,
-        name,
-        is_guess: settings.is_guess,
-        key,
-        // Private rooms are visible only to clients that authenticate as a member.
-        shows_key: matches!(
-            args.command,
-            Command::Own(_) | Command::Tail { .. } | Command::Search { .. } | Command::Send { create: false, .. }
-        ),
-        secret: key::session_secret(),
-        agent: concat!("syncnet ", env!("CARGO_PKG_VERSION")).to_string(),
-    };
-    Ok((options, trust, source))
+    if target.settings.user.is_none() && !is_read_only {
+        return Err("cannot determine a user name; specify one with -u NAME".to_string());
+    }
+    // Private rooms are visible only to clients that authenticate as a member.
+    let shows_key =
+        is_read_only || matches!(args.command, Command::Search { .. } | Command::Send { create: false, .. });
+    Ok((Options { shows_key, ..target.options(key, "syncnet") }, trust, target.settings.token.is_some()))
 }

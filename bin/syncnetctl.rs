@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use syncnet::chat::authorization::AUDIT_ROOM;
 use syncnet::cli::args::accounts::AdminCommand;
-use syncnet::cli::args::syncnetctl::{Args, Command, StatusFormat, parse};
+use syncnet::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
 use syncnet::cli::args::{Parsed, UsageError};
 use syncnet::cli::benchmark;
 use syncnet::cli::commands::render::{Style, sanitize};
@@ -20,17 +20,14 @@ use syncnet::cli::status::demo;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
 use syncnet::client::core::calls::Options;
-use syncnet::client::key;
-use syncnet::client::settings::ExplicitSettings;
-use syncnet::client::settings::{Environment, Settings};
-use syncnet::config::{Config, find_config, load};
+use syncnet::client::settings::{Environment, ExplicitSettings};
+use syncnet::client::target::{Operator, Target};
 use syncnet::model::KeySecret;
-use syncnet::protocol::wire::auth::operator_key;
 use syncnet::storage::log::disk::read_only::ReadOnlyDisk;
 use syncnet::storage::maintenance::offline::dump::{DumpRange, dump};
 use syncnet::storage::maintenance::offline::verify::verify;
 use syncnet::storage::maintenance::offline::{OfflineDirectory, OfflineError, open};
-use syncnet::tls::trust::{TlsConnector, TlsMode};
+use syncnet::tls::trust::TlsConnector;
 use syncnet::types::{Seq, ServerId, Span};
 
 /// Exit code if the output cannot be written: UNKNOWN in the monitoring plugin convention.
@@ -38,8 +35,8 @@ const EXIT_WRITE_FAILED: u8 = 3;
 
 fn main() -> ExitCode {
     commit::register();
-    let args = match parse(std::env::args_os().skip(1)) {
-        Ok(Parsed::Run(args)) => args,
+    let Invocation { args, config, .. } = match parse_invocation(std::env::args_os().skip(1)) {
+        Ok(Parsed::Run(invocation)) => invocation,
         Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
         Err(UsageError { text, code }) => return fail(&text, code),
     };
@@ -52,112 +49,74 @@ fn main() -> ExitCode {
             return finish_setup(setup::cert(config.as_deref(), out.as_deref(), *json));
         }
         Command::Setup(command) => return finish_setup(setup::run(command)),
+        Command::Demo => return run_demo(),
         Command::Status { .. }
         | Command::Watch { .. }
         | Command::Lead { .. }
-        | Command::Demo
         | Command::Bench(_)
         | Command::Admin { .. } => {}
     }
-    let given =
-        ExplicitSettings { servers: args.servers.clone(), tls: args.tls.clone(), ..ExplicitSettings::default() };
-    let loaded = Settings::resolve(&given, &Environment::from_process());
-    let (settings, trust) = match loaded.and_then(|settings| settings.trust().map(|trust| (settings, trust))) {
-        Ok(loaded) => loaded,
+    let given = ExplicitSettings {
+        servers: args.servers.clone(),
+        tls: args.tls.clone(),
+        // A benchmark puts its load on the servers that it is given.
+        only: matches!(args.command, Command::Bench(_)),
+        ..ExplicitSettings::default()
+    };
+    let is_check = args.command == Command::Status { form: StatusFormat::Check };
+    let found = Operator::resolve(&given, &Environment::from_process(), config.as_deref());
+    let (operator, trust) = match found.and_then(|operator| operator.target.trust().map(|trust| (operator, trust))) {
+        Ok(found) => found,
+        Err(e) if is_check => return exit_code(print(&format!("SYNCNET UNKNOWN - {}", plugin_line(&e.0))), 3),
         Err(e) => {
             let code = if matches!(args.command, Command::Status { .. }) { 3 } else { 2 };
             return fail(&format!("syncnetctl: {e}"), code);
         }
     };
+    let mut warnings = operator.target.warnings.clone();
+    // Some clusters report their status to guests, so only an administration command fails without a key.
+    let key = operator.key().unwrap_or_else(|error| {
+        warnings.extend(Some(error.0).filter(|_| !matches!(args.command, Command::Admin { .. })));
+        None
+    });
+    if !is_check {
+        warnings.drain(..).for_each(|warning| eprintln_quietly(&format!("syncnetctl: {warning}")));
+    }
+    let settings = &operator.target.settings;
+    let client =
+        (settings.servers.clone(), StatusClient { trust: trust.clone(), key: KeySecret(key.unwrap_or_default()) });
     match args.command {
-        Command::Status { form: output_format } => status(&args, &status_client(&settings, trust), output_format),
-        Command::Watch { interval } => watch(&args, status_client(&settings, trust), interval),
-        Command::Lead { server } => lead(&args, &status_client(&settings, trust), server),
-        Command::Demo => {
-            let report = |text: &str| {
-                // Keep the cluster running until a signal arrives, even if stdout is closed.
-                let _ = print(text);
-            };
-            match demo::run(&settings.servers, report) {
-                Ok(()) => ExitCode::SUCCESS,
-                Err(error) => fail(&format!("syncnetctl: {error}"), 1),
-            }
-        }
-        Command::Admin { admin, json, config } => {
-            let (options, trust) = match operator_options(&settings, trust, config.as_deref()) {
-                Ok(found) => found,
-                Err(text) => return fail(&format!("syncnetctl: {text}"), 2),
-            };
-            administer(options, trust, admin, json, Duration::from_micros(args.timeout.0))
-        }
-        Command::Bench(ref bench) => ExitCode::from(benchmark::run(bench, &settings, args.timeout, trust)),
+        Command::Status { form: output_format } => status(&args, &client, output_format, &warnings),
+        Command::Watch { interval } => watch(&args, client, interval),
+        Command::Lead { server } => lead(&args, &client, server),
+        Command::Admin { admin, json, .. } => match operator.options() {
+            Ok(options) => administer(options, trust, admin, json, Duration::from_micros(args.timeout.0)),
+            Err(e) => fail(&format!("syncnetctl: {e}"), 2),
+        },
+        Command::Bench(ref bench) => ExitCode::from(benchmark::run(bench, settings, args.timeout, trust)),
         // Handled above; these commands do not contact a server.
-        Command::Verify { .. } | Command::Dump { .. } | Command::Cert { .. } | Command::Setup(_) => ExitCode::SUCCESS,
+        Command::Verify { .. } | Command::Dump { .. } | Command::Cert { .. } | Command::Setup(_) | Command::Demo => {
+            ExitCode::SUCCESS
+        }
     }
 }
 
-/// Resolves the servers, credentials and TLS trust. Uses the cluster configuration if it and its secret are readable,
-/// and falls back to the client settings otherwise. The configuration is ignored if the target servers belong to a
-/// different cluster, because the operator key must never be sent to them.
-fn operator_options(
-    settings: &Settings,
-    trust: TlsConnector,
-    given: Option<&Path>,
-) -> Result<(Options, TlsConnector), String> {
-    let path = find_config(given);
-    let config = match load(&path) {
-        Ok(config) => Some(config),
-        Err(error) if given.is_some() => return Err(error.to_string()),
-        // Without `--config`, the file need not exist or be readable by this user.
-        Err(_) => None,
-    };
-    let servers = |config: &Config| -> Vec<String> {
-        config.servers.iter().map(|server| server.address(server.client_port)).collect()
-    };
-    let is_target = |config: &Config| {
-        let client_key = servers(config);
-        given.is_some() || settings.is_local || settings.servers.iter().any(|server| client_key.contains(server))
-    };
-    let config = config.filter(is_target);
-    let client_key = settings.token.map(|token| token.0).or_else(|| key::existing(settings.key_file.as_deref()));
-    let key = match (&config, client_key) {
-        (Some(config), _) if settings.token.is_none() => operator_key(&config.name, config.secrets.first()),
-        (_, Some(key)) => key,
-        _ => {
-            return Err(format!(
-                "authentication required: run `syncnet login`, or run this command as a user who can read {}",
-                path.display()
-            ));
-        }
-    };
-    // If the configuration names the servers' certificate, pin its key so that no CA is needed.
-    let certificate =
-        config.as_ref().and_then(|config| config.tls.files.as_ref()).filter(|_| settings.tls == TlsMode::Off);
-    let trust = match certificate {
-        Some(files) => TlsConnector::new(&TlsMode::from_certificate(&files.certificate)?)?,
-        None => trust,
-    };
-    let options = Options {
-        servers: config
-            .filter(|_| settings.is_local)
-            .map_or_else(|| settings.servers.clone(), |config| servers(&config)),
-        in_order: settings.explicit,
-        only: false,
-        name: String::new(),
-        is_guess: true,
-        key,
-        shows_key: true,
-        secret: key::session_secret(),
-        agent: concat!("syncnetctl ", env!("CARGO_PKG_VERSION")).to_string(),
-    };
-    Ok((options, trust))
+/// Formats text as one line of monitoring plugin output, in which `|` would start the performance data.
+fn plugin_line(text: &str) -> String {
+    sanitize(text).replace('|', "/") + "\n"
 }
 
-/// Returns the servers to query for status, with credentials for clusters that reject unauthenticated queries.
-fn status_client(settings: &Settings, trust: TlsConnector) -> (Vec<String>, StatusClient) {
-    match operator_options(settings, trust.clone(), None) {
-        Ok((options, trust)) => (options.servers, StatusClient { trust, key: KeySecret(options.key) }),
-        Err(_) => (settings.servers.clone(), StatusClient::guest(trust)),
+fn run_demo() -> ExitCode {
+    let report = |text: &str| {
+        // Keep the cluster running until a signal arrives, even if stdout is closed.
+        let _ = print(text);
+    };
+    let target = Target::resolve(&ExplicitSettings::default(), &Environment::from_process());
+    let mut default_servers = target.map(|target| target.settings.servers).unwrap_or_default();
+    default_servers.sort();
+    match demo::run(&default_servers, report) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => fail(&format!("syncnetctl: {error}"), 1),
     }
 }
 
@@ -258,7 +217,12 @@ fn finish_setup(result: Result<setup::Report, setup::SetupError>) -> ExitCode {
     }
 }
 
-fn status(args: &Args, (servers, client): &(Vec<String>, StatusClient), output_format: StatusFormat) -> ExitCode {
+fn status(
+    args: &Args,
+    (servers, client): &(Vec<String>, StatusClient),
+    output_format: StatusFormat,
+    warnings: &[String],
+) -> ExitCode {
     let survey = survey(servers, args.timeout, client);
     if output_format != StatusFormat::Check {
         report_failures(&survey);
@@ -268,7 +232,8 @@ fn status(args: &Args, (servers, client): &(Vec<String>, StatusClient), output_f
         StatusFormat::Table => report.table(now_ms()),
         StatusFormat::Json => report.json() + "\n",
         StatusFormat::Simple => report.simple(),
-        StatusFormat::Check => report.check(),
+        // Some monitoring programs merge stdout and stderr, and the status must stay on the first line.
+        StatusFormat::Check => report.check() + &warnings.iter().map(|text| plugin_line(text)).collect::<String>(),
     };
     exit_code(print(&text), report.verdict.health.exit_code())
 }

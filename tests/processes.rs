@@ -23,6 +23,8 @@ mod corruption;
 mod disk_full;
 #[path = "processes/faults.rs"]
 mod faults;
+#[path = "processes/finding_servers.rs"]
+mod finding_servers;
 #[path = "processes/host_names.rs"]
 mod host_names;
 #[path = "processes/hostile.rs"]
@@ -39,6 +41,8 @@ mod malformed_input;
 mod private_rooms;
 #[path = "processes/rejections.rs"]
 mod rejections;
+#[path = "processes/remembered.rs"]
+mod remembered;
 #[path = "processes/setup.rs"]
 mod setup;
 #[path = "processes/subscribers.rs"]

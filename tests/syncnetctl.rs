@@ -73,7 +73,7 @@ fn a_server_cannot_inject_escape_sequences() {
 #[test]
 fn usage_errors_raise_no_alarm_and_point_to_the_help() {
     expect(&run(&["status", "--jsn"]), 3, "", "did you mean --json?; see syncnetctl status --help");
-    expect(&run(&["status", "--json", "-s", "here"]), 3, "", "\"here\"");
+    expect(&run(&["status", "--json", "-s", "here:"]), 3, "", "\"here:\"");
     expect(&run(&["watch", "-i", "0"]), 2, "", "--interval must be greater than 0");
     expect(
         &run(&[]),

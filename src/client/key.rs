@@ -1,18 +1,38 @@
-//! The client key: 32 random bytes that prove ownership of a name. One key is created per OS user. If several clients
-//! start at the same time, they all end up with the same key.
+//! The client key: 32 random bytes that prove ownership of a name. [`super::target`] chooses its file. If several
+//! clients start at the same time, they all end up with the same key.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileTypeExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use sha2::{Digest, Sha256};
 
-use crate::model::IdempotencyKey;
+use crate::limits;
+use crate::model::{IdempotencyKey, KeySecret};
 
 /// A client key.
 pub type Key = [u8; 32];
+
+/// The contents of a key file.
+pub(super) enum StoredKey {
+    Key(Key),
+    /// The output of `syncnet token new`.
+    Token(KeySecret),
+}
+
+/// Reads a key file. Returns `None` if there is none. One that exists but is unusable is an error, because it may be
+/// meant to hold the credential of an account. `is_chosen` says that the user named the file.
+pub(super) fn stored(path: &Path, is_chosen: bool) -> Result<Option<StoredKey>, String> {
+    let exists = match fs::metadata(path) {
+        // `/dev/null` asks for a temporary key.
+        Ok(file) => !file.file_type().is_char_device(),
+        Err(error) => is_chosen && error.kind() == io::ErrorKind::PermissionDenied,
+    };
+    let stored = exists.then(|| read_stored(path)).transpose();
+    stored.map_err(|error| format!("cannot use the key file {}: {error}", path.display()))
+}
 
 /// Loads the key from `path`, creating the file if necessary. If that fails, returns a temporary key and a warning for
 /// the user.
@@ -136,13 +156,24 @@ fn create(path: &Path, key: &Key) -> io::Result<()> {
 }
 
 fn read(path: &Path) -> io::Result<Key> {
+    read_stored(path).map(|(StoredKey::Key(key) | StoredKey::Token(KeySecret(key)))| key)
+}
+
+fn read_stored(path: &Path) -> io::Result<StoredKey> {
     let mut bytes = Vec::new();
-    fs::File::open(path)?.take(33).read_to_end(&mut bytes)?;
-    let wrong_length = |bytes: Vec<u8>| {
-        let text = format!("expected 32 bytes but found {}; remove the file to generate a new key", bytes.len());
-        io::Error::new(io::ErrorKind::InvalidData, text)
+    fs::File::open(path)?.take(limits::CLIENT_KEY_FILE_BYTES_MAX).read_to_end(&mut bytes)?;
+    let text = String::from_utf8_lossy(&bytes);
+    if let Some(token) = KeySecret::from_token(text.trim_start_matches('\u{FEFF}').trim().trim_matches(['"', '\''])) {
+        return Ok(StoredKey::Token(token));
+    }
+    let cause = match bytes.as_slice().try_into() {
+        _ if KeySecret::resembles_token(&text) => "the token in it is incomplete or has other text around it".into(),
+        Ok(key) => return Ok(StoredKey::Key(key)),
+        Err(_) if bytes.is_empty() => "it is empty; write a token to it, or name a file that does not exist yet".into(),
+        Err(_) if bytes.starts_with(&[0xFF, 0xFE]) => "it is UTF-16; save it as UTF-8".into(),
+        Err(_) => format!("expected 32 bytes or a token, but found {} bytes; restore it or name another", bytes.len()),
     };
-    bytes.try_into().map_err(wrong_length)
+    Err(io::Error::new(io::ErrorKind::InvalidData, cause))
 }
 
 /// Generates a random key.

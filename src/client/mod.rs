@@ -3,9 +3,13 @@
 
 pub(crate) mod api;
 pub mod core;
+pub mod invitation;
 pub mod key;
 pub mod link;
+mod local_cluster;
+mod remembered;
 pub mod settings;
 pub mod socket;
+pub mod target;
 
 released_paths!(client);

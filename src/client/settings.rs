@@ -1,6 +1,6 @@
 //! Client settings, in order of precedence: command line, environment, client configuration file, and defaults for a
 //! local cluster. They are resolved once by a pure function. Only [`Environment::from_process`] and reading the file
-//! perform I/O.
+//! perform I/O. [`super::target`] completes them from remembered logins and the cluster configuration.
 
 use serde::Deserialize;
 use std::fmt;
@@ -14,6 +14,9 @@ use crate::types::Span;
 
 /// The servers of `conf/cluster.toml`, used by default so that a freshly started local cluster just works.
 pub const LOCAL_SERVERS: [&str; 3] = ["127.0.0.1:8000", "127.0.0.1:8001", "127.0.0.1:8002"];
+
+/// The client port of an address that has none.
+const DEFAULT_PORT: u16 = 8000;
 
 /// The settings given on the command line, through the options that all `syncnet` subcommands share.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,6 +58,13 @@ pub struct Settings {
     pub key_file: Option<PathBuf>,
     /// How servers are verified.
     pub tls: TlsMode,
+}
+
+/// Which of the [`Settings`] the user chose, where their values do not tell.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Configured {
+    pub tls: bool,
+    pub key_file: bool,
 }
 
 /// The relevant parts of the process environment.
@@ -146,6 +156,13 @@ impl Settings {
     /// # Errors
     /// Fails if the file cannot be read or a setting is invalid.
     pub fn resolve(given: &ExplicitSettings, environment: &Environment) -> Result<Settings, SettingsError> {
+        Settings::resolve_configured(given, environment).map(|(settings, _)| settings)
+    }
+
+    pub(super) fn resolve_configured(
+        given: &ExplicitSettings,
+        environment: &Environment,
+    ) -> Result<(Settings, Configured), SettingsError> {
         let default_path = environment.config_home.as_ref().map(|home| home.join("syncnet/client.toml"));
         let file = given.config.as_ref().or(default_path.as_ref());
         let raw = match file {
@@ -166,7 +183,7 @@ impl Settings {
             },
         };
         let file = raw.as_ref().map(|(path, text)| (*path, text.as_str()));
-        Settings::combine(given, environment, file)
+        Settings::combine_configured(given, environment, file)
     }
 
     /// Builds the TLS configuration, loading the CA certificates that it needs.
@@ -186,11 +203,20 @@ impl Settings {
         environment: &Environment,
         file: Option<(&Path, &str)>,
     ) -> Result<Settings, SettingsError> {
+        Settings::combine_configured(given, environment, file).map(|(settings, _)| settings)
+    }
+
+    fn combine_configured(
+        given: &ExplicitSettings,
+        environment: &Environment,
+        file: Option<(&Path, &str)>,
+    ) -> Result<(Settings, Configured), SettingsError> {
         let (mut raw, mut file_tls) = (RawClientConfig::default(), None);
         if let Some((path, text)) = file {
             raw = toml::from_str(text).map_err(|e| SettingsError(toml_error(text, path, &e).to_string()))?;
-            for server in &raw.servers {
-                host_port(server).map_err(|e| SettingsError(format!("{}: servers: {e}", path.display())))?;
+            for server in &mut raw.servers {
+                *server =
+                    server_address(server).map_err(|e| SettingsError(format!("{}: servers: {e}", path.display())))?;
             }
             let base_dir = path.parent().unwrap_or(Path::new(""));
             let resolve_path = |file: PathBuf| match file.strip_prefix("~") {
@@ -207,9 +233,8 @@ impl Settings {
         }
         let mut from_environment = Vec::new();
         let listed = environment.servers.as_deref().unwrap_or_default();
-        for server in listed.split([',', ' ', '\t', '\n']).filter(|word| !word.is_empty()) {
-            host_port(server).map_err(|e| SettingsError(format!("SYNCNET_SERVERS: {e}")))?;
-            from_environment.push(server.to_string());
+        for server in listed.split([',', ' ', '\t', '\r', '\n']).filter(|word| !word.is_empty()) {
+            from_environment.push(server_address(server).map_err(|e| SettingsError(format!("SYNCNET_SERVERS: {e}")))?);
         }
         let local = LOCAL_SERVERS.map(str::to_string).to_vec();
         let explicit = !given.servers.is_empty();
@@ -228,7 +253,10 @@ impl Settings {
         let state = environment.state_home.as_ref();
         let tls = environment.tls.as_deref().filter(|_| given.tls.is_none()).map(TlsMode::parse).transpose();
         let tls = tls.map_err(|e| SettingsError(format!("SYNCNET_TLS: {e}")))?;
-        Ok(Settings {
+        let tls = given.tls.clone().or(tls).or(file_tls);
+        let key_file = environment.key_file.clone().or(raw.key_file);
+        let configured = Configured { tls: tls.is_some(), key_file: key_file.is_some() };
+        let settings = Settings {
             servers,
             explicit,
             is_local,
@@ -236,13 +264,28 @@ impl Settings {
             is_guess: named.is_none(),
             user: named.or_else(|| environment.login.clone()),
             token: token.transpose()?,
-            key_file: environment
-                .key_file
-                .clone()
-                .or(raw.key_file)
-                .or_else(|| state.map(|home| home.join("syncnet/key"))),
-            tls: given.tls.clone().or(tls).or(file_tls).unwrap_or_default(),
-        })
+            key_file: key_file.or_else(|| state.map(|home| home.join("syncnet/key"))),
+            tls: tls.unwrap_or_default(),
+        };
+        Ok((settings, configured))
+    }
+}
+
+/// Validates a server address as the user gives it, `HOST[:PORT]`, and returns it as `host:port`.
+pub(crate) fn server_address(text: &str) -> Result<String, String> {
+    let is_ipv6 = |host: &str| host.parse::<Ipv6Addr>().is_ok();
+    let is_port = |text: &str| text.parse::<u16>().is_ok_and(|port| port >= 1024);
+    // `::1:8000` is a valid IPv6 address, but not what the user means.
+    let lacks_brackets = text.rsplit_once(':').is_some_and(|(host, port)| is_ipv6(host) && is_port(port));
+    // A number is a port without a host, although resolvers would take it for an IPv4 address.
+    let is_name = text.chars().all(|c| c.is_alphanumeric() || ".-_".contains(c)) && !text.chars().all(char::is_numeric);
+    let is_bracketed = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).is_some_and(is_ipv6);
+    if is_ipv6(text) && !lacks_brackets {
+        Ok(format!("[{text}]:{DEFAULT_PORT}"))
+    } else if is_name || is_bracketed {
+        Ok(format!("{text}:{DEFAULT_PORT}"))
+    } else {
+        host_port(text).map(|_| text.to_string())
     }
 }
 
@@ -337,6 +380,27 @@ mod tests {
     }
 
     #[test]
+    fn the_port_has_a_default() {
+        for (text, address) in [
+            ("chat.example.org", "chat.example.org:8000"),
+            ("10.0.0.1", "10.0.0.1:8000"),
+            ("10.0.0.1:9", "10.0.0.1:9"),
+            ("::1", "[::1]:8000"),
+            ("fd00::1:2", "[fd00::1:2]:8000"),
+            ("[fd00::1]", "[fd00::1]:8000"),
+        ] {
+            let environment = Environment { servers: Some(text.to_string()), ..Environment::default() };
+            assert_eq!(combine(&ExplicitSettings::default(), &environment, None).unwrap().servers, [address]);
+            let file = format!("servers = [{text:?}]");
+            let from_file = combine(&ExplicitSettings::default(), &Environment::default(), Some(&file));
+            assert_eq!(from_file.unwrap().servers, [address]);
+        }
+        for bad in ["", "8000", "::1:8000", "host/", "a,b", "https://host", "[host]", "host:"] {
+            assert!(server_address(bad).unwrap_err().contains(&format!("{bad:?}")), "{bad}");
+        }
+    }
+
+    #[test]
     fn default_servers_match_the_shipped_configuration() {
         let shipped = config::parse(include_str!("../../conf/cluster.toml"), Path::new("cluster.toml")).unwrap();
         let addresses: Vec<String> = shipped.config.servers.iter().map(|s| s.address(s.client_port)).collect();
@@ -350,9 +414,9 @@ mod tests {
         assert!(error.starts_with("/c/syncnet/client.toml:1: ") && error.contains("did you mean `user`?"), "{error}");
         let error = combine(&given, &environment(), Some("servers = \"host:1\"")).unwrap_err();
         assert!(error.contains("expected a list such as"), "{error}");
-        let error = combine(&given, &environment(), Some("servers = [\"host\"]")).unwrap_err();
-        assert!(error.contains("client.toml: servers: \"host\""), "{error}");
-        let bad = Environment { servers: Some("host".to_string()), ..Environment::default() };
+        let error = combine(&given, &environment(), Some("servers = [\"host:\"]")).unwrap_err();
+        assert!(error.contains("client.toml: servers: \"host:\""), "{error}");
+        let bad = Environment { servers: Some("host:".to_string()), ..Environment::default() };
         assert!(combine(&given, &bad, None).unwrap_err().contains("SYNCNET_SERVERS"));
     }
 

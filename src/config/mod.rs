@@ -283,12 +283,20 @@ pub fn read(path: &Path) -> Result<ParsedConfig, ConfigError> {
 pub fn load(path: &Path) -> Result<Config, ConfigError> {
     let ParsedConfig { mut config, secret_file, token_file } = read(path)?;
     if let Some(file) = secret_file {
-        config.secrets = secret::load(&file, secret::SECRET_HINT, secret::secrets)?;
+        config.secrets = load_secrets(&file)?;
     }
     if let Some(file) = token_file {
-        config.http.tokens = secret::load(&file, secret::TOKEN_HINT, secret::tokens)?;
+        config.http.tokens = load_tokens(&file)?;
     }
     Ok(config)
+}
+
+pub(crate) fn load_secrets(file: &Path) -> Result<Vec<Secret>, ConfigError> {
+    secret::load(file, secret::SECRET_HINT, secret::secrets)
+}
+
+pub(crate) fn load_tokens(file: &Path) -> Result<Vec<Secret>, ConfigError> {
+    secret::load(file, secret::TOKEN_HINT, secret::tokens)
 }
 
 /// The configuration path of a local cluster, relative to the working directory.

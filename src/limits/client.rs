@@ -75,3 +75,9 @@ pub(crate) const CLIENT_TIMELINE_MESSAGES_MAX: usize = 200;
 pub(crate) const CLIENT_TIMELINE_VERSIONS_MAX: usize = 64;
 /// Maximum reactions tracked per message. More would not fit on its line.
 pub(crate) const CLIENT_TIMELINE_REACTIONS_MAX: usize = 16;
+/// Maximum clusters that a client remembers. Every command reads all of them. The oldest login is forgotten first.
+pub(crate) const CLIENT_REMEMBERED_CLUSTERS_MAX: usize = 64;
+/// Maximum tokens whose cluster is remembered, per cluster. Each takes 36 bytes in a file that every command reads.
+pub(crate) const CLIENT_REMEMBERED_TOKENS_MAX: usize = 256;
+/// Maximum bytes that are read from a key file. A key has 32, and a token in a text file about 55.
+pub(crate) const CLIENT_KEY_FILE_BYTES_MAX: u64 = 4096;

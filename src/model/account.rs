@@ -173,6 +173,20 @@ pub enum AccountRequest {
     Administer(AdminRequest),
 }
 
+impl AccountRequest {
+    /// Returns whether the request changes the replicated state.
+    pub(crate) fn is_change(&self) -> bool {
+        !matches!(
+            self,
+            AccountRequest::Whoami
+                | AccountRequest::Keys { .. }
+                | AccountRequest::Administer(
+                    AdminRequest::Accounts { .. } | AdminRequest::Invitations | AdminRequest::Bans
+                )
+        )
+    }
+}
+
 /// An administrator's request to manage accounts, invitations or bans.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AdminRequest {

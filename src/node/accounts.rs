@@ -134,7 +134,8 @@ impl Node {
             _ => ACCOUNTS_LEVEL,
         };
         if self.state.level() < level {
-            if self.servers_below(level).is_empty() {
+            // While the cluster forms, the levels of the other servers are unknown, not low.
+            if !self.is_serving() || self.servers_below(level).is_empty() {
                 return self.reject(conn, id, ErrorCode::Busy);
             }
             let text = self.upgrade_needed_message(level);

@@ -61,6 +61,18 @@ impl TlsMode {
     }
 }
 
+/// Formats the mode as [`TlsMode::parse`] reads it.
+impl fmt::Display for TlsMode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            TlsMode::Off => f.write_str("off"),
+            TlsMode::System => f.write_str("system"),
+            TlsMode::Authorities(file) => write!(f, "{}", file.display()),
+            TlsMode::Key(pin) => write!(f, "{pin}"),
+        }
+    }
+}
+
 /// The TLS configuration for connections to servers.
 #[derive(Clone, Debug, Default)]
 pub struct TlsConnector(Option<Arc<ClientConfig>>);
@@ -160,8 +172,9 @@ impl ServerCertVerifier for Verifier {
             None if presented_pin.is_some() && presented_pin == self.key => return Ok(ServerCertVerified::assertion()),
             None => "the server's key does not match the pinned key".to_string(),
         };
-        let pin = presented_pin
-            .map_or_else(String::new, |pin| format!("; if this is the expected key, use --tls {pin} to trust it"));
+        let pin = presented_pin.map_or_else(String::new, |pin| {
+            format!("; if this is the expected key, use --tls {pin} to trust it (`syncnet login` remembers it)")
+        });
         Err(Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(UntrustedServer(reason + &pin))))))
     }
 

@@ -14,7 +14,8 @@ const PASSWORD_FILE: Opt = Opt::value(
 /// The largest value accepted for `--days` (100 years).
 const DAYS_MAX: u64 = 36_500;
 const AS_JSON: Opt = Opt::flag("json", "Print one JSON object per line");
-const CONFIG: Opt = Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
+pub(super) const CONFIG: Opt =
+    Opt::value("config", "FILE", "Cluster configuration; its secret authenticates you as the operator");
 
 /// `syncnet login`.
 pub static LOGIN: Table = Table {
@@ -24,7 +25,7 @@ pub static LOGIN: Table = Table {
     options: &[
         &[
             Opt::flag("new", "Create a new account (you can reuse your own guest name)"),
-            Opt::value("invitation", "CODE", "Invitation code for a new account (implies --new)"),
+            Opt::value("invitation", "LINK", "Invitation link, in quotes, or code for a new account (implies --new)"),
             Opt::value("label", "TEXT", "Label for this machine's login key [default: hostname]"),
             PASSWORD_FILE,
         ],
@@ -215,7 +216,7 @@ pub static USER_ADD: Table = Table {
         bench::COMMON,
     ],
     subcommands: &[],
-    notes: "",
+    notes: "The default timeout is 30 seconds, so that servers that have just started can form the cluster.",
     misuse: 2,
 };
 

@@ -6,7 +6,7 @@ use crate::types::Span;
 
 /// Options shared by all `syncnetctl` commands that contact servers.
 pub(super) const COMMON: &[Opt] = &[
-    Opt::value("server", "HOST:PORT", "Server to contact; the others are discovered from it (repeatable)").or('s'),
+    Opt::value("server", "HOST[:PORT]", "Server to contact; the others are discovered from it (repeatable)").or('s'),
     Opt::value("timeout", "SECS", "Response timeout in seconds [default: 3]"),
     TLS,
 ];

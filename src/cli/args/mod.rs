@@ -13,7 +13,7 @@ use lexopt::{Arg, Parser};
 use std::ffi::{OsStr, OsString};
 use std::fmt;
 
-use crate::client::settings::host_port;
+use crate::client::settings::server_address;
 use crate::config::edit_distance;
 use crate::tls::trust::TlsMode;
 use crate::types::Span;
@@ -54,11 +54,11 @@ impl Opt {
 
 /// The `--tls` option, shared by all client programs.
 const TLS: Opt =
-    Opt::value("tls", "MODE", "TLS trust: system, a CA file, sha256:HEX or off [default: from config, else off]");
+    Opt::value("tls", "MODE", "TLS trust: system, a CA file, sha256:HEX or off [default: as at login, else off]");
 
 /// Options shared by all `syncnet` subcommands.
 const CLIENT_OPTIONS: &[Opt] = &[
-    Opt::value("server", "HOST:PORT", "Server to try first (repeatable)").or('s'),
+    Opt::value("server", "HOST[:PORT]", "Server to try first (repeatable) [default port: 8000]").or('s'),
     Opt::flag("only", "Use only the given servers, not others discovered from them"),
     Opt::value("user", "NAME", "User name [default: SYNCNET_USER, client config, or login name]").or('u'),
     Opt::flag("json", "Print one JSON object per line"),
@@ -391,9 +391,7 @@ impl Table {
     /// Returns the validated `--server` values.
     fn servers(&self, matches: &Matches) -> Result<Vec<String>, UsageError> {
         let servers = matches.all("server").map(|value| {
-            let text = self.text("server", value)?;
-            host_port(&text).map_err(|e| self.usage_error(format!("--server {e}")))?;
-            Ok(text)
+            server_address(&self.text("server", value)?).map_err(|e| self.usage_error(format!("--server {e}")))
         });
         servers.collect()
     }
@@ -418,6 +416,7 @@ const SECONDS_MAX: f64 = 315_360_000.0;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::client::settings::host_port;
 
     #[test]
     fn help_lists_every_option_and_parser_accepts_it() {

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::accounts::{self, AdminCommand};
+use super::accounts::{self, AdminCommand, CONFIG};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
 use super::setup::{self, SetupCommand};
@@ -63,6 +63,7 @@ pub static STATUS: Table = Table {
         &[
             Opt::flag("json", "Print one JSON object"),
             Opt::flag("simple", "Print one line per server; the exit code reports cluster health"),
+            CONFIG,
         ],
         COMMON,
     ],
@@ -77,7 +78,7 @@ pub static CHECK: Table = Table {
     name: "syncnetctl check",
     summary: "Check cluster health as a Nagios-compatible monitoring plugin",
     usage: &["[OPTIONS]"],
-    options: &[COMMON],
+    options: &[&[CONFIG], COMMON],
     subcommands: &[],
     notes: "Exit codes: 0 OK, 1 WARNING (degraded), 2 CRITICAL (no quorum), 3 UNKNOWN (unreachable) or usage error.",
     misuse: 3,
@@ -99,7 +100,7 @@ pub static WATCH: Table = Table {
     name: "syncnetctl watch",
     summary: "Show cluster status and refresh it periodically until Ctrl-C",
     usage: &["[OPTIONS]"],
-    options: &[&[Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i')], COMMON],
+    options: &[&[Opt::value("interval", "SECS", "Refresh interval in seconds [default: 5]").or('i'), CONFIG], COMMON],
     subcommands: &[],
     notes: "On a terminal, the table is redrawn in place. Otherwise, each change is printed as a line.",
     misuse: 2,
@@ -110,7 +111,7 @@ pub static LEAD: Table = Table {
     name: "syncnetctl lead",
     summary: "Transfer leadership to another server",
     usage: &["[OPTIONS] SERVER"],
-    options: &[COMMON],
+    options: &[&[CONFIG], COMMON],
     subcommands: &[],
     notes: "Writes pause for a few milliseconds. With leader = \"preferred\", leadership moves back after a minute.\n\
             Exit codes: 0 SERVER is the leader, 1 request rejected, 2 usage error, 3 no server reachable.",
@@ -193,6 +194,15 @@ pub struct Args {
     pub command: Command,
 }
 
+/// [`Args`], and the arguments that it has no field for.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Invocation {
+    pub args: Args,
+    /// Cluster configuration from `--config`.
+    pub config: Option<PathBuf>,
+}
+
 /// A `syncnetctl` subcommand.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
@@ -269,6 +279,8 @@ pub enum StatusFormat {
 }
 
 const TIMEOUT_DEFAULT: Span = Span::from_ms(3_000);
+/// `user add` is the first command after an installation, when the servers may still be forming the cluster.
+const USER_ADD_TIMEOUT_DEFAULT: Span = Span::from_ms(30_000);
 const INTERVAL_DEFAULT: Span = Span::from_ms(5_000);
 
 /// Parses the arguments that follow the program name.
@@ -276,6 +288,17 @@ const INTERVAL_DEFAULT: Span = Span::from_ms(5_000);
 /// # Errors
 /// Returns a usage error if they are invalid.
 pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
+    Ok(match parse_invocation(args)? {
+        Parsed::Run(invocation) => Parsed::Run(invocation.args),
+        Parsed::Print(text) => Parsed::Print(text),
+    })
+}
+
+/// Like [`parse`], but returns all arguments.
+///
+/// # Errors
+/// Returns a usage error if they are invalid.
+pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Invocation>, UsageError> {
     let (table, line) = MAIN.scan(args, |table, word| match word {
         "status" if table == &MAIN => Some(&STATUS),
         "check" if table == &MAIN => Some(&CHECK),
@@ -362,12 +385,15 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
     };
     let args = Args {
         servers: table.servers(&matches)?,
-        timeout: positive("timeout", TIMEOUT_DEFAULT)?,
+        timeout: positive(
+            "timeout",
+            if table == &accounts::USER_ADD { USER_ADD_TIMEOUT_DEFAULT } else { TIMEOUT_DEFAULT },
+        )?,
         tls: table.tls(&matches)?,
         command,
     };
     table.reject_extra(rest)?;
-    Ok(Parsed::Run(args))
+    Ok(Parsed::Run(Invocation { args, config: matches.last("config").map(PathBuf::from) }))
 }
 
 #[cfg(test)]
@@ -417,7 +443,7 @@ mod tests {
             ("status --json --simple", 3),
             ("status more", 3),
             ("status --timeout 0", 3),
-            ("status -s nowhere", 3),
+            ("status -s nowhere:", 3),
             ("check --json", 3),
             ("demo -s a:1", 2),
             ("lead", 2),

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::Receiver;
 
 use super::render::sanitize;
-use super::{ConnectionStatus, EXIT_REJECTED, rejection_code};
+use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, rejection_code};
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::link::Client;
 use crate::model::ErrorCode;
@@ -20,6 +20,7 @@ pub struct Requester {
     events: Receiver<Event>,
     status: ConnectionStatus,
     deadline: Option<Instant>,
+    address: String,
 }
 
 impl Requester {
@@ -30,7 +31,7 @@ impl Requester {
     pub fn start(options: Options, trust: TlsConnector, timeout: Option<Duration>) -> Result<Requester, Failure> {
         let (client, events) = Client::start(options, trust).map_err(|error| cannot_start(&error))?;
         let deadline = timeout.map(|timeout| Instant::now() + timeout);
-        Ok(Requester { client, events, status: ConnectionStatus::default(), deadline })
+        Ok(Requester { client, events, status: ConnectionStatus::default(), deadline, address: String::new() })
     }
 
     /// Sends a query and returns the response event.
@@ -41,6 +42,11 @@ impl Requester {
         self.try_query(query)?.map_err(|(code, text)| (rejection_code(code), text))
     }
 
+    /// Returns the address of the last server that was connected.
+    pub(crate) fn address(&self) -> &str {
+        &self.address
+    }
+
     /// Restarts the timeout.
     pub(crate) fn reset_timeout(&mut self, timeout: Duration) {
         self.deadline = Some(Instant::now() + timeout);
@@ -49,16 +55,26 @@ impl Requester {
     /// Like [`Requester::query`], but returns a server rejection as an inner `Err` so that the caller can inspect its
     /// code.
     pub(crate) fn try_query(&mut self, query: Query) -> Result<Result<Event, (ErrorCode, String)>, Failure> {
+        let is_change = matches!(&query, Query::Account(request) if request.is_change());
         let expected = self.client.query(query).map_err(|error| cannot_start(&error))?;
+        let mut may_be_applied = false;
         loop {
+            may_be_applied |= is_change && self.status.connected && !self.status.no_quorum;
             let event = match self.deadline {
                 Some(deadline) => self.events.recv_deadline(deadline).map_err(|_| ()),
                 None => self.events.recv().map_err(|_| ()),
             };
-            let Ok(event) = event else { return Err(self.status.failure()) };
+            let Ok(event) = event else {
+                let text =
+                    "no response in time, but the change may have been made; check, or retry with a longer --timeout";
+                return Err(if may_be_applied { (EXIT_UNKNOWN, text.to_string()) } else { self.status.failure() });
+            };
             self.status.watch(&event)?;
             match event {
-                Event::Account { ticket, .. } | Event::Found { ticket, .. } if ticket == expected => {
+                Event::Connected { address, .. } => self.address = address,
+                Event::Account { ticket, .. } | Event::Found { ticket, .. } | Event::Status { ticket, .. }
+                    if ticket == expected =>
+                {
                     return Ok(Ok(event));
                 }
                 Event::AskRefused { ticket, code, text } if ticket == expected => {

@@ -17,7 +17,8 @@ use super::report::ClusterReport;
 use super::watchdog::Watchdog;
 use crate::cli::args::shell_quote;
 use crate::cli::commands::time::now_ms;
-use crate::client::settings::{Environment, ExplicitSettings, Settings};
+use crate::client::settings::{Environment, ExplicitSettings};
+use crate::client::target::Target;
 use crate::config;
 use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::{ServerId, Span};
@@ -84,9 +85,9 @@ fn client_options(addresses: &[String], default_servers: &[String]) -> String {
     let is_default = addresses == default_servers && !Path::new(config::SYSTEM_CONFIG).exists();
     let servers: Vec<String> = addresses.iter().take(usize::from(!is_default)).cloned().collect();
     let options: String = servers.iter().map(|server| format!(" -s {server}")).collect();
-    let settings =
-        Settings::resolve(&ExplicitSettings { servers, ..ExplicitSettings::default() }, &Environment::from_process());
-    options + if settings.is_ok_and(|settings| settings.tls != TlsMode::Off) { " --tls off" } else { "" }
+    let target =
+        Target::resolve(&ExplicitSettings { servers, ..ExplicitSettings::default() }, &Environment::from_process());
+    options + if target.is_ok_and(|target| target.settings.tls != TlsMode::Off) { " --tls off" } else { "" }
 }
 
 /// Returns a shell word that runs the program `name` in any directory. All the programs are installed together, so the

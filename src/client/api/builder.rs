@@ -6,9 +6,8 @@ use std::time::Duration;
 use super::client::Client;
 use super::connection::Connector;
 use super::error::Error;
-use crate::client::core::calls::Options;
-use crate::client::key;
-use crate::client::settings::{Environment, ExplicitSettings, Settings, host_port};
+use crate::client::settings::{Environment, ExplicitSettings, server_address};
+use crate::client::target::Target;
 use crate::model::{KeySecret, SecretString};
 use crate::tls::trust::TlsMode;
 
@@ -17,8 +16,8 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Settings for a [`Client`].
 ///
 /// Settings that are not set here are read from the same sources that `syncnet` uses: the `SYNCNET_*` environment
-/// variables, then `~/.config/syncnet/client.toml`. With no settings at all, the client connects as the current user to
-/// the local cluster from the quick start.
+/// variables, then `~/.config/syncnet/client.toml`, then what `syncnet login` has remembered. With no settings at
+/// all, the client connects as the current user to the cluster on this machine.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct ClientBuilder {
@@ -38,8 +37,8 @@ impl Client {
 }
 
 impl ClientBuilder {
-    /// Adds a server as `host:port`. The client discovers the other servers once connected. Still, list all of them so
-    /// that the client can start even if one is down.
+    /// Adds a server as `host` or `host:port`; the default port is 8000. The client discovers the other servers once
+    /// connected. Still, list all of them so that the client can start even if one is down.
     pub fn server(mut self, address: impl Into<String>) -> Self {
         self.servers.push(address.into());
         self
@@ -83,35 +82,22 @@ impl ClientBuilder {
     /// [`Error::Rejected`] for an unknown, expired or revoked token.
     pub fn connect(self) -> Result<Client, Error> {
         let timeout = self.timeout.unwrap_or(DEFAULT_TIMEOUT);
-        let settings = self.settings()?;
-        let trust = settings.trust().map_err(|error| Error::Config(error.0))?;
-        let key = match settings.token {
-            Some(token) => token.0,
-            None => match key::load(settings.key_file.as_deref()) {
-                (key, None) => key,
-                // Do not fall back to a temporary key. Idempotency keys are scoped to the client key, so deduplication
-                // would not work across restarts.
-                (_, Some(problem)) => return Err(Error::Config(format!("{problem}; set a key file or a token"))),
-            },
+        let target = self.target()?;
+        target.warnings.iter().for_each(|warning| log::warn!("{warning}"));
+        let trust = target.trust().map_err(|error| Error::Config(error.0))?;
+        let key = match target.key().map_err(|error| Error::Config(error.0))? {
+            (key, None) => key,
+            // Do not fall back to a temporary key. Idempotency keys are scoped to the client key, so deduplication
+            // would not work across restarts.
+            (_, Some(problem)) => return Err(Error::Config(format!("{problem}; set a key file or a token"))),
         };
-        let options = Options {
-            servers: settings.servers,
-            in_order: settings.explicit,
-            only: settings.only,
-            name: settings.user.unwrap_or_default(),
-            is_guess: settings.is_guess,
-            key,
-            shows_key: true,
-            secret: [0; 16],
-            agent: concat!("syncnet library ", env!("CARGO_PKG_VERSION")).to_string(),
-        };
-        Client::connect(Connector { options, trust, timeout }, settings.token.is_some())
+        let options = target.options(key, "syncnet library");
+        Client::connect(Connector { options, trust, timeout }, target.settings.token.is_some())
     }
 
-    fn settings(self) -> Result<Settings, Error> {
-        for server in &self.servers {
-            host_port(server).map_err(|error| Error::Config(format!("invalid server: {error}")))?;
-        }
+    fn target(self) -> Result<Target, Error> {
+        let servers: Result<_, _> = self.servers.iter().map(|server| server_address(server)).collect();
+        let servers = servers.map_err(|error| Error::Config(format!("invalid server: {error}")))?;
         if self.token.as_ref().is_some_and(|token| KeySecret::from_token(&token.0).is_none()) {
             return Err(Error::Config("invalid token: create one with `syncnet token new`".to_string()));
         }
@@ -121,7 +107,7 @@ impl ClientBuilder {
         if self.token.is_some() || self.key_file.is_some() {
             (environment.token, environment.key_file) = (self.token, self.key_file);
         }
-        let explicit = ExplicitSettings { servers: self.servers, user: self.name, tls, ..ExplicitSettings::default() };
-        Settings::resolve(&explicit, &environment).map_err(|error| Error::Config(error.0))
+        let explicit = ExplicitSettings { servers, user: self.name, tls, ..ExplicitSettings::default() };
+        Target::resolve(&explicit, &environment).map_err(|error| Error::Config(error.0))
     }
 }

@@ -2,9 +2,10 @@
 
 mod administration;
 mod login;
+mod own;
 
 pub use administration::administer;
-pub use login::log_in;
+pub use own::run_own;
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -59,7 +60,7 @@ pub fn check_token(options: &Options, trust: &TlsConnector, timeout: Option<Dura
             (other, _) => return other.map(|_| ()),
         }
     }
-    let text = "SYNCNET_TOKEN is not valid: it was revoked or has expired, or its account is suspended";
+    let text = "the token in SYNCNET_TOKEN or the key file is not valid: it was revoked or has expired, or its account is suspended";
     Err((super::EXIT_AUTH, text.to_string()))
 }
 

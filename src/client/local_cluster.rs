@@ -1,0 +1,75 @@
+//! The cluster whose configuration is on this machine. The configuration and the certificate are readable by every user;
+//! the secret is not.
+
+use std::fs::File;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use super::key::Key;
+use super::remembered::{RememberedCluster, contains};
+use crate::config::{self, ConfigError, ParsedConfig, ServerConfig};
+use crate::protocol::wire::auth::operator_key;
+use crate::tls::trust::TlsMode;
+
+pub(super) struct LocalCluster(ParsedConfig);
+
+impl LocalCluster {
+    /// Reads a configuration. Unless it is required, a file that is missing or closed to this user is not an error.
+    pub fn read(path: &Path, is_required: bool) -> Result<Option<LocalCluster>, ConfigError> {
+        if !is_required && (!path.exists() || is_denied(path)) {
+            return Ok(None);
+        }
+        config::read(path).map(|parsed| Some(LocalCluster(parsed)))
+    }
+
+    /// Returns the addresses that the servers have among themselves. Their public addresses may be unreachable from here.
+    pub fn inner_addresses(&self) -> Vec<String> {
+        self.0.config.servers.iter().map(inner_address).collect()
+    }
+
+    /// Returns the inner address of the server that has this inner or public address.
+    pub fn inner_address_of(&self, address: &str) -> Option<String> {
+        let is_match =
+            |server: &&ServerConfig| contains(&[inner_address(server), server.public_client_address()], address);
+        self.0.config.servers.iter().find(is_match).map(inner_address)
+    }
+
+    /// Returns whether a remembered cluster is this one.
+    pub fn is(&self, cluster: &RememberedCluster) -> bool {
+        let is_ours = |address: &String| self.inner_address_of(address).is_some();
+        let advertises_ours = !cluster.advertised.is_empty() && cluster.advertised.iter().all(is_ours);
+        (cluster.servers.iter().any(is_ours) || advertises_ours)
+            && (cluster.tls == TlsMode::Off || self.0.config.tls.files.is_some())
+    }
+
+    /// Returns the pin of the servers' certificate, or `Off` if they have none.
+    pub fn tls(&self) -> Result<TlsMode, String> {
+        self.0.config.tls.files.as_ref().map_or(Ok(TlsMode::Off), |files| TlsMode::from_certificate(&files.certificate))
+    }
+
+    /// Derives the operator key. Returns `None` if this user may not read the secret.
+    pub fn operator_key(&self) -> Result<Option<Key>, ConfigError> {
+        let secrets = match &self.0.secret_file {
+            Some(file) if is_denied(file) => return Ok(None),
+            Some(file) => config::load_secrets(file)?,
+            None => Vec::new(),
+        };
+        Ok(Some(operator_key(&self.0.config.name, secrets.first())))
+    }
+
+    /// Checks the token file, if this user may read it. No server would start with a broken one.
+    pub fn check_tokens(&self) -> Result<(), ConfigError> {
+        let readable = self.0.token_file.as_deref().filter(|file| !is_denied(file));
+        readable.map_or(Ok(()), |file| config::load_tokens(file).map(drop))
+    }
+}
+
+fn inner_address(server: &ServerConfig) -> String {
+    server.address(server.client_port)
+}
+
+fn is_denied(path: &Path) -> bool {
+    // Opening a pipe would consume it.
+    let opened = path.metadata().and_then(|file| if file.is_file() { File::open(path).map(drop) } else { Ok(()) });
+    opened.is_err_and(|error| error.kind() == ErrorKind::PermissionDenied)
+}

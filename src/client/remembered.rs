@@ -1,0 +1,173 @@
+//! The clusters that the user has logged in to, in `clusters.toml` in the state directory. Readers need no lock, because
+//! the file is replaced atomically. Cluster names are not unique, so a cluster is recognized by its addresses.
+
+use std::fs::{self, DirBuilder, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use rustix::fs::{FlockOperation, flock};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use super::key::Key;
+use super::settings::{Environment, host_port};
+use crate::config::{decode_utf8, toml_error};
+use crate::limits;
+use crate::tls::trust::TlsMode;
+
+const HEADER: &str = "# Written by `syncnet login`, most recent first. To forget a cluster, delete its entry.\n\n";
+
+/// What a login has learned about one cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RememberedCluster {
+    /// The addresses that the user named, or else the one that the login used.
+    pub servers: Vec<String>,
+    /// The addresses that the servers advertise.
+    #[serde(default)]
+    pub advertised: Vec<String>,
+    #[serde(with = "tls_text")]
+    pub tls: TlsMode,
+    /// The absolute path of the key that logged in.
+    pub key_file: PathBuf,
+    /// Whether the user chose `key_file`. The cluster is then the default only for clients that use the same file.
+    #[serde(default)]
+    pub custom_key_file: bool,
+    /// The fingerprints of the tokens that were created here, oldest first.
+    #[serde(default)]
+    pub tokens: Vec<String>,
+}
+
+impl RememberedCluster {
+    pub fn has_address(&self, address: &str) -> bool {
+        contains(&self.servers, address) || contains(&self.advertised, address)
+    }
+
+    pub fn has_token(&self, token: &Key) -> bool {
+        self.tokens.contains(&fingerprint(token))
+    }
+
+    pub fn add_token(&mut self, token: &Key) {
+        self.tokens.push(fingerprint(token));
+        self.tokens.drain(..self.tokens.len().saturating_sub(limits::CLIENT_REMEMBERED_TOKENS_MAX));
+    }
+}
+
+/// Returns whether the list has the address. Host names are case-insensitive.
+pub(super) fn contains(addresses: &[String], address: &str) -> bool {
+    addresses.iter().any(|other| other.eq_ignore_ascii_case(address))
+}
+
+fn fingerprint(bytes: &[u8]) -> String {
+    Sha256::digest(bytes).iter().take(16).map(|byte| format!("{byte:02x}")).collect()
+}
+
+mod tls_text {
+    use serde::{Deserialize, Deserializer, Serializer, de};
+
+    use crate::tls::trust::TlsMode;
+
+    pub fn serialize<S: Serializer>(mode: &TlsMode, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(mode)
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<TlsMode, D::Error> {
+        TlsMode::parse(&String::deserialize(deserializer)?).map_err(de::Error::custom)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Contents {
+    #[serde(default)]
+    cluster: Vec<RememberedCluster>,
+}
+
+/// The user's state directory.
+#[derive(Clone, Debug)]
+pub(super) struct StateDirectory(PathBuf);
+
+impl StateDirectory {
+    pub fn of(environment: &Environment) -> Option<StateDirectory> {
+        let directory = environment.state_home.as_ref()?.join("syncnet");
+        std::path::absolute(directory).ok().map(StateDirectory)
+    }
+
+    pub fn file(&self, name: &str) -> PathBuf {
+        self.0.join(name)
+    }
+
+    pub fn clusters_file(&self) -> PathBuf {
+        self.file("clusters.toml")
+    }
+
+    /// Reads the clusters, most recent login first. An error names the file and, if possible, the line.
+    pub fn load(&self) -> Result<Vec<RememberedCluster>, String> {
+        let path = self.clusters_file();
+        // A service may run with a home directory that it cannot enter.
+        if !path.exists() {
+            return Ok(Vec::new());
+        }
+        let bytes = fs::read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+        let text = decode_utf8(bytes, &path).map_err(|error| error.to_string())?;
+        let contents: Contents = toml::from_str(&text).map_err(|error| toml_error(&text, &path, &error).to_string())?;
+        for cluster in &contents.cluster {
+            if cluster.servers.is_empty() {
+                return Err(format!("{}: a cluster has no servers", path.display()));
+            }
+            for address in cluster.servers.iter().chain(&cluster.advertised) {
+                host_port(address).map_err(|error| format!("{}: {error}", path.display()))?;
+            }
+        }
+        Ok(contents.cluster)
+    }
+
+    /// Changes the clusters under a lock, so that concurrent logins keep each other's entries. A corrupt file is renamed
+    /// rather than overwritten, because it may hold the only record of a pin.
+    pub fn update(&self, change: impl FnOnce(&mut Vec<RememberedCluster>)) -> io::Result<()> {
+        let lock = self.create("clusters.lock")?;
+        flock(&lock, FlockOperation::LockExclusive)?;
+        let path = self.clusters_file();
+        let mut clusters = match self.load() {
+            Ok(clusters) => clusters,
+            Err(_) => fs::rename(&path, self.file("clusters.toml.corrupt")).map(|()| Vec::new())?,
+        };
+        change(&mut clusters);
+        clusters.truncate(limits::CLIENT_REMEMBERED_CLUSTERS_MAX);
+        let text = toml::to_string(&Contents { cluster: clusters }).map_err(io::Error::other)?;
+        self.replace(&path, (HEADER.to_string() + &text).as_bytes())
+    }
+
+    /// Returns `tls` as it is remembered. A CA file becomes a copy that is named after its contents, because the original
+    /// is often a download. The copy is written if `save` is set.
+    pub fn remembered_tls(&self, tls: &TlsMode, save: bool) -> io::Result<TlsMode> {
+        let TlsMode::Authorities(file) = tls else { return Ok(tls.clone()) };
+        // Reading a pipe again would block or return nothing.
+        if !fs::metadata(file)?.is_file() {
+            return Err(io::Error::other(format!("{} is not a regular file", file.display())));
+        }
+        let bytes = fs::read(file)?;
+        let copy = self.file(&format!("ca-{}.crt", fingerprint(&bytes)));
+        if save {
+            self.replace(&copy, &bytes)?;
+        }
+        Ok(TlsMode::Authorities(copy))
+    }
+
+    fn create(&self, name: &str) -> io::Result<fs::File> {
+        DirBuilder::new().recursive(true).mode(0o700).create(&self.0)?;
+        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(self.file(name))
+    }
+
+    fn replace(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+        let temporary = format!("new-{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0));
+        let replaced = self.create(&temporary).and_then(|mut file| {
+            file.write_all(bytes)?;
+            file.sync_all()?;
+            fs::rename(self.file(&temporary), path)
+        });
+        if replaced.is_err() {
+            let _ = fs::remove_file(self.file(&temporary));
+        }
+        replaced
+    }
+}

@@ -1,0 +1,175 @@
+//! Tests the choice of cluster, trust and key, without servers.
+
+use std::fs;
+
+use super::*;
+use crate::client::settings::LOCAL_SERVERS;
+use crate::model::{KeySecret, SecretString};
+
+struct Machine {
+    home: tempfile::TempDir,
+    environment: Environment,
+}
+
+fn pin(seed: u8) -> TlsMode {
+    TlsMode::Key(crate::tls::pin::Pin::of_key(&[seed]))
+}
+
+fn given(servers: &[&str], tls: Option<TlsMode>) -> ExplicitSettings {
+    ExplicitSettings { servers: servers.iter().map(ToString::to_string).collect(), tls, ..ExplicitSettings::default() }
+}
+
+fn sorted(target: &Target) -> Vec<String> {
+    let mut servers = target.settings.servers.clone();
+    servers.sort();
+    servers
+}
+
+impl Machine {
+    fn new() -> Machine {
+        let home = tempfile::tempdir().unwrap();
+        let directory = Some(home.path().to_path_buf());
+        Machine {
+            home,
+            environment: Environment {
+                state_home: directory.clone(),
+                config_home: directory,
+                ..Environment::default()
+            },
+        }
+    }
+
+    fn try_resolve(&self, given: &ExplicitSettings) -> Result<Target, SettingsError> {
+        Target::resolve_with(given, &self.environment, &self.home.path().join("cluster.toml"))
+    }
+
+    fn resolve(&self, servers: &[&str]) -> Target {
+        self.try_resolve(&given(servers, None)).unwrap()
+    }
+
+    /// Logs in through the first of `servers`, and returns the key.
+    fn log_in(&self, servers: &[&str], tls: TlsMode, advertised: &[&str]) -> Key {
+        let mut target = self.try_resolve(&given(servers, Some(tls))).unwrap();
+        target.select_login_key();
+        let (key, _) = target.key().unwrap();
+        target.remember_login(servers[0], given(advertised, None).servers).unwrap();
+        key
+    }
+
+    fn key(&self, servers: &[&str], tls: Option<TlsMode>) -> Key {
+        self.try_resolve(&given(servers, tls)).unwrap().key().unwrap().0
+    }
+}
+
+#[test]
+fn configured_settings_win_one_by_one() {
+    let mut machine = Machine::new();
+    machine.log_in(&["a:1"], pin(1), &["a:1", "a:2"]);
+    machine.log_in(&["b:1"], pin(2), &["b:1"]);
+    assert_eq!((sorted(&machine.resolve(&[])), machine.resolve(&[]).settings.tls), (vec!["b:1".into()], pin(2)));
+    fs::write(machine.home.path().join("syncnet/client.toml"), "servers = [\"A:2\"]").unwrap();
+    let target = machine.resolve(&[]);
+    assert_eq!((target.settings.servers, target.settings.tls), (vec!["A:2".into(), "a:1".into()], pin(1)));
+    assert!(Target::is_overridden(&machine.environment));
+    machine.environment.tls = Some("off".to_string());
+    assert_eq!((machine.resolve(&[]).settings.servers.len(), machine.resolve(&[]).settings.tls), (2, TlsMode::Off));
+}
+
+#[test]
+fn scripts_with_their_own_credential_do_not_follow_a_login() {
+    let mut machine = Machine::new();
+    machine.log_in(&["a:1"], pin(1), &["a:1"]);
+    machine.environment.key_file = Some(machine.home.path().join("script.key"));
+    assert_eq!(sorted(&machine.resolve(&[])), LOCAL_SERVERS);
+    machine.log_in(&["b:1"], TlsMode::Off, &[]);
+    machine.environment.key_file = None;
+    assert_eq!(sorted(&machine.resolve(&[])), ["a:1"]);
+    machine.environment.token = Some(SecretString(KeySecret([7; 32]).token()));
+    assert_eq!(sorted(&machine.resolve(&[])), LOCAL_SERVERS);
+}
+
+#[test]
+fn a_key_that_is_logged_in_over_tls_goes_to_no_other_cluster() {
+    for was_guest in [false, true] {
+        let machine = Machine::new();
+        let guest = was_guest.then(|| machine.key(&["demo:1"], None));
+        let key = machine.log_in(&["a:1"], pin(1), &["a:1", "a:2"]);
+        assert_eq!([machine.key(&["a:2"], None), machine.key(&["tunnel:1"], Some(pin(1)))], [key; 2]);
+        assert!(guest.is_none_or(|guest| guest == machine.key(&["demo:1"], None)));
+        assert_ne!(machine.key(&["demo:1"], None), key);
+        assert_ne!(machine.key(&["b:1"], Some(pin(2))), key);
+        assert_ne!(machine.log_in(&["b:1"], TlsMode::Off, &[]), key);
+    }
+}
+
+#[test]
+fn neither_another_cluster_nor_an_invitation_takes_over_a_remembered_address() {
+    let machine = Machine::new();
+    let key = machine.log_in(&["a:1"], pin(1), &["a:1", "a:2"]);
+    machine.log_in(&["b:1"], TlsMode::Off, &["a:1", "a:2", LOCAL_SERVERS[0]]);
+    for address in ["a:1", "a:2"] {
+        assert_eq!(machine.resolve(&[address]).settings.tls, pin(1));
+    }
+    assert_eq!(machine.resolve(&LOCAL_SERVERS[..1]).settings.servers, LOCAL_SERVERS[..1]);
+    for (offered, used) in [(TlsMode::Off, pin(1)), (pin(3), pin(3))] {
+        let link = given(&["c:1", "a:1"], None);
+        let mut target = Target::for_invitation(link, Some(offered), &machine.environment).unwrap();
+        target.select_login_key();
+        assert_ne!(target.key().unwrap().0, key);
+        assert_eq!((sorted(&target), target.settings.tls), (vec!["a:1".into(), "c:1".into()], used));
+    }
+}
+
+#[test]
+fn mapped_addresses_come_first_and_a_new_login_replaces_the_advertised_ones() {
+    let machine = Machine::new();
+    machine.log_in(&["gw:1", "gw:2"], TlsMode::Off, &["a:1", "a:2"]);
+    let firsts: Vec<String> = (0..64).map(|_| machine.resolve(&[]).settings.servers.remove(0)).collect();
+    assert!(firsts.iter().all(|first| first.starts_with("gw:")) && firsts.iter().any(|first| *first != firsts[0]));
+    machine.resolve(&[]).remember_login("gw:2", vec!["new:1".into()]).unwrap();
+    assert_eq!(sorted(&machine.resolve(&[])), ["gw:1", "gw:2", "new:1"]);
+}
+
+#[test]
+fn concurrent_logins_keep_each_others_entries() {
+    let machine = &Machine::new();
+    std::thread::scope(|scope| {
+        for n in 1..=8 {
+            scope.spawn(move || machine.log_in(&[&format!("a:{n}")], pin(n), &[]));
+        }
+    });
+    for n in 1..=8 {
+        assert_eq!(machine.resolve(&[&format!("a:{n}")]).settings.tls, pin(n));
+    }
+}
+
+#[test]
+fn a_corrupt_file_does_not_turn_tls_off() {
+    let machine = Machine::new();
+    machine.log_in(&["a:1"], pin(1), &[]);
+    let file = machine.home.path().join("syncnet/clusters.toml");
+    fs::write(&file, fs::read_to_string(&file).unwrap().replace("tls =", "tsl =")).unwrap();
+    let error = machine.try_resolve(&given(&["a:1"], None)).err().unwrap().0;
+    assert!(error.contains("clusters.toml") && error.contains("specify --tls"), "{error}");
+    assert_eq!(machine.try_resolve(&given(&["a:1"], Some(pin(1)))).unwrap().warnings.len(), 1);
+}
+
+#[test]
+fn the_operator_key_goes_only_to_the_configured_cluster() {
+    let machine = Machine::new();
+    let config = machine.home.path().join("cluster.toml");
+    fs::write(&config, include_str!("../../../conf/cluster.toml")).unwrap();
+    let resolve =
+        |is_given| Operator::resolve_with(&given(&[], None), &machine.environment, config.clone(), is_given).unwrap();
+    let operator_key = resolve(false).key().unwrap();
+    assert!(operator_key.is_some());
+    // The second has the configuration's address, but the configuration has no certificate.
+    for (server, tls) in [("a:1", TlsMode::Off), (LOCAL_SERVERS[0], pin(1))] {
+        let key = machine.log_in(&[server], tls, &[]);
+        assert_eq!((resolve(false).key(), sorted(&resolve(false).target)), (Ok(Some(key)), vec![server.to_string()]));
+        assert_eq!(
+            (resolve(true).key(), sorted(&resolve(true).target)),
+            (Ok(operator_key), LOCAL_SERVERS.map(String::from).into())
+        );
+    }
+}
