@@ -70,6 +70,20 @@ fn a_server_on_one_address_also_serves_its_machine_on_loopback() {
 }
 
 #[test]
+fn a_closed_cluster_shows_its_health_on_loopback_without_tls_or_a_token() {
+    let Some((inside, _outside)) = network() else { return };
+    let settings =
+        "[chat]\nauth = \"closed\"\n[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"";
+    let mut cluster = configure(&inside, &[SERVER], &inside, settings);
+    run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--out", "tls"]), "").code(0);
+    launch(&mut cluster, "server1");
+    let request = |address, path| get(&cluster, &inside, (address, address), path, "");
+    wait_until("the server is healthy", || request(LOOPBACK, "/healthz") == Some(200));
+    assert_eq!(request(LOOPBACK, "/lobby/json?poll=1"), Some(403));
+    assert!(request(SERVER, "/healthz").is_some_and(|status| status >= 400));
+}
+
+#[test]
 fn loopback_is_not_bound_if_it_is_disabled_or_the_host_is_a_loopback_address() {
     let Some((inside, _outside)) = network() else { return };
     for (host, settings) in [(SERVER, "listen_loopback = false"), ("127.0.0.2", "")] {
