@@ -4,6 +4,7 @@
 mod access;
 mod alerts;
 mod client;
+mod health;
 mod requests;
 mod users;
 mod webhooks;
@@ -12,6 +13,7 @@ use crate::types::tick::Span;
 pub(crate) use access::*;
 pub(crate) use alerts::*;
 pub use client::*;
+pub(crate) use health::*;
 pub(crate) use requests::*;
 pub use users::*;
 pub(crate) use webhooks::*;
@@ -48,8 +50,8 @@ pub const SECRETS_MAX: usize = 2;
 pub const TOKEN_BYTES_MIN: usize = 16;
 /// Maximum size of a certificate file, in bytes. A system CA bundle is about a quarter of this.
 pub const CERTIFICATE_FILE_BYTES_MAX: u64 = 1024 * 1024;
-/// A certificate that expires within this many days causes a warning.
-pub const CERTIFICATE_WARNING_DAYS: i64 = 14;
+/// A certificate that expires within this many days causes a warning. This leaves time for a manual renewal.
+pub const CERTIFICATE_WARNING_DAYS: i64 = 30;
 
 // --- Chat ---------------------------------------------------------------------------------------
 

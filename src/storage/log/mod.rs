@@ -20,7 +20,7 @@
 //! |---|---|
 //! | [`disk`] | the file system trait, with real, simulated and read-only implementations |
 //! | [`segment`] | segment files and the record format |
-//! | [`writer`] | appending, with one write and one sync per batch; segment preallocation |
+//! | [`writer`] | appending, with one write and one sync per batch; segment preallocation; detection of deleted files |
 //! | [`recovery`] | opening the log after a shutdown or crash: torn writes and corruption |
 //! | [`index`] | positions of entries and room events: in memory, or in index files for full segments |
 //! | [`reader`] | reading entries and pages of room history |
@@ -58,6 +58,9 @@ use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId,
 /// Storage errors are passed between threads as plain strings, so the server uses this prefix to choose its exit code.
 /// Operators also search logs for it. The value must not change.
 pub(crate) const CORRUPTION_PREFIX: &str = "damaged:";
+/// The code that starts every message about files that were deleted or replaced while the server ran. It extends
+/// [`CORRUPTION_PREFIX`].
+pub(crate) const DATA_LOSS_PREFIX: &str = "damaged: data lost:";
 
 /// The records that the node passes to the log writer in one iteration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -4,7 +4,7 @@
 use std::io;
 use std::sync::Arc;
 use std::thread::{Builder, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crossbeam_channel as channel;
 
@@ -12,11 +12,12 @@ use super::disk::{Disk, is_full};
 use super::reader::LogReader;
 use super::reader::queue::ReaderJob;
 use super::writer::Log;
+use super::writer::monitor::FileCheck;
 use super::writer::prewriter::{PrewriteStep, Prewriter};
 use super::{Append, ReadResponse};
 use crate::limits::{
-    APPEND_SLOTS_FOR_VOTES, DISK_FULL_RETRY_DELAY, LOG_BATCH_BYTES_MAX, LOG_RESPONSES_MAX, PREWRITE_PAUSE,
-    PREWRITE_RETRY, READ_JOBS_MAX, SEAL_AFTER, UNPERSISTED_APPENDS_MAX,
+    APPEND_SLOTS_FOR_VOTES, DISK_FULL_RETRY_DELAY, FILE_CHECK_INTERVAL, LOG_BATCH_BYTES_MAX, LOG_RESPONSES_MAX,
+    PREWRITE_PAUSE, PREWRITE_RETRY, READ_JOBS_MAX, SEAL_AFTER, UNPERSISTED_APPENDS_MAX,
 };
 use crate::types::{AppendId, Span};
 use crate::util::machine;
@@ -78,7 +79,8 @@ pub fn spawn<D: Disk>(log: Log<D>, reader: LogReader<D>, notify: Notify) -> io::
     let threads = vec![
         reading.spawn(move || read(reader, &reads_out, &for_reader))?,
         writing.spawn(move || {
-            let writer = WriterThread { log, answers: to_loop, quit: quit_out, is_full: false };
+            let writer =
+                WriterThread { log, answers: to_loop, quit: quit_out, is_full: false, checked_at: Instant::now() };
             writer.run(&appends_out);
         })?,
         prewriting.spawn(move || {
@@ -145,6 +147,8 @@ struct WriterThread<D: Disk> {
     quit: channel::Receiver<()>,
     /// Whether the disk is currently reported as [`LogResponse::Full`].
     is_full: bool,
+    /// The time of the last periodic check of the files.
+    checked_at: Instant,
 }
 
 /// The outcome of a write operation.
@@ -159,16 +163,19 @@ impl<D: Disk> WriterThread<D> {
         let _guard = PrewriterGuard(self.log.prewriter());
         loop {
             // If a seal is due, wait briefly for another append first, and write the seal only if none arrives.
-            let next = if self.log.wants_seal() {
-                appends.recv_timeout(duration(SEAL_AFTER))
-            } else {
-                appends.recv().ok_or(RecvTimeoutError::Disconnected)
-            };
-            let (outcome, stopping) = match next {
+            let wants_seal = self.log.wants_seal();
+            let next = appends.recv_timeout(duration(if wants_seal { SEAL_AFTER } else { FILE_CHECK_INTERVAL }));
+            let (mut outcome, stopping) = match next {
                 Ok(first) => (self.batch(&first, appends), false),
-                Err(RecvTimeoutError::Timeout) => (self.seal(), false),
+                Err(RecvTimeoutError::Timeout) if wants_seal => (self.seal(), false),
+                Err(RecvTimeoutError::Timeout) => (Ok(WriteOutcome::Done), false),
                 Err(RecvTimeoutError::Disconnected) => (self.log.close().map(|()| WriteOutcome::Done), true),
             };
+            // Also check after an error and when stopping, because lost files may be the cause of either.
+            if stopping || outcome.is_err() || self.checked_at.elapsed() >= duration(FILE_CHECK_INTERVAL) {
+                self.checked_at = Instant::now();
+                outcome = self.log.check_files(FileCheck::Periodic).and(outcome);
+            }
             if let Err(error) = &outcome {
                 self.answers.failed(error);
             }
@@ -202,6 +209,8 @@ impl<D: Disk> WriterThread<D> {
 
     fn sync(&mut self) -> io::Result<()> {
         if let Some(id) = self.log.sync()? {
+            // Check after the sync, so that a deletion at any earlier time prevents the acknowledgment.
+            self.log.check_files(FileCheck::AfterSync)?;
             self.answers.send(LogResponse::Persisted(id));
         }
         Ok(())
@@ -237,6 +246,8 @@ impl<D: Disk> WriterThread<D> {
                 }
                 Err(error) => return Err(error),
             }
+            // Deleting the log is a tempting way to free space.
+            self.log.check_files(FileCheck::Periodic)?;
             if self.quit.recv_timeout(duration(DISK_FULL_RETRY_DELAY)) == Err(RecvTimeoutError::Disconnected) {
                 return Ok(WriteOutcome::Aborted);
             }
@@ -423,6 +434,23 @@ mod tests {
             std::thread::yield_now();
         }
         assert!(workers.stop().is_empty());
+    }
+
+    #[test]
+    fn deleted_segment_stops_the_writer_whether_idle_or_not_and_nothing_is_acknowledged() {
+        for is_idle in [true, false] {
+            let disk = SimDisk::new();
+            let (workers, _) = start(&disk);
+            disk.remove(&file_name(Lsn(0))).unwrap();
+            if !is_idle {
+                workers.appends.try_send(append(1, &mut LogModel::default(), 1)).unwrap();
+            }
+            match workers.answers.recv().unwrap() {
+                LogResponse::Failed { what } => assert!(what.contains("was deleted or renamed"), "{what}"),
+                other => panic!("{other:?}"),
+            }
+            assert!(workers.stop().is_empty());
+        }
     }
 
     #[test]

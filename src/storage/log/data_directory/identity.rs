@@ -5,7 +5,7 @@ use std::io;
 use crate::storage::log::disk::{Disk, DiskFile, read_with_retry};
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
-pub(super) const IDENTITY: &str = "identity";
+pub(crate) const IDENTITY: &str = "identity";
 /// The read limit for small files. Identity and quarantine plan files are shorter than this.
 const FILE_BYTES_MAX: u64 = 4096;
 

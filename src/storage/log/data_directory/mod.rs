@@ -6,6 +6,7 @@ mod identity;
 pub(crate) mod quarantine;
 
 pub use identity::DirectoryIdentity;
+pub(crate) use identity::IDENTITY;
 
 use std::fmt;
 use std::fs::{DirBuilder, File, OpenOptions};
@@ -19,7 +20,7 @@ use super::disk::{Disk, RealDisk, is_unreadable};
 use super::segment::{self, DIR_NAME};
 use crate::storage::log::CORRUPTION_PREFIX;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
-use identity::{IDENTITY, read_file, replace_file};
+use identity::{read_file, replace_file};
 use quarantine::{move_to_quarantine, resume_quarantine};
 
 const LOCK: &str = "lock";
@@ -118,12 +119,7 @@ impl DataDir {
     ///
     /// After `Damaged` or `Unreadable`, the caller can recover with [`quarantine`](DataDir::quarantine).
     pub fn open(path: &Path, server: ServerId) -> Result<DataDir, DirError> {
-        let made = DirBuilder::new().recursive(true).mode(0o700).create(path);
-        made.map_err(with_path(path))?;
-        let lock = take_lock(path)?;
-        if !path.join(IDENTITY).exists() {
-            sync_ancestors(path).map_err(with_path(path))?;
-        }
+        let lock = create_and_lock(path)?;
         let disk = RealDisk::new(path);
         let identity = open_identity(&disk, path, server)?;
         Ok(DataDir {
@@ -151,12 +147,13 @@ impl DataDir {
     /// Moves the contents of an untrusted directory to `quarantine/N` and stores the reason `why` there. The directory
     /// is left with a new identity and no log. Returns the quarantine path.
     ///
-    /// The directory must not be open. If the process dies midway, the next [`open`](DataDir::open) completes the move.
+    /// The directory must not be open, and is created if it is gone. If the process dies midway, the next
+    /// [`open`](DataDir::open) completes the move.
     ///
     /// # Errors
     /// [`DirError`].
     pub fn quarantine(path: &Path, server: ServerId, why: &str) -> Result<PathBuf, DirError> {
-        let _lock = take_lock(path)?;
+        let _lock = create_and_lock(path)?;
         let disk = RealDisk::new(path);
         let directory = random_id().map_err(with_path(path))?;
         let folder = move_to_quarantine(&disk, server, directory, why).map_err(with_path(path))?;
@@ -168,6 +165,20 @@ impl DataDir {
     pub fn disk(&self) -> RealDisk {
         self.disk.clone()
     }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.path
+    }
+}
+
+/// Durably creates the directory if it does not exist, and locks it.
+fn create_and_lock(path: &Path) -> Result<File, DirError> {
+    DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(with_path(path))?;
+    let lock = take_lock(path)?;
+    if !path.join(IDENTITY).exists() {
+        sync_ancestors(path).map_err(with_path(path))?;
+    }
+    Ok(lock)
 }
 
 /// Syncs every ancestor directory up to the root of the file system, because the new directory would be lost if any

@@ -5,9 +5,9 @@
 pub mod read_only;
 pub mod simulated;
 
-use std::fs::{File, OpenOptions};
+use std::fs::{File, Metadata, OpenOptions};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -78,6 +78,30 @@ pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     /// # Errors
     /// Returns any I/O error.
     fn space(&self) -> io::Result<Space>;
+
+    /// Returns the stamp of a file or directory without opening it. The default suits disks that nothing else modifies.
+    ///
+    /// # Errors
+    /// `NotFound` if there is no such name.
+    fn stamp(&self, _name: &str) -> io::Result<FileStamp> {
+        Ok(FileStamp::default())
+    }
+}
+
+/// Tells files, and versions of a directory, apart.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct FileStamp {
+    /// The device and inode number.
+    pub(crate) inode: (u64, u64),
+    /// For a directory, a value that changes with its entries.
+    pub(crate) modified: (i64, i64),
+}
+
+impl FileStamp {
+    fn of(metadata: &Metadata) -> FileStamp {
+        FileStamp { inode: (metadata.dev(), metadata.ino()), modified: (metadata.ctime(), metadata.ctime_nsec()) }
+    }
 }
 
 /// Disk space in bytes.
@@ -199,6 +223,14 @@ pub trait DiskFile: std::fmt::Debug + Send + Sync + 'static {
     /// # Errors
     /// Returns any I/O error.
     fn set_size(&self, size: u64) -> io::Result<()>;
+
+    /// Returns the file's stamp, even if it no longer has a name. See [`Disk::stamp`].
+    ///
+    /// # Errors
+    /// Returns any I/O error.
+    fn stamp(&self) -> io::Result<FileStamp> {
+        Ok(FileStamp::default())
+    }
 }
 
 /// A zero buffer, aligned as direct I/O requires.
@@ -305,6 +337,10 @@ impl Disk for RealDisk {
         let bytes = |blocks: u64| blocks.saturating_mul(stat.f_frsize);
         Ok(Space { free: bytes(stat.f_bavail), all: bytes(stat.f_blocks) })
     }
+
+    fn stamp(&self, name: &str) -> io::Result<FileStamp> {
+        Ok(FileStamp::of(&std::fs::metadata(self.path(name))?))
+    }
 }
 
 /// Returns the parent directory of a file or directory.
@@ -359,6 +395,10 @@ impl DiskFile for File {
 
     fn set_size(&self, size: u64) -> io::Result<()> {
         self.set_len(size)
+    }
+
+    fn stamp(&self) -> io::Result<FileStamp> {
+        Ok(FileStamp::of(&self.metadata()?))
     }
 }
 

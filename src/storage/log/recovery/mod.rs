@@ -49,6 +49,7 @@ use super::reader::LogReader;
 use super::segment::record::RecordKind;
 use super::segment::{self, DIR_NAME, READ_STEP, Segment};
 use super::writer::group_tail::GroupTail;
+use super::writer::monitor::FileMonitor;
 use super::writer::prewriter::Prewriter;
 use super::writer::{Log, first_head};
 use crate::consensus::message::{Entry, LogPosition};
@@ -255,10 +256,12 @@ fn assemble<D: Disk>(
     (segment, file): (Segment, D::File),
     end: Lsn,
 ) -> Log<D> {
+    let shared = SharedIndex::new(index);
     let mut log = Log {
         directory,
         segment_size,
-        shared: SharedIndex::new(index),
+        monitor: FileMonitor::new(disk.clone(), shared.clone(), segment),
+        shared,
         prewriter: Prewriter::new(disk),
         tails,
         segment,

@@ -1,10 +1,11 @@
 //! Appends to the log with group commit: appends are collected in one buffer, written with one call and made durable
 //! with one sync. The next batch accumulates while the current one syncs.
 //!
-//! `group_tail` tracks the tail of each group's log, and [`prewriter`] preallocates the next segment. Depends on
-//! [segments](super::segment), the [index](super::index) and the [disk](super::disk).
+//! `group_tail` tracks the tail of each group's log, [`prewriter`] preallocates the next segment, and `monitor` detects
+//! deleted files. Depends on [segments](super::segment), the [index](super::index) and the [disk](super::disk).
 
 pub(super) mod group_tail;
+pub(super) mod monitor;
 pub mod prewriter;
 
 use std::collections::BTreeMap;
@@ -16,6 +17,7 @@ use super::segment::Segment;
 use super::segment::payload::{self, GroupHead, GroupSeal, SegmentHead};
 use super::segment::record::{self, Header, RecordKind};
 use super::writer::group_tail::GroupTail;
+use super::writer::monitor::{FileCheck, FileMonitor};
 use super::writer::prewriter::Prewriter;
 use super::{Append, Record};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
@@ -33,6 +35,7 @@ pub struct Log<D: Disk> {
     pub(super) segment_size: u64,
     pub(super) shared: SharedIndex,
     pub(super) prewriter: Prewriter<D>,
+    pub(super) monitor: FileMonitor<D>,
     pub(super) tails: BTreeMap<GroupId, GroupTail>,
     pub(super) segment: Segment,
     pub(super) file: D::File,
@@ -135,6 +138,16 @@ impl<D: Disk> Log<D> {
             }
             Ok(log.written)
         })
+    }
+
+    /// Adds a file of the data directory to those that `check_files` requires.
+    pub(crate) fn require_file(&mut self, name: &'static str) -> io::Result<()> {
+        self.monitor.require(name)
+    }
+
+    /// Fails if the log's files were deleted or replaced, in which case a successful sync does not prove durability.
+    pub(super) fn check_files(&mut self, kind: FileCheck) -> io::Result<()> {
+        self.monitor.check(self.segment, &self.file, kind)
     }
 
     /// Returns whether [`seal`](Log::seal) would write anything.
@@ -419,6 +432,7 @@ impl<D: Disk> Log<D> {
         let written = self.file.write_at(&self.buffer, end - length as u64);
         self.buffer.truncate(length);
         written?;
+        self.monitor.on_write(Lsn(self.end.0 - length as u64));
         self.prewriter.set_used(self.end.0 - self.segment.base.0);
         self.buffer.clear();
         if !self.entries.is_empty() {

@@ -6,6 +6,7 @@ use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
+use super::monitor::name_change;
 use crate::limits::{DISK_RESERVED_BYTES, PREWRITE_STEP_BYTES, PREWRITE_SYNC_BYTES};
 use crate::storage::log::disk::{Disk, DiskFile, is_full, sync_error};
 use crate::storage::log::segment::{DIR_NAME, Segment, temporary_name};
@@ -79,6 +80,8 @@ impl<D: Disk> Prewriter<D> {
     pub(in crate::storage::log) fn complete(&self) -> io::Result<()> {
         let mut state = self.lock();
         let segment = state.requested.expect("the writer must request a segment before taking it");
+        // A preallocated segment holds no data yet, so if it was deleted, it can simply be created again.
+        state.ready.take_if(|file| name_change(&self.shared.disk, &segment.file(), file).is_some());
         while state.ready.is_none() {
             self.advance(&mut state, segment.size)?;
         }

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use rustix::io::Errno;
 
-use crate::storage::log::disk::{Disk, DiskFile, Space};
+use crate::storage::log::disk::{Disk, DiskFile, FileStamp, Space};
 use crate::util::rng::Rng;
 
 /// The page size: the unit in which the OS caches and writes data.
@@ -462,6 +462,14 @@ impl Disk for SimDisk {
         let all = state.space.unwrap_or(u64::MAX);
         Ok(Space { free: all - state.space.map_or(0, |space| state.used().min(space)), all })
     }
+
+    fn stamp(&self, name: &str) -> io::Result<FileStamp> {
+        if let Some(&inode) = self.lock().names.get(name) {
+            return Ok(FileStamp { inode: (0, inode), ..FileStamp::default() });
+        }
+        let entries = crc32c::crc32c(self.list(name)?.join("/").as_bytes());
+        Ok(FileStamp { modified: (0, entries.into()), ..FileStamp::default() })
+    }
 }
 
 impl SimFile {
@@ -559,6 +567,10 @@ impl DiskFile for SimFile {
 
     fn size(&self) -> io::Result<u64> {
         self.with(|inode| inode.size)
+    }
+
+    fn stamp(&self) -> io::Result<FileStamp> {
+        Ok(FileStamp { inode: (0, self.inode), ..FileStamp::default() })
     }
 
     fn set_size(&self, size: u64) -> io::Result<()> {

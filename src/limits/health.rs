@@ -1,0 +1,23 @@
+//! Limits for the checks that a server runs on its own files and links, and for status queries.
+
+use crate::types::tick::Span;
+
+/// Interval at which an idle log writer checks that its files still exist, at a few system calls each. A deletion must
+/// be noticed within a second.
+pub(crate) const FILE_CHECK_INTERVAL: Span = Span::from_ms(250);
+/// Maximum number of segments that are looked up before an acknowledgment if the log directory has changed, at a few
+/// microseconds each. The segments of a longer log are looked up once per `FILE_CHECK_INTERVAL`.
+pub(crate) const SEGMENTS_CHECKED_PER_SYNC_MAX: usize = 256;
+/// Delay before a server whose files were deleted creates new ones, so that a running `rm -r` or `mv` can finish.
+pub(crate) const DATA_LOSS_RESTART_DELAY: Span = Span::from_ms(500);
+/// Minimum interval between scans for missing links, each of which visits every pair of servers.
+pub(crate) const LINK_SCAN_INTERVAL: Span = Span::from_ms(100);
+/// How long a link may be missing, in addition to the failure timeout, before it is reported. After a restart, the
+/// other servers need up to one dial backoff to reconnect; the second one leaves time for handshakes and heartbeats.
+pub(crate) const MISSING_LINK_GRACE: Span = super::DIAL_BACKOFF_MAX.times(2);
+/// Maximum number of addresses of one DNS name that a status query contacts, at one thread each: an IPv4 and an IPv6
+/// address per server.
+pub(crate) const STATUS_ADDRESSES_PER_NAME_MAX: usize = 2 * super::SERVERS_MAX;
+/// Minimum time between the two reports that a server is running, after which it counts as unreachable instead of
+/// offline. The servers need a moment to tell each other that one of them has just died.
+pub(crate) const UNREACHABLE_CONFIRMATION_DELAY: Span = Span::from_ms(250);
