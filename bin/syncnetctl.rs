@@ -251,24 +251,8 @@ fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: Se
     }
 }
 
-/// Prints to stderr the query failures that the status table cannot show. If no server responded, prints all failures.
-/// Otherwise, prints only the failures for addresses that are not cluster members.
 fn report_failures(survey: &Survey) {
-    for (address, error) in &survey.failures {
-        let has_row = survey.rows.iter().any(|row| row.address == *address);
-        if survey.cluster.is_none() || !has_row {
-            eprintln_quietly(&sanitize(&format!("syncnetctl: {address}: {error}")));
-        }
-    }
-    let is_rejected = survey.failures.iter().any(|(_, error)| matches!(error, QueryError::Refused(_)));
-    if survey.cluster.is_none() {
-        eprintln_quietly(if is_rejected {
-            "syncnetctl: authentication required: run `syncnet login`, or use sudo to read the cluster \
-                 configuration"
-        } else {
-            "syncnetctl: no server is reachable; specify a different server with -s HOST:PORT"
-        });
-    }
+    survey.notes().iter().for_each(|note| eprintln_quietly(&sanitize(&format!("syncnetctl: {note}"))));
 }
 
 fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: Span) -> ExitCode {

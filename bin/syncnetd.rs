@@ -61,7 +61,7 @@ fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
     let config = config::load(&path).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
     let me = config::find_own_server(&config, args.server_id.as_deref());
     if args.check_config {
-        let warnings = config.warnings().into_iter().chain(certificates::check(&config.tls)?);
+        let warnings = config.warnings().into_iter().chain(certificates::warnings(&config, me.as_ref().ok().copied())?);
         let text = summarize(&config, warnings);
         let identity = match me {
             Ok(me) => {
@@ -76,6 +76,7 @@ fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
     }
     let me = me.map_err(ServerError::Misconfigured)?;
     let data = config::data_dir(&path, args.data_dir.as_deref(), me);
+    let data = std::path::absolute(&data).unwrap_or(data);
     let logging = Logging::start(args.log_level, args.log_file.as_deref()).map_err(|error| {
         let file = args.log_file.as_deref().unwrap_or(Path::new("standard error"));
         ServerError::Taken(format!("cannot write the log to {}: {error}", file.display()))

@@ -32,6 +32,40 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is running but cannot serve clients"
           description: The server is repairing its data or cannot reach the other servers. Check its log.
+      - alert: SyncNetLinkMissing
+        expr: max by (servers) (syncnet_link_missing{job="syncnet"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The servers {{ $labels.servers }} are running but have no link"
+          description: If another server fails, the cluster may lose its quorum. Check the firewall and the cluster secret on both.
+      - alert: SyncNetDataLost
+        expr: time() - (syncnet_data_lost_timestamp_seconds{job="syncnet"} > 0) < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The data files of {{ $labels.instance }} were deleted or replaced in the last hour"
+          description: The server restarted empty and fetches the data from the others. Its log names the file. Find out what removed it.
+      - alert: SyncNetCertificateExpiring
+        expr: syncnet_certificate_expiry_timestamp_seconds{job="syncnet"} - time() < 30 * 86400 and syncnet_certificate_valid == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: Renew it, for example with `syncnetctl cert`, and copy it to the servers. They need no restart.
+      - alert: SyncNetCertificateInvalid
+        # Scrapes that verify the certificate fail once it has expired, so also use the last known expiry time.
+        expr: >-
+          syncnet_certificate_valid{job="syncnet"} == 0 or
+          (up{job="syncnet"} == 0 and last_over_time(syncnet_certificate_expiry_timestamp_seconds{job="syncnet"}[7d]) < time())
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has expired or is not valid yet"
+          description: Browsers and all clients that do not pin the key cannot connect. Renew the certificate, or correct the server's clock.
+      - alert: SyncNetCertificateMismatch
+        expr: syncnet_certificate_uncovered_hosts{job="syncnet"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} is not valid for the address that clients use"
+          description: Clients that do not pin the key reject this server. `syncnetctl status` names the address. Reissue the certificate.
       - alert: SyncNetBehind
         expr: syncnet_follower_lag_entries{job="syncnet"} > 10000
         for: 5m

@@ -220,7 +220,8 @@ fn promtool_accepts_the_metrics_and_alert_rules() {
         rules.display()
     );
     fs::write(cluster.path("test.yml"), test).unwrap();
-    promtool(&["test", "rules", "test.yml"], "");
+    let health = package_dir().join("tests/foreign/health_rules.yml");
+    promtool(&["test", "rules", "test.yml", &health.to_string_lossy()], "");
 }
 
 /// Sends a disk-full alert to Alertmanager. If `ends` is set, the alert is marked as resolved at that time.

@@ -25,6 +25,8 @@ mod disk_full;
 mod faults;
 #[path = "processes/finding_servers.rs"]
 mod finding_servers;
+#[path = "processes/health.rs"]
+mod health;
 #[path = "processes/host_names.rs"]
 mod host_names;
 #[path = "processes/hostile.rs"]

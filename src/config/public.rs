@@ -69,6 +69,16 @@ impl ServerConfig {
             .then(|| format!("public addresses: clients {}, HTTP {http}", self.public_client_address()))
     }
 
+    /// Returns the hosts for which this server's certificate must be valid. With a public client address, `host` is an
+    /// inner name, which a public CA would not certify.
+    pub(crate) fn certificate_hosts(&self) -> Vec<String> {
+        let inner = self.public.client.is_none().then_some(self.host.as_str());
+        let is_destination = |host: &&str| !host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
+        let mut hosts: Vec<&str> = inner.into_iter().chain(self.public.hosts()).filter(is_destination).collect();
+        hosts.dedup();
+        hosts.into_iter().map(str::to_string).collect()
+    }
+
     fn public_address(&self, public: Option<&Authority>, port: u16) -> String {
         match public {
             Some(public) => join_host_port(&public.host, public.port.unwrap_or(port)),

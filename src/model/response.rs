@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AccountResponse, AuthMode, ClusterHistory, ErrorCode, Hits, InboxPage, NotificationSettings, OpenAlert, Privacy,
-    RoomEvent, RoomRole,
+    RoomEvent, RoomRole, ServerHealth,
 };
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -268,6 +268,8 @@ pub struct StatusRow {
     pub configured_auth: Option<AuthMode>,
     /// Whether an alert was recently posted that the full table of open alerts does not list.
     pub has_untracked_alerts: bool,
+    /// Empty if the server is too old to report it.
+    pub health: Box<ServerHealth>,
 }
 
 /// A server's Raft role.

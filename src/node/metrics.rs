@@ -140,6 +140,7 @@ impl Node {
         let help = "Messages and other room events sent to subscribers.";
         metrics.counter("syncnet_items_delivered_total", help, self.fanout.delivered());
         metrics.labeled("counter", "syncnet_refusals_total", "Rejected requests.", "reason", &counters.rejected);
+        self.write_health_metrics(metrics);
         self.access.rejections.write_metrics(metrics);
     }
 

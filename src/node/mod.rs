@@ -16,7 +16,7 @@
 //! - `accounts`, `rooms`, `search`, `alerts`, `inbox`: requests on these topics.
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - `maintenance`: checkpoints and corruption.
-//! - `history`: cluster history.
+//! - `history`, `health`: cluster history, and problems to report to operators.
 //! - `presence`: who is connected.
 //! - `proposer`: what the leader adds.
 //! - [`fanout`]: delivery to subscribers.
@@ -32,6 +32,7 @@ mod connections;
 mod fairness;
 pub mod fanout;
 mod feature_levels;
+mod health;
 mod history;
 mod identity;
 mod inbox;
@@ -151,6 +152,7 @@ pub struct Node {
     partial_event: Vec<u8>,
     counters: metrics::NodeCounters,
     history: history::HistoryRecorder,
+    health: health::HealthMonitor,
     presence: presence::Presence,
     access: identity::AccessControl,
     watchers: watchers::Watchers,
@@ -209,6 +211,7 @@ impl Node {
             partial_event: Vec::new(),
             counters: metrics::NodeCounters::default(),
             history: history::HistoryRecorder::default(),
+            health: health::HealthMonitor::default(),
             presence: presence::Presence::default(),
             access: identity::AccessControl { contact, ..Default::default() },
             watchers: watchers::Watchers::default(),
@@ -419,6 +422,7 @@ impl Node {
         self.enforce_access();
         self.update_metrics();
         self.update_history();
+        self.update_health();
         self.send_presence_changes();
         self.announce_leader();
         self.notify_watchers();

@@ -407,6 +407,7 @@ impl Node {
             serves: self.is_serving(),
             configured_auth: Some(self.config.chat.auth),
             has_untracked_alerts: self.has_untracked_alerts(),
+            health: self.server_health().into(),
         }
     }
 

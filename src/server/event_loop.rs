@@ -35,6 +35,7 @@ use crate::model::{AuthMode, Response};
 use crate::node::{Effect, Input, Node};
 use crate::protocol::wire::auth::key_id;
 use crate::protocol::{ClientProtocol, http, native};
+use crate::storage::log::DATA_LOSS_PREFIX;
 use crate::storage::log::data_directory::DataDir;
 use crate::types::{AppendId, ConnId, LogLevel, Now, ServerId, Tick, Usage};
 use crate::util::machine;
@@ -111,7 +112,7 @@ pub struct Server {
     link_flags: LinkFlags,
     ports: Vec<(ServerId, u16, u16)>,
     /// Holds the data directory lock while the server runs.
-    _data: DataDir,
+    data: DataDir,
     scratch: Vec<u8>,
     loop_stats: LoopStats,
     stage: ShutdownStage,
@@ -195,7 +196,7 @@ impl Server {
             resolved: parts.resolved,
             link_flags: parts.link_flags,
             ports: parts.ports,
-            _data: parts.data,
+            data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
             loop_stats: LoopStats::new(),
             stage: ShutdownStage::Running,
@@ -210,17 +211,33 @@ impl Server {
     /// # Errors
     /// Returns the fatal error. The process must then exit without attempting further writes.
     pub fn run(mut self) -> Result<ExitReason, ServerError> {
+        let error = self.run_loop().err();
+        // A reader may stumble over deleted files first, so let the writer finish its last check.
+        let last_error = self.disk.stop(WORKER_STOP_TIMEOUT).map(ServerError::from_storage);
+        let is_loss = |error: &ServerError| error.to_string().starts_with(DATA_LOSS_PREFIX);
+        match [error, last_error].into_iter().flatten().min_by_key(|error| !is_loss(error)) {
+            Some(loss) if is_loss(&loss) => {
+                let text = format!("{loss} (in {})", self.data.path().display());
+                if self.ports.len() > 1 && self.stage == ShutdownStage::Running {
+                    log::error!("{text}; this server has stopped acknowledging");
+                    return Ok(ExitReason::Renounced(text));
+                }
+                let advice =
+                    "the server has stopped acknowledging: put the files back, or start with an empty directory";
+                Err(ServerError::Damaged(format!("{text}; {advice}")))
+            }
+            Some(error) => Err(error),
+            None => Ok(self.quarantine_reason.map_or(ExitReason::Stopped, ExitReason::Renounced)),
+        }
+    }
+
+    fn run_loop(&mut self) -> Result<(), ServerError> {
         let mut events = Events::with_capacity(limits::EVENTS_PER_ITERATION);
         self.peers.dial_all(context!(self));
         self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
         self.settle()?;
         while self.run_iteration(&mut events)? {}
-        let failed = self.disk.stop(WORKER_STOP_TIMEOUT);
-        match (failed, self.quarantine_reason) {
-            (Some(what), _) => Err(ServerError::from_storage(what)),
-            (None, Some(reason)) => Ok(ExitReason::Renounced(reason)),
-            (None, None) => Ok(ExitReason::Stopped),
-        }
+        Ok(())
     }
 
     /// Runs one iteration. Returns false if the loop should exit.
@@ -434,6 +451,9 @@ impl Server {
         self.has_storage_results = reads == limits::LOG_RESPONSES_MAX;
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
+        }
+        if let Some(certificate) = self.clients.certificates.take_status() {
+            self.node.set_certificate(certificate);
         }
         while let Some(reloaded) = self.secrets.next_result() {
             self.apply_secrets(reloaded);

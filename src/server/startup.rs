@@ -33,11 +33,11 @@ use crate::config::{Config, ServerConfig};
 use crate::limits;
 use crate::node::{Node, Setup};
 use crate::protocol::http;
-use crate::storage::log::CORRUPTION_PREFIX;
-use crate::storage::log::data_directory::{DataDir, DirError};
+use crate::storage::log::data_directory::{DataDir, DirError, IDENTITY};
 use crate::storage::log::disk::{RealDisk, has_unreadable, is_full};
 use crate::storage::log::recovery::{LogOptions, OpenError};
 use crate::storage::log::threads::spawn;
+use crate::storage::log::{CORRUPTION_PREFIX, DATA_LOSS_PREFIX};
 use crate::storage::maintenance::open::OpenedData;
 use crate::storage::maintenance::thread as keeper_thread;
 use crate::types::{GroupId, ServerId};
@@ -70,9 +70,13 @@ impl Server {
         let clients_max = connections_max();
 
         // Do the slow steps before binding. Otherwise clients could connect and would wait without being served.
+        let has_lost_data = quarantine_reason.is_some_and(|reason| reason.starts_with(DATA_LOSS_PREFIX));
+        if has_lost_data {
+            std::thread::sleep(Duration::from_micros(limits::DATA_LOSS_RESTART_DELAY.0));
+        }
         let hosts = ResolvedHosts::lookup(&config, own);
         hosts.check_reachable(own)?;
-        let certificates = Certificates::load(&config.tls)?;
+        let certificates = Certificates::load_for(&config.tls, own.certificate_hosts())?;
 
         // Bind before opening the data directory. If this server is already running, binding fails and the second
         // process exits without touching the data.
@@ -93,7 +97,10 @@ impl Server {
         let (directory, boot, replaced) = (dir.directory, dir.boot, dir.replaced);
         let (recovered, state) = (opened.recovered, opened.state);
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
-        let node = Node::new(setup, clock.now()).map_err(ServerError::Misconfigured)?;
+        let mut node = Node::new(setup, clock.now()).map_err(ServerError::Misconfigured)?;
+        if has_lost_data {
+            node.record_data_loss();
+        }
 
         let notify = Arc::new(notifier(&waker));
         let workers =
@@ -283,7 +290,7 @@ fn open_data(
             checkpoint: None,
         };
         match open_log(&dir, &options, is_alone) {
-            Ok(opened) => {
+            Ok(mut opened) => {
                 opened.notes.iter().for_each(|note| log::error!("{note}"));
                 for (file, offset, text) in &opened.report.damaged {
                     let text = format!("{CORRUPTION_PREFIX} {file} at offset {offset}: {text}");
@@ -295,6 +302,7 @@ fn open_data(
                     log::error!("{text}; fetching the missing data from the other servers");
                 }
                 dir.record_log_end(opened.log.end()).map_err(directory_error)?;
+                opened.log.require_file(IDENTITY).map_err(system_error("cannot open the identity file"))?;
                 return Ok((dir, opened));
             }
             Err(error @ OpenError::Untrusted { .. }) if !is_alone => *why = Some(error.to_string()),

@@ -5,6 +5,10 @@ use rustls::{CertificateError, Error, OtherError};
 /// The prefix of every TLS error message. Trying another server of the cluster does not fix such an error.
 pub const TLS_ERROR_PREFIX: &str = "TLS: ";
 
+/// What follows [`TLS_ERROR_PREFIX`] if the server's certificate is outside its validity period.
+pub(crate) const CERTIFICATE_EXPIRED: &str = "the server's certificate has expired";
+pub(crate) const CERTIFICATE_NOT_YET_VALID: &str = "the server's certificate is not valid yet";
+
 /// Describes a TLS error for the user or operator.
 pub(super) fn describe(error: &Error) -> String {
     let reason = match error {

@@ -5,21 +5,22 @@ use std::path::Path;
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use rustls::pki_types::CertificateDer;
-use rustls::server::NoServerSessionStorage;
+use rustls::client::verify_server_name;
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::server::{NoServerSessionStorage, ParsedCertificate};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{Error, InconsistentKeys, ServerConfig, SupportedProtocolVersion, version};
 
 use super::pin::Pin;
 use super::{pem, provider};
 use crate::config::{ConfigError, TlsFiles, load_secret};
-use crate::limits;
+pub(super) use crate::model::format_date;
+use crate::model::{CertificateStatus, CertificateValidity};
 
 released_paths!(tls::identity);
 
 const KEY_FILE_HINT: &str =
     "it must contain the PEM private key of the server certificate; `syncnetctl cert` creates both";
-const DAY: i64 = 24 * 3600;
 
 /// A server's TLS configuration and certificate metadata.
 #[derive(Clone, Debug)]
@@ -31,6 +32,7 @@ pub struct TlsIdentity {
     pub pin: Pin,
     /// The validity period (not before, not after), in seconds since the Unix epoch.
     valid: (i64, i64),
+    leaf: CertificateDer<'static>,
 }
 
 impl TlsIdentity {
@@ -58,28 +60,40 @@ impl TlsIdentity {
             Err(cause) => return Err(error(format!("cannot parse the certificate: {cause}"))),
         }
         let first = certified.cert.first();
-        let (pin, valid) = first
-            .and_then(|leaf| Pin::of(leaf).zip(validity(leaf)))
+        let (pin, valid, leaf) = first
+            .and_then(|leaf| Some((Pin::of(leaf)?, validity(leaf)?, leaf.clone())))
             .ok_or_else(|| error("cannot parse the certificate: invalid public key or validity period".to_string()))?;
         let resolver = Arc::new(SingleCertAndKey::from(certified));
         let config = server_config(&[&version::TLS13], &resolver).map_err(error)?;
         let http_config = server_config(&[&version::TLS13, &version::TLS12], &resolver).map_err(error)?;
-        Ok(TlsIdentity { config, http_config, pin, valid })
+        Ok(TlsIdentity { config, http_config, pin, valid, leaf })
     }
 
     /// Returns the problem with the certificate's validity period at `now`, if any.
     #[must_use]
     pub fn validity_problem(&self, now: Timestamp) -> Option<ValidityProblem> {
         let (from, until) = self.valid;
-        if now.as_second() > until {
-            Some(ValidityProblem::Expired(format_date(until)))
-        } else if now.as_second() < from {
-            Some(ValidityProblem::Early(format_date(from)))
-        } else if now.as_second() > until - limits::CERTIFICATE_WARNING_DAYS * DAY {
-            Some(ValidityProblem::Soon(format_date(until)))
-        } else {
-            None
+        match CertificateValidity::at(self.valid, now.as_second()) {
+            CertificateValidity::Expired => Some(ValidityProblem::Expired(format_date(until))),
+            CertificateValidity::NotYetValid => Some(ValidityProblem::Early(format_date(from))),
+            CertificateValidity::Expiring => Some(ValidityProblem::Soon(format_date(until))),
+            CertificateValidity::Valid => None,
         }
+    }
+
+    /// Returns the status at `now` for a server that clients reach at `hosts`.
+    pub(crate) fn status(&self, hosts: &[String], now: Timestamp) -> CertificateStatus {
+        let validity = CertificateValidity::at(self.valid, now.as_second());
+        CertificateStatus { validity, period: self.valid, uncovered: self.uncovered(hosts) }
+    }
+
+    /// Returns the hosts for which a client would reject the certificate.
+    pub(crate) fn uncovered(&self, hosts: &[String]) -> Vec<String> {
+        let covers = |host: &str| match (ParsedCertificate::try_from(&self.leaf), ServerName::try_from(host)) {
+            (Ok(leaf), Ok(name)) => verify_server_name(&leaf, &name).is_ok(),
+            _ => false,
+        };
+        hosts.iter().filter(|host| !covers(host)).cloned().collect()
     }
 }
 
@@ -135,15 +149,11 @@ impl fmt::Display for ValidityProblem {
     }
 }
 
-pub(super) fn format_date(second: i64) -> String {
-    Timestamp::from_second(second).map_or_else(|_| second.to_string(), |time| time.strftime("%Y-%m-%d").to_string())
-}
-
 /// Moves the leaf certificate to the front, as TLS requires. Some tools save the CA certificate first.
 fn move_leaf_first(certified: &mut CertifiedKey) {
     let key = certified.key.public_key();
     let is_leaf = |certificate: &CertificateDer<'_>| {
-        let parsed = rustls::server::ParsedCertificate::try_from(certificate);
+        let parsed = ParsedCertificate::try_from(certificate);
         parsed.is_ok_and(|parsed| key.as_ref() == Some(&parsed.subject_public_key_info()))
     };
     if let Some(at) = certified.cert.iter().position(is_leaf) {

@@ -93,9 +93,9 @@ fn reports_validity_period_problems() {
     let issued = issue(&config(""), dir.path(), issued_at).unwrap();
     let identity = TlsIdentity::load(&files(dir.path())).unwrap();
     let at = |days: i64| identity.validity_problem(Timestamp::from_second(1_800_000_000 + days * 24 * 3600).unwrap());
-    assert_eq!([at(0), at(800)], [None, None]);
+    assert_eq!([at(0), at(794)], [None, None]);
     assert_eq!(
-        [at(815), at(825)],
+        [at(795), at(825)],
         [Some(ValidityProblem::Soon(issued.until.clone())), Some(ValidityProblem::Expired(issued.until))]
     );
     assert!(matches!(at(-2), Some(problem @ ValidityProblem::Early(_)) if problem.is_invalid()));

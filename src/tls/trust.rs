@@ -16,6 +16,7 @@ use rustls::{
 };
 
 pub use super::error::TLS_ERROR_PREFIX;
+pub(crate) use super::error::{CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID};
 use super::pin::Pin;
 use super::stream::MaybeTlsStream;
 use super::{pem, provider};
@@ -222,10 +223,10 @@ fn describe_rejection(error: &Error, name: &ServerName<'_>) -> String {
                 .to_string()
         }
         Error::InvalidCertificate(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => {
-            "the server's certificate has expired, or this machine's clock is wrong".to_string()
+            format!("{CERTIFICATE_EXPIRED}, or this machine's clock is wrong")
         }
         Error::InvalidCertificate(CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. }) => {
-            "the server's certificate is not valid yet, or this machine's clock is wrong".to_string()
+            format!("{CERTIFICATE_NOT_YET_VALID}, or this machine's clock is wrong")
         }
         Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) => {
             let names: Vec<String> = presented.iter().map(|name| strip_name_type(name)).collect();

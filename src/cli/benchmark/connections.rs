@@ -3,8 +3,7 @@
 use super::frames::{RawPost, push_post};
 use super::net::Net;
 use super::{BenchContext, BenchError};
-use crate::cli::status::health::ServerRow;
-use crate::cli::status::query::{StatusClient, survey};
+use crate::cli::status::query::{Endpoint, StatusClient, survey};
 use crate::client::key;
 use crate::limits;
 use crate::model::{Operation, OperationHeader, Outcome, Request, Response, Role, SequencedOperation, StartAt, StopAt};
@@ -19,10 +18,10 @@ const SPARE_DESCRIPTORS: u64 = 64;
 pub struct TargetCluster {
     /// The cluster name.
     pub name: String,
-    /// The id and `host:port` of every server that responded.
-    pub servers: Vec<(String, String)>,
-    /// The `host:port` of the servers to connect to, used round-robin.
-    pub targets: Vec<String>,
+    /// The id and endpoint of every server that responded.
+    pub servers: Vec<(String, Endpoint)>,
+    /// The servers to connect to, used round-robin.
+    pub targets: Vec<Endpoint>,
 }
 
 impl TargetCluster {
@@ -33,20 +32,24 @@ impl TargetCluster {
     /// Fails if no server responds.
     pub fn discover(setup: &BenchContext<'_>) -> Result<TargetCluster, BenchError> {
         let survey = survey(&setup.settings.servers, setup.timeout, &StatusClient::guest(setup.trust.clone()));
-        let Some(name) = survey.cluster else {
-            return Err(BenchError::no_response("no server responded; specify other servers with -s HOST:PORT"));
+        let mut online: Vec<_> = survey.online().collect();
+        let Some(name) = survey.cluster.clone().filter(|_| !online.is_empty()) else {
+            let notes = survey.notes().join("; ");
+            return Err(BenchError::no_response(&format!("no server responded with its status: {notes}")));
         };
-        let mut online: Vec<&ServerRow> = survey.rows.iter().filter(|row| row.answer.is_some()).collect();
-        let is_leader = |row: &ServerRow| row.answer.as_ref().is_some_and(|response| response.role == Role::Leader);
-        online.sort_by_key(|row| !is_leader(row));
+        let servers = online.iter().map(|(row, endpoint)| (row.id.to_string(), endpoint.clone())).collect();
+        online.sort_by_key(|(row, _)| row.role != Role::Leader);
+        let endpoints = || online.iter().map(|(_, endpoint)| endpoint.clone());
+        let servers_at = |address: &String| {
+            let found: Vec<Endpoint> = endpoints().filter(|endpoint| endpoint.address == *address).collect();
+            if found.is_empty() { vec![Endpoint::named(address)] } else { found }
+        };
         let targets = if setup.settings.explicit {
-            setup.settings.servers.clone()
+            setup.settings.servers.iter().flat_map(servers_at).collect()
         } else {
-            online.iter().map(|row| row.address.clone()).collect()
+            endpoints().collect()
         };
-        online.sort_by_key(|row| row.ring);
-        let servers = online.iter().map(|row| (row.name.clone(), row.address.clone()));
-        Ok(TargetCluster { name, servers: servers.collect(), targets })
+        Ok(TargetCluster { name, servers, targets })
     }
 
     /// Opens `count` connections, round-robin across the targets, and sends a hello on each. Returns their ids.
@@ -69,8 +72,7 @@ impl TargetCluster {
             // server's accept queue, and the kernel would wait a second before retrying the dropped connections.
             let mut batch = Vec::new();
             for n in links.len()..count.min(links.len() + 2 * limits::ACCEPTS_PER_ITERATION) {
-                let target = self.targets.get(n % self.targets.len().max(1));
-                batch.push(net.connect(target.map_or("", String::as_str))?);
+                batch.push(net.connect(&self.targets[n % self.targets.len()])?);
             }
             net.request_all(&batch, hello, |_, response| matches!(response, Response::Welcome { .. }).then_some(()))?;
             links.extend(batch);

@@ -71,7 +71,8 @@ pub fn run(mut setup: BenchContext<'_>, args: &Idle) -> Result<BenchReport, Benc
     setup.progress.end();
     let mut report = BenchReport::new("idle", &cluster, usage);
     report.setup(&format!("{} connections, each with a session and subscribed to {ROOM}", args.connections));
-    report.idle(args.connections, &cluster.targets, elapsed);
+    let targets: Vec<String> = cluster.targets.iter().map(|target| target.address.clone()).collect();
+    report.idle(args.connections, &targets, elapsed);
     // Unsubscribe before closing the sessions. Otherwise each client would be notified as every other client leaves.
     unsubscribe(&mut net, &links, room)?;
     close(&mut net, &links, &mut sessions)?;

@@ -4,7 +4,7 @@
 use std::time::Instant;
 
 use super::connections::TargetCluster;
-use crate::cli::status::query::{StatusClient, query_usage};
+use crate::cli::status::query::{Endpoint, StatusClient, query_usage_at};
 use crate::tls::trust::TlsConnector;
 use crate::types::{Span, Usage};
 use crate::util::machine;
@@ -63,7 +63,7 @@ pub struct RunUsage {
 
 /// A measurement in progress.
 pub struct Meter {
-    servers: Vec<(String, String)>,
+    servers: Vec<(String, Endpoint)>,
     timeout: Span,
     trust: TlsConnector,
     before: Vec<Option<Usage>>,
@@ -115,7 +115,7 @@ impl Meter {
                 .servers
                 .iter()
                 .zip(used)
-                .map(|((id, address), used)| (id.clone(), address.clone(), used))
+                .map(|((id, address), used)| (id.clone(), address.address.clone(), used))
                 .collect(),
             generator: ProcessUsage::between(&self.own, &self.own, &own),
         }
@@ -126,8 +126,7 @@ fn total(usage: &Usage) -> u64 {
     usage.user_us + usage.system_us
 }
 
-fn query_all(servers: &[(String, String)], timeout: Span, trust: &TlsConnector) -> Vec<Option<Usage>> {
-    let request =
-        |(_, address): &(String, String)| query_usage(address, timeout, &StatusClient::guest(trust.clone())).ok();
+fn query_all(servers: &[(String, Endpoint)], timeout: Span, trust: &TlsConnector) -> Vec<Option<Usage>> {
+    let request = |(_, at): &(String, Endpoint)| query_usage_at(at, timeout, &StatusClient::guest(trust.clone())).ok();
     servers.iter().map(request).collect()
 }

@@ -3,7 +3,7 @@
 //! stores a trailing partial frame. Output is flushed once per connection per iteration.
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::{TcpStream as Blocking, ToSocketAddrs};
+use std::net::TcpStream as Blocking;
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::time::{Duration, Instant};
 
@@ -17,6 +17,7 @@ use rustix::time::{
 
 use super::{BenchError, seconds};
 use crate::cli::commands;
+use crate::cli::status::query::Endpoint;
 use crate::limits;
 use crate::model::{Request, Response};
 use crate::protocol::native::{VERSIONS, decode_response, encode_request};
@@ -132,10 +133,11 @@ impl Net {
     ///
     /// # Errors
     /// Fails if the server is unreachable.
-    pub fn connect(&mut self, address: &str) -> Result<usize, BenchError> {
+    pub fn connect(&mut self, endpoint: &Endpoint) -> Result<usize, BenchError> {
+        let address = &endpoint.address;
         let timeout = Duration::from_micros(limits::CLIENT_CONNECT_TIMEOUT.0);
         let mut last = io::Error::from(ErrorKind::NotFound);
-        let addresses = address.to_socket_addrs().map_err(|error| BenchError::unreachable(address, &error))?;
+        let addresses = endpoint.resolve().map_err(|error| BenchError::unreachable(address, &error))?;
         for socket in addresses {
             // Use a longer timeout, because this connection may be queued behind many others that were just opened.
             match Blocking::connect_timeout(&socket, timeout.saturating_mul(5)) {
@@ -399,7 +401,7 @@ mod tests {
     fn reassembles_frames_split_at_any_point() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let mut net = Net::new(crossbeam_channel::never()).unwrap();
-        let link = net.connect(&listener.local_addr().unwrap().to_string()).unwrap();
+        let link = net.connect(&Endpoint::named(&listener.local_addr().unwrap().to_string())).unwrap();
         let (mut server, _) = listener.accept().unwrap();
         let lengths = [0, 1, 300, 5, 200_000, 0, 7];
         let mut bytes = Vec::new();
@@ -432,7 +434,7 @@ mod tests {
     fn reports_a_closed_connection() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let mut net = Net::new(crossbeam_channel::never()).unwrap();
-        net.connect(&listener.local_addr().unwrap().to_string()).unwrap();
+        net.connect(&Endpoint::named(&listener.local_addr().unwrap().to_string())).unwrap();
         drop(listener.accept().unwrap());
         let mut load = Counted::default();
         let error = loop {
@@ -448,7 +450,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let (interrupt, interrupts) = crossbeam_channel::bounded(1);
         let mut net = Net::new(interrupts).unwrap();
-        let link = net.connect(&listener.local_addr().unwrap().to_string()).unwrap();
+        let link = net.connect(&Endpoint::named(&listener.local_addr().unwrap().to_string())).unwrap();
         interrupt.send(()).unwrap();
         net.poll_once(Some(0), &mut Counted::default()).unwrap();
         assert!(net.interrupted());

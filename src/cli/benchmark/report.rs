@@ -176,7 +176,7 @@ impl BenchReport {
         }
         let all = || usage.servers.iter().filter_map(|(.., used)| used.as_ref());
         report.servers_cpu_s = unreported.is_empty().then(|| round3(all().map(ProcessUsage::seconds).sum()));
-        let local = cluster.servers.iter().filter(|(_, address)| is_local(address)).count();
+        let local = cluster.servers.iter().filter(|(_, endpoint)| is_local(&endpoint.address)).count();
         let processors = usage.generator.processors.len();
         let apart = all().all(|used| used.processors.iter().all(|n| !usage.generator.processors.contains(n)));
         if local > 0 && !apart {
@@ -458,6 +458,7 @@ pub fn thousands(n: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::status::query::Endpoint;
 
     fn sample_usage(processors: &[u16]) -> ProcessUsage {
         ProcessUsage {
@@ -475,8 +476,8 @@ mod tests {
     fn cluster(address: &str) -> TargetCluster {
         TargetCluster {
             name: "test".to_string(),
-            servers: vec![("server1".to_string(), address.to_string())],
-            targets: vec![address.to_string()],
+            servers: vec![("server1".to_string(), Endpoint::named(address))],
+            targets: vec![Endpoint::named(address)],
         }
     }
 

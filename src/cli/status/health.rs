@@ -2,9 +2,10 @@
 //!
 //! `syncnetctl check` prints the reasons for monitoring systems, so their wording must not change.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::{Role, ServerAddress, StatusRow};
+use super::query::Endpoint;
+use crate::model::{Role, ServerAddress, StatusRow, describe_missing_link};
 use crate::types::ServerId;
 
 /// The maximum number of log entries that a server may lag behind the leader and still count as caught up.
@@ -18,14 +19,16 @@ const UNTRACKED_ALERTS: &str = "an alert of the last hour did not fit in the lis
 pub struct ServerRow {
     /// The server ID, or the queried address if the ID is unknown.
     pub name: String,
-    /// `host:port` for clients.
+    /// The `host:port` that the cluster advertises to clients.
     pub address: String,
     /// Ring position, if known.
     pub ring: Option<u16>,
     /// Heartbeat port, if known.
     pub heartbeat_port: Option<u16>,
-    /// The server's status; `None` if it is offline.
+    /// The server's status; `None` if it did not respond.
     pub answer: Option<StatusRow>,
+    /// Where the server responded, if that is known.
+    pub reached_at: Option<Endpoint>,
 }
 
 impl ServerRow {
@@ -38,6 +41,7 @@ impl ServerRow {
             ring: Some(server.ring),
             heartbeat_port: Some(server.heartbeat_port),
             answer: response,
+            reached_at: None,
         }
     }
 
@@ -50,6 +54,7 @@ impl ServerRow {
             ring: None,
             heartbeat_port: None,
             answer: None,
+            reached_at: None,
         }
     }
 }
@@ -63,8 +68,10 @@ pub enum Health {
     Degraded,
     /// No majority agrees on a leader.
     NoQuorum,
-    /// No server responded.
+    /// No server reported its status.
     Unknown,
+    /// A certificate is outside its validity period, so clients that verify it cannot connect.
+    Critical,
 }
 
 impl Health {
@@ -76,6 +83,7 @@ impl Health {
             Health::Degraded => "degraded",
             Health::NoQuorum => "no-quorum",
             Health::Unknown => "unknown",
+            Health::Critical => "critical",
         }
     }
 
@@ -87,6 +95,7 @@ impl Health {
             Health::Degraded => "DEGRADED",
             Health::NoQuorum => "NO QUORUM",
             Health::Unknown => "UNKNOWN",
+            Health::Critical => "CRITICAL",
         }
     }
 
@@ -96,7 +105,7 @@ impl Health {
         match self {
             Health::Healthy => "OK",
             Health::Degraded => "WARNING",
-            Health::NoQuorum => "CRITICAL",
+            Health::NoQuorum | Health::Critical => "CRITICAL",
             Health::Unknown => "UNKNOWN",
         }
     }
@@ -107,7 +116,7 @@ impl Health {
         match self {
             Health::Healthy => 0,
             Health::Degraded => 1,
-            Health::NoQuorum => 2,
+            Health::NoQuorum | Health::Critical => 2,
             Health::Unknown => 3,
         }
     }
@@ -130,34 +139,79 @@ impl std::fmt::Display for Verdict {
 /// Evaluates cluster health. If any server responded, `rows` must list all servers of the cluster.
 #[must_use]
 pub fn evaluate(rows: &[ServerRow]) -> Verdict {
-    let verdict = |health, reason: String| Verdict { health, reason };
     let online: Vec<&StatusRow> = rows.iter().filter_map(|row| row.answer.as_ref()).collect();
     if online.is_empty() {
-        return verdict(Health::Unknown, "No server answers".to_string());
+        return Verdict { health: Health::Unknown, reason: "No server answers".to_string() };
     }
+    let mut certificates = online.iter().filter_map(|row| row.health.certificate.as_ref());
+    let is_critical = certificates.any(|certificate| certificate.validity.is_rejected());
+    let (health, mut reasons) = match majority_leader(rows, &online) {
+        Ok(leader) => (if is_critical { Health::Critical } else { Health::Degraded }, faults(rows, &online, leader)),
+        Err(reason) => (Health::NoQuorum, vec![reason]),
+    };
+    reasons.extend(reported_faults(rows, &online));
+    if reasons.is_empty() {
+        return Verdict { health: Health::Healthy, reason: "All servers online with single leader".to_string() };
+    }
+    Verdict { health, reason: reasons.join("; ") }
+}
+
+/// Returns whether a server did not respond although another server reports that it is running.
+pub(super) fn is_unreachable(rows: &[ServerRow], row: &ServerRow) -> bool {
+    let mut running = rows.iter().filter_map(|row| row.answer.as_ref()).flat_map(|status| &status.health.running);
+    row.answer.is_none() && running.any(|id| id.as_str() == row.name)
+}
+
+fn is_offline(rows: &[ServerRow], id: &str) -> bool {
+    rows.iter().any(|row| row.name == id && row.answer.is_none() && !is_unreachable(rows, row))
+}
+
+/// Returns the leader of a majority, or the reason why there is none.
+fn majority_leader(rows: &[ServerRow], online: &[&StatusRow]) -> Result<ServerId, String> {
     let majority = rows.len() / 2 + 1;
-    if online.len() < majority {
-        let (n, all) = (online.len(), rows.len());
-        let reason = format!("Only {n} of {all} servers online, {majority} are needed");
-        return verdict(Health::NoQuorum, reason);
+    let unreachable = rows.iter().filter(|row| is_unreachable(rows, row)).count();
+    if online.len() + unreachable < majority {
+        let (n, all) = (online.len() + unreachable, rows.len());
+        return Err(format!("Only {n} of {all} servers online, {majority} are needed"));
     }
     let mut followers: BTreeMap<ServerId, usize> = BTreeMap::new();
     for leader in online.iter().filter_map(|row| row.leader) {
         *followers.entry(leader).or_default() += 1;
     }
-    let Some((leader, _)) = followers.iter().find(|(_, n)| **n >= majority) else {
-        let reason = if followers.is_empty() {
-            "No server knows a leader".to_string()
-        } else {
-            "No majority agrees on a leader".to_string()
-        };
-        return verdict(Health::NoQuorum, reason);
+    // A leader steps down without a majority, so a server that serves clients vouches for the unreachable ones.
+    let is_serving = |leader: ServerId| online.iter().any(|row| row.serves && row.leader == Some(leader));
+    let has_majority = |&(&leader, &n): &(&ServerId, &usize)| {
+        n >= majority || (n + unreachable >= majority && is_serving(leader) && !is_offline(rows, leader.as_str()))
     };
-    let faults = faults(rows, &online, *leader);
-    if faults.is_empty() {
-        return verdict(Health::Healthy, "All servers online with single leader".to_string());
+    match followers.iter().find(has_majority) {
+        Some((&leader, _)) => Ok(leader),
+        None if followers.is_empty() => Err("No server knows a leader".to_string()),
+        None => Err("No majority agrees on a leader".to_string()),
     }
-    verdict(Health::Degraded, faults.join("; "))
+}
+
+/// Returns the missing links that the servers report, except those of offline servers.
+pub(super) fn missing_links(rows: &[ServerRow]) -> BTreeSet<(ServerId, ServerId)> {
+    let reported = rows.iter().filter_map(|row| row.answer.as_ref()).flat_map(|status| &status.health.missing_links);
+    reported
+        .filter(|(one, other)| !is_offline(rows, one.as_str()) && !is_offline(rows, other.as_str()))
+        .copied()
+        .collect()
+}
+
+/// Lists the problems that the servers report themselves, which matter with or without a quorum.
+fn reported_faults(rows: &[ServerRow], online: &[&StatusRow]) -> Vec<String> {
+    let mut certificates: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for row in online {
+        for problem in row.health.certificate.iter().flat_map(|certificate| certificate.problems()) {
+            certificates.entry(problem).or_default().push(row.id.as_str());
+        }
+    }
+    let certificates =
+        certificates.iter().map(|(problem, ids)| format!("the certificate of {} {problem}", ids.join(", ")));
+    let lost = online.iter().filter(|row| row.health.has_lost_data);
+    let lost = lost.map(|row| format!("the data files of {} were deleted or replaced", row.id));
+    lost.chain(missing_links(rows).iter().map(describe_missing_link)).chain(certificates).collect()
 }
 
 /// Lists the problems of a cluster whose majority follows `leader`.
@@ -173,8 +227,10 @@ fn faults(rows: &[ServerRow], online: &[&StatusRow], leader: ServerId) -> Vec<St
         selected.map(|row| row.id.to_string()).collect()
     };
 
-    let offline = rows.iter().filter(|row| row.answer.is_none());
+    let offline = rows.iter().filter(|row| is_offline(rows, &row.name));
     fault(offline.map(|row| row.name.clone()).collect(), "is offline", "are offline");
+    let unreachable = rows.iter().filter(|row| is_unreachable(rows, row)).map(|row| row.name.clone());
+    fault(unreachable.collect(), "is running but unreachable from here", "are running but unreachable from here");
 
     let leading = names(&|row| row.role == Role::Leader);
     if leading.len() > 1 {
@@ -257,6 +313,7 @@ mod tests {
                 serves: true,
                 configured_auth: None,
                 has_untracked_alerts: false,
+                health: Box::default(),
             };
             ServerRow::known(&server, Some(response))
         });
@@ -359,6 +416,31 @@ mod tests {
             change(&mut rows, n, |row| row.has_untracked_alerts = true);
             expect(&rows, Health::Degraded, UNTRACKED_ALERTS);
         }
+    }
+
+    #[test]
+    fn servers_that_a_peer_hears_from_are_unreachable_and_count_toward_the_quorum() {
+        let mut rows = cluster(3);
+        (rows[1].answer, rows[2].answer) = (None, None);
+        change(&mut rows, 1, |row| row.health.running = vec![id(2), id(3)]);
+        expect(&rows, Health::Degraded, "server2, server3 are running but unreachable from here");
+        change(&mut rows, 1, |row| row.health.running = vec![id(3)]);
+        expect(&rows, Health::Degraded, "server2 is offline; server3 is running but unreachable from here");
+        change(&mut rows, 1, |row| row.health.running = vec![id(2)]);
+        expect(&rows, Health::NoQuorum, "No majority agrees on a leader");
+        change(&mut rows, 1, |row| (row.health.running, row.leader) = (vec![id(2), id(3)], None));
+        expect(&rows, Health::NoQuorum, "No server knows a leader");
+    }
+
+    #[test]
+    fn a_missing_link_is_named_once_and_not_for_an_offline_server() {
+        let mut rows = cluster(3);
+        for n in 1..=3 {
+            change(&mut rows, n, |row| row.health.missing_links = vec![(id(1), id(2))]);
+        }
+        expect(&rows, Health::Degraded, "no link between server1 and server2");
+        rows[0].answer = None;
+        expect(&rows, Health::Degraded, "server1 is offline");
     }
 
     #[test]

@@ -2,6 +2,8 @@
 //! cluster.
 
 pub mod demo;
+mod discovery;
+mod failures;
 pub mod health;
 pub mod query;
 pub mod report;

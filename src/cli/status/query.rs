@@ -4,15 +4,15 @@
 use std::fmt;
 use std::io::{ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
-use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use super::health::ServerRow;
+use super::discovery::discover;
+use super::health::{ServerRow, is_unreachable};
 use crate::limits;
-use crate::model::{AuthMode, ClusterEvent, KeySecret, Request, Response, Role, ServerAddress, StatusRow};
+use crate::model::{AuthMode, ClusterEvent, ErrorCode, KeySecret, Request, Response, Role, ServerAddress, StatusRow};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::frame::{Split, split};
-use crate::tls::trust::TlsConnector;
+use crate::tls::trust::{TLS_ERROR_PREFIX, TlsConnector};
 use crate::types::{FeatureLevel, ServerId, Span, Usage};
 
 /// A server's response to a status query.
@@ -50,6 +50,29 @@ impl fmt::Display for QueryError {
     }
 }
 
+impl QueryError {
+    /// Returns whether a server is running at the address, although the query failed.
+    pub(super) fn is_from_a_server(&self) -> bool {
+        matches!(self, QueryError::Refused(_)) || self.cause().starts_with(TLS_ERROR_PREFIX)
+    }
+
+    pub(super) fn is_login_needed(&self) -> bool {
+        *self == QueryError::login_needed()
+    }
+
+    /// Returns the error for [`ErrorCode::LoginNeeded`], whose wording differs between server versions.
+    fn login_needed() -> QueryError {
+        QueryError::Refused(ErrorCode::LoginNeeded.to_string())
+    }
+
+    pub(super) fn cause(&self) -> &str {
+        match self {
+            QueryError::Unreachable(cause) | QueryError::NotOurs(cause) | QueryError::Refused(cause) => cause,
+            QueryError::Timeout => "",
+        }
+    }
+}
+
 impl std::error::Error for QueryError {}
 
 impl From<std::io::Error> for QueryError {
@@ -58,6 +81,26 @@ impl From<std::io::Error> for QueryError {
             ErrorKind::TimedOut | ErrorKind::WouldBlock => QueryError::Timeout,
             _ => QueryError::Unreachable(error.to_string()),
         }
+    }
+}
+
+/// Where to connect to a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Endpoint {
+    /// The `host:port`, whose host the server's certificate must be valid for.
+    pub address: String,
+    /// The socket address that selects one server if the host has several. `None` means the first that accepts.
+    pub socket: Option<SocketAddr>,
+}
+
+impl Endpoint {
+    pub(crate) fn named(address: &str) -> Endpoint {
+        Endpoint { address: address.to_string(), socket: None }
+    }
+
+    pub(crate) fn resolve(&self) -> std::io::Result<Vec<SocketAddr>> {
+        self.socket.map_or_else(|| Ok(self.address.to_socket_addrs()?.collect()), |socket| Ok(vec![socket]))
     }
 }
 
@@ -88,7 +131,15 @@ impl StatusClient {
 /// # Errors
 /// Fails if the server is unreachable, times out or rejects the query.
 pub fn query_status(address: &str, timeout: Span, client: &StatusClient) -> Result<StatusResponse, QueryError> {
-    round_trip(address, timeout, client, &Request::Status { id: REQUEST_ID }, |response| match response {
+    query_status_at(&Endpoint::named(address), timeout, client)
+}
+
+pub(super) fn query_status_at(
+    at: &Endpoint,
+    timeout: Span,
+    client: &StatusClient,
+) -> Result<StatusResponse, QueryError> {
+    round_trip(at, timeout, client, &Request::Status { id: REQUEST_ID }, |response| match response {
         Response::Status { id: REQUEST_ID, row, servers, cluster } => Some(StatusResponse { row, servers, cluster }),
         _ => None,
     })
@@ -99,7 +150,11 @@ pub fn query_status(address: &str, timeout: Span, client: &StatusClient) -> Resu
 /// # Errors
 /// Fails if the server is unreachable, times out or rejects the query.
 pub fn query_usage(address: &str, timeout: Span, client: &StatusClient) -> Result<Usage, QueryError> {
-    round_trip(address, timeout, client, &Request::Usage { id: REQUEST_ID }, |response| match response {
+    query_usage_at(&Endpoint::named(address), timeout, client)
+}
+
+pub(crate) fn query_usage_at(at: &Endpoint, timeout: Span, client: &StatusClient) -> Result<Usage, QueryError> {
+    round_trip(at, timeout, client, &Request::Usage { id: REQUEST_ID }, |response| match response {
         Response::Usage { id: REQUEST_ID, usage } => Some(usage),
         _ => None,
     })
@@ -109,14 +164,12 @@ pub fn query_usage(address: &str, timeout: Span, client: &StatusClient) -> Resul
 /// ready to serve clients. Returns an empty list if the query fails or no server is new enough to record events.
 #[must_use]
 pub fn cluster_events(survey: &Survey, since_ms: u64, timeout: Span, client: &StatusClient) -> Vec<ClusterEvent> {
-    let online = survey.rows.iter().filter_map(|row| row.answer.as_ref()).filter(|row| row.supports >= HISTORY_LEVEL);
-    let Some(oldest) = online.max_by_key(|row| (row.serves, row.uptime_ms)) else { return Vec::new() };
+    let online = survey.online().filter(|(row, _)| row.supports >= HISTORY_LEVEL);
+    let Some((_, oldest)) = online.max_by_key(|(row, _)| (row.serves, row.uptime_ms)) else { return Vec::new() };
     let events =
-        round_trip(&oldest.address, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| {
-            match response {
-                Response::Past { id: REQUEST_ID, past } => Some(past.events),
-                _ => None,
-            }
+        round_trip(&oldest, timeout, client, &Request::Past { id: REQUEST_ID, since_ms }, |response| match response {
+            Response::Past { id: REQUEST_ID, past } => Some(past.events),
+            _ => None,
         });
     events.unwrap_or_default()
 }
@@ -131,27 +184,28 @@ pub fn transfer_leadership(
     timeout: Span,
     client: &StatusClient,
 ) -> Result<(), QueryError> {
-    let is_leader = |row: &&StatusRow| row.role == Role::Leader;
-    let online = || survey.rows.iter().filter_map(|row| row.answer.as_ref());
-    let Some(leader) = online().filter(is_leader).max_by_key(|row| row.term) else {
-        return Err(QueryError::Refused("the cluster has no leader; run `syncnetctl status` for details".to_string()));
+    let leading = survey.online().filter(|(row, _)| row.role == Role::Leader);
+    let Some((leader, endpoint)) = leading.max_by_key(|(row, _)| row.term) else {
+        return match survey.unreachable_leader() {
+            Some(leader) if leader == to => Ok(()),
+            Some(leader) => Err(QueryError::Unreachable(format!(
+                "{leader} is unreachable from here; specify its address with -s HOST:PORT"
+            ))),
+            None => {
+                Err(QueryError::Refused("the cluster has no leader; run `syncnetctl status` for details".to_string()))
+            }
+        };
     };
     if leader.id == to {
         return Ok(());
     }
-    round_trip(
-        &leader.address,
-        timeout,
-        client,
-        &Request::HandOver { id: REQUEST_ID, to },
-        |response| match response {
-            Response::Done { id: REQUEST_ID } => Some(()),
-            _ => None,
-        },
-    )?;
+    round_trip(&endpoint, timeout, client, &Request::HandOver { id: REQUEST_ID, to }, |response| match response {
+        Response::Done { id: REQUEST_ID } => Some(()),
+        _ => None,
+    })?;
     let deadline = Instant::now() + Duration::from_micros(timeout.0);
     while Instant::now() < deadline {
-        if query_status(&leader.address, timeout, client)?.row.leader == Some(to) {
+        if query_status_at(&endpoint, timeout, client)?.row.leader == Some(to) {
             return Ok(());
         }
         std::thread::sleep(TRANSFER_POLL_INTERVAL);
@@ -161,14 +215,14 @@ pub fn transfer_leadership(
 
 /// Sends one request and returns the first response that `pick` accepts.
 fn round_trip<T>(
-    address: &str,
+    endpoint: &Endpoint,
     timeout: Span,
     client: &StatusClient,
     request: &Request,
     pick: impl Fn(Response) -> Option<T>,
 ) -> Result<T, QueryError> {
     let deadline = Instant::now() + Duration::from_micros(timeout.0);
-    let mut stream = client.trust.connect(connect(address, deadline)?, address)?;
+    let mut stream = client.trust.connect(connect_to_one(&endpoint.resolve()?, deadline)?, &endpoint.address)?;
     let mut outgoing = Vec::new();
     let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
     // Send the request right after the hello. There is no need to wait for the server's welcome.
@@ -206,6 +260,9 @@ fn round_trip<T>(
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
                     rejections_to_skip -= 1
                 }
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, code: ErrorCode::LoginNeeded, .. }) => {
+                    return Err(QueryError::login_needed());
+                }
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, text, .. } | Response::Fatal { text }) => {
                     return Err(QueryError::Refused(text));
                 }
@@ -227,10 +284,6 @@ fn round_trip<T>(
             Err(e) => return Err(e.into()),
         }
     }
-}
-
-fn connect(address: &str, deadline: Instant) -> Result<TcpStream, QueryError> {
-    connect_to_one(&address.to_socket_addrs()?.collect::<Vec<_>>(), deadline)
 }
 
 /// Tries each address in turn. The remaining time is split among them so that one unresponsive address cannot use it
@@ -265,87 +318,27 @@ pub struct Survey {
     pub failures: Vec<(String, QueryError)>,
 }
 
-type Reply = (String, Result<StatusResponse, QueryError>);
+impl Survey {
+    /// Returns the status of each server that responded, and where to contact it again.
+    pub(crate) fn online(&self) -> impl Iterator<Item = (&StatusRow, Endpoint)> {
+        self.rows.iter().filter_map(|row| {
+            Some((row.answer.as_ref()?, row.reached_at.clone().unwrap_or_else(|| Endpoint::named(&row.address))))
+        })
+    }
 
-/// Queries `addresses` in parallel, and then any other servers listed in the first response. This can take about twice
-/// `timeout`, because the first response may arrive just before the timeout and list a server that does not respond.
+    /// Returns the leader that the responding servers follow, if it is running but unreachable from here.
+    pub(super) fn unreachable_leader(&self) -> Option<ServerId> {
+        let leader = self.online().map(|(row, _)| row).max_by_key(|row| (row.term, row.leader))?.leader?;
+        self.rows.iter().any(|row| row.name == leader.as_str() && is_unreachable(&self.rows, row)).then_some(leader)
+    }
+}
+
+/// Queries `addresses` in parallel, and then any other servers listed in the first response. A name with several
+/// addresses is a list of servers. This can take about twice `timeout`, because the first response may arrive just
+/// before the timeout and list a server that does not respond.
 #[must_use]
 pub fn survey(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
-    let (sender, receiver) = channel();
-    let mut queried: Vec<String> = Vec::new();
-    for address in addresses {
-        spawn_query(address, timeout, client, &mut queried, &sender);
-    }
-    collect_replies(&mut queried, timeout, client, &sender, &receiver)
-}
-
-fn spawn_query(address: &str, timeout: Span, client: &StatusClient, queried: &mut Vec<String>, sender: &Sender<Reply>) {
-    if queried.iter().any(|other| other == address) {
-        return;
-    }
-    queried.push(address.to_string());
-    let (thread_address, thread_sender, client) = (address.to_string(), sender.clone(), client.clone());
-    let started = std::thread::Builder::new().name(format!("query {address}")).spawn(move || {
-        let result = query_status(&thread_address, timeout, &client);
-        // The receiver is gone if DNS resolution took too long.
-        let _ = thread_sender.send((thread_address, result));
-    });
-    if let Err(e) = started {
-        let result = Err(QueryError::Unreachable(format!("cannot spawn thread: {e}")));
-        let _ = sender.send((address.to_string(), result));
-    }
-}
-
-fn collect_replies(
-    queried: &mut Vec<String>,
-    timeout: Span,
-    client: &StatusClient,
-    sender: &Sender<Reply>,
-    receiver: &Receiver<Reply>,
-) -> Survey {
-    // Slightly longer than the timeout of the query threads.
-    let wait = Duration::from_micros(timeout.0) + Duration::from_millis(200);
-    let mut deadline = Instant::now() + wait;
-    let mut first: Option<StatusResponse> = None;
-    let mut responses: Vec<StatusRow> = Vec::new();
-    let mut failures = Vec::new();
-    let mut replies = 0;
-    while replies < queried.len() {
-        let Ok((address, result)) = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) else {
-            break;
-        };
-        replies += 1;
-        match result {
-            Err(error) => failures.push((address, error)),
-            Ok(response) => {
-                if first.is_none() {
-                    deadline = Instant::now() + wait;
-                    for server in response.servers.iter().filter(|s| s.id != response.row.id).take(limits::SERVERS_MAX)
-                    {
-                        spawn_query(&server.address, timeout, client, queried, sender);
-                    }
-                }
-                let first = first.get_or_insert_with(|| response.clone());
-                // Skip duplicates (one server with two addresses) and servers of other clusters.
-                let known = responses.iter().any(|row| row.id == response.row.id);
-                if first.cluster == response.cluster && !known {
-                    responses.push(response.row);
-                }
-            }
-        }
-    }
-    let Some(first) = first else {
-        return Survey {
-            cluster: None,
-            rows: queried.iter().map(|address| ServerRow::unknown(address)).collect(),
-            failures,
-        };
-    };
-    let status_of = |id: ServerId| responses.iter().find(|row| row.id == id).cloned();
-    let mut rows: Vec<ServerRow> =
-        first.servers.iter().map(|server| ServerRow::known(server, status_of(server.id))).collect();
-    rows.sort_by_key(|row| row.ring);
-    Survey { cluster: Some(first.cluster), rows, failures }
+    discover(addresses, timeout, client)
 }
 
 #[cfg(test)]
@@ -426,6 +419,7 @@ mod tests {
             serves: true,
             configured_auth: None,
             has_untracked_alerts: false,
+            health: Box::default(),
         };
         let mut bytes = Vec::new();
         let quorum = Response::Quorum { available: true, leader: None };

@@ -2,12 +2,12 @@
 
 use serde::Serialize;
 
-use super::health::{ServerRow, Verdict, evaluate};
+use super::health::{ServerRow, Verdict, is_unreachable, missing_links};
 use super::query::Survey;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
-use crate::model::{ClusterEvent, Role, StatusRow};
-use crate::types::FeatureLevel;
+use crate::model::{CertificateValidity, ClusterEvent, Role, StatusRow};
+use crate::types::{FeatureLevel, ServerId};
 
 /// Number of events shown below the table, chosen to fit a 24-line screen.
 const EVENTS_SHOWN: usize = 6;
@@ -27,7 +27,7 @@ impl ClusterReport {
     /// Evaluates a survey.
     #[must_use]
     pub fn new(survey: Survey) -> ClusterReport {
-        let verdict = evaluate(&survey.rows);
+        let verdict = survey.verdict();
         ClusterReport { survey, verdict }
     }
 
@@ -38,7 +38,7 @@ impl ClusterReport {
         let Some(known) = known.filter(|_| survey.cluster.is_none()) else {
             return ClusterReport::new(survey);
         };
-        let rows = known.rows.iter().map(|row| ServerRow { answer: None, ..row.clone() });
+        let rows = known.rows.iter().map(|row| ServerRow { answer: None, reached_at: None, ..row.clone() });
         ClusterReport::new(Survey { cluster: known.cluster.clone(), rows: rows.collect(), failures: survey.failures })
     }
 
@@ -49,7 +49,7 @@ impl ClusterReport {
 
     fn leaders(&self) -> usize {
         let online = self.survey.rows.iter().filter_map(|row| row.answer.as_ref());
-        online.filter(|row| row.role == Role::Leader).count()
+        online.filter(|row| row.role == Role::Leader).count() + usize::from(self.survey.unreachable_leader().is_some())
     }
 
     /// Formats the human-readable table. `now_ms` is the current Unix time in milliseconds.
@@ -57,7 +57,7 @@ impl ClusterReport {
     pub fn table(&self, now_ms: u64) -> String {
         let rows = &self.survey.rows;
         let mut cells = vec![COLUMNS.map(str::to_string)];
-        cells.extend(rows.iter().map(table_row));
+        cells.extend(rows.iter().map(|row| table_row(row, self.survey.state_of(row))));
         let (lines, width) = columns(&cells);
 
         let cluster = self.survey.cluster.as_deref().map_or(String::new(), |name| format!(": {}", sanitize(name)));
@@ -72,7 +72,12 @@ impl ClusterReport {
         }
         let online = rows.iter().filter(|row| row.answer.is_some()).count();
         let (all, leaders) = (rows.len(), self.leaders());
-        text += &format!("\nSummary: {online}/{all} servers online, {leaders} leader(s)\n{}\n", self.verdict);
+        text += &format!("\nSummary: {online}/{all} servers online, {leaders} leader(s)");
+        match rows.iter().filter(|row| is_unreachable(rows, row)).count() {
+            0 => {}
+            unreachable => text += &format!(", {unreachable} unreachable from here"),
+        }
+        text += &format!("\n{}\n", sanitize(&self.verdict.to_string()));
         if let Some(upgrade) = self.upgrade() {
             text += &upgrade;
             text.push('\n');
@@ -103,11 +108,11 @@ impl ClusterReport {
         Some(format!("Feature level {level} of {newest}; {reason}"))
     }
 
-    /// Formats one line per server with its role, or `offline`.
+    /// Formats one line per server with its state and, if it is online, its role.
     #[must_use]
     pub fn simple(&self) -> String {
         let line = |row: &ServerRow| match &row.answer {
-            None => format!("{} offline\n", sanitize(&row.name)),
+            None => format!("{} {}\n", sanitize(&row.name), self.survey.state_of(row)),
             Some(response) => format!("{} online {}\n", sanitize(&row.name), response.role.name()),
         };
         self.survey.rows.iter().map(line).collect()
@@ -142,7 +147,9 @@ impl ClusterReport {
         let report = JsonReport {
             cluster: self.survey.cluster.as_deref(),
             health: self.verdict.health.name(),
-            servers: self.survey.rows.iter().map(JsonRow::new).collect(),
+            servers: self.survey.rows.iter().map(|row| JsonRow::new(row, self.survey.state_of(row))).collect(),
+            reason: &self.verdict.reason,
+            missing_links: missing_links(&self.survey.rows).into_iter().collect(),
         };
         // Serializing strings and numbers cannot fail.
         serde_json::to_string(&report).unwrap_or_default()
@@ -155,8 +162,8 @@ impl ClusterReport {
         let mut lines = Vec::new();
         for row in &self.survey.rows {
             let old = previous.and_then(|report| report.survey.rows.iter().find(|old| old.name == row.name));
-            if old.map(|old| old.answer.is_some()) != Some(row.answer.is_some()) {
-                let status = if row.answer.is_some() { "online" } else { "offline" };
+            let status = self.survey.state_of(row);
+            if previous.zip(old).map(|(report, old)| report.survey.state_of(old)) != Some(status) {
                 lines.push(format!("server {} {status} ({})", sanitize(&row.name), sanitize(&row.address)));
             } else if let (Some(old), Some(new)) = (old.and_then(|old| old.answer.as_ref()), &row.answer)
                 && new.uptime_ms < old.uptime_ms
@@ -175,7 +182,7 @@ impl ClusterReport {
             });
         }
         if previous.map(|report| &report.verdict) != Some(&self.verdict) {
-            lines.push(format!("health {}", self.verdict));
+            lines.push(sanitize(&format!("health {}", self.verdict)));
         }
         let upgrade = self.upgrade();
         if previous.and_then(ClusterReport::upgrade) != upgrade {
@@ -184,11 +191,15 @@ impl ClusterReport {
         lines
     }
 
-    /// Returns the server that claims leadership, preferring the highest term.
+    /// Returns the server that claims leadership or leads while unreachable from here, preferring the highest term.
     fn leader(&self) -> Option<(String, u64)> {
         let online = self.survey.rows.iter().filter_map(|row| row.answer.as_ref());
-        let leading = online.filter(|row| row.role == Role::Leader);
-        leading.max_by_key(|row| row.term).map(|row| (row.id.to_string(), row.term))
+        let unreachable = self.survey.unreachable_leader();
+        let leader = |row: &StatusRow| match row.role {
+            Role::Leader => Some((row.id.to_string(), row.term)),
+            _ => row.leader.filter(|_| row.leader == unreachable).map(|leader| (leader.to_string(), row.term)),
+        };
+        online.filter_map(leader).max_by_key(|(_, term)| *term)
     }
 }
 
@@ -203,7 +214,7 @@ pub fn format_events(events: &[ClusterEvent]) -> String {
     if lines.is_empty() { lines } else { format!("\n{lines}") }
 }
 
-fn table_row(row: &ServerRow) -> [String; 7] {
+fn table_row(row: &ServerRow, state: &str) -> [String; 7] {
     let port = row.address.rsplit(':').next().unwrap_or_default();
     let ports = match row.heartbeat_port {
         Some(heartbeat) => format!("{}/{heartbeat}", sanitize(port)),
@@ -212,10 +223,10 @@ fn table_row(row: &ServerRow) -> [String; 7] {
     let name = sanitize(&row.name);
     let none = || "-".to_string();
     match &row.answer {
-        None => [name, "offline".to_string(), none(), none(), none(), none(), ports],
+        None => [name, state.to_string(), none(), none(), none(), none(), ports],
         Some(response) => [
             name,
-            "online".to_string(),
+            state.to_string(),
             response.leader.map_or_else(none, |leader| leader.to_string()),
             time::format_duration(response.uptime_ms),
             response.clients.to_string(),
@@ -230,6 +241,8 @@ struct JsonReport<'a> {
     cluster: Option<&'a str>,
     health: &'static str,
     servers: Vec<JsonRow<'a>>,
+    reason: &'a str,
+    missing_links: Vec<(ServerId, ServerId)>,
 }
 
 /// For an offline server, all fields except the ID, status, ring position and address are `null`.
@@ -251,15 +264,28 @@ struct JsonRow<'a> {
     address: &'a str,
     feature_level: Option<u16>,
     supported_level: Option<u16>,
+    /// The address at which the server responded, if it is not `address`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reached_at: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    certificate: Option<JsonCertificate<'a>>,
+}
+
+#[derive(Serialize)]
+struct JsonCertificate<'a> {
+    validity: CertificateValidity,
+    /// Unix time in seconds.
+    expires_at: i64,
+    uncovered_hosts: &'a [String],
 }
 
 impl<'a> JsonRow<'a> {
-    fn new(row: &'a ServerRow) -> JsonRow<'a> {
+    fn new(row: &'a ServerRow, status: &'static str) -> JsonRow<'a> {
         let response = row.answer.as_ref();
         let number = |get: fn(&StatusRow) -> u64| response.map(get);
         JsonRow {
             id: &row.name,
-            status: if response.is_some() { "online" } else { "offline" },
+            status,
             role: response.map(|row| row.role.name()),
             leader: response.and_then(|row| row.leader).map(|leader| leader.to_string()),
             term: number(|row| row.term),
@@ -275,6 +301,12 @@ impl<'a> JsonRow<'a> {
             address: &row.address,
             feature_level: response.map(|row| row.level.0),
             supported_level: response.map(|row| row.supports.0),
+            reached_at: row.reached_at.as_ref().map(|at| at.address.as_str()).filter(|at| *at != row.address),
+            certificate: response.and_then(|row| row.health.certificate.as_ref()).map(|certificate| JsonCertificate {
+                validity: certificate.validity,
+                expires_at: certificate.period.1,
+                uncovered_hosts: &certificate.uncovered,
+            }),
         }
     }
 }
@@ -284,7 +316,6 @@ mod tests {
     use super::*;
     use crate::cli::status::query::QueryError;
     use crate::model::ServerAddress;
-    use crate::types::ServerId;
 
     fn report(online: [bool; 3], leader: usize, term: u64) -> ClusterReport {
         let id = |n: usize| ServerId::new(&format!("server{}", n + 1)).unwrap();
@@ -311,6 +342,7 @@ mod tests {
                 serves: true,
                 configured_auth: None,
                 has_untracked_alerts: false,
+                health: Box::default(),
             };
             ServerRow::known(&server, online[n].then_some(response))
         };
@@ -351,7 +383,7 @@ DEGRADED - server1 is offline
         );
         let failures = vec![("127.0.0.1:8000".to_string(), QueryError::Refused("a | b".to_string()))];
         let silent = Survey { cluster: None, rows: vec![ServerRow::unknown("127.0.0.1:8000")], failures };
-        let lines = "SYNCNET UNKNOWN - No server answers\n127.0.0.1:8000: refused: a / b\n";
+        let lines = "SYNCNET UNKNOWN - Cannot get the status: a / b\n127.0.0.1:8000: refused: a / b\n";
         assert_eq!(ClusterReport::new(silent).check(), lines);
     }
 

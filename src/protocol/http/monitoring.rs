@@ -9,6 +9,8 @@ use crate::model::StatusRow;
 pub fn not_ready_reason(row: &StatusRow) -> Option<&'static str> {
     if row.serves {
         None
+    } else if row.health.has_lost_data {
+        Some("this server's data files were deleted or replaced, and it is fetching the data from the other servers")
     } else if row.repairing {
         Some("this server is being repaired")
     } else if row.leader.is_none() {
@@ -35,6 +37,8 @@ pub fn health(row: &StatusRow) -> String {
         "uptime_ms": row.uptime_ms,
         "level": row.level.0,
         "untracked_alerts": row.has_untracked_alerts,
+        "data_lost": row.health.has_lost_data,
+        "warnings": row.health.warnings(),
     });
     health.to_string()
 }

@@ -88,6 +88,7 @@ fn status(serves: bool) -> Response {
         serves,
         configured_auth: None,
         has_untracked_alerts: false,
+        health: Box::default(),
     };
     Response::Status { id: 0, row, servers: Vec::new(), cluster: "x".to_string() }
 }

@@ -43,6 +43,7 @@ fn status() -> StatusRow {
         serves: true,
         configured_auth: None,
         has_untracked_alerts: false,
+        health: Box::default(),
     }
 }
 
@@ -188,12 +189,33 @@ fn unknown_fields_in_list_records_are_skipped() {
 fn missing_fields_decode_as_zero() {
     let status = Response::Status { id: 5, row: status(), servers: Vec::new(), cluster: "x".into() };
     let mut body = body(2, &status);
-    // Remove the row's last five fields: both feature levels, `serves`, the auth setting and the alert warning.
+    // Remove the row's last nine fields: both feature levels, `serves`, the auth setting, the alert warning and `health`.
     let length = usize::from(body[2]);
-    body[2] -= 5;
-    body.drain(3 + length - 5..3 + length);
+    body[2] -= 9;
+    body.drain(3 + length - 9..3 + length);
     let Ok(ResponseFrame::Answer(Response::Status { row, .. })) = decode_response(2, &body) else { panic!("{body:?}") };
     assert_eq!((row.level, row.supports, row.serves), (FeatureLevel(0), FeatureLevel(0), false));
+    assert_eq!(row.health, Box::default());
+}
+
+#[test]
+fn health_follows_the_older_fields_of_a_status() {
+    use crate::model::{CertificateStatus, CertificateValidity, ServerHealth};
+    let id = server().id;
+    let certificate =
+        CertificateStatus { validity: CertificateValidity::Expired, period: (1, 2), uncovered: vec!["a".into()] };
+    let health = ServerHealth {
+        running: vec![id],
+        missing_links: vec![(id, id)],
+        certificate: Some(certificate),
+        has_lost_data: true,
+    };
+    let row = StatusRow { health: health.into(), ..status() };
+    let status = Response::Status { id: 5, row, servers: Vec::new(), cluster: "x".into() };
+    let body = body(2, &status);
+    let golden = "01027331 01027331027331 01 02 0204 010161 01 00 0178".replace(' ', "");
+    assert!(hex::encode(&body).ends_with(&golden), "{}", hex::encode(&body));
+    assert!(matches!(decode_response(2, &body), Ok(ResponseFrame::Answer(decoded)) if decoded == status));
 }
 
 #[test]

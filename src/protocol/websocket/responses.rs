@@ -91,6 +91,9 @@ enum WebSocketResponse<'a> {
         last: u64,
         commit: u64,
         uptime: u64,
+        /// Missing links and problems of the certificate, as text.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        warnings: Vec<String>,
     },
     Past {
         id: u64,
@@ -280,6 +283,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             last: row.last_log,
             commit: row.commit,
             uptime: row.uptime_ms,
+            warnings: row.health.warnings(),
         },
         Response::Past { id, past } => WebSocketResponse::Past { id: *id, past },
         Response::Done { id } => WebSocketResponse::Done { id: *id },

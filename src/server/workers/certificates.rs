@@ -2,6 +2,7 @@
 //! A background thread reloads it on request or when its files change, and the new certificate applies to new
 //! connections. An invalid or expired replacement is rejected and the current certificate stays in use.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -12,10 +13,12 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
 use jiff::{Timestamp, ToSpan};
 
-use crate::config::{TlsConfig, TlsFiles};
+use crate::config::{Config, TlsConfig, TlsFiles};
+use crate::model::CertificateStatus;
 use crate::server::ServerError;
 use crate::server::clients::stream::TlsSettings;
 use crate::tls::identity::TlsIdentity;
+use crate::types::ServerId;
 
 /// Interval between checks for changed files.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -26,7 +29,9 @@ pub struct Certificates {
     encryption: TlsSettings,
     http_encryption: TlsSettings,
     /// Channels for reload requests and reloaded certificates. `None` without TLS.
-    watch: Option<(Sender<()>, Receiver<TlsIdentity>)>,
+    watch: Option<(Sender<()>, Receiver<(TlsIdentity, CertificateStatus)>)>,
+    /// The status of the certificate in use, until the event loop takes it.
+    status: Option<CertificateStatus>,
 }
 
 impl Certificates {
@@ -35,9 +40,14 @@ impl Certificates {
     /// # Errors
     /// Returns [`ServerError::Misconfigured`] if the certificate is unusable.
     pub fn load(config: &TlsConfig) -> Result<Certificates, ServerError> {
+        Certificates::load_for(config, Vec::new())
+    }
+
+    /// Like [`load`](Certificates::load), and also checks that each certificate is valid for `hosts`.
+    pub(crate) fn load_for(config: &TlsConfig, hosts: Vec<String>) -> Result<Certificates, ServerError> {
         let Some(files) = config.files.clone() else {
             let encryption = TlsSettings { identity: None, plain: config.plain };
-            return Ok(Certificates { http_encryption: encryption.clone(), encryption, watch: None });
+            return Ok(Certificates { http_encryption: encryption.clone(), encryption, watch: None, status: None });
         };
         let before = stamps(&files);
         let identity = TlsIdentity::load(&files).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
@@ -46,7 +56,9 @@ impl Certificates {
         let (reload_sender, reload_requests) = bounded(1);
         let (identity_sender, reloaded) = bounded(1);
         log::info!("TLS enabled; certificate key fingerprint {}", identity.pin);
-        let mut watcher = CertificateWatcher { files, identity, last_attempt: before, last: before, warned_at: None };
+        let status = Some(identity.status(&hosts, Timestamp::now()));
+        let mut watcher =
+            CertificateWatcher { files, hosts, identity, last_attempt: before, last: before, warned: None };
         thread::Builder::new()
             .name("certificates".to_owned())
             .spawn(move || {
@@ -57,15 +69,16 @@ impl Certificates {
                         // The server has shut down.
                         Err(RecvTimeoutError::Disconnected) => return,
                     };
-                    if let Some(identity) = watcher.check_files(is_requested, Timestamp::now())
-                        && identity_sender.send(identity).is_err()
-                    {
+                    let now = Timestamp::now();
+                    let Some(identity) = watcher.check_files(is_requested, now) else { continue };
+                    let status = identity.status(&watcher.hosts, now);
+                    if identity_sender.send((identity, status)).is_err() {
                         return;
                     }
                 }
             })
             .map_err(|error| ServerError::Failed(format!("cannot spawn certificate reload thread: {error}")))?;
-        Ok(Certificates { encryption, http_encryption, watch: Some((reload_sender, reloaded)) })
+        Ok(Certificates { encryption, http_encryption, watch: Some((reload_sender, reloaded)), status })
     }
 
     /// Returns the TLS settings for the next connection to the client port.
@@ -80,10 +93,17 @@ impl Certificates {
         &self.http_encryption
     }
 
+    /// Returns the status of the certificate in use, once after each load.
+    pub(crate) fn take_status(&mut self) -> Option<CertificateStatus> {
+        self.install_reloaded();
+        self.status.take()
+    }
+
     fn install_reloaded(&mut self) {
-        while let Some(identity) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
+        while let Some((identity, status)) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
             self.encryption.identity = Some(identity.config);
             self.http_encryption.identity = Some(identity.http_config);
+            self.status = Some(status);
         }
     }
 
@@ -103,8 +123,31 @@ impl Certificates {
 pub fn check(config: &TlsConfig) -> Result<Option<String>, ServerError> {
     let Some(files) = &config.files else { return Ok(None) };
     let identity = TlsIdentity::load(files).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
-    let problem = identity.validity_problem(Timestamp::now());
-    Ok(problem.map(|problem| format!("{}: {problem}", files.certificate.display())))
+    Ok(describe_problems(files, &identity, &[], Timestamp::now()).pop())
+}
+
+/// Like [`check`], and also warns if the certificate is not valid for the addresses of server `me`. If it is not known
+/// which server this machine runs, the addresses of all servers are checked.
+///
+/// # Errors
+/// Returns [`ServerError::Misconfigured`] if the certificate is unusable.
+pub fn warnings(config: &Config, me: Option<ServerId>) -> Result<Vec<String>, ServerError> {
+    let Some(files) = &config.tls.files else { return Ok(Vec::new()) };
+    let identity = TlsIdentity::load(files).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
+    let servers = config.servers.iter().filter(|server| me.is_none_or(|me| me == server.id));
+    let hosts: BTreeSet<String> = servers.flat_map(|server| server.certificate_hosts()).collect();
+    Ok(describe_problems(files, &identity, &Vec::from_iter(hosts), Timestamp::now()))
+}
+
+fn describe_problems(files: &TlsFiles, identity: &TlsIdentity, hosts: &[String], now: Timestamp) -> Vec<String> {
+    let mismatches = identity.uncovered(hosts).into_iter().map(|host| {
+        format!(
+            "the certificate is not valid for {host}, so clients that connect to that address will reject it unless \
+             they pin its key; reissue it, for example with `syncnetctl cert`"
+        )
+    });
+    let problems = identity.validity_problem(now).map(|problem| problem.to_string()).into_iter().chain(mismatches);
+    problems.map(|problem| format!("{}: {problem}", files.certificate.display())).collect()
 }
 
 /// Inode, size and modification time of a file, used to detect that it was written or replaced.
@@ -121,14 +164,16 @@ fn stamps(files: &TlsFiles) -> [FileStamp; 2] {
 /// State of the reload thread.
 struct CertificateWatcher {
     files: TlsFiles,
+    /// The hosts at which clients reach this server.
+    hosts: Vec<String>,
     /// The certificate in use.
     identity: TlsIdentity,
     /// File stamps at the last load attempt, successful or not.
     last_attempt: [FileStamp; 2],
     /// File stamps at the last check.
     last: [FileStamp; 2],
-    /// When the last expiry warning was logged.
-    warned_at: Option<Timestamp>,
+    /// The warnings that were logged last, and when. They are repeated daily.
+    warned: Option<(Vec<String>, Timestamp)>,
 }
 
 impl CertificateWatcher {
@@ -143,10 +188,11 @@ impl CertificateWatcher {
         } else {
             None
         };
-        let warned_recently = self.warned_at.is_some_and(|at| now < at.saturating_add(24.hours()).unwrap_or(at));
-        if let Some(problem) = self.identity.validity_problem(now).filter(|_| !warned_recently) {
-            log::warn!("{}: {problem}", self.files.certificate.display());
-            self.warned_at = Some(now);
+        let problems = describe_problems(&self.files, &self.identity, &self.hosts, now);
+        let is_recent = |at: Timestamp| now < at.saturating_add(24.hours()).unwrap_or(at);
+        if !self.warned.as_ref().is_some_and(|(logged, at)| *logged == problems && is_recent(*at)) {
+            problems.iter().for_each(|problem| log::warn!("{problem}"));
+            self.warned = Some((problems, now));
         }
         reloaded
     }
@@ -165,7 +211,7 @@ impl CertificateWatcher {
             return None;
         }
         log::info!("reloaded {file} for new connections; key fingerprint {}", identity.pin);
-        self.warned_at = None;
+        self.warned = None;
         self.identity = identity.clone();
         Some(identity)
     }
@@ -184,8 +230,14 @@ mod tests {
         let identity = TlsIdentity::load(&files).unwrap();
         let first = identity.pin;
         let at_start = stamps(&files);
-        let mut watcher =
-            CertificateWatcher { files, identity, last_attempt: at_start, last: at_start, warned_at: None };
+        let mut watcher = CertificateWatcher {
+            files,
+            hosts: Vec::new(),
+            identity,
+            last_attempt: at_start,
+            last: at_start,
+            warned: None,
+        };
         let pins = |watcher: &mut CertificateWatcher| {
             let mut check_once = |is_requested| watcher.check_files(is_requested, now).map(|identity| identity.pin);
             [check_once(false), check_once(false), check_once(false)]

@@ -1,0 +1,179 @@
+//! Finds the servers of a cluster and queries them in parallel: first the given addresses, and then those that the
+//! first response advertises. Behind port mapping, the advertised addresses may not work from here, so a server is
+//! remembered at the first address in that order at which it responded.
+
+use std::net::{SocketAddr, ToSocketAddrs};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::{Duration, Instant};
+
+use super::health::{ServerRow, is_unreachable};
+use super::query::{Endpoint, QueryError, StatusClient, StatusResponse, Survey, query_status_at};
+use crate::limits;
+use crate::types::{ServerId, Span};
+
+/// How much longer than its timeout a query thread is waited for.
+const THREAD_SLACK: Duration = Duration::from_millis(200);
+
+/// Implements [`survey`](super::query::survey).
+pub(super) fn discover(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
+    let (sender, receiver) = channel();
+    let mut discovery = Discovery { timeout, client, sender, targets: Vec::new(), responses: Vec::new() };
+    addresses.iter().for_each(|address| discovery.add(address, true));
+    discovery.collect(&receiver);
+    let mut survey = discovery.finish();
+    if survey.rows.iter().any(|row| is_unreachable(&survey.rows, row)) {
+        confirm_running(&mut survey.rows, timeout, client);
+    }
+    survey
+}
+
+/// Asks the responding servers again which peers are running, because they may have responded just before they noticed
+/// a failure.
+fn confirm_running(rows: &mut [ServerRow], timeout: Span, client: &StatusClient) {
+    std::thread::sleep(Duration::from_micros(limits::UNREACHABLE_CONFIRMATION_DELAY.0));
+    for row in rows {
+        let (Some(status), Some(endpoint)) = (&mut row.answer, &row.reached_at) else { continue };
+        let again = query_status_at(endpoint, timeout, client).map(|again| again.row.health.running);
+        status.health.running.retain(|id| again.as_ref().is_ok_and(|running| running.contains(id)));
+    }
+}
+
+/// A `host:port` to query. Its host may resolve to several servers.
+struct Target {
+    address: String,
+    is_given: bool,
+    /// The number of threads that have not reported yet.
+    pending: usize,
+    has_responded: bool,
+    errors: Vec<QueryError>,
+}
+
+/// The result of a thread.
+enum Progress {
+    Resolved(Vec<SocketAddr>),
+    Responded(Endpoint, StatusResponse),
+}
+
+/// The index of a target, and what happened there.
+type Report = (usize, Result<Progress, QueryError>);
+
+struct Discovery<'a> {
+    timeout: Span,
+    client: &'a StatusClient,
+    sender: Sender<Report>,
+    targets: Vec<Target>,
+    /// The responses from the cluster that responded first, with the indexes of their targets.
+    responses: Vec<(usize, Endpoint, StatusResponse)>,
+}
+
+impl Discovery<'_> {
+    fn add(&mut self, address: &str, is_given: bool) {
+        if self.targets.iter().any(|target| target.address == address) {
+            return;
+        }
+        let address = address.to_string();
+        let target = Target { address: address.clone(), is_given, pending: 0, has_responded: false, errors: vec![] };
+        self.targets.push(target);
+        self.spawn(self.targets.len() - 1, move || {
+            Ok(Progress::Resolved(address.to_socket_addrs()?.take(limits::STATUS_ADDRESSES_PER_NAME_MAX).collect()))
+        });
+    }
+
+    fn spawn(&mut self, at: usize, job: impl FnOnce() -> Result<Progress, QueryError> + Send + 'static) {
+        let (target, sender) = (&mut self.targets[at], self.sender.clone());
+        let thread = std::thread::Builder::new().name("query".to_string());
+        // The receiver is gone if the job took too long.
+        match thread.spawn(move || drop(sender.send((at, job())))) {
+            Ok(_) => target.pending += 1,
+            Err(error) => target.errors.push(QueryError::Unreachable(format!("cannot spawn thread: {error}"))),
+        }
+    }
+
+    fn collect(&mut self, receiver: &Receiver<Report>) {
+        let wait = Duration::from_micros(self.timeout.0) + THREAD_SLACK;
+        let mut deadline = Instant::now() + wait;
+        while self.targets.iter().any(|target| target.pending > 0 && self.is_needed(target)) {
+            let Ok((at, result)) = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) else {
+                return;
+            };
+            self.targets[at].pending -= 1;
+            match result {
+                Ok(Progress::Resolved(sockets)) => self.query(at, &sockets),
+                Ok(Progress::Responded(endpoint, response)) => {
+                    if self.responses.is_empty() {
+                        deadline = Instant::now() + wait;
+                    }
+                    self.record(at, endpoint, response);
+                }
+                Err(error) => self.targets[at].errors.push(error),
+            }
+        }
+    }
+
+    fn query(&mut self, at: usize, sockets: &[SocketAddr]) {
+        for &socket in sockets {
+            let endpoint = Endpoint { address: self.targets[at].address.clone(), socket: Some(socket) };
+            let (timeout, client) = (self.timeout, self.client.clone());
+            self.spawn(at, move || {
+                let response = query_status_at(&endpoint, timeout, &client)?;
+                Ok(Progress::Responded(endpoint, response))
+            });
+        }
+    }
+
+    fn record(&mut self, at: usize, endpoint: Endpoint, response: StatusResponse) {
+        self.targets[at].has_responded = true;
+        match self.responses.first() {
+            Some((.., first)) if first.cluster != response.cluster => return,
+            Some(_) => {}
+            None => {
+                let others = response.servers.iter().filter(|server| server.id != response.row.id);
+                others.take(limits::SERVERS_MAX).for_each(|server| self.add(&server.address, false));
+            }
+        }
+        self.responses.push((at, endpoint, response));
+    }
+
+    fn response_of(&self, id: ServerId) -> Option<&(usize, Endpoint, StatusResponse)> {
+        self.responses.iter().filter(|(.., response)| response.row.id == id).min_by_key(|(at, ..)| *at)
+    }
+
+    /// Returns whether the outcome at a target matters. An advertised address does not once its server has responded.
+    fn is_needed(&self, target: &Target) -> bool {
+        let mut servers = self.responses.iter().take(1).flat_map(|(.., first)| &first.servers);
+        target.is_given
+            || servers.any(|server| server.address == target.address && self.response_of(server.id).is_none())
+    }
+
+    fn failures(&self) -> Vec<(String, QueryError)> {
+        let mut failures = Vec::new();
+        for target in self.targets.iter().filter(|target| self.is_needed(target)) {
+            let timeout = (target.pending > 0).then_some(&QueryError::Timeout);
+            // A name often has addresses without a listener, such as the IPv6 address of `localhost`.
+            let is_relevant = |error: &&QueryError| !target.has_responded || error.is_from_a_server();
+            for error in target.errors.iter().chain(timeout).filter(is_relevant) {
+                let failure = (target.address.clone(), error.clone());
+                if !failures.contains(&failure) {
+                    failures.push(failure);
+                }
+            }
+        }
+        failures
+    }
+
+    fn finish(self) -> Survey {
+        let failures = self.failures();
+        let Some((.., first)) = self.responses.first() else {
+            let rows = self.targets.iter().map(|target| ServerRow::unknown(&target.address));
+            return Survey { cluster: None, rows: rows.collect(), failures };
+        };
+        let row = |server| {
+            let known = ServerRow::known(server, None);
+            let Some((_, endpoint, response)) = self.response_of(server.id) else { return known };
+            ServerRow { answer: Some(response.row.clone()), reached_at: Some(endpoint.clone()), ..known }
+        };
+        let mut rows: Vec<ServerRow> = first.servers.iter().map(row).collect();
+        rows.sort_by_key(|row| row.ring);
+        Survey { cluster: Some(first.cluster.clone()), rows, failures }
+    }
+}

@@ -1,0 +1,78 @@
+//! Interprets failed queries. A server that requires a login, or whose certificate is rejected, is not offline. Does no
+//! I/O.
+
+use super::health::{Health, ServerRow, Verdict, evaluate, is_unreachable};
+use super::query::{QueryError, Survey};
+use crate::tls::trust::{CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID, TLS_ERROR_PREFIX};
+
+const LOGIN_ADVICE: &str = "run `syncnet login`, or use sudo to read the cluster configuration";
+
+impl Survey {
+    /// Evaluates cluster health from both the responses and the failures.
+    pub(super) fn verdict(&self) -> Verdict {
+        let verdict = evaluate(&self.rows);
+        match (self.invalid_certificate(), verdict.health) {
+            (Some(reason), Health::Unknown) => Verdict { health: Health::Critical, reason },
+            (Some(reason), Health::NoQuorum) => Verdict { reason: format!("{}; {reason}", verdict.reason), ..verdict },
+            (Some(reason), Health::Healthy) => Verdict { health: Health::Critical, reason },
+            (Some(reason), _) => Verdict { health: Health::Critical, reason: format!("{reason}; {}", verdict.reason) },
+            (None, _) => match self.rejection() {
+                Some(error) if error.is_login_needed() => {
+                    Verdict { reason: format!("Authentication required: {LOGIN_ADVICE}"), ..verdict }
+                }
+                Some(error) => Verdict { reason: format!("Cannot get the status: {}", error.cause()), ..verdict },
+                None => verdict,
+            },
+        }
+    }
+
+    /// Describes the addresses at which verification failed because of the certificate's validity period.
+    fn invalid_certificate(&self) -> Option<String> {
+        [CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID].into_iter().find_map(|problem| {
+            let prefix = format!("{TLS_ERROR_PREFIX}{problem}");
+            let failed = self.failures.iter().filter(|(_, error)| error.cause().starts_with(&prefix));
+            let addresses: Vec<&str> = failed.map(|(address, _)| address.as_str()).collect();
+            (!addresses.is_empty()).then(|| format!("{problem} ({})", addresses.join(", ")))
+        })
+    }
+
+    /// Returns why a server that responded did not report its status, if no server did.
+    fn rejection(&self) -> Option<&QueryError> {
+        let errors = self.failures.iter().map(|(_, error)| error).filter(|error| error.is_from_a_server());
+        errors.min_by_key(|error| !error.is_login_needed()).filter(|_| self.rows.iter().all(|row| row.answer.is_none()))
+    }
+
+    /// Returns the word for a server's state in the table, in JSON and in `--simple` output.
+    pub(super) fn state_of(&self, row: &ServerRow) -> &'static str {
+        let errors = || self.failures.iter().filter(|(address, _)| *address == row.address);
+        let is_silent = errors().next().is_some() && !errors().any(|(_, error)| error.is_from_a_server());
+        match self.rejection().filter(|_| !is_silent) {
+            _ if row.answer.is_some() => "online",
+            _ if is_unreachable(&self.rows, row) => "unreachable",
+            Some(error) if error.is_login_needed() => "unauthorized",
+            Some(_) => "unknown",
+            None => "offline",
+        }
+    }
+
+    /// Returns the failures that the status table cannot show, and what to do about them.
+    #[must_use]
+    pub fn notes(&self) -> Vec<String> {
+        let is_offline = |address: &str| {
+            self.cluster.is_some()
+                && self.rows.iter().any(|row| row.address == address && self.state_of(row) == "offline")
+        };
+        let failures = self.failures.iter().filter(|(address, error)| error.is_from_a_server() || !is_offline(address));
+        let advice = match self.rejection() {
+            Some(error) => error.is_login_needed().then(|| format!("authentication required: {LOGIN_ADVICE}")),
+            None if self.cluster.is_none() => {
+                Some("no server is reachable; specify a different server with -s HOST:PORT".to_string())
+            }
+            None => self.rows.iter().any(|row| is_unreachable(&self.rows, row)).then(|| {
+                "specify the address of each unreachable server with -s HOST:PORT, or set its public_client_address"
+                    .to_string()
+            }),
+        };
+        failures.map(|(address, error)| format!("{address}: {error}")).chain(advice).collect()
+    }
+}

@@ -1,0 +1,114 @@
+//! What a server reports about its links, its certificate and its data directory.
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::limits;
+use crate::types::ServerId;
+
+const DAY: i64 = 24 * 3600;
+
+/// Part of a [`StatusRow`](super::StatusRow). The order of fields is part of the native protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ServerHealth {
+    /// The other servers that this server hears from, directly or through another server.
+    pub running: Vec<ServerId>,
+    /// The pairs of running servers that have had no link in at least one direction for longer than a restart takes.
+    /// The smaller id comes first.
+    pub missing_links: Vec<(ServerId, ServerId)>,
+    /// `None` without TLS.
+    pub certificate: Option<CertificateStatus>,
+    /// Whether the server's data files were deleted or replaced while it ran, and it does not vote again yet.
+    pub has_lost_data: bool,
+}
+
+impl ServerHealth {
+    /// Describes the missing links and the problems of the certificate.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let certificate = self.certificate.iter().flat_map(CertificateStatus::problems);
+        let links = self.missing_links.iter().map(describe_missing_link);
+        links.chain(certificate.map(|problem| format!("the certificate {problem}"))).collect()
+    }
+}
+
+pub(crate) fn describe_missing_link((one, other): &(ServerId, ServerId)) -> String {
+    format!("no link between {one} and {other}")
+}
+
+/// The certificate that a server presents to clients.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CertificateStatus {
+    /// The validity according to the server's clock.
+    pub validity: CertificateValidity,
+    /// The first and last second of the validity period, as Unix times.
+    pub period: (i64, i64),
+    /// The hosts at which clients reach the server, but for which the certificate is not valid.
+    pub uncovered: Vec<String>,
+}
+
+impl CertificateStatus {
+    /// Describes each problem as the predicate of a sentence about the certificate.
+    pub(crate) fn problems(&self) -> Vec<String> {
+        let (from, until) = self.period;
+        let validity = match self.validity {
+            CertificateValidity::Valid => None,
+            CertificateValidity::Expiring => Some(format!("expires on {}", format_date(until))),
+            CertificateValidity::Expired => Some(format!("expired on {}", format_date(until))),
+            CertificateValidity::NotYetValid => Some(format!("is not valid until {}", format_date(from))),
+        };
+        let hosts = (!self.uncovered.is_empty()).then(|| format!("is not valid for {}", self.uncovered.join(" or ")));
+        validity.into_iter().chain(hosts).collect()
+    }
+}
+
+/// The order of variants is part of the native protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum CertificateValidity {
+    Valid,
+    /// The certificate is valid, but expires within [`limits::CERTIFICATE_WARNING_DAYS`].
+    Expiring,
+    Expired,
+    NotYetValid,
+}
+
+impl CertificateValidity {
+    /// Classifies a validity period at `now`. All times are Unix times in seconds.
+    pub(crate) fn at((from, until): (i64, i64), now: i64) -> CertificateValidity {
+        if now > until {
+            CertificateValidity::Expired
+        } else if now < from {
+            CertificateValidity::NotYetValid
+        } else if now > until - limits::CERTIFICATE_WARNING_DAYS * DAY {
+            CertificateValidity::Expiring
+        } else {
+            CertificateValidity::Valid
+        }
+    }
+
+    /// Returns whether clients that verify the certificate against a CA reject it.
+    pub(crate) fn is_rejected(self) -> bool {
+        matches!(self, CertificateValidity::Expired | CertificateValidity::NotYetValid)
+    }
+}
+
+/// Formats a Unix time in seconds as a date in UTC.
+pub(crate) fn format_date(second: i64) -> String {
+    Timestamp::from_second(second).map_or_else(|_| second.to_string(), |time| time.strftime("%Y-%m-%d").to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_expiring_for_its_last_30_days() {
+        use CertificateValidity::{Expired, Expiring, NotYetValid, Valid};
+        let times = [-1, 0, 60 * DAY, 60 * DAY + 1, 90 * DAY, 90 * DAY + 1];
+        let expected = [NotYetValid, Valid, Valid, Expiring, Expiring, Expired];
+        assert_eq!(times.map(|now| CertificateValidity::at((0, 90 * DAY), now)), expected);
+    }
+}

@@ -1,0 +1,42 @@
+# Unit tests for the rules about links, lost data and certificates, for `promtool test rules`. Time starts at 0.
+rule_files: [../../conf/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      # Both servers report the missing link, which must raise one alert. The other pair recovers too soon.
+      - {series: 'syncnet_link_missing{job="syncnet", instance="a", servers="a,b"}', values: 1x70}
+      - {series: 'syncnet_link_missing{job="syncnet", instance="b", servers="a,b"}', values: 1x70}
+      - {series: 'syncnet_link_missing{job="syncnet", instance="a", servers="a,c"}', values: 0x4 1 0x65}
+      - {series: 'syncnet_data_lost_timestamp_seconds{job="syncnet", instance="a"}', values: 0x70}
+      - {series: 'syncnet_data_lost_timestamp_seconds{job="syncnet", instance="b"}', values: 0 60x70}
+      # a: expires in 31 days. b: in 29 days, and for another host. c: after 10 minutes, when scrapes start to fail.
+      # d: not valid yet.
+      - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="a"}', values: 2678400x70}
+      - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="b"}', values: 2505600x70}
+      - {series: 'syncnet_certificate_expiry_timestamp_seconds{job="syncnet", instance="c"}', values: 600x10 stale}
+      - {series: 'syncnet_certificate_valid{job="syncnet", instance="a"}', values: 1x70}
+      - {series: 'syncnet_certificate_valid{job="syncnet", instance="b"}', values: 1x70}
+      - {series: 'syncnet_certificate_valid{job="syncnet", instance="c"}', values: 1x10 stale}
+      - {series: 'syncnet_certificate_valid{job="syncnet", instance="d"}', values: 0x70}
+      - {series: 'up{job="syncnet", instance="c"}', values: 1x10 0x60}
+      - {series: 'syncnet_certificate_uncovered_hosts{job="syncnet", instance="a"}', values: 0x70}
+      - {series: 'syncnet_certificate_uncovered_hosts{job="syncnet", instance="b"}', values: 1x70}
+    promql_expr_test:
+      - expr: &firing count by (alertname, instance, servers) (ALERTS{alertstate="firing", alertname=~"SyncNet(Link|Data|Cert).*"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="SyncNetLinkMissing", servers="a,b"}', value: 1}
+          - {labels: '{alertname="SyncNetDataLost", instance="b"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateExpiring", instance="b"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateExpiring", instance="c"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateInvalid", instance="d"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateMismatch", instance="b"}', value: 1}
+      - expr: *firing
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="SyncNetLinkMissing", servers="a,b"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateExpiring", instance="b"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateInvalid", instance="c"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateInvalid", instance="d"}', value: 1}
+          - {labels: '{alertname="SyncNetCertificateMismatch", instance="b"}', value: 1}

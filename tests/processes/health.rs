@@ -1,0 +1,47 @@
+//! Tests that status, `check`, health checks and metrics report deleted files, missing links and bad certificates, and
+//! that they tell an unreachable or closed cluster from an offline one.
+
+#[path = "health/certificates.rs"]
+mod certificates;
+#[path = "health/data_loss.rs"]
+mod data_loss;
+#[path = "health/links.rs"]
+mod links;
+#[path = "health/reachability.rs"]
+mod reachability;
+
+use std::fs;
+
+use crate::support::cluster::Cluster;
+use crate::support::run::{RunOutput, run};
+use crate::support::wait_until;
+
+fn check(cluster: &Cluster, args: &[&str]) -> RunOutput {
+    run(cluster.command("syncnetctl", &[&["check"], args].concat()), "")
+}
+
+/// Waits until the output of `check` starts with `text`, and returns it.
+fn await_check(cluster: &Cluster, text: &str) -> RunOutput {
+    let mut last = None;
+    wait_until(&format!("check prints {text}"), || last.insert(check(cluster, &[])).stdout.starts_with(text));
+    last.expect("at least one run")
+}
+
+#[track_caller]
+fn metric(cluster: &Cluster, id: &str, name: &str) -> i64 {
+    let page = cluster.get(id, "/metrics");
+    let value = page.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok());
+    value.unwrap_or_else(|| panic!("no {name} in\n{page}"))
+}
+
+/// Replaces text in the cluster's configuration. Running servers keep the configuration that they started with.
+#[track_caller]
+fn configure(cluster: &Cluster, old: &str, new: &str) {
+    let text = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
+    assert!(text.contains(old), "no {old} in\n{text}");
+    fs::write(cluster.path("cluster.toml"), text.replace(old, new)).unwrap();
+}
+
+fn await_log(cluster: &Cluster, id: &str, text: &str) {
+    wait_until(&format!("{id} logs {text}"), || cluster.log(id).contains(text));
+}

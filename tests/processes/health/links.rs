@@ -1,0 +1,85 @@
+//! Breaks the link between the two followers.
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+
+use super::{await_check, await_log, check, configure, metric};
+use crate::support::cluster::{Cluster, Options, SECRET};
+
+const WARNING: &str = "SYNCNET WARNING - no link between server1 and server2 |";
+const METRIC: &str = "syncnet_link_missing{servers=\"server1,server2\"}";
+
+/// Relays connections to a local port, and returns its own port. While `drops_replies` is set, nothing flows back.
+fn relay(port: u16, drops_replies: Arc<AtomicBool>) -> u16 {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let own_port = listener.local_addr().unwrap().port();
+    let copy = |mut from: TcpStream, mut to: TcpStream, drops: Arc<AtomicBool>| {
+        thread::spawn(move || {
+            let mut bytes = [0; 4096];
+            while let Ok(n @ 1..) = from.read(&mut bytes)
+                && (drops.load(Ordering::Relaxed) || to.write_all(&bytes[..n]).is_ok())
+            {}
+            let _ = to.shutdown(Shutdown::Both);
+        })
+    };
+    thread::spawn(move || {
+        for client in listener.incoming().flatten() {
+            let Ok(server) = TcpStream::connect(("127.0.0.1", port)) else { continue };
+            copy(client.try_clone().unwrap(), server.try_clone().unwrap(), Arc::default());
+            copy(server, client, Arc::clone(&drops_replies));
+        }
+    });
+    own_port
+}
+
+#[test]
+fn a_one_way_link_between_followers_is_a_warning_until_it_works_again() {
+    let mut cluster = Cluster::configured(Options::default());
+    for id in ["server2", "server3"] {
+        cluster.launch(id);
+        await_log(&cluster, id, "listening on");
+    }
+    // Only server1, which dials server2, uses the relay.
+    let (port, is_broken) = (cluster.servers[1].peer_port, Arc::new(AtomicBool::new(false)));
+    let relayed = relay(port, Arc::clone(&is_broken));
+    configure(&cluster, &format!("peer_port = {port}\n"), &format!("peer_port = {relayed}\n"));
+    cluster.launch("server1");
+    cluster.await_leader("server3");
+    assert_eq!(metric(&cluster, "server3", METRIC), 0);
+
+    is_broken.store(true, Ordering::Relaxed);
+    await_check(&cluster, WARNING).code(1);
+    assert_eq!(cluster.status(&["--json"]).json()[0]["missing_links"], serde_json::json!([["server1", "server2"]]));
+    for id in ["server1", "server2", "server3"] {
+        await_log(&cluster, id, "no link between server1 and server2");
+        assert_eq!(metric(&cluster, id, METRIC), 1);
+    }
+    assert!(cluster.get("server3", "/healthz").contains(r#""warnings":["no link between server1 and server2"]"#));
+
+    is_broken.store(false, Ordering::Relaxed);
+    await_check(&cluster, "SYNCNET OK");
+}
+
+#[test]
+fn a_server_forgotten_in_a_rotation_of_the_secret_is_a_warning_but_a_restart_is_not() {
+    let mut cluster = Cluster::start(Options { secret: true, ..Options::default() });
+    let new = "ff".repeat(32);
+    fs::write(cluster.path("cluster.secret"), format!("{SECRET}\nnext:\n{new}\n")).unwrap();
+    cluster.stop("server3");
+    cluster.launch("server3");
+    cluster.await_leader("server3");
+    assert!(["server1", "server2", "server3"].iter().all(|id| !cluster.log(id).contains("no link between")));
+
+    fs::write(cluster.path("cluster.secret"), new).unwrap();
+    cluster.stop("server2");
+    cluster.launch("server2");
+    await_check(&cluster, WARNING).code(1);
+
+    cluster.kill("server2");
+    let offline = check(&cluster, &[]).code(1);
+    assert!(offline.stdout.starts_with("SYNCNET WARNING - server2 is offline |"), "{offline:?}");
+}
