@@ -1,9 +1,12 @@
 // The cluster at a glance, and handing over the lead.
 
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { cluster, person, until } from "./stage.mjs";
 
 export default async function servers() {
-  const { http, running, again, end } = await cluster();
+  const { folder, http, running, again, end } = await cluster();
   try {
     const mara = await person("mara", http[0]);
     const shows = (text) => until(`the page shows ${text}`, async () => (await mara.page.textContent("#cluster")).includes(text));
@@ -30,6 +33,18 @@ export default async function servers() {
     again(2);
     await shows("Reconnected after");
     await shows("Healthy");
+
+    // A rotation of the secret in which server1 is forgotten.
+    const [old, fresh] = [readFileSync(join(folder, "secret"), "utf8"), "ff".repeat(32)];
+    for (const [n, secrets] of [[2, `${old}\nnext:\n${fresh}`], [1, fresh]]) {
+      await until("all servers are ready", async () => (await Promise.all(http.map((port) => fetch(`http://127.0.0.1:${port}/readyz`)))).every(({ ok }) => ok));
+      writeFileSync(join(folder, "secret"), secrets);
+      running[n].kill("SIGKILL");
+      await once(running[n], "exit");
+      again(n);
+    }
+    await shows("Warning: no link between server1 and server2.");
+    await until("the cluster is not called healthy", async () => !(await mara.page.textContent("#cluster h1")).includes("Healthy"));
 
     // Also without a majority, in a tab that has never had a session.
     running[0].kill("SIGKILL");

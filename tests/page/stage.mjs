@@ -59,7 +59,7 @@ export async function cluster(chat = "") {
   const program = (name, words, input = "") => execFileSync(join(dirname(syncnetd), name), ["-s", `127.0.0.1:${ports[0]}`, ...words], {
     cwd: folder, input, encoding: "utf8", env: { ...process.env, HOME: folder, SYNCNET_PASSWORD: "correct horse battery" }, stdio: ["pipe", "ignore", "inherit"],
   });
-  return { http, program, running, end, again: (n) => (running[n] = start(n)), post: (path, body, headers) =>
+  return { folder, http, program, running, end, again: (n) => (running[n] = start(n)), post: (path, body, headers) =>
     fetch(`http://127.0.0.1:${http[1]}/${path}`, { method: "POST", body, headers }) };
 }
 

@@ -2,7 +2,7 @@
 
 import { at, button, is_busy, make, shape } from "../base/dom.js";
 import { exactly } from "../base/time.js";
-import { list, spare } from "./servers.js";
+import { list, spare, warn } from "./servers.js";
 import { TIME, tracks } from "./tracks.js";
 import { Watch } from "./watch.js";
 
@@ -77,14 +77,15 @@ export class Cluster {
       this.heading.replaceChildren(make("h1", {}, "Can’t reach any server"), make("p", { class: "why" }, "Check your network connection. Retrying…"));
       return this.body.replaceChildren();
     }
-    const [title, why] = verdict(servers, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, behind, said.some((one) => one.status.serves));
+    const warnings = [...new Set(said.flatMap((one) => one.status.warnings ?? []))];
+    const [title, why] = verdict(servers, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, behind, said.some((one) => one.status.serves), warnings.length > 0);
     const commit = Math.max(...said.map((one) => one.status.commit));
     const sum = (/** @type {(one: any) => number} */ of) => said.reduce((all, one) => all + of(one), 0);
     const figures = [
       ["Term", number.format(Math.max(...said.map((one) => one.status.term)))], ["Committed entries", number.format(commit)],
       ["Users", number.format(sum((one) => one.past.people))], ["Messages per second", rate(sum((one) => last(one).messages_a_minute))],
     ];
-    this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why));
+    this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why + warn(warnings)));
     this.body.replaceChildren(
       make("dl", { class: "figures" }, ...figures.map(([name, figure]) => make("div", {}, make("dt", {}, name), make("dd", {}, figure)))),
       make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server),
@@ -115,8 +116,8 @@ export class Cluster {
   }
 }
 
-/** The heading, and what may still fail. @param {string[]} servers @param {string} leader @param {string[]} away @param {string[]} behind @param {boolean} serves */
-function verdict(servers, leader, away, behind, serves) {
+/** The heading, and what may still fail. @param {string[]} servers @param {string} leader @param {string[]} away @param {string[]} behind @param {boolean} serves @param {boolean} has_warnings */
+function verdict(servers, leader, away, behind, serves, has_warnings) {
   if (!serves) return ["No quorum", "New messages can’t be saved until a majority of servers is back online. Acknowledged messages are safe."];
   const all = servers.length;
   const left = Math.max(0, spare(all, away.length + behind.length));
@@ -124,6 +125,7 @@ function verdict(servers, leader, away, behind, serves) {
   const stored = "Messages are being saved normally.";
   if (away.length) return [`${leader} is the leader, ${list(away)} ${away.length === 1 ? "is" : "are"} offline`, `${stored} ${may} until ${away.length === 1 ? `${away[0]} is` : "they are"} back.`];
   if (behind.length) return [`${leader} is the leader, ${list(behind)} ${behind.length === 1 ? "is" : "are"} catching up`, `${stored} ${may} now, and ${spare(all, 0)} once all servers have caught up.`];
+  if (has_warnings) return [`Degraded. ${leader} is the leader`, stored];
   if (all === 1) return [`Healthy. ${leader} is the leader`, "This is the only server, so messages can’t be saved while it is offline."];
   return [`Healthy. ${leader} is the leader`, `All ${all} servers are online. The cluster can tolerate ${failures(left)}.`];
 }

@@ -13,13 +13,16 @@ export class Servers {
     this.chat = chat;
     /** @type {Map<string, Doing>} */
     this.doing = new Map();
+    /** Missing links and problems of the certificate. @type {string[]} */
+    this.warnings = [];
     setInterval(() => document.visibilityState === "visible" && this.look(), EVERY);
   }
 
   async look() {
     if (!this.chat.link.is_up) return;
     // Only what they do now: of what was before, nothing.
-    const past = await this.chat.ask({ type: "past", since: Number.MAX_SAFE_INTEGER });
+    const [past, status] = await Promise.all([this.chat.ask({ type: "past", since: Number.MAX_SAFE_INTEGER }), this.chat.ask({ type: "status" })]);
+    this.warnings = status.warnings ?? [];
     if (past.changes) this.doing = new Map(past.changes.map((/** @type {any} */ change) => [change.server, change.does]));
     this.draw();
   }
@@ -41,6 +44,7 @@ export class Servers {
     if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(spare(all, away.length))}.`, false];
     const behind = this.with("catches_up");
     if (behind.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
+    if (this.warnings.length) return [`Connected to ${server}.${warn(this.warnings)}`, false];
     return [`Connected to ${server}. ${all === 1 ? "It is the only server." : `All ${all} servers are healthy.`}`, false];
   }
 
@@ -71,6 +75,9 @@ export const spare = (all, away) => all - away - (Math.floor(all / 2) + 1);
 
 /** @param {number} count */
 const may_fail = (count) => (count <= 0 ? "no further failures can be tolerated" : count === 1 ? "1 more failure can be tolerated" : `${count} more failures can be tolerated`);
+
+/** Formats the servers' warnings as a sentence to append to another. @param {string[]} warnings */
+export const warn = (warnings) => (warnings.length ? ` Warning: ${warnings.join("; ")}.` : "");
 
 /** @param {string[]} names */
 export const list = (names) => new Intl.ListFormat("en-GB").format(names);
