@@ -149,7 +149,7 @@ pub fn evaluate(rows: &[ServerRow]) -> Verdict {
         Ok(leader) => (if is_critical { Health::Critical } else { Health::Degraded }, faults(rows, &online, leader)),
         Err(reason) => (Health::NoQuorum, vec![reason]),
     };
-    reasons.extend(reported_faults(rows, &online));
+    reasons.extend(reported_faults(rows));
     if reasons.is_empty() {
         return Verdict { health: Health::Healthy, reason: "All servers online with single leader".to_string() };
     }
@@ -200,16 +200,17 @@ pub(super) fn missing_links(rows: &[ServerRow]) -> BTreeSet<(ServerId, ServerId)
 }
 
 /// Lists the problems that the servers report themselves, which matter with or without a quorum.
-fn reported_faults(rows: &[ServerRow], online: &[&StatusRow]) -> Vec<String> {
+pub(super) fn reported_faults(rows: &[ServerRow]) -> Vec<String> {
+    let online = || rows.iter().filter_map(|row| row.answer.as_ref());
     let mut certificates: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-    for row in online {
+    for row in online() {
         for problem in row.health.certificate.iter().flat_map(|certificate| certificate.problems()) {
             certificates.entry(problem).or_default().push(row.id.as_str());
         }
     }
     let certificates =
         certificates.iter().map(|(problem, ids)| format!("the certificate of {} {problem}", ids.join(", ")));
-    let lost = online.iter().filter(|row| row.health.has_lost_data);
+    let lost = online().filter(|row| row.health.has_lost_data);
     let lost = lost.map(|row| format!("the data files of {} were deleted or replaced", row.id));
     lost.chain(missing_links(rows).iter().map(describe_missing_link)).chain(certificates).collect()
 }

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::health::{ServerRow, Verdict, is_unreachable, missing_links};
+use super::health::{ServerRow, Verdict, is_unreachable, missing_links, reported_faults};
 use super::query::Survey;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
@@ -148,7 +148,7 @@ impl ClusterReport {
             cluster: self.survey.cluster.as_deref(),
             health: self.verdict.health.name(),
             servers: self.survey.rows.iter().map(|row| JsonRow::new(row, self.survey.state_of(row))).collect(),
-            reason: &self.verdict.reason,
+            warnings: reported_faults(&self.survey.rows),
             missing_links: missing_links(&self.survey.rows).into_iter().collect(),
         };
         // Serializing strings and numbers cannot fail.
@@ -241,7 +241,9 @@ struct JsonReport<'a> {
     cluster: Option<&'a str>,
     health: &'static str,
     servers: Vec<JsonRow<'a>>,
-    reason: &'a str,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     missing_links: Vec<(ServerId, ServerId)>,
 }
 

@@ -38,6 +38,7 @@ fn an_expired_certificate_is_critical_and_an_expiring_one_a_warning() {
     await_check(&cluster, "SYNCNET CRITICAL - the certificate of server1 expired on 20").code(2);
     let status = cluster.status(&["--json"]).code(2).json().remove(0);
     assert_eq!(status["health"], "critical");
+    assert!(status["warnings"][0].as_str().is_some_and(|text| text.contains("expired on")), "{status}");
     assert_eq!(status["servers"][0]["certificate"]["expires_at"], metric(&cluster, "server1", EXPIRY));
     assert_eq!(metric(&cluster, "server1", "syncnet_certificate_valid"), 0);
     // A load balancer must keep the server, which still serves clients that pin its key.
