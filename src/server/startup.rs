@@ -201,20 +201,22 @@ fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> 
 }
 
 fn http_access(config: &Config) -> http::HttpAccess {
-    let hosts = config.servers.iter().map(|server| &*server.host);
-    let pages = config.servers.iter().filter_map(|server| Some((server.id, server.address(server.http_port?))));
-    let pages: Vec<_> = pages.collect();
+    let servers = || config.servers.iter();
+    let hosts = servers().flat_map(|server| server.public.hosts().chain([&*server.host]));
+    let public: Vec<_> = servers().filter_map(|server| Some((server.id, server.public_http_address()?))).collect();
+    let internal: Vec<_> = servers().filter_map(|server| Some(server.address(server.http_port?))).collect();
     let names = http::AllowedHosts::new(
         hosts.chain(config.http.names.iter().map(String::as_str)),
-        pages.iter().map(|(_, address)| address.as_str()),
+        public.iter().map(|(_, address)| address).chain(&internal).map(String::as_str),
     );
     http::HttpAccess {
-        names,
+        names: names.with_public_url(config.http.public_url.as_ref()),
         tokens: http::Tokens(config.http.tokens.clone()),
         message_bytes_max: config.chat.message_size_max,
-        servers: pages,
+        servers: public,
         has_remote_page: config.http.remote_page,
         trust: config.http.trust.clone(),
+        public_url: config.http.public_url.clone(),
     }
 }
 

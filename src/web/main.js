@@ -2,6 +2,7 @@
 
 import { dialog } from "./base/dialog.js";
 import { at, button, decoded, is_busy, make } from "./base/dom.js";
+import { BASE, SHARED_BASE, page_path } from "./base/site.js";
 import { always, here } from "./base/store.js";
 import { span } from "./base/time.js";
 import { about } from "./around/about.js";
@@ -134,6 +135,7 @@ const chat = new Chat({
     servers.draw();
     pending();
   },
+  connecting: () => servers.draw(),
 });
 const servers = new Servers(chat);
 const cluster = new Cluster(chat);
@@ -178,7 +180,7 @@ const messages = new Messages({
 
 /** What the page's address says: a room, and a place in it. @returns {{room: string, position?: number}} */
 function place() {
-  const encoded = location.hash.slice(1) || location.pathname.slice(1);
+  const encoded = location.hash.slice(1) || page_path();
   const path = decoded(encoded);
   // Links encode a slash in a name, so a room called "plans/2" does not capture the link to a message in "plans".
   const [, room, position] = /^(.+)\/(\d+)$/.exec(encoded)?.map(decoded) ?? [];
@@ -186,7 +188,7 @@ function place() {
   return { room: path.startsWith("join=") || path === "cluster" ? "" : path };
 }
 
-const is_at_cluster = () => location.pathname === "/cluster" && !location.hash;
+const is_at_cluster = () => page_path() === "cluster" && !location.hash;
 /** Returns the view that the address names, if any. */
 const addressed_view = () => /** @type {const} */ (["alerts", "inbox"]).find((view) => location.search === `?view=${view}` && !location.hash);
 /** Whether the browser has gone to an address by itself: then it knows that already. */
@@ -234,11 +236,11 @@ function go_home(why) {
 }
 
 /** @param {Room} room */
-const address = (room) => `/#${encodeURIComponent(room.name)}`;
+const address = (room) => `#${encodeURIComponent(room.name)}`;
 
 /** @param {string} room @param {number} position */
 function link_to(room, position) {
-  return `${location.origin}/#${encodeURIComponent(room)}/${position}`;
+  return `${SHARED_BASE}#${encodeURIComponent(room)}/${position}`;
 }
 
 /** Returns the room whose new messages the user sees as they arrive. */
@@ -252,7 +254,7 @@ function share_watching() {
   was_watching = room !== null;
 }
 
-/** @param {string} what "at-rooms", "at-messages", "at-overview" or "at-cluster" @param {string} [address] */
+/** @param {string} what "at-rooms", "at-messages", "at-overview" or "at-cluster" @param {string} [address] relative to the base URL */
 function show(what, address) {
   const searches = document.body.classList.contains("searches");
   document.body.className = searches ? `${what} searches` : what;
@@ -263,21 +265,21 @@ function show(what, address) {
   at("at-cluster").hidden = what !== "at-cluster";
   at("to-cluster").toggleAttribute("aria-current", what === "at-cluster");
   if (what !== "at-cluster") cluster.close();
-  if (!address || address === location.pathname + location.search + location.hash) return;
+  if (!address || BASE + address === location.href) return;
   const state = { room: what === "at-messages" ? current?.id : undefined };
-  if (is_travelling) history.replaceState(state, "", address);
-  else history.pushState(state, "", address);
+  if (is_travelling) history.replaceState(state, "", BASE + address);
+  else history.pushState(state, "", BASE + address);
 }
 
 function show_cluster() {
-  show("at-cluster", "/cluster");
+  show("at-cluster", "cluster");
   cluster.open();
   entitle();
 }
 
 /** @param {"alerts" | "inbox"} view */
 function show_overview(view) {
-  show("at-overview", `/?view=${view}`);
+  show("at-overview", `?view=${view}`);
   overview.view = view;
   if (view === "inbox" && chat.account) chat.inbox.reload();
   overview.draw();
@@ -294,7 +296,7 @@ function entitle() {
 /** @param {string} fault */
 async function welcome(fault) {
   const live = document.createElement("div");
-  greet(chat, decoded(location.hash.slice(1)), fault, live);
+  greet(chat, fault, live);
   const [past] = await Promise.all([chat.ask({ type: "past" }), servers.look()]);
   if (!past.changes) return;
   live.className = "live";
@@ -409,10 +411,10 @@ shade();
 at("me").textContent = at("author").textContent = chat.me;
 const first_view = chat.me && addressed_view();
 if (first_view) show_overview(first_view);
-else if (chat.me && !place().position && location.pathname === "/") chat.restore(place().room);
+else if (chat.me && !place().position && !page_path()) chat.restore(place().room);
 // The outbox belongs to the tab: it survives a reload, and ends when the tab is closed.
 addEventListener("beforeunload", (event) => {
   if (!chat.is_left && chat.session.waiting.some(({ act }) => act.post)) event.preventDefault();
 });
 addEventListener("pagehide", () => current && chat.keep(current));
-navigator.serviceWorker?.register("/worker.js").catch(() => {});
+navigator.serviceWorker?.register(`${BASE}worker.js`).catch(() => {});

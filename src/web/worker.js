@@ -1,35 +1,44 @@
-// Opens the page from the browser's own copy when its server is away; the page then finds another.
+// Opens the web UI from the browser's cache while its server is down. The web UI then connects to another server.
 
-const COPY = "syncnet-2";
-/** A server that takes longer is as good as away. */
+/** Clusters below different paths of one origin share this cache, whose keys are full URLs. */
+const CACHE = "syncnet-2";
+/** After this long, the cached file is used. */
 const PATIENCE = 1500;
+/** A slow response still updates the cache, unless it takes this long. */
+const TIMEOUT = 60_000;
+const BASE = self.registration.scope;
 
-/** The document names all that belongs to it. */
-async function keep() {
-  const copy = await caches.open(COPY);
-  const document = await fetch("/", { headers: { Accept: "text/html" }, cache: "no-store" });
-  const files = [...new Set((await document.clone().text()).match(/\/app\/[\w./]+/g))];
-  await Promise.all([copy.put("/", document), ...files.map(async (path) => copy.put(path, await fetch(path, { cache: "no-store" })))]);
+/** Caches the document and every file that it names. */
+async function cache_all() {
+  const cache = await caches.open(CACHE);
+  await cache.add(new Request(BASE, { headers: { Accept: "text/html" }, cache: "no-store" }));
+  const files = new Set((await (await cache.match(BASE)).text()).match(/(?<==")app\/[\w./]+/g));
+  await cache.addAll([...files].map((path) => new Request(BASE + path, { cache: "no-store" })));
 }
 
-addEventListener("install", (event) => event.waitUntil(keep().then(() => self.skipWaiting())));
+addEventListener("install", (event) => event.waitUntil(cache_all().then(() => self.skipWaiting())));
 
 addEventListener("activate", (event) => {
-  const old = caches.keys().then((names) => Promise.all(names.filter((name) => name !== COPY).map((name) => caches.delete(name))));
+  const is_outdated = (name) => name.startsWith("syncnet") && name !== CACHE;
+  const old = caches.keys().then((names) => Promise.all(names.filter(is_outdated).map((name) => caches.delete(name))));
   event.waitUntil(old.then(() => self.clients.claim()));
 });
 
-// The server's files come first, so that a new version is seen at once.
+// The server's files come first, so that a new version is seen at once. So do its rejections, which say what to fix.
 addEventListener("fetch", (event) => {
-  const { pathname, origin } = new URL(event.request.url);
-  const is_page = event.request.mode === "navigate" && /^\/(?!(livez|readyz|healthz|metrics)$)[^/]*$/.test(pathname);
-  if (event.request.method !== "GET" || origin !== location.origin || !(is_page || pathname.startsWith("/app/"))) return;
-  const path = is_page ? "/" : pathname;
-  const fresh = fetch(event.request, { signal: AbortSignal.timeout(PATIENCE) }).then(async (response) => {
-    if (!response.ok) throw new Error(response.statusText);
+  const [url] = event.request.url.split(/[?#]/);
+  if (event.request.method !== "GET" || !url.startsWith(BASE)) return;
+  const path = url.slice(BASE.length);
+  const is_page = event.request.mode === "navigate" && /^(?!(livez|readyz|healthz|metrics|worker\.js)$)[^/]*$/.test(path);
+  if (!is_page && !path.startsWith("app/")) return;
+  const key = is_page ? BASE : url;
+  const fresh = fetch(event.request, { signal: AbortSignal.timeout(TIMEOUT) });
+  const update = async (response) => {
     const copy = response.clone();
-    event.waitUntil(caches.open(COPY).then((kept) => kept.put(path, copy)));
-    return response;
-  });
-  event.respondWith(fresh.catch(async () => (await caches.match(path)) ?? Response.error()));
+    await (await caches.open(CACHE)).put(key, copy);
+  };
+  event.waitUntil(fresh.then((response) => response.ok && update(response)).catch(() => {}));
+  const usable = fresh.then((response) => (response.status < 500 ? response : null), () => null);
+  const late = new Promise((done) => setTimeout(done, PATIENCE));
+  event.respondWith(Promise.race([usable, late]).then(async (response) => response ?? (await caches.match(key)) ?? fresh));
 });

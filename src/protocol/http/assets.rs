@@ -10,6 +10,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 
+use crate::config::PublicUrl;
 use crate::types::ServerId;
 
 /// The service worker, which lets a browser open the web UI even while the server is down. It is served from the root
@@ -18,6 +19,7 @@ pub const WORKER: (&str, &str) = (SCRIPT, include_str!("../../web/worker.js"));
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 const STYLE: &str = include_str!("../../web/style.css");
+const BOOT: &str = include_str!("../../web/boot.js");
 
 macro_rules! scripts {
     ($($name:literal)*) => { &[$(($name, include_str!(concat!("../../web/", $name)))),*] };
@@ -30,22 +32,32 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "around/people.js" "around/search.js" "around/settings.js" "around/sidebar.js" "around/switcher.js" "around/welcome.js"
     "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
     "talk/inbox.js" "talk/mentions.js" "talk/reading.js" "talk/timeline.js" "talk/watcher.js" "messages/alert.js" "around/overview.js"
-    "around/notification_settings.js" "talk/handling.js" "talk/unread.js"
+    "around/notification_settings.js" "talk/handling.js" "talk/unread.js" "base/site.js" "talk/diagnosis.js" "talk/invitation.js"
 );
 
-/// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render.
+/// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render. Its URLs
+/// are relative, so that it works below any path.
 static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
-    let scripts = SCRIPTS.iter().map(|(name, _)| format!("<link rel=\"modulepreload\" href=\"/app/{name}\">\n"));
-    let head = format!("<style>{STYLE}</style>\n{}", scripts.collect::<String>());
+    let scripts = SCRIPTS.iter().map(|(name, _)| format!("<link rel=\"modulepreload\" href=\"app/{name}\">\n"));
+    let head = format!("<style>{STYLE}</style>\n<script>{BOOT}</script>\n{}", scripts.collect::<String>());
     include_str!("../../web/index.html").replace("<!-- style and scripts -->\n", &head)
 });
 
-/// The hash of the inline style sheet. The content security policy must list it, or browsers block the style sheet.
-static STYLE_HASH: LazyLock<String> = LazyLock::new(|| STANDARD.encode(Sha256::digest(STYLE)));
+/// The hashes of the inline style sheet and script. Browsers block both unless the content security policy lists them.
+static HASHES: LazyLock<[String; 2]> =
+    LazyLock::new(|| [STYLE, BOOT].map(|text| STANDARD.encode(Sha256::digest(text))));
 
 #[must_use]
 pub fn document() -> (&'static str, &'static str) {
     ("text/html; charset=utf-8", &DOCUMENT)
+}
+
+/// Returns the document with the settings that its scripts read. `is_nested` is true if its URL ends in `/ROOM/`.
+pub(super) fn document_for(public_url: Option<&PublicUrl>, is_nested: bool) -> (&'static str, String) {
+    let (content_type, document) = document();
+    let settings = public_url.map(|url| format!("<meta name=\"public-url\" content=\"{url}\">\n")).unwrap_or_default();
+    let document = document.replacen("<!-- settings -->\n", &settings, 1);
+    (content_type, if is_nested { document.replace("=\"app/", "=\"../app/") } else { document })
 }
 
 /// Returns the content type and content of a file under `/app/`.
@@ -64,9 +76,9 @@ pub fn policy(servers: &[(ServerId, String)]) -> String {
     let hosts =
         servers.iter().flat_map(|(_, address)| ["http", "https", "ws", "wss"].map(|s| format!(" {s}://{address}")));
     let hosts: String = hosts.collect();
-    let style = &*STYLE_HASH;
+    let [style, boot] = &*HASHES;
     format!(
-        "default-src 'none'; script-src 'self'; style-src 'sha256-{style}'; img-src 'self'; worker-src 'self'; connect-src 'self'{hosts}; \
-         base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+        "default-src 'none'; script-src 'self' 'sha256-{boot}'; style-src 'sha256-{style}'; img-src 'self'; \
+         worker-src 'self'; connect-src 'self'{hosts}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
     )
 }

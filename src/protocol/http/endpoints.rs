@@ -9,9 +9,9 @@ use super::error::HttpError;
 use super::pending::PendingResponse;
 use super::reply::Responder;
 use super::request::HttpRequest;
-use super::routes::{METHODS, Route};
+use super::routes::{METHODS, OPENAPI, Route};
 use super::upload::Upload;
-use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, assets, inbox, publish, stage_after, upgrade};
+use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, assets, inbox, proxy, publish, stage_after, upgrade};
 use crate::client::core::proxy_session::ProxyMessage;
 use crate::model::{KeySecret, Request};
 use crate::protocol::webhooks::{self, WebhookDelivery, WebhookSender};
@@ -37,10 +37,14 @@ impl Call<'_> {
         let Call { request, responder, access, .. } = *self;
         match route {
             Route::Text(text) => responder.text(200, text, out),
-            Route::Json(json) => responder.json(200, json, out),
-            Route::Options => responder.text(200, METHODS, out),
+            Route::OpenApi => responder.json(200, &self.describe_api(), out),
+            Route::Options | Route::ChatCheck => responder.text(200, METHODS, out),
             Route::Account => responder.json(200, &self.describe_account(), out),
-            Route::WebUi => responder.file(assets::document(), &assets::policy(&access.servers), out),
+            Route::WebUi => {
+                let is_nested = request.has_trailing_slash && !request.path.is_empty();
+                let (content_type, document) = assets::document_for(access.public_url.as_ref(), is_nested);
+                responder.file((content_type, &document), &assets::policy(&access.servers), out);
+            }
             // Files need the policy too, because browsers apply the policy that a service worker was served with, not
             // the page's policy.
             Route::File(file) => responder.file(file, &assets::policy(&access.servers), out),
@@ -125,6 +129,15 @@ impl Call<'_> {
             origin: self.quota_owner(),
         };
         Ok(self.wait_for(ClientMessage::Post(posting.into()), PendingResponse::Webhook, outgoing))
+    }
+
+    /// Returns the OpenAPI document. Below a path it needs `servers`, whose default is the root of the host.
+    fn describe_api(&self) -> String {
+        let Some(url) = proxy::sub_path_url(self.request, self.access.public_url.as_ref()) else {
+            return OPENAPI.to_string();
+        };
+        let servers = json!([{"url": url.to_string().trim_end_matches('/')}]);
+        OPENAPI.replacen('{', &format!("{{\n  \"servers\": {servers},"), 1)
     }
 
     /// Describes the caller as ntfy does. Home Assistant requires the counters of ntfy's daily quotas. SyncNet has no

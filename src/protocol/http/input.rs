@@ -7,7 +7,7 @@ use super::reply::Responder;
 use super::request::{HttpRequest, ParseResult};
 use super::routes::{Route, route};
 use super::source::{self, Gate, RequestSource};
-use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat};
+use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat, proxy};
 use crate::limits;
 use crate::model::{KeySecret, Request};
 use crate::protocol::websocket::frame::{self, Incoming, Violation};
@@ -113,7 +113,7 @@ impl HttpProtocol {
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
         let source = RequestSource::of(request, self.peer, self.socket_address, &self.access.trust);
-        let route = route(request);
+        let route = proxy::check_path(request, route(request), self.access.public_url.as_ref());
         (self.origin, self.endpoint) = (source.origin, route.as_ref().map_or(NO_ENDPOINT, Route::name));
         let admitted = admission::admit(request, route, &source, (&self.access, self.auth), gate)?;
         (self.origin, self.credential) = (admitted.origin, admitted.credential);

@@ -6,7 +6,7 @@
 //! modules:
 //!
 //! - `request`, `chunked`: parsing. `upload`: large webhook bodies.
-//! - `routes`: from the path to an endpoint.
+//! - `routes`: from the path to an endpoint. `proxy`: paths that a reverse proxy should have changed.
 //! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
 //! - `endpoints`: what each endpoint does, with the parameters from `publish` and `subscribe`.
 //! - `authorizing`, `pending`, `alerts`: waiting for the node.
@@ -27,6 +27,7 @@ mod input;
 mod monitoring;
 mod output;
 mod pending;
+mod proxy;
 mod publish;
 mod rejected;
 mod reply;
@@ -52,7 +53,7 @@ use core::net::IpAddr;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::config::HttpTrust;
+use crate::config::{HttpTrust, PublicUrl};
 use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::websocket::frame::MessageReader;
@@ -78,11 +79,12 @@ pub struct HttpAccess {
     pub names: AllowedHosts,
     pub tokens: Tokens,
     pub message_bytes_max: usize,
-    /// The servers' HTTP addresses, as `host:port`.
+    /// The servers' public HTTP addresses, as `host:port`.
     pub servers: Vec<(ServerId, String)>,
     /// Whether the web UI is available to remote clients.
     pub has_remote_page: bool,
     pub trust: HttpTrust,
+    pub public_url: Option<PublicUrl>,
 }
 
 impl Default for HttpAccess {
@@ -95,6 +97,7 @@ impl Default for HttpAccess {
             servers: Vec::new(),
             has_remote_page: false,
             trust: HttpTrust::default(),
+            public_url: None,
         }
     }
 }

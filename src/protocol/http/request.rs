@@ -12,6 +12,7 @@ pub struct HttpRequest {
     pub method: String,
     /// The percent-decoded path segments.
     pub path: Vec<String>,
+    pub(super) has_trailing_slash: bool,
     pub query: Vec<(String, String)>,
     pub headers: Vec<(String, Vec<u8>)>,
     pub body: Vec<u8>,
@@ -155,6 +156,7 @@ impl HttpParser {
         let mut parsed = HttpRequest {
             method: request.method.unwrap_or_default().to_string(),
             path: path.split('/').filter(|part| !part.is_empty()).map(decode).collect::<Result<_, _>>()?,
+            has_trailing_slash: path.ends_with('/'),
             query: form_urlencoded::parse(query.as_bytes()).into_owned().collect(),
             headers: request.headers.iter().map(|header| (header.name.to_string(), header.value.to_vec())).collect(),
             body: Vec::new(),

@@ -37,7 +37,9 @@ pub enum Route<'a> {
     File((&'static str, &'static str)),
     /// The WebSocket chat protocol.
     Chat,
-    Json(&'static str),
+    /// Tells the web UI whether a WebSocket handshake would be admitted, which browsers do not reveal.
+    ChatCheck,
+    OpenApi,
     Options,
     Status(PendingResponse),
     Metrics,
@@ -57,9 +59,9 @@ impl Route<'_> {
     /// Returns the endpoint's name for the log. Paths are not logged, because room names can be private.
     pub fn name(&self) -> &'static str {
         match self {
-            Route::Text(_) | Route::Json(_) | Route::Options | Route::Account => "info",
+            Route::Text(_) | Route::OpenApi | Route::Options | Route::Account => "info",
             Route::WebUi | Route::File(_) => "web_ui",
-            Route::Chat => "chat",
+            Route::Chat | Route::ChatCheck => "chat",
             Route::Alerts => "alerts",
             Route::Status(_) | Route::Metrics => "monitoring",
             Route::Publish(..) | Route::PublishJson => "publish",
@@ -69,7 +71,7 @@ impl Route<'_> {
     }
 
     pub fn is_web_ui(&self) -> bool {
-        matches!(self, Route::WebUi | Route::File(_) | Route::Chat)
+        matches!(self, Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck)
     }
 
     /// Returns true if the route reads an inbox, which only a token of its account may do.
@@ -81,8 +83,8 @@ impl Route<'_> {
     /// Returns true if the result depends on who the caller is.
     pub fn depends_on_caller(&self) -> bool {
         match self {
-            Route::Text(_) | Route::WebUi | Route::File(_) | Route::Chat => false,
-            Route::Json(_) | Route::Options | Route::Status(_) | Route::Metrics => false,
+            Route::Text(_) | Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck => false,
+            Route::OpenApi | Route::Options | Route::Status(_) | Route::Metrics => false,
             Route::Account
             | Route::Alerts
             | Route::CheckAccess(_)
@@ -96,10 +98,10 @@ impl Route<'_> {
     /// Returns true if the route needs no credentials from this client.
     pub fn is_public(&self, is_local: bool, auth: AuthMode) -> bool {
         match self {
-            Route::Text(_) | Route::Json(_) | Route::Options => true,
+            Route::Text(_) | Route::OpenApi | Route::Options => true,
             Route::Status(PendingResponse::Ready | PendingResponse::TextIfReady(_)) => true,
             // WebSocket clients authenticate inside the protocol, like native clients.
-            Route::WebUi | Route::File(_) | Route::Chat => true,
+            Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
             Route::Subscribe(..) | Route::Account | Route::Alerts => is_local && auth != AuthMode::Closed,
@@ -119,6 +121,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
         "GET" | "HEAD" | "OPTIONS" if path == ["healthz"] => Ok(Route::Status(PendingResponse::Health)),
         "GET" | "HEAD" | "OPTIONS" if path == ["v1", "health"] => Ok(Route::Status(PendingResponse::Healthy)),
         "OPTIONS" if path.len() <= 1 && path != ["livez"] => Ok(Route::Status(PendingResponse::TextIfReady(METHODS))),
+        "OPTIONS" if path == ["api", "v1", "chat"] && request.header("Origin").is_some() => Ok(Route::ChatCheck),
         "OPTIONS" => Ok(Route::Options),
         "GET" | "HEAD" => Ok(match path[..] {
             [] | ["cluster"] if is_browser => Route::WebUi,
@@ -132,7 +135,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             ["livez"] => Route::Text(OK),
             ["metrics"] => Route::Metrics,
             ["v1", "account"] => Route::Account,
-            ["api", "openapi.json"] => Route::Json(OPENAPI),
+            ["api", "openapi.json"] => Route::OpenApi,
             [rooms, "json"] => Route::Subscribe(StreamFormat::Json, rooms),
             [rooms, "sse"] => Route::Subscribe(StreamFormat::Sse, rooms),
             [rooms, "raw"] => Route::Subscribe(StreamFormat::Raw, rooms),

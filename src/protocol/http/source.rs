@@ -85,7 +85,7 @@ impl RequestSource {
     ) -> RequestSource {
         let peer = peer.to_canonical();
         let present = || HEADERS.into_iter().filter(|name| request.header(name).is_some());
-        if trust.loopback && present().next().is_none() {
+        if trust.loopback && !has_forwarding_header(request) {
             return RequestSource { origin: peer_origin, is_local: peer.is_loopback(), forwarded: Vec::new() };
         }
         let is_proxy = |address: IpAddr| match &trust.proxies {
@@ -108,6 +108,10 @@ impl RequestSource {
             forwarded: claims.into_iter().flatten().filter(is_remote).collect(),
         }
     }
+}
+
+pub(super) fn has_forwarding_header(request: &HttpRequest) -> bool {
+    HEADERS.iter().any(|name| request.header(name).is_some())
 }
 
 /// Returns true if `address` can identify a remote client. That is not the case if its `Origin` would collide with the

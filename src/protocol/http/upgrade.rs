@@ -27,7 +27,12 @@ pub fn accept(request: &HttpRequest) -> Result<String, HttpError> {
         return Err(HttpError::new(426, "no_websocket", text));
     }
     if request.method != "GET" || !is_upgrade(request) || !request.header_contains("Connection", "upgrade") {
-        let text = "this endpoint requires a WebSocket: for plain HTTP, use /json, /sse or /raw";
+        let text = if request.header("Sec-WebSocket-Key").is_some() {
+            "the WebSocket handshake lacks `Upgrade: websocket` or `Connection: upgrade`: a proxy must pass on the \
+             Upgrade and Connection headers"
+        } else {
+            "this endpoint requires a WebSocket: for plain HTTP, use /json, /sse or /raw"
+        };
         return Err(HttpError::new(426, "no_websocket", text));
     }
     if request.header("Sec-WebSocket-Version").as_deref() != Some("13") {

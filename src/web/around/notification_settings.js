@@ -2,6 +2,7 @@
 
 import { field } from "../base/dialog.js";
 import { button, copier, make } from "../base/dom.js";
+import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
@@ -121,7 +122,7 @@ export function phone_notifications(chat) {
         make("dt", {}, "Topic"),
         make("dd", {}, ...copyable(topic)),
         make("dt", {}, "Server"),
-        make("dd", {}, ...copyable(location.origin)),
+        make("dd", {}, ...copyable(SHARED_BASE.slice(0, -1))),
         make("dt", {}, "Username"),
         make("dd", { dir: "auto" }, chat.me),
         make("dt", {}, "Password"),

@@ -1,7 +1,8 @@
 // Tells of what is for the user while the page isn't looked at, where the browser allows it.
 
 import { at, button, make } from "../base/dom.js";
-import { always } from "../base/store.js";
+import { BASE } from "../base/site.js";
+import { NAMESPACE, always } from "../base/store.js";
 import { subject } from "../talk/alerts.js";
 
 /** A storm of alerts shows this many notifications in a burst. After that, each replaces the previous one. */
@@ -55,7 +56,8 @@ export function tell(room, notice, me, open) {
   if (Date.now() - burst.began > BURST_MS) burst = { began: Date.now(), count: 0 };
   const is_storm = (reason === "alert" || reason === "message") && (burst.count += 1) > BURST;
   // All tabs use the same tag, so the browser shows it once.
-  const how = { body: text.slice(0, 200), tag: is_storm ? `storm:${burst.began}` : `${room.id}:${position}`, icon: "/app/mark.svg" };
+  const tag = NAMESPACE + (is_storm ? `storm:${burst.began}` : `${room.id}:${position}`);
+  const how = { body: text.slice(0, 200), tag, icon: `${BASE}app/mark.svg` };
   try {
     const shown = new Notification(title, how);
     shown.onclick = () => {

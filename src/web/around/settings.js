@@ -3,6 +3,7 @@
 import { dialog, field } from "../base/dialog.js";
 import { button, copier, make } from "../base/dom.js";
 import { always, random } from "../base/store.js";
+import { invitation_link } from "../talk/invitation.js";
 import { phone_notifications } from "./notification_settings.js";
 import * as notify from "./notify.js";
 
@@ -74,7 +75,7 @@ function invite(chat) {
   return make("div", {}, button("Create invite link", async () => {
     const code = random(16);
     const fault = await chat.change({ type: "invite", code, uses: 1, until: Date.now() + WEEK });
-    const link = `${location.origin}/#join=${code}`;
+    const link = invitation_link(code);
     place.replaceChildren(fault ?? make("span", {}, make("code", {}, link), " ", copier("Copy", link)));
   }), make("p", { class: "small" }, "The link can be used to create one account and expires in a week."), place);
 }

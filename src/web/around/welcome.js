@@ -2,20 +2,18 @@
 
 import { close, is_open, open } from "../base/dialog.js";
 import { button, make, shape } from "../base/dom.js";
+import { invitation_code } from "../talk/invitation.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 
-/** The code in a link with which somebody was invited. */
-const JOIN = "join=";
-
-/** @param {Chat} chat @param {string} address what stands in the page's address @param {string} fault @param {HTMLElement} tracks */
-export function greet(chat, address, fault, tracks) {
+/** @param {Chat} chat @param {string} fault @param {HTMLElement} tracks */
+export function greet(chat, fault, tracks) {
   if (is_open("welcome")) {
     // Whoever is typing goes on, at another server.
     if (fault) /** @type {HTMLElement} */ (document.querySelector(".welcome .fault")).textContent = fault;
     return;
   }
-  const invited = address.startsWith(JOIN) ? address.slice(JOIN.length) : "";
+  const invited = invitation_code(location.hash);
   const is_open_to_all = chat.auth === "open";
   const wrong = make("p", { class: "fault", role: "alert" }, fault);
   const input = (/** @type {Record<string, any>} */ has) => /** @type {HTMLInputElement} */ (make("input", { spellcheck: "false", autocapitalize: "none", ...has }));
@@ -34,7 +32,7 @@ export function greet(chat, address, fault, tracks) {
     const wanted = name.value.trim();
     if (!wanted || /\s/.test(wanted)) return;
     // The page goes on only once it is in: then `greeted` closes this.
-    wrong.textContent = (await chat.come(wanted, password.value, code.value.trim())) ?? "";
+    wrong.textContent = (await chat.come(wanted, password.value, invitation_code(code.value.trim()) || code.value.trim())) ?? "";
   };
   const [title, why] = invited ? ["You’re invited", "Choose a username. Others will see it and use it to mention you."]
     : is_open_to_all ? ["Choose a username", "Others will see it and use it to mention you."] : ["Log in", "This cluster requires an account."];

@@ -1,9 +1,14 @@
 // What the browser remembers. A private window may remember nothing: then the page forgets with it.
 
+import { BASE } from "./site.js";
+
+/** Starts every storage key. It keeps apart clusters that a proxy serves below different paths of one origin. */
+export const NAMESPACE = BASE.pathname === "/" ? "syncnet." : `syncnet:${BASE.pathname}#`;
+
 /** @param {Storage} storage @param {string} name @param {any} otherwise */
 function read(storage, name, otherwise) {
   try {
-    return JSON.parse(storage.getItem("syncnet." + name) ?? "null") ?? otherwise;
+    return JSON.parse(storage.getItem(NAMESPACE + name) ?? "null") ?? otherwise;
   } catch {
     return otherwise;
   }
@@ -12,7 +17,7 @@ function read(storage, name, otherwise) {
 /** @param {Storage} storage @param {string} name @param {any} value */
 function write(storage, name, value) {
   try {
-    storage.setItem("syncnet." + name, JSON.stringify(value));
+    storage.setItem(NAMESPACE + name, JSON.stringify(value));
   } catch {
     // It is full or forbidden.
   }
@@ -28,6 +33,7 @@ export const always = {
 export const here = {
   get: (/** @type {string} */ name, /** @type {any} */ otherwise) => read(sessionStorage, name, otherwise),
   set: (/** @type {string} */ name, /** @type {any} */ value) => write(sessionStorage, name, value),
+  clear: () => Object.keys(sessionStorage).filter((key) => key.startsWith(NAMESPACE)).forEach((key) => sessionStorage.removeItem(key)),
 };
 
 /** So many random bytes, as hexadecimal digits. @param {number} count */

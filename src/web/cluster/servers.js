@@ -1,9 +1,12 @@
 // How the servers are, in one sentence: as the one that is spoken to sees the others.
 
+import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 
 /** How often it asks while somebody looks. */
 const EVERY = 3000;
+/** After this many timeouts, an attempt to connect has all the time that it can get. */
+const SLOW_ATTEMPTS = 3;
 
 /** @typedef {import("../talk/chat.js").Chat} Chat @typedef {"leads" | "follows" | "catches_up" | "silent"} Doing */
 
@@ -15,6 +18,9 @@ export class Servers {
     this.doing = new Map();
     /** Missing links and problems of the certificate. @type {string[]} */
     this.warnings = [];
+    /** The problem that was last shown in a dialog, and that dialog's paragraph. */
+    this.explained = "";
+    this.explanation = make("p", { role: "alert" });
     setInterval(() => document.visibilityState === "visible" && this.look(), EVERY);
   }
 
@@ -35,13 +41,18 @@ export class Servers {
     const waiting = session.waiting.filter(({ act }) => act.post || act.edit).length;
     const wait = waiting ? ` ${waiting} ${waiting === 1 ? "message" : "messages"} queued.` : "";
     if (!link.is_up && !link.is_searching) {
-      if (last_words && link.tried > link.addresses.length) return [last_words, true];
-      return link.tried <= link.addresses.length
-        ? [`${server || "The server"} isn’t responding. Trying another server…`, false]
-        : [`Can’t reach any server. Check your network connection.${wait}`, true];
+      const has_tried_all = link.tried > link.urls.length;
+      if (has_tried_all && (last_words || link.diagnosis.problem)) return [last_words || link.diagnosis.problem + wait, true];
+      // Attempts that time out get more time, so a slow network is no reason for alarm yet.
+      if (has_tried_all && (link.tried > link.timeouts + 1 || link.timeouts > SLOW_ATTEMPTS)) return [`Can’t reach any server. Check your network connection.${wait}`, true];
+      if (server && !has_tried_all) return [`${server} isn’t responding. Trying another server…`, false];
+      return [link.timeouts ? `Still connecting. The network or the server is slow…${wait}` : "Connecting…", false];
     }
+    // The server describes the cluster only after a login.
+    if (!all) return has_quorum ? ["Connected.", false] : ["No quorum.", true];
     if (!has_quorum) return [`No quorum: ${all - away.length} of ${all} servers online.${wait}`, true];
     if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(spare(all, away.length))}.`, false];
+    if (!this.doing.size) return [`Connected to ${server}.`, false];
     const behind = this.with("catches_up");
     if (behind.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
     if (this.warnings.length) return [`Connected to ${server}.${warn(this.warnings)}`, false];
@@ -67,6 +78,17 @@ export class Servers {
     at("quiet-dots").replaceChildren(...this.dots());
     // What hasn't changed isn't said again.
     if (at("sentence").textContent !== text) at("sentence").textContent = text;
+    this.explain();
+  }
+
+  /** Shows why the page has never connected, because it is empty then. */
+  explain() {
+    const { link, server } = this.chat;
+    const problem = server || link.tried <= link.urls.length ? "" : link.diagnosis.problem;
+    if (problem === this.explained) return;
+    this.explained = this.explanation.textContent = problem;
+    if (problem) dialog("Can’t connect", this.explanation);
+    else this.explanation.closest("dialog")?.close();
   }
 }
 

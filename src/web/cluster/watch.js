@@ -1,5 +1,7 @@
 // Asks every server how it is, each second, while somebody looks. It has a connection to each, for each knows only itself.
 
+import { socket_urls } from "../base/site.js";
+
 const EVERY = 1000;
 /** A server that says nothing for so long is away. */
 const SILENCE = 2500;
@@ -15,8 +17,10 @@ export class Watch {
     this.servers = servers;
     this.key = key;
     this.told = told;
-    /** @type {Map<string, WebSocket>} */
+    /** By the server that has answered. @type {Map<string, WebSocket>} */
     this.sockets = new Map();
+    /** By the server that is wanted. A proxy may connect to another one. @type {Map<string, WebSocket>} */
+    this.attempts = new Map();
     /** @type {Map<string, Said>} */
     this.said = new Map();
     this.timer = setInterval(() => this.ask(), EVERY);
@@ -24,15 +28,16 @@ export class Watch {
 
   end() {
     clearInterval(this.timer);
-    this.sockets.forEach((socket) => socket.close());
+    [...this.sockets.values(), ...this.attempts.values()].forEach((socket) => socket.close());
   }
 
   ask() {
     if (document.visibilityState !== "visible") return;
-    for (const { id, address } of this.servers) {
+    const urls = socket_urls(this.servers);
+    for (const [index, { id }] of this.servers.entries()) {
       const socket = this.sockets.get(id);
-      if (!socket || socket.readyState > WebSocket.OPEN) this.connect(id, address);
-      else if (socket.readyState === WebSocket.OPEN) this.question(socket);
+      if (socket?.readyState === WebSocket.OPEN) this.question(socket);
+      else if (!this.attempts.has(id)) this.connect(id, urls[index]);
     }
     this.told();
   }
@@ -42,11 +47,13 @@ export class Watch {
     for (const type of ["status", "past"]) socket.send(JSON.stringify({ type, id: 1 }));
   }
 
-  /** @param {string} id @param {string} address */
-  connect(id, address) {
-    let is_known = false;
-    const socket = new WebSocket(`${location.protocol === "https:" ? "wss" : "ws"}://${address}/api/v1/chat`);
-    this.sockets.set(id, socket);
+  /** @param {string} wanted @param {string} url */
+  connect(wanted, url) {
+    let [id, is_known] = [wanted, false];
+    const socket = new WebSocket(url);
+    this.attempts.set(wanted, socket);
+    const end_attempt = () => this.attempts.get(wanted) === socket && this.attempts.delete(wanted);
+    socket.onclose = end_attempt;
     socket.onmessage = (event) => {
       const message = JSON.parse(event.data);
       if (message.type === "welcome") {
@@ -56,6 +63,10 @@ export class Watch {
           is_known = true;
           return;
         }
+        if (!end_attempt()) return;
+        id = message.server;
+        if (this.sockets.get(id)?.readyState === WebSocket.OPEN) return socket.close();
+        this.sockets.set(id, socket);
         return this.question(socket);
       }
       if (message.type !== "status" && message.type !== "past") return;

@@ -1,6 +1,7 @@
 // What the page knows: who its user is, and the rooms. It follows these at whichever server answers.
 
-import { always, here, random } from "../base/store.js";
+import { BASE } from "../base/site.js";
+import { NAMESPACE, always, here, random } from "../base/store.js";
 import { OpenAlerts } from "./alerts.js";
 import { Link } from "./link.js";
 import { KEPT, Room } from "./rooms.js";
@@ -42,6 +43,7 @@ const CHANGES_FOR = 3_600_000;
  *   gone: (room: Room, unsent: string[]) => void,
  *   quorum: (available: boolean) => void,
  *   lost: () => void,
+ *   connecting: () => void,
  * }} Hearer
  */
 
@@ -92,12 +94,13 @@ export class Chat {
     });
     this.link = new Link({
       heard: (message) => this.heard(message),
-      lost: (address) => {
+      failed: by.connecting,
+      lost: () => {
         this.session.is_open = false;
         // What was done on purpose, or was said before, is no failure.
         const is_expected = this.link.is_searching || this.last_words !== "";
         this.lost_at = is_expected ? 0 : Date.now();
-        this.lost = this.server || address;
+        this.lost = this.server;
         this.forget_questions();
         this.distrust();
         by.lost();
@@ -109,10 +112,10 @@ export class Chat {
     this.left = new Set();
     // Logging out in another tab logs out here, too.
     addEventListener("storage", ({ key, newValue }) => {
-      if (key === "syncnet.key" && newValue === "null") {
+      if (key === `${NAMESPACE}key` && newValue === "null") {
         this.is_left = true;
-        sessionStorage.clear();
-        location.replace("/");
+        here.clear();
+        location.replace(BASE);
       }
     });
     // A page from the back-forward cache has missed that event.
@@ -128,8 +131,8 @@ export class Chat {
   forget_user() {
     this.is_left = true;
     for (const name of ["key", "name", "account", "drafts", "read"]) always.set(name, null);
-    sessionStorage.clear();
-    location.replace("/");
+    here.clear();
+    location.replace(BASE);
   }
 
   /** Puts a question to the server. Without an answer it is refused. @param {any} question @returns {Promise<any>} */
@@ -249,6 +252,7 @@ export class Chat {
     this.last_words = "";
     this.counts(welcome.quorum);
     this.text_bytes_max = welcome.text_bytes_max;
+    this.by.connecting();
     if (this.auth !== "open" && !welcome.servers.length && this.me && !this.is_identified) {
       // Strangers are told nothing here: the next welcome says more.
       this.is_identified = true;

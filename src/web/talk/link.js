@@ -1,65 +1,91 @@
-// The connection to whichever server answers. It tells what comes, and changes to another server when one is silent.
+// The connection to one of the servers. It passes on what arrives, and fails over when the server stops responding.
 
+import { OWN_SOCKET, socket_urls } from "../base/site.js";
 import { always } from "../base/store.js";
+import { Diagnosis } from "./diagnosis.js";
 
-/** A server that says nothing for so long is left. */
+/** A server that sends nothing for this long is considered failed. A slow network extends this. */
 const SILENCE = 2500;
 const PING = 1000;
-/** How long a server may take to greet. */
-const GREETING = 1500;
-/** A server that has lost the others is left after this, if another may do better; each time that none does, after twice as long. */
+/** The time allowed for connecting. It doubles after each timeout, because the network may be slow. */
+const CONNECT_TIMEOUT = 2000;
+const CONNECT_TIMEOUT_MAX = 16_000;
+/** TCP, TLS 1.2 and the WebSocket handshake take four round trips, and one is spare. */
+const CONNECT_ROUND_TRIPS = 5;
+/** A server without a quorum is left after this long, in case another has one. It doubles each time that none has. */
 const ALONE = 2000;
 const ALONE_MAX = 60_000;
 
+/** Returns a time in milliseconds that fits the id of a ping. */
+const clock = () => Math.floor(performance.now()) % 2 ** 32;
+
 export class Link {
-  /** @param {{heard: (message: any) => void, lost: (address: string) => void}} told */
+  /** @param {{heard: (message: any) => void, lost: () => void, failed: () => void}} told `failed` follows a failed attempt to connect. */
   constructor(told) {
     this.told = told;
     /** @type {{id: string, address: string}[]} */
     this.servers = always.get("servers", []);
-    this.address = location.host;
-    this.tried = 0;
+    /** The index of the current URL in `urls`. */
+    this.index = 0;
+    /** The number of attempts since the last welcome, and how many of them have timed out. */
+    this.tried = this.timeouts = 0;
     /** @type {WebSocket | null} */
     this.socket = null;
     this.is_up = false;
     this.heard_at = 0;
+    /** The round-trip time. Until the first pong of a connection, the time that connecting took. */
+    this.round_trip = 0;
     this.looked_at = Date.now();
     this.patience = ALONE;
     /** It left a server that was there, to look for a majority. */
     this.is_searching = false;
+    this.diagnosis = new Diagnosis();
     this.connect();
     setInterval(() => this.look(), PING);
     addEventListener("online", () => this.is_up || this.next());
   }
 
-  /** All addresses, this page's own server first. */
-  get addresses() {
-    const others = this.servers.map((server) => server.address);
-    const own = plain(location.host);
-    return [location.host, ...others.filter((address) => plain(address) !== own)];
+  /** The URLs to try in turn, starting with the page's own. A proxy's URL appears once for each server. */
+  get urls() {
+    const all = socket_urls(this.servers);
+    const own = all.indexOf(OWN_SOCKET);
+    return [OWN_SOCKET, ...all.filter((_, index) => index !== own)];
   }
 
   connect() {
-    const scheme = location.protocol === "https:" ? "wss" : "ws";
-    const socket = new WebSocket(`${scheme}://${this.address}/api/v1/chat`);
+    const url = this.urls[this.index] ?? OWN_SOCKET;
+    const socket = new WebSocket(url);
     this.socket = socket;
-    this.heard_at = Date.now();
+    const began = clock();
+    const timeout = Math.max(CONNECT_TIMEOUT, CONNECT_ROUND_TRIPS * this.round_trip) * 2 ** this.timeouts;
+    this.timer = setTimeout(() => {
+      this.timeouts += 1;
+      this.next();
+    }, Math.min(timeout, CONNECT_TIMEOUT_MAX));
     socket.onmessage = (event) => {
       if (this.socket !== socket) return;
       this.heard_at = Date.now();
       const message = JSON.parse(event.data);
+      if (message.type === "pong") return void (this.round_trip = clock() - message.id);
+      if (!this.is_up) this.round_trip = clock() - began;
       if (message.type === "welcome") this.welcomed(message);
       if (message.type === "quorum") this.alone = message.available ? 0 : Date.now();
-      if (message.type !== "pong") this.told.heard(message);
+      this.told.heard(message);
     };
-    socket.onclose = () => this.socket === socket && this.next();
+    socket.onclose = () => {
+      if (this.socket !== socket) return;
+      if (!this.is_up && url === OWN_SOCKET) this.diagnosis.run().then(this.told.failed);
+      this.next();
+    };
   }
 
   /** @param {any} welcome */
   welcomed(welcome) {
+    clearTimeout(this.timer);
+    this.diagnosis.reset();
     this.is_up = true;
     this.is_searching = false;
-    this.tried = 0;
+    this.tried = this.timeouts = 0;
     this.alone = welcome.quorum ? 0 : Date.now();
     if (welcome.quorum) this.patience = ALONE;
     if (welcome.servers.length) {
@@ -68,20 +94,21 @@ export class Link {
     }
   }
 
-  /** Whether the server still lives, and can still store something. */
+  /** Checks that the server still responds and has a quorum. */
   look() {
     const rested = Date.now() - this.looked_at;
     this.looked_at = Date.now();
-    // In a tab that nobody sees the clock ticks once a minute: that the server was silent meanwhile says nothing.
+    if (!this.is_up) return;
+    // Timers of a hidden tab may run once a minute, so the server was not pinged in the meantime.
     if (rested > 2 * PING) this.heard_at = Date.now();
-    const silent = Date.now() - this.heard_at;
-    if (silent > (this.is_up ? SILENCE : GREETING)) return this.next();
-    if (this.is_up && this.alone && Date.now() - this.alone > this.patience && this.addresses.length > 1) {
+    const silence_max = Math.min(Math.max(SILENCE, PING + 2 * this.round_trip), CONNECT_TIMEOUT_MAX);
+    if (Date.now() - this.heard_at > silence_max) return this.next();
+    if (this.alone && Date.now() - this.alone > this.patience && this.urls.length > 1) {
       this.patience = Math.min(2 * this.patience, ALONE_MAX);
       this.is_searching = true;
       return this.next();
     }
-    if (this.is_up) this.send({ type: "ping", id: 0 });
+    this.send({ type: "ping", id: clock() });
   }
 
   /** Leaves this server for the next one. */
@@ -92,18 +119,16 @@ export class Link {
       socket.onclose = null;
       socket.close();
     }
-    if (this.is_up) {
-      this.is_up = false;
-      this.told.lost(this.address);
-    }
-    const all = this.addresses;
-    this.address = all[(all.indexOf(this.address) + 1) % all.length];
+    const count = this.urls.length;
+    this.index = (this.index + 1) % count;
     this.tried += 1;
     // One round at once, then slower and slower.
-    const rest = this.tried < all.length ? 0 : Math.min(2000, 100 * this.tried) * (0.5 + Math.random());
+    const rest = this.tried < count ? 0 : Math.min(2000, 100 * this.tried) * (0.5 + Math.random());
     clearTimeout(this.timer);
-    this.heard_at = Date.now() + rest;
     this.timer = setTimeout(() => this.connect(), rest);
+    if (!this.is_up) return this.told.failed();
+    this.is_up = false;
+    this.told.lost();
   }
 
   /** @param {any} message */
@@ -111,6 +136,3 @@ export class Link {
     if (this.socket?.readyState === WebSocket.OPEN) this.socket.send(JSON.stringify(message));
   }
 }
-
-/** @param {string} address */
-const plain = (address) => address.replace(/^(localhost|\[::1\]):/, "127.0.0.1:");

@@ -1,12 +1,12 @@
 // What the user does has numbers in a session, which any server goes on with. An act is sent again until it is acknowledged, and is done once.
 
-import { always, here, random } from "../base/store.js";
+import { NAMESPACE, always, here, random } from "../base/store.js";
 
 /**
  * @typedef {{n: number, act: any, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean}} Sent
  */
 
-const tabs = new BroadcastChannel("syncnet");
+const tabs = new BroadcastChannel(NAMESPACE);
 /** The secrets of this tab's sessions. @type {Set<string>} */
 const owned = new Set();
 /** For so long the other tabs may say that a session is theirs. */
@@ -38,7 +38,7 @@ export class Session {
     if (!this.key) always.set("key", (this.key = random(32)));
     // This tab may have been on another site while its user logged out.
     const owner = this.key.slice(0, 8);
-    if (here.get("owner", owner) !== owner) sessionStorage.clear();
+    if (here.get("owner", owner) !== owner) here.clear();
     here.set("owner", owner);
     this.name = always.get("name", "");
     /** @type {{id: number, secret: string, next: number}} */

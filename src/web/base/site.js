@@ -1,0 +1,61 @@
+// Where the web UI is served: at a server's own address, or by a reverse proxy, possibly below a path.
+
+/** The URL that this page was loaded from, up to and including the last slash of the proxy's path. */
+export const BASE = new URL("../../", import.meta.url);
+
+/**
+ * Returns a value that the server has put into the document, or an empty string.
+ * @param {string} name
+ * @returns {string}
+ */
+function setting(name) {
+  return document.querySelector(`meta[name="${name}"]`)?.getAttribute("content") ?? "";
+}
+
+const public_url = setting("public-url") && new URL(setting("public-url")).href;
+
+/** The base of links that are given to other people and programs. */
+export const SHARED_BASE = public_url || BASE.href;
+
+/**
+ * Returns the part of the address's path that follows the base, without a trailing slash.
+ * @returns {string}
+ */
+export function page_path() {
+  return location.pathname.slice(BASE.pathname.length).replace(/\/+$/, "");
+}
+
+/**
+ * Returns the URL of the WebSocket API.
+ * @param {URL} base
+ * @returns {string}
+ */
+function socket_url(base) {
+  return new URL("api/v1/chat", base).href.replace(/^http/, "ws");
+}
+
+/** The WebSocket of the server or proxy that this page was loaded from. */
+export const OWN_SOCKET = socket_url(BASE);
+
+/**
+ * Returns the WebSocket at a server's HTTP address. A proxy on port 443 may add TLS that this page does not use.
+ * @param {string} address
+ * @returns {string}
+ */
+function socket_at(address) {
+  const url = socket_url(new URL(`${address.endsWith(":443") ? "https:" : BASE.protocol}//${address}/`));
+  const canonical = (/** @type {string} */ text) => text.replace(/\/\/(localhost|\[::1\])(?=[:/])/, "//127.0.0.1");
+  return canonical(url) === canonical(OWN_SOCKET) ? OWN_SOCKET : url;
+}
+
+/**
+ * Returns the WebSocket through which to reach each server. If the page was loaded through a proxy for the whole
+ * cluster, all are the proxy's, which then chooses the server.
+ * @param {{address: string}[]} servers
+ * @returns {string[]}
+ */
+export function socket_urls(servers) {
+  const direct = servers.map(({ address }) => socket_at(address));
+  const is_proxied = BASE.pathname !== "/" || (BASE.href === public_url && !direct.includes(OWN_SOCKET));
+  return is_proxied ? servers.map(() => OWN_SOCKET) : direct;
+}

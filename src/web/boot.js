@@ -1,0 +1,22 @@
+// Handles the cases in which the modules cannot be loaded. The server inlines this script into the document.
+
+{
+  // Without the final slash, relative URLs would point outside the proxy's path.
+  const public_url = document.querySelector('meta[name="public-url"]')?.getAttribute("content");
+  const with_slash = `${location.origin}${location.pathname}/`;
+  const is_redirected = public_url && new URL(public_url).href === with_slash;
+  if (is_redirected) location.replace(with_slash + location.search + location.hash);
+
+  addEventListener(
+    "error",
+    ({ target }) => {
+      if (is_redirected || !(target instanceof HTMLScriptElement)) return;
+      const notice = /** @type {HTMLElement} */ (document.getElementById("not-loaded"));
+      notice.querySelector("code")?.append(target.src);
+      notice.hidden = false;
+      document.body.className = "";
+      document.body.replaceChildren(notice);
+    },
+    true,
+  );
+}
