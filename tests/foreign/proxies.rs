@@ -1,10 +1,13 @@
-//! nginx and haproxy in front of a cluster, with as little configuration as they accept.
+//! nginx and haproxy in front of a cluster, with as little configuration as they accept, and with the examples in
+//! `conf/`.
 
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
+
+use rustix::process::Signal;
 
 use super::is_installed;
 use crate::support::cluster::{Cluster, Options, tcp_port};
@@ -28,16 +31,21 @@ fn listening(command: Command, port: u16) -> Running {
 /// Starts nginx with nothing but `proxy_pass`. Returns it and its URL.
 fn start_nginx(mut nginx: Command, cluster: &Cluster, scheme: &str) -> (Running, String) {
     let (port, upstream) = (tcp_port(), cluster.http("server1"));
-    let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|kind| format!("{kind}_temp_path tmp;"));
     let configuration = format!(
-        "daemon off; master_process off; pid nginx.pid; error_log stderr; events {{}}\n\
-         http {{ access_log off; {}\n\
-         server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass {scheme}://{upstream}; }} }} }}\n",
-        temporary.concat()
+        "events {{}}\nhttp {{ access_log off;\n\
+         server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass {scheme}://{upstream}; }} }} }}\n"
     );
-    fs::write(cluster.path("nginx.conf"), configuration).unwrap();
-    nginx.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(cluster.path(""));
+    configure_nginx(&mut nginx, cluster, &configuration);
     (listening(nginx, port), format!("http://127.0.0.1:{port}"))
+}
+
+/// Makes nginx run as one process that writes only to the cluster's directory.
+fn configure_nginx(nginx: &mut Command, cluster: &Cluster, configuration: &str) {
+    let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|kind| format!("{kind}_temp_path tmp;"));
+    let configuration = configuration.replace("\nhttp {", &format!("\nhttp {{ {}", temporary.concat()));
+    fs::write(cluster.path("nginx.conf"), configuration).unwrap();
+    nginx.args(["-g", "daemon off; master_process off; pid nginx.pid; error_log stderr;"]);
+    nginx.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(cluster.path(""));
 }
 
 fn curl_command(args: &[&str]) -> Command {
@@ -137,4 +145,153 @@ fn haproxy_takes_a_server_without_a_quorum_out_of_service() {
     assert_eq!(cluster.get("server1", "/livez"), "ok\n");
     cluster.launch("server3");
     wait_until("the server is back in service", || ports.into_iter().all(is_in_service));
+}
+
+const TOKEN: &str = "0123456789abcdef";
+
+/// A proxy that runs its example configuration, with only addresses, paths and its user replaced.
+struct Example {
+    _proxy: Running,
+    port: u16,
+    authority: String,
+}
+
+impl Example {
+    /// `upstream_ca` is the CA against which the proxy verifies the servers.
+    fn start(name: &str, cluster: &Cluster, upstream_ca: &str) -> Example {
+        let (mut command, port) = (proxy_command(name).unwrap(), tcp_port());
+        let path = |name: &str| cluster.path(name).to_string_lossy().into_owned();
+        let file = if name == "nginx" { "conf/nginx.conf" } else { "conf/haproxy.cfg" };
+        let mut text = fs::read_to_string(package_dir().join(file)).unwrap();
+        for (example, actual) in [
+            ("10.0.0.1:8010", cluster.http("server1")),
+            ("10.0.0.2:8010", cluster.http("server2")),
+            ("10.0.0.3:8010", cluster.http("server3")),
+            ("listen 443", format!("listen 127.0.0.1:{port}")),
+            ("bind :443", format!("bind 127.0.0.1:{port}")),
+            ("/etc/syncnet/ca.crt", path(upstream_ca)),
+            ("/etc/nginx/tls/public", path("tls/server")),
+            ("/etc/haproxy/tls/public", path("public")),
+            ("/var/log/nginx/", path("")),
+            ("user haproxy\n    group haproxy", String::new()),
+        ] {
+            text = text.replace(example, &actual);
+        }
+        if name == "nginx" {
+            configure_nginx(&mut command, cluster, &text);
+        } else {
+            let pem = ["tls/server.crt", "tls/server.key"].map(|name| fs::read_to_string(path(name)).unwrap());
+            fs::write(path("public.pem"), pem.concat()).unwrap();
+            fs::write(path("haproxy.cfg"), text).unwrap();
+            command.args(["-db", "-f", &path("haproxy.cfg")]);
+        }
+        Example { _proxy: listening(command, port), port, authority: path("tls/ca.crt") }
+    }
+
+    /// Returns a curl command whose connections all go to the proxy.
+    fn command(&self, args: &[&str]) -> Command {
+        let mut command = curl_command(args);
+        command.args(["--cacert", &self.authority, "--connect-to", &format!("::127.0.0.1:{}", self.port)]);
+        command
+    }
+
+    fn curl(&self, args: &[&str]) -> RunOutput {
+        run(self.command(&[&["--oauth2-bearer", TOKEN], args].concat()), "")
+    }
+
+    fn status(&self, url: &str) -> String {
+        self.curl(&["-o", "/dev/null", "-w", "%{http_code}", url]).code(0).lines().concat()
+    }
+
+    /// Checks every kind of request below `base`, in rooms whose names start with `room`.
+    fn serves_the_api(&self, cluster: &Cluster, base: &str, room: &str) {
+        let url = format!("{base}/{room}%2F1");
+        assert_eq!(self.curl(&["-d", "one", &url]).texts("topic"), [format!("{room}/1")]);
+        let stream = spawn(self.command(&["-fN", &format!("{url}/raw?since=all&token={TOKEN}")]));
+        wait_until("the stream has the history", || stream.output().contains("one"));
+        self.curl(&["-f", "-d", "two", &url]).code(0);
+        wait_until("the stream has the new message", || stream.output().contains("two"));
+        assert_eq!(self.curl(&["-d", "x", &format!("{base}/chat/key")]).texts("topic"), ["chat"]);
+
+        let mut upgrade = self.command(&["-iN", &format!("{base}/api/v1/chat")]);
+        let origin = format!("Origin: {}", base.trim_end_matches("/chat"));
+        let key = "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==";
+        for header in ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13", key, &origin] {
+            upgrade.args(["-H", header]);
+        }
+        let socket = spawn(upgrade);
+        wait_until("the WebSocket is open", || socket.output().starts_with("HTTP/1.1 101 "));
+
+        let alert = r#"{"status":"firing","alerts":[{"status":"firing","labels":{"alertname":"Large"}}]}"#;
+        fs::write(cluster.path("large.json"), " ".repeat(3 << 20) + alert).unwrap();
+        let (body, hook) = (format!("@{}", cluster.path("large.json").display()), "hooks/alertmanager");
+        assert_eq!(self.curl(&["--data-binary", &body, &format!("{base}/{hook}/{room}")]).lines(), ["ok"]);
+    }
+}
+
+fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
+    proxy_command(name)?;
+    let settings = "[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"\n\
+                    [http]\ntoken_file = \"http.tokens\"\nremote_page = true\nnames = [\"chat.example.org\"]\n\
+                    public_url = \"https://www.example.org/chat/\"";
+    let mut cluster = Cluster::configured(Options { cluster: settings, ..Options::default() });
+    fs::write(cluster.path("http.tokens"), TOKEN).unwrap();
+    fs::set_permissions(cluster.path("http.tokens"), fs::Permissions::from_mode(0o600)).unwrap();
+    for out in ["tls", "other"] {
+        run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--out", out]), "").code(0);
+    }
+    cluster.launch_all();
+    cluster.await_leader("server3");
+    let base = "https://www.example.org/chat";
+    let (live, ops) = (format!("{base}/livez"), format!("{base}/ops"));
+    assert!(Example::start(name, &cluster, "other/ca.crt").status(&live).starts_with('5'), "servers are verified");
+
+    let proxy = Example::start(name, &cluster, "tls/ca.crt");
+    proxy.serves_the_api(&cluster, base, "below");
+    let redirect = proxy.curl(&["-o", "/dev/null", "-w", "%{http_code} %{redirect_url}", &format!("{base}?a=b")]);
+    assert_eq!(redirect.lines(), ["308 https://www.example.org/chat/?a=b"]);
+    assert_eq!(proxy.status("https://www.example.org/livez"), "404");
+    let description = proxy.curl(&[&format!("{base}/api/openapi.json")]).lines().concat();
+    assert_eq!(serde_json::from_str::<serde_json::Value>(&description).unwrap()["servers"][0]["url"], base);
+    assert!(!cluster.get("server1", "/api/openapi.json").contains(base));
+
+    // The proxy's clients are not local, and cannot choose their address.
+    for header in ["X-Forwarded-For: 192.0.2.7", "X-Real-IP: 192.0.2.7", "Forwarded: for=192.0.2.7"] {
+        assert_eq!(run(proxy.command(&["-H", header, "-d", "x", &ops]), "").texts("code"), ["no_token"]);
+    }
+    let logs = |cluster: &Cluster| ["server1", "server2", "server3"].map(|id| cluster.log(id)).concat();
+    wait_until("the rejection is logged", || logs(&cluster).contains("reason=no_token"));
+    assert!(!logs(&cluster).contains("192.0.2.7"));
+
+    // No request fails while a server hangs. The restart switches to the other form of the public URL.
+    let post_to_each = |url: &str| (0..3).for_each(|_| drop(proxy.curl(&["-f", "-d", "x", url]).code(0)));
+    cluster.signal("server1", Signal::STOP);
+    post_to_each(&ops);
+    cluster.kill_all();
+    let configuration = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
+    fs::write(cluster.path("cluster.toml"), configuration.replace(base, "https://chat.example.org")).unwrap();
+    cluster.launch_all();
+    cluster.await_leader("server3");
+    cluster.kill("server1");
+    let proxy = Example::start(name, &cluster, "tls/ca.crt");
+    proxy.serves_the_api(&cluster, "https://chat.example.org", "root");
+    Some((cluster, proxy))
+}
+
+#[test]
+fn the_nginx_example_serves_the_cluster_at_the_root_and_below_a_path() {
+    if let Some((cluster, _nginx)) = the_example_serves_the_cluster("nginx") {
+        let log = fs::read_to_string(cluster.path("access.log")).unwrap();
+        assert!(log.contains("/root/1/raw") && !log.contains(TOKEN), "{log}");
+    }
+}
+
+#[test]
+fn the_haproxy_example_serves_the_cluster_even_without_a_quorum() {
+    let Some((mut cluster, haproxy)) = the_example_serves_the_cluster("haproxy") else { return };
+    cluster.kill("server2");
+    wait_until("the quorum is lost", || haproxy.status("https://chat.example.org/readyz") == "503");
+    // Longer than the health checks need to take the last server out of the main backend.
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    assert_eq!(haproxy.status("https://chat.example.org/app/main.js"), "200");
 }

@@ -13,6 +13,7 @@ export default async function closed() {
     await stranger.fill("#password", "something else");
     await stranger.keyboard.press("Enter");
     await until("it is refused", async () => (await stranger.textContent(".fault")).includes("incorrect name or password"));
+    assert.equal(await stranger.textContent("#sentence"), "Connected.");
     assert.equal(await stranger.locator("#rooms button").count(), 0);
 
     const ann = await person("ann", http[0], { password: "correct horse battery" });

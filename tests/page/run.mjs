@@ -2,7 +2,7 @@
 
 import { browser } from "./stage.mjs";
 
-const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "closed", "access"];
+const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "closed", "access", "proxies", "addresses"];
 try {
   for (const scene of scenes) {
     const began = Date.now();

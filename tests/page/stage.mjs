@@ -13,7 +13,7 @@ export const [modules, syncnetd, chromium, pictures] = process.argv.slice(2);
 const PATIENCE = 20_000;
 
 /** Ports that the system picks, held until all are known. */
-async function free_ports(count) {
+export async function free_ports(count) {
   const held = await Promise.all(Array.from({ length: count }, () => new Promise((done) => {
     const server = createServer().listen(0, "127.0.0.1", () => done(server));
   })));
@@ -31,17 +31,26 @@ export async function until(what, holds, patience = PATIENCE) {
   assert.fail(`timed out waiting until ${what}`);
 }
 
-/** A cluster of three, formed. `chat` is what its configuration says below [chat]. */
-export async function cluster(chat = "") {
+/**
+ * Starts a cluster of three. `chat` follows [chat] in its configuration, and may start other sections. `server` returns
+ * the address settings of a server, given its index and HTTP port.
+ */
+export async function cluster(chat = "", server = () => 'host = "127.0.0.1"') {
   const folder = mkdtempSync(join(tmpdir(), "syncnet-page-"));
   const ports = await free_ports(12);
   const names = ["client_port", "http_port", "heartbeat_port", "peer_port"];
-  const servers = [0, 1, 2].map((n) => `[[server]]\nid = "server${n + 1}"\nring_position = ${n + 1}\nhost = "127.0.0.1"\n`
+  const servers = [0, 1, 2].map((n) => `[[server]]\nid = "server${n + 1}"\nring_position = ${n + 1}\n${server(n, ports[4 * n + 1])}\n`
     + names.map((name, at) => `${name} = ${ports[4 * n + at]}\n`).join(""));
   writeFileSync(join(folder, "secret"), randomBytes(32).toString("base64"), { mode: 0o600 });
   writeFileSync(join(folder, "cluster.toml"), `[cluster]\nname = "page"\nsecret_file = "secret"\n[chat]\n${chat}\n${servers.join("")}`);
-  const start = (n) => spawn(syncnetd, ["--config", "cluster.toml", "--server-id", `server${n + 1}`, "--data-dir", `server${n + 1}`],
-    { cwd: folder, stdio: "ignore" });
+  if (chat.includes("[tls]")) execFileSync(join(dirname(syncnetd), "syncnetctl"), ["cert", "--config", "cluster.toml"], { cwd: folder });
+  let log = "";
+  const start = (n) => {
+    const child = spawn(syncnetd, ["--config", "cluster.toml", "--server-id", `server${n + 1}`, "--data-dir", `server${n + 1}`],
+      { cwd: folder, stdio: ["ignore", "ignore", "pipe"] });
+    child.stderr.on("data", (text) => (log += text));
+    return child;
+  };
   const running = [0, 1, 2].map(start);
   const http = [1, 5, 9].map((at) => ports[at]);
   const end = async () => {
@@ -59,21 +68,25 @@ export async function cluster(chat = "") {
   const program = (name, words, input = "") => execFileSync(join(dirname(syncnetd), name), ["-s", `127.0.0.1:${ports[0]}`, ...words], {
     cwd: folder, input, encoding: "utf8", env: { ...process.env, HOME: folder, SYNCNET_PASSWORD: "correct horse battery" }, stdio: ["pipe", "ignore", "inherit"],
   });
-  return { folder, http, program, running, end, again: (n) => (running[n] = start(n)), post: (path, body, headers) =>
+  return { http, folder, log: () => log, program, running, end, again: (n) => (running[n] = start(n)), post: (path, body, headers) =>
     fetch(`http://127.0.0.1:${http[1]}/${path}`, { method: "POST", body, headers }) };
 }
 
 const { chromium: browsers } = await import(pathToFileURL(join(modules, "playwright-core/index.mjs")).href);
-export const browser = await browsers.launch({ executablePath: chromium, args: ["--disable-background-networking"] });
+export const browser = await browsers.launch({ executablePath: chromium, args: [
+  "--disable-background-networking", "--no-proxy-server", "--host-resolver-rules=MAP *.example.org 127.0.0.1", "--ignore-certificate-errors",
+] });
 
-/** Somebody who opens the page for the first time, and comes in. */
-export async function person(name, port, { room = "ops", password = "", init, ...how } = {}) {
+/** Logs in a new user, at a port or a URL. */
+export async function person(name, place, { room = "ops", password = "", init, ...how } = {}) {
   const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, ...how });
   if (init) await context.addInitScript(init);
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE);
   page.on("pageerror", (error) => assert.fail(`${name}'s page: ${error.stack}`));
-  await page.goto(`http://127.0.0.1:${port}/#${room}`);
+  const sockets = [];
+  page.on("websocket", (socket) => sockets.push(socket.url()));
+  await page.goto(`${typeof place === "number" ? `http://127.0.0.1:${place}/` : place}#${room}`);
   await page.fill("#name", name);
   if (password) await page.fill("#password", password);
   await page.keyboard.press("Enter");
@@ -89,7 +102,7 @@ export async function person(name, port, { room = "ops", password = "", init, ..
   }
   const texts = () => page.evaluate(() => Array.from(document.querySelectorAll("#log .text"), (text) => text.textContent));
   return {
-    page, context, title, texts,
+    page, context, title, texts, sockets,
     sees: (text) => until(`${name} sees ${text}`, async () => (await texts()).some((shown) => shown.includes(text))),
     says: async (text) => {
       await page.fill("#text", text);

@@ -16,8 +16,8 @@ const CONNECT_ROUND_TRIPS = 5;
 const ALONE = 2000;
 const ALONE_MAX = 60_000;
 
-/** Returns a time in milliseconds that fits the id of a ping. */
-const clock = () => Math.floor(performance.now()) % 2 ** 32;
+/** Returns whole milliseconds, which serve as the id of a ping. */
+const clock = () => Math.floor(performance.now());
 
 export class Link {
   /** @param {{heard: (message: any) => void, lost: () => void, failed: () => void}} told `failed` follows a failed attempt to connect. */
