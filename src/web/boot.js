@@ -9,10 +9,14 @@
 
   addEventListener(
     "error",
-    ({ target }) => {
+    async ({ target }) => {
       if (is_redirected || !(target instanceof HTMLScriptElement)) return;
       const notice = /** @type {HTMLElement} */ (document.getElementById("not-loaded"));
       notice.querySelector("code")?.append(target.src);
+      // Like the request for a module, an OPTIONS request has an Origin header, so it is rejected for the same reason.
+      const response = await fetch(target.src, { method: "OPTIONS" }).catch(() => null);
+      const error = (await response?.json().catch(() => null))?.error;
+      if (typeof error === "string") notice.lastElementChild?.replaceChildren(`The server says: ${error}.`);
       notice.hidden = false;
       document.body.className = "";
       document.body.replaceChildren(notice);

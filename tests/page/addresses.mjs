@@ -7,6 +7,7 @@ import { browser, cluster, free_ports, person, until } from "./stage.mjs";
 /** Runs the scenario. ROUND_TRIP sets the slow network's round-trip time in milliseconds. */
 export default async function addresses() {
   const ports = await free_ports(3);
+  /** @type {(n: number) => string} */
   const server = (n) => `host = "127.0.0.1"\npublic_http_address = "127.0.0.1:${ports[n]}"`;
   const { http, running, again, end } = await cluster(TLS, server);
   const link = { round_trip: 0 };
@@ -33,6 +34,7 @@ export default async function addresses() {
     link.round_trip = Number(process.env.ROUND_TRIP ?? 900);
     const began = Date.now();
     await slow.page.reload();
+    /** @type {(text: RegExp) => () => Promise<boolean>} */
     const says = (text) => async () => text.test(await slow.page.textContent("#sentence"));
     await until("the status line says so", says(/^Still connecting/));
     await slow.pictured("connecting");

@@ -6,6 +6,10 @@ import { TLS, installed, proxy } from "./network.mjs";
 import { browser, cluster, free_ports, person, pictures, until } from "./stage.mjs";
 
 const PASSWORD = "correct horse battery";
+const KEEPS_PATH = [
+  ["https://syncnet$1", "https://syncnet"],
+  ["set $syncnet_prefix /chat", 'set $syncnet_prefix ""'],
+];
 
 /**
  * Runs a scenario with a cluster, a port for its proxy, and a function that starts or replaces that proxy.
@@ -66,6 +70,7 @@ async function fails_over(user, { running }, base) {
 
 /** Tests a closed cluster below a path. */
 async function below_a_path() {
+  /** @type {(port: number) => string} */
   const url = (port) => `https://www.example.org:${port}/chat/`;
   await with_proxy(
     (port) => `auth = "closed"\n[http]\nremote_page = true\npublic_url = "${url(port)}"`,
@@ -110,11 +115,14 @@ async function below_a_path() {
         await ann.sees(`with ${host}`);
       }
 
-      await start("nginx", [["https://syncnet$1", "https://syncnet"], NO_PREFIX]);
+      await start("nginx", KEEPS_PATH);
       await explains(base, /proxy did not remove the path of public_url/, "proxy-path");
 
       // The page opens from the cache while the proxy reaches no server.
-      await start("nginx", [["10.0.0.", "127.0.0."], [":8010", `:${(await free_ports(1))[0]}`]]);
+      await start("nginx", [
+        ["10.0.0.", "127.0.0."],
+        [":8010", `:${(await free_ports(1))[0]}`],
+      ]);
       await ann.page.reload();
       await ann.page.locator("dialog", { hasText: "answers with status 502" }).waitFor();
       await ann.pictured("proxy-502");
@@ -124,10 +132,9 @@ async function below_a_path() {
   );
 }
 
-const NO_PREFIX = ["set $syncnet_prefix /chat", 'set $syncnet_prefix ""'];
-
 /** Tests an open cluster at the root of a host. */
 async function at_the_root() {
+  /** @type {(port: number) => string} */
   const url = (port) => `https://chat.example.org:${port}/`;
   await with_proxy(
     (port) => `[http]\nremote_page = true\npublic_url = "${url(port)}"`,
@@ -154,7 +161,7 @@ async function without_public_url() {
       }
       assert.match(servers.log(), /reason=proxy_host/);
       assert.doesNotMatch(servers.log(), /foreign_page/);
-      await start("nginx", [["https://syncnet$1", "https://syncnet"], NO_PREFIX]);
+      await start("nginx", KEEPS_PATH);
       await explains(path, /could not load https:.*app\/main.js[^]*must remove that path/, "proxy-unknown-path");
     },
   );
@@ -171,7 +178,8 @@ async function without_public_url() {
 export default async function proxies() {
   if (!installed("nginx") || !installed("haproxy")) {
     assert.notEqual(process.env.CI, "true", "nginx and haproxy are required: scripts/check installs them");
-    return void console.log("proxies: skipped, because nginx or haproxy is not installed");
+    console.log("proxies: skipped, because nginx or haproxy is not installed");
+    return;
   }
   await below_a_path();
   await at_the_root();

@@ -44,7 +44,8 @@ export const OWN_SOCKET = socket_url(BASE);
  */
 function socket_at(address) {
   const url = socket_url(new URL(`${address.endsWith(":443") ? "https:" : BASE.protocol}//${address}/`));
-  const canonical = (/** @type {string} */ text) => text.replace(/\/\/(localhost|\[::1\])(?=[:/])/, "//127.0.0.1");
+  /** @type {(text: string) => string} */
+  const canonical = (text) => text.replace(/\/\/(localhost|\[::1\])(?=[:/])/, "//127.0.0.1");
   return canonical(url) === canonical(OWN_SOCKET) ? OWN_SOCKET : url;
 }
 
