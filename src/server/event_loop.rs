@@ -452,7 +452,9 @@ impl Server {
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
-        if let Some(certificate) = self.clients.certificates.take_status() {
+        if let Some((certificate, pin)) = self.clients.certificates.take_status() {
+            self.access = Arc::new(http::HttpAccess { pin: Some(pin), ..(*self.access).clone() });
+            self.reconfigure_http();
             self.node.set_certificate(certificate);
         }
         while let Some(reloaded) = self.secrets.next_result() {

@@ -217,6 +217,9 @@ fn http_access(config: &Config) -> http::HttpAccess {
         has_remote_page: config.http.remote_page,
         trust: config.http.trust.clone(),
         public_url: config.http.public_url.clone(),
+        client_addresses: servers().map(ServerConfig::public_client_address).collect(),
+        // The event loop sets it whenever a certificate is loaded.
+        pin: None,
     }
 }
 

@@ -21,7 +21,9 @@ export default async function closed() {
     await ann.page.click("text=Create invite link");
     const link = await ann.page.textContent(".box code:has-text('#join=')");
     await ann.page.keyboard.press("Escape");
-    const bob = await person("bob", http[1], { password: "battery horse", room: link.split("#")[1] });
+    assert.ok(link.endsWith("&tls=off"), link);
+    // The code alone is enough for a browser.
+    const bob = await person("bob", http[1], { password: "battery horse", room: link.split(/[#&]/)[1] });
     await bob.goes("ops");
     await bob.says("thank you");
     await ann.sees("thank you");

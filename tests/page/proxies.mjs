@@ -1,9 +1,10 @@
 // The web UI behind the example proxies, and what it says when a proxy or the cluster is misconfigured.
 
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { execFileSync } from "node:child_process";
+import { dirname, join } from "node:path";
 import { TLS, installed, proxy } from "./network.mjs";
-import { browser, cluster, free_ports, person, pictures, until } from "./stage.mjs";
+import { browser, cluster, free_ports, person, pictures, syncnetd, until } from "./stage.mjs";
 
 const PASSWORD = "correct horse battery";
 const KEEPS_PATH = [
@@ -90,10 +91,19 @@ async function below_a_path() {
 
       await ann.page.click("#settings");
       await ann.page.click("text=Create invite link");
-      const [link, fragment] = (await ann.page.textContent(".box code:has-text('#join=')")).split("#");
-      assert.equal(link, base);
+      const link = await ann.page.textContent(".box code:has-text('#join=')");
+      assert.ok(link.startsWith(`${base}#join=`), link);
+      assert.match(link, /&server=(127\.0\.0\.1:\d+,?){3}&pin=[0-9a-f]{64}$/);
+      await ann.pictured("invitation");
+      await ann.page.click("text=Create invite link");
+      const second = await ann.page.locator(".invitation code", { hasNotText: link }).textContent();
+      const env = { HOME: servers.folder, SYNCNET_PASSWORD: PASSWORD };
+      execFileSync(join(dirname(syncnetd), "syncnet"), ["login", "--invitation", second, "cat"], {
+        env,
+        stdio: "pipe",
+      });
       await ann.page.keyboard.press("Escape");
-      const bob = await person("bob", base, { password: PASSWORD, room: `${fragment}&server=a:1,b:2&pin=00` });
+      const bob = await person("bob", base, { password: PASSWORD, room: link.split("#")[1] });
       await bob.goes("chat");
       await bob.sees("first");
       await bob.context.close();

@@ -10,7 +10,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest, Sha256};
 
-use crate::config::PublicUrl;
+use super::HttpAccess;
 use crate::types::ServerId;
 
 /// The service worker, which lets a browser open the web UI even while the server is down. It is served from the root
@@ -53,9 +53,16 @@ pub fn document() -> (&'static str, &'static str) {
 }
 
 /// Returns the document with the settings that its scripts read. `is_nested` is true if its URL ends in `/ROOM/`.
-pub(super) fn document_for(public_url: Option<&PublicUrl>, is_nested: bool) -> (&'static str, String) {
+pub(super) fn document_for(access: &HttpAccess, is_nested: bool) -> (&'static str, String) {
     let (content_type, document) = document();
-    let settings = public_url.map(|url| format!("<meta name=\"public-url\" content=\"{url}\">\n")).unwrap_or_default();
+    // None of these values can contain a character that needs escaping.
+    let settings = [
+        ("public-url", access.public_url.as_ref().map(ToString::to_string)),
+        ("client-addresses", Some(access.client_addresses.join(","))),
+        ("pin", access.pin.map(|pin| pin.to_string())),
+    ];
+    let meta = |(name, value): (&str, Option<String>)| Some(format!("<meta name=\"{name}\" content=\"{}\">\n", value?));
+    let settings: String = settings.into_iter().filter_map(meta).collect();
     let document = document.replacen("<!-- settings -->\n", &settings, 1);
     (content_type, if is_nested { document.replace("=\"app/", "=\"../app/") } else { document })
 }

@@ -42,7 +42,7 @@ impl Call<'_> {
             Route::Account => responder.json(200, &self.describe_account(), out),
             Route::WebUi => {
                 let is_nested = request.has_trailing_slash && !request.path.is_empty();
-                let (content_type, document) = assets::document_for(access.public_url.as_ref(), is_nested);
+                let (content_type, document) = assets::document_for(access, is_nested);
                 responder.file((content_type, &document), &assets::policy(&access.servers), out);
             }
             // Files need the policy too, because browsers apply the policy that a service worker was served with, not

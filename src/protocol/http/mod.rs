@@ -58,6 +58,7 @@ use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::websocket::frame::MessageReader;
 use crate::protocol::{ClientMessage, TimeoutAction};
+use crate::tls::pin::Pin;
 use crate::types::{Origin, RoomId, ServerId, Span};
 use admission::{Authenticating, Credential};
 use alerts::AlertList;
@@ -85,6 +86,9 @@ pub struct HttpAccess {
     pub has_remote_page: bool,
     pub trust: HttpTrust,
     pub public_url: Option<PublicUrl>,
+    /// The servers' public client addresses and this server's current key, for the web UI's invitation links.
+    pub client_addresses: Vec<String>,
+    pub pin: Option<Pin>,
 }
 
 impl Default for HttpAccess {
@@ -98,6 +102,8 @@ impl Default for HttpAccess {
             has_remote_page: false,
             trust: HttpTrust::default(),
             public_url: None,
+            client_addresses: Vec::new(),
+            pin: None,
         }
     }
 }

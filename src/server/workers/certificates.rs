@@ -18,6 +18,7 @@ use crate::model::CertificateStatus;
 use crate::server::ServerError;
 use crate::server::clients::stream::TlsSettings;
 use crate::tls::identity::TlsIdentity;
+use crate::tls::pin::Pin;
 use crate::types::ServerId;
 
 /// Interval between checks for changed files.
@@ -30,8 +31,8 @@ pub struct Certificates {
     http_encryption: TlsSettings,
     /// Channels for reload requests and reloaded certificates. `None` without TLS.
     watch: Option<(Sender<()>, Receiver<(TlsIdentity, CertificateStatus)>)>,
-    /// The status of the certificate in use, until the event loop takes it.
-    status: Option<CertificateStatus>,
+    /// The status and the key of the certificate in use, until the event loop takes them.
+    status: Option<(CertificateStatus, Pin)>,
 }
 
 impl Certificates {
@@ -56,7 +57,7 @@ impl Certificates {
         let (reload_sender, reload_requests) = bounded(1);
         let (identity_sender, reloaded) = bounded(1);
         log::info!("TLS enabled; certificate key fingerprint {}", identity.pin);
-        let status = Some(identity.status(&hosts, Timestamp::now()));
+        let status = Some((identity.status(&hosts, Timestamp::now()), identity.pin));
         let mut watcher =
             CertificateWatcher { files, hosts, identity, last_attempt: before, last: before, warned: None };
         thread::Builder::new()
@@ -93,8 +94,8 @@ impl Certificates {
         &self.http_encryption
     }
 
-    /// Returns the status of the certificate in use, once after each load.
-    pub(crate) fn take_status(&mut self) -> Option<CertificateStatus> {
+    /// Returns the status and the key of the certificate in use, once after each load.
+    pub(crate) fn take_status(&mut self) -> Option<(CertificateStatus, Pin)> {
         self.install_reloaded();
         self.status.take()
     }
@@ -103,7 +104,7 @@ impl Certificates {
         while let Some((identity, status)) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
             self.encryption.identity = Some(identity.config);
             self.http_encryption.identity = Some(identity.http_config);
-            self.status = Some(status);
+            self.status = Some((status, identity.pin));
         }
     }
 

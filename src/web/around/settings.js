@@ -76,6 +76,6 @@ function invite(chat) {
     const code = random(16);
     const fault = await chat.change({ type: "invite", code, uses: 1, until: Date.now() + WEEK });
     const link = invitation_link(code);
-    place.replaceChildren(fault ?? make("span", {}, make("code", {}, link), " ", copier("Copy", link)));
-  }), make("p", { class: "small" }, "The link can be used to create one account and expires in a week."), place);
+    place.replaceChildren(fault ?? make("span", { class: "invitation" }, make("code", {}, link), " ", copier("Copy", link)));
+  }), make("p", { class: "small" }, "The link can be used to create one account, in a browser or with syncnet login --invitation, and expires in a week."), place);
 }

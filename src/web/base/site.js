@@ -8,7 +8,7 @@ export const BASE = new URL("../../", import.meta.url);
  * @param {string} name
  * @returns {string}
  */
-function setting(name) {
+export function setting(name) {
   return document.querySelector(`meta[name="${name}"]`)?.getAttribute("content") ?? "";
 }
 

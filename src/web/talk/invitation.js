@@ -1,7 +1,7 @@
 // Invitation links: `BASE#join=CODE`, optionally followed by `&server=…&pin=…`, which only the terminal client needs.
 
 import { decoded } from "../base/dom.js";
-import { SHARED_BASE } from "../base/site.js";
+import { SHARED_BASE, setting } from "../base/site.js";
 
 /**
  * Returns the code in an invitation link or its fragment, or an empty string if it is not one.
@@ -13,10 +13,12 @@ export function invitation_code(link) {
 }
 
 /**
- * Returns the link for an invitation code.
+ * Returns the link for an invitation code, which `syncnet login` accepts too.
  * @param {string} code
  * @returns {string}
  */
 export function invitation_link(code) {
-  return `${SHARED_BASE}#join=${code}`;
+  const servers = encodeURI(setting("client-addresses"));
+  const pin = setting("pin").replace("sha256:", "");
+  return `${SHARED_BASE}#join=${code}&server=${servers}&${pin ? `pin=${pin}` : "tls=off"}`;
 }
