@@ -1,0 +1,284 @@
+#!/usr/bin/env bash
+#
+# Follows "Install on three machines" in docs/installation.md literally, on Debian hosts that boot systemd, and then
+# uses and maintains the cluster. The hosts are containers on a private network that has no route to the outside.
+#
+#   sudo scripts/test_install.sh PACKAGE.deb
+#
+# Requires debootstrap and systemd-container. The first run downloads a Debian system to target/install-test, from this
+# machine's apt mirror or from MIRROR. Unoptimized programs can hash passwords too slowly for the default timeouts.
+
+set -euo pipefail
+# shellcheck source=common.sh
+source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/common.sh"
+
+commands_max=12
+password='correct horse battery'
+servers=(10.0.0.1 10.0.0.2 10.0.0.3)
+laptop=10.0.0.4
+image=$root/target/install-test/root
+declare -A init_pid
+
+fail() {
+    echo "test_install.sh: $*" >&2
+    exit 1
+}
+
+create_image() {
+    local suite mirror
+    suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+    # shellcheck disable=SC2016  # apt expands this
+    mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' "Codename: $suite" 'Label: Debian' | sed -n 1p)}
+    [[ -n $mirror ]] || fail "apt knows no Debian mirror for $suite: run apt-get update, or set MIRROR"
+    rm -rf --one-file-system "$image.new"
+    mkdir -p "$image.new"
+    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,sudo,openssh-server,openssh-client,iproute2 \
+        "$suite" "$image.new" "$mirror"
+    mv "$image.new" "$image"
+}
+
+# Runs this script again in new namespaces, so that its processes, mounts and interfaces disappear with it.
+run_isolated() {
+    local hierarchy
+    hierarchy=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || fail "cgroup2 is not mounted"
+    cgroup=$hierarchy$(sed -n 's/^0:://p' /proc/self/cgroup)/syncnet-test-$$
+    mkdir "$cgroup"
+    trap 'find "$cgroup" -depth -type d -delete' EXIT
+    (
+        echo "$BASHPID" >"$cgroup/cgroup.procs"
+        SYNCNET_ISOLATED=1 exec unshare --cgroup --mount --net --pid --fork --kill-child --mount-proc "$BASH" "$0" "$1"
+    )
+}
+
+prepare_namespaces() {
+    mount -t tmpfs tmpfs /run
+    # Show systemd-nspawn only this test's part of the cgroup hierarchy.
+    mount -t tmpfs tmpfs /sys/fs/cgroup
+    mount -t cgroup2 cgroup2 /sys/fs/cgroup
+    ip link add lan up type bridge
+    ssh-keygen -q -t ed25519 -N '' -f /run/ssh-key
+}
+
+# Creates a host with an ordinary user, who can use sudo and can reach the other hosts with ssh.
+create_host() {
+    local host=$1 n=${1##*.} dir=/run/hosts/$1
+    mkdir -p "$dir"/{upper,work,root}
+    mount -t overlay overlay -o "lowerdir=$image,upperdir=$dir/upper,workdir=$dir/work" "$dir/root"
+    echo "host$n" >"$dir/root/etc/hostname"
+    echo "127.0.0.1 localhost host$n" >"$dir/root/etc/hosts"
+    : >"$dir/root/etc/machine-id"
+    chroot "$dir/root" useradd --create-home --shell /bin/bash admin
+    echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$dir/root/etc/sudoers.d/admin"
+    install -D -m 600 /run/ssh-key "$dir/root/home/admin/.ssh/id_ed25519"
+    cp /run/ssh-key.pub "$dir/root/home/admin/.ssh/authorized_keys"
+    printf 'StrictHostKeyChecking accept-new\nLogLevel ERROR\n' >"$dir/root/home/admin/.ssh/config"
+    chroot "$dir/root" chown -R admin: /home/admin
+    ip netns add "$host"
+    ip link add "host$n" up master lan type veth peer name eth0 netns "$host"
+    ip -n "$host" address add "$host/24" dev eth0
+    ip -n "$host" link set eth0 up
+    ip -n "$host" link set lo up
+}
+
+boot() {
+    local host=$1 cgroup=/sys/fs/cgroup/$1-$SECONDS
+    mkdir "$cgroup"
+    (
+        echo "$BASHPID" >"$cgroup/cgroup.procs"
+        exec systemd-nspawn --boot --quiet --register=no --keep-unit --console=read-only --link-journal=no \
+            --resolv-conf=off --machine "host${host##*.}" --directory "/run/hosts/$host/root" \
+            --network-namespace-path "/run/netns/$host"
+    ) </dev/null >/dev/null &
+    eventually has_booted "$host" $!
+}
+
+# has_booted HOST NSPAWN_PID
+has_booted() {
+    init_pid[$1]=$(pgrep --parent "$2" --exact systemd) && on "$1" systemctl is-active multi-user.target
+}
+
+# on HOST COMMAND...: runs a shell command in the user's home directory.
+on() {
+    nsenter --target "${init_pid[$1]}" --all env -i /sbin/runuser --login admin --command "${*:2}"
+}
+
+# type_on HOST COMMAND: like `on`, but in a terminal, where each password prompt is answered.
+type_on() {
+    local text='' char from to
+    echo "$1\$ $2"
+    coproc terminal { on "$1" "timeout --foreground 120 script --quiet --return --command ${2@Q} /dev/null"; }
+    # shellcheck disable=SC2154  # coproc sets it
+    local pid=$terminal_PID
+    exec {from}<&"${terminal[0]}" {to}>&"${terminal[1]}"
+    while IFS= read -r -N 1 -u "$from" char; do
+        printf %s "$char"
+        text=${text#*$'\n'}$char
+        [[ $char != ' ' || ${text,,} != *password*': ' ]] || echo "$password" >&"$to"
+    done
+    exec {from}<&- {to}>&-
+    wait "$pid" || fail "the command failed on $1: $2"
+}
+
+# eventually COMMAND...: repeats a command until it succeeds, for up to a minute.
+eventually() {
+    local deadline=$((SECONDS + 60))
+    until "$@" >/run/output 2>&1; do
+        ((SECONDS < deadline)) || fail "timed out: $*"$'\n'"$(</run/output)"
+        sleep 0.2
+    done
+}
+
+# expect HOST COMMAND PATTERN: checks that a command succeeds and that its output matches.
+expect() {
+    local output
+    output=$(on "$1" "$2") || fail "the command failed on $1: $2"$'\n'"$output"
+    # shellcheck disable=SC2053  # $3 is a pattern
+    [[ $output == $3 ]] || fail "unexpected output of $2 on $1:"$'\n'"$output"
+}
+
+await_health() {
+    eventually on "${servers[0]}" sudo syncnetctl check
+}
+
+# Prints "HOST COMMAND" for each command of the guide, once for each address in the first line of its step.
+documented_commands() {
+    awk '
+        function flush() { for (h = 1; h <= hosts; h++) for (c = 1; c <= count; c++) print host[h], command[c]; hosts = count = 0 }
+        /^#/ { flush(); inside = $0 == "## Install on three machines" }
+        inside && /^[0-9]+\. / {
+            flush()
+            for (rest = $0; match(rest, /10\.0\.0\.[0-9]+/); rest = substr(rest, RSTART + RLENGTH))
+                host[++hosts] = substr(rest, RSTART, RLENGTH)
+        }
+        inside && sub(/^ *\$ /, "") { if (!hosts) exit 1; command[++count] = $0 }
+    ' "$root/docs/installation.md"
+}
+
+follow_the_guide() {
+    local steps step
+    steps=$(documented_commands) || fail "a step of the guide names no host"
+    [[ $steps != *[\;\&\|]* ]] || fail "the guide chains commands, which would falsify the count"
+    mapfile -t steps <<<"$steps"
+    ((${#steps[@]} <= commands_max)) || fail "the guide takes ${#steps[@]} commands"
+    for step in "${steps[@]}"; do
+        type_on "${step%% *}" "${step#* }"
+    done
+    expect "${servers[0]}" 'syncnetctl user list' '*ann*admin*'
+    echo "ok: a logged-in administrator after ${#steps[@]} commands"
+}
+
+check_installation() {
+    local host
+    for host in "${servers[@]}"; do
+        expect "$host" 'cd /etc/syncnet && stat -c "%n %U %a" * | xargs' \
+            'cluster.secret syncnet 600 cluster.toml root 644 server.crt root 644 server.key syncnet 600'
+        # shellcheck disable=SC2016  # the host expands this
+        expect "$host" 'sudo cat /proc/$(systemctl show --value -p MainPID syncnetd)/{status,mountinfo}' \
+            $'*CapBnd:\t0000000000000000*NoNewPrivs:\t1*Seccomp:\t2* / ro,*'
+    done
+    for host in "${servers[@]:1}"; do
+        expect "$host" 'sudo find /etc /home /var -name ca.key' ''
+    done
+    expect "${servers[0]}" 'sudo syncnetctl install cluster' '*is running*'
+    echo "ok: files, sandbox and a repeated install"
+}
+
+check_failover() {
+    on "${servers[0]}" syncnet send ops one
+    await_health
+    on "${servers[2]}" sudo systemctl kill --signal KILL syncnetd
+    on "${servers[0]}" syncnet send ops two
+    await_health
+    expect "${servers[2]}" 'systemctl show --value -p NRestarts syncnetd' 1
+    expect "${servers[0]}" 'syncnet tail --no-follow ops' '*one*two'
+    echo "ok: a killed server loses nothing, and systemd restarts it"
+}
+
+check_newcomer() {
+    local link
+    on "${servers[0]}" "scp syncnet_*.deb $laptop:"
+    type_on "$laptop" 'sudo apt install ./syncnet_*.deb'
+    ! on "$laptop" "syncnet send --timeout 3 -s ${servers[0]}:8000 ops plaintext" || fail "plaintext was accepted"
+    link=$(on "${servers[0]}" syncnetctl invite new 2>&1 | grep -o 'https://[^ '\'']*' | sed -n 1p) ||
+        fail "invite new printed no link"
+    type_on "$laptop" "syncnet login --invitation '$link' bob"
+    kill -KILL "${init_pid[${servers[0]}]}"
+    on "$laptop" syncnet send ops three
+    boot "${servers[0]}"
+    await_health
+    expect "${servers[0]}" 'syncnet tail --no-follow ops' '*one*two*bob*three'
+    echo "ok: a newcomer joins with a link, and a host that lost power rejoins at boot"
+}
+
+# Follows "Reset a lost password" in docs/security.md and "Change a server's address" in docs/operations.md.
+check_maintenance() {
+    local host moved=10.0.0.22
+    password='another good password'
+    type_on "${servers[1]}" 'sudo syncnetctl user password ann'
+    type_on "${servers[1]}" 'syncnet login ann'
+    on "${servers[0]}" "sed -i s/${servers[1]}/$moved/ cluster/cluster.toml && syncnetctl cert --config cluster/cluster.toml"
+    for host in "${servers[@]}"; do
+        on "${servers[0]}" "scp cluster/cluster.toml cluster/server.crt $host:"
+    done
+    ip -n "${servers[1]}" address flush dev eth0
+    ip -n "${servers[1]}" address add "$moved/24" dev eth0
+    for host in "${servers[1]}" "${servers[0]}" "${servers[2]}"; do
+        on "$host" 'sudo install -m 644 cluster.toml server.crt /etc/syncnet && sudo systemctl restart syncnetd'
+    done
+    await_health
+    on "${servers[1]}" sudo systemctl reload syncnetd
+    expect "${servers[0]}" "syncnetctl check --config cluster/cluster.toml --tls cluster/ca.crt" '*OK*'
+    expect "$laptop" 'syncnet tail --no-follow ops' '*three'
+    echo "ok: a lost password and a changed address"
+}
+
+check_removal() {
+    local host
+    for host in "${servers[@]}"; do
+        on "$host" sudo apt-get -qq --yes purge syncnet >/dev/null
+        expect "$host" 'ss -Hltn sport = 8000' ''
+    done
+    for host in "${servers[@]}"; do
+        on "$host" 'sudo apt-get -qq install ./syncnet_*.deb && sudo syncnetctl install /etc/syncnet' >/dev/null
+    done
+    await_health
+    expect "$laptop" 'syncnet tail --no-follow ops' '*one*two*three'
+    echo "ok: removing the package keeps the data"
+}
+
+print_logs() {
+    local host
+    for host in "${!init_pid[@]}"; do
+        echo "--- $host"
+        on "$host" sudo journalctl --no-pager --lines 25 --unit syncnetd || true
+    done
+}
+
+if [[ $# -ne 1 || ! -f $1 ]]; then
+    echo "usage: sudo scripts/test_install.sh PACKAGE.deb"
+    [[ ${1:-} == --help || ${1:-} == -h ]] && exit 0
+    exit 2
+fi
+if [[ -z ${SYNCNET_ISOLATED:-} ]]; then
+    ((EUID == 0)) || fail "run this script as root"
+    hash debootstrap systemd-nspawn ssh-keygen || fail "install debootstrap, systemd-container and openssh-client"
+    [[ -d $image ]] || create_image
+    run_isolated "$1"
+    exit
+fi
+
+trap '(($? == 0)) || print_logs' EXIT
+umask 022
+prepare_namespaces
+for host in "${servers[@]}" "$laptop"; do
+    create_host "$host"
+    boot "$host"
+done
+install -m 644 "$1" "/run/hosts/${servers[0]}/root/home/admin/syncnet_test.deb"
+follow_the_guide
+check_installation
+check_failover
+check_newcomer
+check_maintenance
+check_removal
+echo "All checks passed."
