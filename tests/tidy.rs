@@ -242,7 +242,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("cli", &[]),
     ("cli::args", &["client::settings"]),
     ("cli::commands", &["cli::args", "client", "client::core", "chat"]),
-    ("cli::setup", &["cli::args", "server::startup::check"]),
+    ("cli::setup", &["cli::args", "server::startup::check", "server::workers::certificates"]),
     ("cli::status", &["cli::args", "cli::commands", "client", "protocol", "protocol::wire"]),
     (
         "cli::benchmark",

@@ -23,8 +23,10 @@ impl LocalCluster {
     }
 
     /// Returns the addresses that the servers have among themselves. Their public addresses may be unreachable from here.
+    /// If the servers accept only local clients, returns the loopback addresses of those on this machine instead.
     pub fn inner_addresses(&self) -> Vec<String> {
-        self.0.config.servers.iter().map(inner_address).collect()
+        let config = &self.0.config;
+        config::loopback_addresses(config).unwrap_or_else(|| config.servers.iter().map(inner_address).collect())
     }
 
     /// Returns the inner address of the server that has this inner or public address.

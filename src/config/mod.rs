@@ -7,6 +7,7 @@ mod public;
 mod quantity;
 mod schema;
 mod secret;
+mod this_machine;
 mod tls;
 
 released_paths!(config);
@@ -15,7 +16,7 @@ released_paths!(config);
 mod tests;
 
 use std::fmt;
-use std::net::{IpAddr, ToSocketAddrs};
+use std::net::IpAddr;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -24,7 +25,6 @@ use ipnet::IpNet;
 use crate::limits;
 use crate::model::AuthMode;
 use crate::types::{GroupId, RingPosition, ServerId, Span};
-use crate::util::machine;
 
 pub use http::HttpTrust;
 pub use local::LocalConfig;
@@ -35,6 +35,8 @@ pub use schema::{ParsedConfig, parse};
 pub(crate) use schema::{decode_utf8, edit_distance, toml_error};
 pub use secret::secrets as decode_secrets;
 pub(crate) use secret::{load as load_secret, quoted as shell_quoted};
+pub(crate) use this_machine::loopback_addresses;
+pub use this_machine::{find_own_server, own_server};
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 
 /// A validated cluster configuration.
@@ -325,54 +327,6 @@ pub fn data_dir(config: &Path, given: Option<&Path>, id: ServerId) -> PathBuf {
         None => Path::new("data"),
     };
     root.join(id.as_str())
-}
-
-/// Returns this server's id. If `given` is `None`, looks for a server whose id or host matches the host name `machine`,
-/// with or without its domain.
-///
-/// # Errors
-/// Fails if no configured server matches.
-pub fn own_server(config: &Config, given: Option<&str>, machine: &str) -> Result<ServerId, String> {
-    let short = machine.split('.').next().unwrap_or(machine);
-    let all = || config.servers.iter().map(|s| s.id.as_str()).collect::<Vec<_>>().join(", ");
-    let found = match given {
-        Some(id) => config.servers.iter().find(|s| s.id.as_str() == id),
-        None => config.servers.iter().find(|s| {
-            let id = s.id.as_str();
-            [machine, short].iter().any(|name| name.eq_ignore_ascii_case(id) || name.eq_ignore_ascii_case(&s.host))
-        }),
-    };
-    match (found, given) {
-        (Some(server), _) => Ok(server.id),
-        (None, Some(id)) => Err(format!("server {id:?} is not in the configuration; configured servers: {}", all())),
-        (None, None) => Err(format!(
-            "no configured server matches this machine's name {machine:?}; select one with --server-id (one \
-                 of {})",
-            all()
-        )),
-    }
-}
-
-/// Like [`own_server`] for this machine's host name, but falls back to the only server that has an address of this
-/// machine. The fallback resolves the servers' host names, which can block.
-///
-/// # Errors
-/// Fails if no server matches, or several do.
-pub fn find_own_server(config: &Config, given: Option<&str>) -> Result<ServerId, String> {
-    let by_name = own_server(config, given, &machine::hostname());
-    if by_name.is_ok() || given.is_some() {
-        return by_name;
-    }
-    let is_here = |server: &&ServerConfig| {
-        let is_specific = |listen: &&String| listen.parse::<IpAddr>().is_ok_and(|ip| !ip.is_unspecified());
-        let host = server.listen.as_ref().filter(is_specific).unwrap_or(&server.host);
-        (host.as_str(), 0).to_socket_addrs().is_ok_and(|mut all| all.any(|address| machine::has_address(address.ip())))
-    };
-    match config.servers.iter().filter(is_here).collect::<Vec<_>>()[..] {
-        [server] => Ok(server.id),
-        [] => by_name.map_err(|text| format!("no configured host is an address of this machine, and {text}")),
-        _ => by_name,
-    }
 }
 
 /// A byte range in the file and an error message.

@@ -10,7 +10,7 @@ use super::http::RawHttp;
 use super::public::public_collision;
 use super::quantity::{self, Duration, Size, format_duration, format_size};
 use super::secret::SECRET_HINT;
-use super::tls::RawTls;
+use super::tls::{RawTls, lockout};
 use super::{
     ChatConfig, Config, ConfigError, Election, LeaderMode, LocalConfig, LogConfig, PublicAddresses, Retention, Routing,
     ServerConfig, Timing, is_loopback,
@@ -195,6 +195,9 @@ impl Validator<'_> {
                 .or_else(|(at, text)| self.error(Some(at), text))?,
             servers: servers.into_iter().map(|(server, _)| server).collect(),
         };
+        if let Some(text) = lockout(&config) {
+            return self.error(None, text);
+        }
         let token_file = raw.http.token_file.map(resolve_path);
         Ok(ParsedConfig { config, secret_file: secret_file.map(resolve_path), token_file })
     }

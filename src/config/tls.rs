@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use serde::Deserialize;
 use toml::Spanned;
 
-use super::{ServerConfig, is_loopback};
+use super::{Config, ServerConfig, is_loopback};
 use crate::model::AuthMode;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -87,7 +87,29 @@ impl Default for TlsConfig {
     }
 }
 
+/// Returns an error message if no server would accept any client.
+pub(super) fn lockout(config: &Config) -> Option<String> {
+    let local = &config.local;
+    let has_local_clients = local.listen_loopback
+        || local.gateway
+        || !local.ranges.is_empty()
+        || config.servers.iter().any(|server| server.bound_host().is_none_or(is_loopback));
+    (config.tls.rejects_remote_clients() && !has_local_clients).then(|| {
+        format!(
+            "no client could connect: without a certificate the servers accept only local clients, and \
+             listen_loopback = false shuts those out; {CERTIFICATE_HINT}"
+        )
+    })
+}
+
+const CERTIFICATE_HINT: &str = "create a certificate with `syncnetctl cert` and configure it in [tls]";
+
 impl TlsConfig {
+    /// Returns whether remote clients may not use plaintext and cannot use TLS either.
+    pub(super) fn rejects_remote_clients(&self) -> bool {
+        self.files.is_none() && self.plain == PlainFrom::Loopback
+    }
+
     /// Returns a warning if a server is reachable from other machines but TLS is not configured. In that case, remote
     /// clients either connect unencrypted or cannot connect at all.
     #[must_use]
@@ -99,11 +121,13 @@ impl TlsConfig {
         }
         let text = match self.plain {
             PlainFrom::Anywhere => "client traffic is not encrypted",
-            PlainFrom::Loopback => "remote clients cannot connect unless plain = \"anywhere\"",
+            PlainFrom::Loopback => {
+                "it rejects all remote clients, and serves only its own machine and proxies there (plain = \
+                 \"anywhere\" would admit them unencrypted)"
+            }
         };
         Some(format!(
-            "{} is reachable from other machines at {} without TLS: {text}; create a certificate with \
-                 `syncnetctl cert` and configure it in [tls]",
+            "{} is reachable from other machines at {} without TLS: {text}; {CERTIFICATE_HINT}",
             exposed.id,
             address(exposed)
         ))

@@ -136,6 +136,16 @@ impl ClientProtocol {
         }
     }
 
+    /// Like [`ClientProtocol::reject_plaintext`], for a server that has no certificate, where TLS would not help.
+    pub(crate) fn reject_remote(&mut self, out: &mut Vec<u8>) {
+        let text = "this server has no TLS certificate, so it accepts only clients on its own machine; its operator \
+                    must configure one in [tls]";
+        match self {
+            ClientProtocol::Native(native) => native.write_response(&Response::Fatal { text: text.to_string() }, out),
+            ClientProtocol::Web(web) => web.reject_unencrypted(text, out),
+        }
+    }
+
     /// Appends the response to a metrics request.
     pub fn write_metrics(&mut self, metrics: &str, out: &mut Vec<u8>) {
         match self {

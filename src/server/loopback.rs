@@ -2,12 +2,13 @@
 //! connect to the default address, as local clients.
 
 use std::io::ErrorKind;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use mio::{Registry, Token};
 
 use super::listener::Listener;
 use crate::config::ServerConfig;
+use crate::util::machine::has_address;
 
 /// Makes `listener` also accept connections on the loopback addresses, if it does not already. A failure is only logged.
 ///
@@ -23,7 +24,7 @@ pub(super) fn add_loopback<'a>(
     let Some(own) = listener.address().ok().filter(|own| is_specific(own.ip().to_canonical())) else { return };
     let port = own.port();
     let has_port = |server: &ServerConfig| server.tcp_ports().any(|(_, other)| other == port);
-    if let Some((other, _)) = others.into_iter().find(|&(server, ip)| has_port(server) && is_assigned(ip)) {
+    if let Some((other, _)) = others.into_iter().find(|&(server, ip)| has_port(server) && has_address(ip)) {
         return log::info!("not listening on loopback port {port}: {} has the same port on this machine", other.id);
     }
     // Stop at the first failure, so that `localhost` does not lead to this server over IPv6 and to another over IPv4.
@@ -39,10 +40,4 @@ pub(super) fn add_loopback<'a>(
             }
         }
     }
-}
-
-/// Returns whether `ip` is an address of this machine. Sends nothing.
-fn is_assigned(ip: IpAddr) -> bool {
-    // With `ip_nonlocal_bind`, any address can be bound, but only an assigned one can be the source of a connection.
-    UdpSocket::bind((ip, 0)).and_then(|socket| socket.connect(socket.local_addr()?)).is_ok()
 }

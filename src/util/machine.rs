@@ -1,5 +1,7 @@
 //! Operating system queries and settings for this process: CPU time, memory, CPU affinity and file descriptors.
 
+use std::net::{IpAddr, UdpSocket};
+
 use rustix::process::{Resource, getrlimit, setrlimit};
 use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity};
 use rustix::time::{ClockId, clock_gettime};
@@ -90,9 +92,10 @@ pub fn hostname() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
-/// Returns whether a socket can be bound to the address, which means that it belongs to this machine.
-pub(crate) fn has_address(address: std::net::IpAddr) -> bool {
-    std::net::UdpSocket::bind((address, 0)).is_ok()
+/// Returns whether `ip` is an address of this machine. Sends nothing.
+pub(crate) fn has_address(ip: IpAddr) -> bool {
+    // With `ip_nonlocal_bind`, any address can be bound, but only an assigned one can be the source of a connection.
+    UdpSocket::bind((ip, 0)).and_then(|socket| socket.connect(socket.local_addr()?)).is_ok()
 }
 
 #[cfg(test)]

@@ -183,3 +183,25 @@ fn a_local_address_is_a_trusted_proxy_by_default_or_if_it_is_listed() {
         assert_eq!(get(&cluster, &outside, (GATEWAY, SERVER), "/livez", PROXIED), Some(status), "{settings}");
     }
 }
+
+#[test]
+fn a_closed_cluster_without_a_certificate_serves_its_operator_and_tells_remote_clients_why() {
+    let Some((inside, outside)) = network() else { return };
+    let mut cluster = configure(&inside, &[SERVER], &inside, "[chat]\nauth = \"closed\"");
+    launch(&mut cluster, "server1");
+    assert!(cluster.log("server1").contains("rejects all remote clients"));
+    let add = ["user", "add", "ann", "--admin", "--config", "cluster.toml", "--timeout", "30"];
+    let mut add = cluster.bare_command("syncnetctl", &add);
+    add.env("SYNCNET_PASSWORD", "correct horse battery");
+    run(add, "").code(0);
+
+    let mut send = outside.host("").command(&cluster.programs.join("syncnet"));
+    send.args(["send", "--timeout", "2", "-u", "bob", "-s", &cluster.address("server1"), "ops", "hello"]);
+    send.env("HOME", cluster.path("."));
+    let sent = run(send, "");
+    assert!(sent.stderr.contains("has no TLS certificate") && !sent.stderr.contains("ca.crt"), "{sent:?}");
+
+    let locked = configure(&inside, &[SERVER], &inside, "listen_loopback = false\n[chat]\nauth = \"accounts\"");
+    let check = run(locked.bare_command("syncnetd", &["--config", "cluster.toml", "--check-config"]), "").code(2);
+    assert!(check.stderr.contains("no client could connect"), "{check:?}");
+}

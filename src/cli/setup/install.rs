@@ -8,20 +8,20 @@ use std::os::unix::fs::{PermissionsExt, chown};
 use std::path::{Component, Path, PathBuf};
 use std::process::Command;
 
-use jiff::Timestamp;
-
 use super::files::{self, PRIVATE, PUBLIC, failed};
 use super::{CONFIG_FILE, Report, SetupError};
 use crate::cli::args::setup::InstallOptions;
 use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG, shell_quoted};
 use crate::server::startup::check;
-use crate::tls::identity::TlsIdentity;
+use crate::server::workers::certificates;
 use crate::tls::issue::AUTHORITY_KEY;
 use crate::types::ServerId;
 use crate::util::machine;
 
 /// The user that the systemd unit runs the server as.
 const USER: &str = "syncnet";
+/// The directory of [`SYSTEM_CONFIG`], relative to the root directory.
+const DIRECTORY: &str = "etc/syncnet";
 /// The unit's `EnvironmentFile`, relative to the root directory.
 const DEFAULTS: &str = "etc/default/syncnetd";
 
@@ -43,12 +43,12 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
         return Err(SetupError::Invalid(text));
     }
     let config = config::load(&source)?;
-    let mut warnings = config.warnings();
-    warnings.extend(check_certificate(&config)?);
     let me = identify(&config, options.server_id.as_deref())?;
+    let mut warnings = config.warnings();
+    warnings.extend(certificates::warnings(&config, Some(me)).map_err(|error| SetupError::Invalid(error.to_string()))?);
     let owner = service_user(root)?;
 
-    let directory = root.join(SYSTEM_CONFIG.trim_start_matches('/').trim_end_matches(CONFIG_FILE));
+    let directory = root.join(DIRECTORY);
     let mut items = server_files(&options.directory, &directory)?;
     items.iter().try_for_each(check_unchanged)?;
     items.extend(server_id_file(&root.join(DEFAULTS), &config, me)?);
@@ -61,31 +61,16 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
     if options.root.is_none() {
         text += &start(me)?;
     }
-    let has_authority = |directory: &Path| directory.join(AUTHORITY_KEY).exists();
-    if has_authority(&directory) {
+    if directory.join(AUTHORITY_KEY).exists() {
         warnings.push(format!("a server does not need {}; move it elsewhere", directory.join(AUTHORITY_KEY).display()));
-    } else if !has_authority(&options.directory) && fs::canonicalize(&options.directory).ok() != Some(directory) {
-        text +=
-            &format!("You can now delete the copies of the secret and the key in {}\n", options.directory.display());
     }
     Ok(Report { text, warnings })
-}
-
-/// Returns a warning if the certificate expires soon.
-fn check_certificate(config: &Config) -> Result<Option<String>, SetupError> {
-    let Some(files) = &config.tls.files else { return Ok(None) };
-    match TlsIdentity::load(files)?.validity_problem(Timestamp::now()) {
-        Some(problem) if problem.is_invalid() => {
-            Err(SetupError::Invalid(format!("{}: {problem}", files.certificate.display())))
-        }
-        problem => Ok(problem.map(|problem| problem.to_string())),
-    }
 }
 
 /// Returns this machine's server, after checking that it can run here.
 fn identify(config: &Config, given: Option<&str>) -> Result<ServerId, SetupError> {
     let me = config::find_own_server(config, given).map_err(SetupError::Invalid)?;
-    let listen = config.server(me).and_then(|own| own.listen.as_ref().unwrap_or(&own.host).parse::<IpAddr>().ok());
+    let listen = config.server(me).and_then(|own| own.bound_host()?.parse::<IpAddr>().ok());
     if let Some(address) = listen.filter(|address| !machine::has_address(*address)) {
         return Err(SetupError::Invalid(format!(
             "{me} binds {address}, which is not an address of this machine; select another server with --server-id, \

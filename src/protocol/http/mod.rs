@@ -347,7 +347,10 @@ impl HttpProtocol {
 
     /// Appends an error response telling the client that TLS is required.
     pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
-        let text = "this server requires TLS for remote clients: use https:// or wss://";
+        self.reject_unencrypted("this server requires TLS for remote clients: use https:// or wss://", out);
+    }
+
+    pub(super) fn reject_unencrypted(&mut self, text: &str, out: &mut Vec<u8>) {
         self.stage = self.abort(Responder::without_request(self.now_ms), HttpError::new(403, "tls_only", text), out);
     }
 }

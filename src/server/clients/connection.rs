@@ -156,6 +156,11 @@ impl<S: Read + Write> Connection<S> {
         self.conversation.reject_plaintext(self.output.append_target());
     }
 
+    /// Queues the error for a remote client of a server that has no certificate.
+    pub(super) fn queue_remote_rejected(&mut self) {
+        self.conversation.reject_remote(self.output.append_target());
+    }
+
     /// Passes the unconsumed input to the protocol parser.
     pub fn parse_next(&mut self, now: Now) -> DecodeResult<'_> {
         let mut output = Vec::new();

@@ -343,7 +343,10 @@ impl Clients {
                 Ok(ReadStatus::Bytes(n)) => bytes = bytes.saturating_sub(n.max(limits::READ_BYTES_CHARGED_MIN)),
                 Ok(ReadStatus::Drained | ReadStatus::Closed) => {}
                 Err(TlsRequired) => {
-                    self.with_output(id, Connection::queue_tls_required);
+                    match self.certificates.encryption().identity {
+                        Some(_) => self.with_output(id, Connection::queue_tls_required),
+                        None => self.with_output(id, Connection::queue_remote_rejected),
+                    };
                     return self.close_after_flush(id, context);
                 }
             }
