@@ -16,9 +16,9 @@ use syncnet::cli::commands::render::{Style, sanitize};
 use syncnet::cli::commands::time::{LocalClock, now_ms, rfc3339};
 use syncnet::cli::commands::{accounts, stdout_is_closed, tail};
 use syncnet::cli::setup;
-use syncnet::cli::status::demo;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
+use syncnet::cli::status::{demo, ready};
 use syncnet::client::core::calls::Options;
 use syncnet::client::settings::{Environment, ExplicitSettings};
 use syncnet::client::target::{Operator, Target};
@@ -50,6 +50,12 @@ fn main() -> ExitCode {
         }
         Command::Setup(command) => return finish_setup(setup::run(command)),
         Command::Demo => return run_demo(),
+        Command::Ready { server_id } => {
+            return match ready::check(config.as_deref(), server_id.as_deref(), args.timeout) {
+                Ok(line) => exit_code(print(&(line + "\n")), 0),
+                Err(text) => fail(&format!("syncnetctl: {text}"), 1),
+            };
+        }
         Command::Status { .. }
         | Command::Watch { .. }
         | Command::Lead { .. }
@@ -94,10 +100,13 @@ fn main() -> ExitCode {
             Err(e) => fail(&format!("syncnetctl: {e}"), 2),
         },
         Command::Bench(ref bench) => ExitCode::from(benchmark::run(bench, settings, args.timeout, trust)),
-        // Handled above; these commands do not contact a server.
-        Command::Verify { .. } | Command::Dump { .. } | Command::Cert { .. } | Command::Setup(_) | Command::Demo => {
-            ExitCode::SUCCESS
-        }
+        // Handled above.
+        Command::Verify { .. }
+        | Command::Dump { .. }
+        | Command::Cert { .. }
+        | Command::Setup(_)
+        | Command::Demo
+        | Command::Ready { .. } => ExitCode::SUCCESS,
     }
 }
 

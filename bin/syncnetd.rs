@@ -8,6 +8,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use syncnet::cli::args::{Parsed, syncnetd};
+use syncnet::cli::setup::{self, SetupError};
 use syncnet::config::{self, Config};
 use syncnet::server::ServerError;
 use syncnet::server::event_loop::{ExitReason, Server};
@@ -49,6 +50,13 @@ fn print_error(text: &str) {
 }
 
 fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
+    if args.init {
+        let instructions = setup::ensure_configuration().map_err(|error| match error {
+            SetupError::Invalid(text) => ServerError::Misconfigured(text),
+            _ => ServerError::Taken(error.to_string()),
+        })?;
+        print(&instructions.unwrap_or_default())?;
+    }
     let path = config::find_config(args.config.as_deref());
     if args.config.is_none() && !path.exists() {
         return Err(ServerError::Misconfigured(format!(

@@ -41,6 +41,8 @@ mod local_clients;
 mod malformed_input;
 #[path = "processes/private_rooms.rs"]
 mod private_rooms;
+#[path = "processes/readiness.rs"]
+mod readiness;
 #[path = "processes/rejections.rs"]
 mod rejections;
 #[path = "processes/remembered.rs"]

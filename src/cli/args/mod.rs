@@ -98,6 +98,7 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &syncnetctl::MAIN,
         &syncnetctl::STATUS,
         &syncnetctl::CHECK,
+        &syncnetctl::READY,
         &syncnetctl::WATCH,
         &syncnetctl::DEMO,
         &syncnetctl::LOG,

@@ -5,6 +5,9 @@ use std::path::PathBuf;
 
 use super::{Matches, Opt, Table, UsageError};
 
+pub(super) const SERVER_ID: Opt =
+    Opt::value("server-id", "ID", "This machine's server [default: found by host name or address]");
+
 /// `syncnetctl init`.
 pub static INIT: Table = Table {
     name: "syncnetctl init",
@@ -29,10 +32,7 @@ pub static INSTALL: Table = Table {
     name: "syncnetctl install",
     summary: "Copy a server's files to /etc/syncnet, and enable and start the service",
     usage: &["[--server-id ID] [--root DIR] DIR"],
-    options: &[&[
-        Opt::value("server-id", "ID", "This machine's server [default: found by host name or address]"),
-        Opt::value("root", "DIR", "Install below this directory instead of /, and start nothing"),
-    ]],
+    options: &[&[SERVER_ID, Opt::value("root", "DIR", "Install below this directory instead of /, and start nothing")]],
     subcommands: &[],
     notes: "DIR contains cluster.toml and the files that it names. Existing files are never replaced.\n\
             Exit codes: 0 success, 1 failure, 2 usage error.",

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use super::accounts::{self, AdminCommand, CONFIG};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
-use super::setup::{self, SetupCommand};
+use super::setup::{self, SERVER_ID, SetupCommand};
 use super::{Opt, Parsed, Table, UsageError};
 use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId, Span};
@@ -18,6 +18,7 @@ pub static MAIN: Table = Table {
     usage: &[
         "status [OPTIONS]",
         "check [OPTIONS]",
+        "ready [OPTIONS]",
         "watch [OPTIONS]",
         "lead [OPTIONS] SERVER",
         "demo",
@@ -34,6 +35,7 @@ pub static MAIN: Table = Table {
     subcommands: &[
         ("status", "Show cluster status"),
         ("check", "Run a health check for monitoring systems: one line with status, cause and metrics"),
+        ("ready", "Check whether the server on this machine can serve clients"),
         ("watch", "Show cluster status and refresh it periodically"),
         ("lead", "Transfer leadership to another server"),
         ("demo", "Run a temporary local cluster"),
@@ -82,6 +84,17 @@ pub static CHECK: Table = Table {
     subcommands: &[],
     notes: "Exit codes: 0 OK, 1 WARNING (degraded), 2 CRITICAL (no quorum), 3 UNKNOWN (unreachable) or usage error.",
     misuse: 3,
+};
+
+/// `syncnetctl ready`.
+pub static READY: Table = Table {
+    name: "syncnetctl ready",
+    summary: "Check whether the server on this machine can serve clients",
+    usage: &["[--config FILE] [--server-id ID]"],
+    options: &[&[CONFIG, SERVER_ID]],
+    subcommands: &[],
+    notes: "Exit codes: 0 ready, 1 not ready or unknown, 2 usage error.",
+    misuse: 2,
 };
 
 /// `syncnetctl demo`.
@@ -263,6 +276,11 @@ pub enum Command {
     Bench(Bench),
     /// Create or install the files of a cluster.
     Setup(SetupCommand),
+    /// Check whether this machine's server is ready.
+    Ready {
+        /// The server from `--server-id`.
+        server_id: Option<String>,
+    },
 }
 
 /// Output format of the cluster status.
@@ -302,6 +320,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     let (table, line) = MAIN.scan(args, |table, word| match word {
         "status" if table == &MAIN => Some(&STATUS),
         "check" if table == &MAIN => Some(&CHECK),
+        "ready" if table == &MAIN => Some(&READY),
         "watch" if table == &MAIN => Some(&WATCH),
         "lead" if table == &MAIN => Some(&LEAD),
         "demo" if table == &MAIN => Some(&DEMO),
@@ -346,6 +365,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         Command::Status { form }
     } else if table == &CHECK {
         Command::Status { form: StatusFormat::Check }
+    } else if table == &READY {
+        Command::Ready { server_id: matches.last("server-id").map(|id| table.text("server-id", id)).transpose()? }
     } else if table == &LEAD {
         let name = rest.next().ok_or_else(|| table.usage_error("SERVER is missing; specify the new leader"))?;
         let server = name

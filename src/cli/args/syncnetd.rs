@@ -23,6 +23,7 @@ pub static TABLE: Table = Table {
             "This server's ID in the configuration [default: matched by hostname or address]",
         ),
         Opt::value("data-dir", "DIR", "Data directory [default: data/ID; /var/lib/syncnet/ID with the system config]"),
+        Opt::flag("init", "If there is no configuration, create one for a single closed server in ./conf"),
         Opt::flag("check-config", "Validate the configuration and exit"),
         Opt::value("log-level", "LEVEL", "Log level: error, warn, info, debug or trace [default: info]"),
         Opt::value("log-file", "FILE", "Write the log to FILE [default: stderr]"),
@@ -44,6 +45,8 @@ pub struct Args {
     pub data_dir: Option<PathBuf>,
     /// Validate the configuration and exit.
     pub check_config: bool,
+    /// Create a configuration if there is none.
+    pub init: bool,
     /// Log verbosity.
     pub log_level: LevelFilter,
     /// Log destination; stderr if `None`.
@@ -83,9 +86,13 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
         server_id: matches.last("server-id").map(|value| table.text("server-id", value)).transpose()?,
         data_dir: path("data-dir"),
         check_config: matches.flag("check-config"),
+        init: matches.flag("init"),
         log_level,
         log_file: path("log-file"),
     };
+    if args.init && (args.config.is_some() || args.check_config) {
+        return Err(table.usage_error("--init cannot be combined with --config or --check-config"));
+    }
     table.reject_extra(matches.positional.into_iter())?;
     Ok(Parsed::Run(args))
 }
@@ -106,6 +113,7 @@ mod tests {
             server_id: Some("server1".to_string()),
             data_dir: Some("d".into()),
             check_config: true,
+            init: false,
             log_level: LevelFilter::Debug,
             log_file: Some("l".into()),
         };
@@ -119,6 +127,7 @@ mod tests {
         for (line, what) in [
             ("--confg x", "did you mean --config?"),
             ("-x", "-x"),
+            ("--init --config c.toml", "--init cannot"),
             ("--log-level loud", "\"loud\""),
             ("--config", "--config FILE"),
             ("server1", "\"server1\""),

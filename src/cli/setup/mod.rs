@@ -5,6 +5,7 @@ mod cert;
 mod files;
 mod init;
 mod install;
+mod standalone;
 mod steps;
 mod template;
 
@@ -18,6 +19,7 @@ use crate::config::{self, ConfigError};
 use crate::limits;
 pub use cert::cert;
 pub use init::{NewCluster, init};
+pub use standalone::ensure_configuration;
 
 /// The name of the configuration in a directory that [`init`] has written.
 pub const CONFIG_FILE: &str = "cluster.toml";

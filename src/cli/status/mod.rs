@@ -6,5 +6,6 @@ mod discovery;
 mod failures;
 pub mod health;
 pub mod query;
+pub mod ready;
 pub mod report;
 mod watchdog;

@@ -1,0 +1,36 @@
+//! `syncnetctl ready`: whether the server on this machine can serve clients. Unlike `check`, it ignores the other
+//! servers, so a container's health check does not fail because another container has.
+
+use std::path::Path;
+
+use super::query::{StatusClient, query_status};
+use crate::cli::commands::render::sanitize;
+use crate::client::settings::{Environment, ExplicitSettings};
+use crate::client::target::Operator;
+use crate::config;
+use crate::model::KeySecret;
+use crate::types::Span;
+
+/// Queries this machine's server, and returns a line that says that it is ready.
+///
+/// # Errors
+/// Returns the reason why it is not ready, or why that is unknown.
+pub fn check(config: Option<&Path>, server_id: Option<&str>, timeout: Span) -> Result<String, String> {
+    let path = config::find_config(config);
+    let config = config::read(&path).map_err(|error| error.to_string())?.config;
+    let id = config::find_own_server(&config, server_id)?;
+    let address = config.server(id).map(|server| server.address(server.client_port)).unwrap_or_default();
+
+    let given = ExplicitSettings { servers: vec![address.clone()], only: true, ..ExplicitSettings::default() };
+    let client = Operator::resolve(&given, &Environment::from_process(), Some(&path)).and_then(|operator| {
+        Ok(StatusClient { trust: operator.target.trust()?, key: KeySecret(operator.key()?.unwrap_or_default()) })
+    });
+    let reason = match query_status(&address, timeout, &client.map_err(|error| error.0)?) {
+        Ok(status) if status.row.id != id => format!("{address} belongs to {}", status.row.id),
+        Ok(status) if status.row.serves => return Ok(format!("{id} is ready")),
+        Ok(status) if status.row.leader.is_none() => "it knows no leader".to_string(),
+        Ok(_) => "it is catching up".to_string(),
+        Err(error) => format!("{address}: {error}"),
+    };
+    Err(sanitize(&format!("{id} is not ready: {reason}")))
+}
