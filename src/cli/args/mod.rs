@@ -100,6 +100,7 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &syncnetctl::CHECK,
         &syncnetctl::READY,
         &syncnetctl::WATCH,
+        &syncnetctl::LEAD,
         &syncnetctl::DEMO,
         &syncnetctl::LOG,
         &syncnetctl::VERIFY,
