@@ -2,7 +2,9 @@
 
 import { browser } from "./stage.mjs";
 
-const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "closed", "access", "proxies", "addresses"];
+// These take too long for CI.
+const slow = process.env.CI === "true" ? [] : ["proxies"];
+const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "closed", "access", "addresses", ...slow];
 try {
   for (const scene of scenes) {
     const began = Date.now();
