@@ -270,7 +270,6 @@ fn the_openapi_document_matches_the_routes() {
                 Route::Text(HOME) => "home".to_string(),
                 Route::Publish(_, key) => format!("publish {}", key.is_some()),
                 Route::Subscribe(form, _) => format!("{form:?}"),
-                Route::Json(json) => json.chars().take(12).collect(),
                 other => format!("{other:?}").chars().take(14).collect(),
             });
         }
@@ -391,10 +390,10 @@ fn browsers_get_the_web_ui_and_other_clients_the_endpoint_list() {
         assert!(rejected.starts_with("HTTP/1.1 403") && rejected.contains("remote_page"), "{rejected}");
     }
     let page = fetch("text/html,*/*", "/");
-    assert!(page.contains("<!doctype html>") && page.contains("connect-src 'self'") && page.contains("/app/main.js"));
+    assert!(page.contains("<!doctype html>") && page.contains("connect-src 'self'") && page.contains("\"app/main.js"));
     assert!(fetch("*/*", "/").contains("/hooks/alertmanager/ROOM"));
-    for file in page.split('"').filter(|part| part.starts_with("/app/")) {
-        assert!(fetch("*/*", file).starts_with("HTTP/1.1 200"), "{file}");
+    for file in page.split('"').filter(|part| part.starts_with("app/")) {
+        assert!(fetch("*/*", &format!("/{file}")).starts_with("HTTP/1.1 200"), "{file}");
     }
 }
 
@@ -435,5 +434,19 @@ fn rooms_named_like_routes_work_unless_the_path_is_taken() {
         connection.send(&post(path, "", "x"));
         let output = connection.take_output();
         assert!(output.starts_with("HTTP/1.1 404 ") && output.contains(hint), "{output}");
+    }
+}
+
+#[test]
+fn the_web_ui_can_find_out_why_its_handshake_fails() {
+    for (headers, expected) in [
+        ("Origin: http://x\r\n", "HTTP/1.1 200 "),
+        ("Origin: http://x:8444\r\n", "proxy_host"),
+        ("Origin: http://x\r\nX-Forwarded-For: 192.0.2.7\r\n", "local_page"),
+    ] {
+        let mut connection = TestConnection::new();
+        connection.send(&format!("OPTIONS /api/v1/chat HTTP/1.1\r\nHost: x\r\n{headers}\r\n"));
+        let output = connection.take_output();
+        assert!(output.contains(expected), "{output}");
     }
 }
