@@ -384,7 +384,7 @@ fn browsers_get_the_web_ui_and_other_clients_the_endpoint_list() {
         page.next(request.as_bytes(), 0, &mut out);
         String::from_utf8_lossy(&out).into_owned()
     };
-    let fetch = |accept, path| fetch_from("127.0.0.1", accept, path);
+    let fetch = |accept, path: &str| fetch_from("127.0.0.1", accept, path);
     for path in ["/", "/api/v1/chat"] {
         let rejected = fetch_from("10.0.0.9", "text/html", path);
         assert!(rejected.starts_with("HTTP/1.1 403") && rejected.contains("remote_page"), "{rejected}");
