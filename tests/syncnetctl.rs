@@ -84,7 +84,7 @@ fn usage_errors_raise_no_alarm_and_point_to_the_help() {
     expect(&run(&["bench"]), 2, "", "publish, fanout, failover or idle");
     expect(&run(&["bench", "publish", "--pin", "65000"]), 2, "", "--pin");
     let dir = tempfile::tempdir().unwrap();
-    let output = syncnetctl(&dir, &["status"]).env("SYNCNET_SERVERS", "here").output().unwrap();
+    let output = syncnetctl(&dir, &["status"]).env("SYNCNET_SERVERS", "here:").output().unwrap();
     expect(&output, 3, "", "SYNCNET_SERVERS");
 }
 

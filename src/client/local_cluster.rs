@@ -14,12 +14,15 @@ use crate::tls::trust::TlsMode;
 pub(super) struct LocalCluster(ParsedConfig);
 
 impl LocalCluster {
-    /// Reads a configuration. Unless it is required, a file that is missing or closed to this user is not an error.
+    /// Reads a configuration. Unless it is required, it is left out if it is missing, or if this user may not read it
+    /// or its certificate.
     pub fn read(path: &Path, is_required: bool) -> Result<Option<LocalCluster>, ConfigError> {
         if !is_required && (!path.exists() || is_denied(path)) {
             return Ok(None);
         }
-        config::read(path).map(|parsed| Some(LocalCluster(parsed)))
+        let parsed = config::read(path)?;
+        let is_closed = parsed.config.tls.files.as_ref().is_some_and(|files| is_denied(&files.certificate));
+        Ok((is_required || !is_closed).then_some(LocalCluster(parsed)))
     }
 
     /// Returns the addresses that the servers have among themselves. Their public addresses may be unreachable from here.

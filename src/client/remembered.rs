@@ -28,7 +28,7 @@ pub(crate) struct RememberedCluster {
     pub advertised: Vec<String>,
     #[serde(with = "tls_text")]
     pub tls: TlsMode,
-    /// The absolute path of the key that logged in.
+    /// The key that logged in.
     pub key_file: PathBuf,
     /// Whether the user chose `key_file`. The cluster is then the default only for clients that use the same file.
     #[serde(default)]
@@ -39,6 +39,13 @@ pub(crate) struct RememberedCluster {
 }
 
 impl RememberedCluster {
+    fn change_paths(&mut self, change: impl Fn(&Path) -> PathBuf) {
+        self.key_file = change(&self.key_file);
+        if let TlsMode::Authorities(file) = &mut self.tls {
+            *file = change(file);
+        }
+    }
+
     pub fn has_address(&self, address: &str) -> bool {
         contains(&self.servers, address) || contains(&self.advertised, address)
     }
@@ -109,8 +116,10 @@ impl StateDirectory {
         }
         let bytes = fs::read(&path).map_err(|error| format!("{}: {error}", path.display()))?;
         let text = decode_utf8(bytes, &path).map_err(|error| error.to_string())?;
-        let contents: Contents = toml::from_str(&text).map_err(|error| toml_error(&text, &path, &error).to_string())?;
-        for cluster in &contents.cluster {
+        let mut contents: Contents =
+            toml::from_str(&text).map_err(|error| toml_error(&text, &path, &error).to_string())?;
+        for cluster in &mut contents.cluster {
+            cluster.change_paths(|path| self.0.join(path));
             if cluster.servers.is_empty() {
                 return Err(format!("{}: a cluster has no servers", path.display()));
             }
@@ -133,6 +142,10 @@ impl StateDirectory {
         };
         change(&mut clusters);
         clusters.truncate(limits::CLIENT_REMEMBERED_CLUSTERS_MAX);
+        for cluster in &mut clusters {
+            // Relative paths survive a move of the home directory.
+            cluster.change_paths(|path| path.strip_prefix(&self.0).unwrap_or(path).to_path_buf());
+        }
         let text = toml::to_string(&Contents { cluster: clusters }).map_err(io::Error::other)?;
         self.replace(&path, (HEADER.to_string() + &text).as_bytes())
     }

@@ -68,6 +68,16 @@ impl Target {
         target.finish()
     }
 
+    /// Finds the servers for a benchmark. It puts its load only on servers that the user named, or on the default ones.
+    ///
+    /// # Errors
+    /// Fails if a setting is invalid.
+    pub fn for_benchmark(given: &ExplicitSettings, environment: &Environment) -> Result<Target, SettingsError> {
+        let mut target = Target::start(&ExplicitSettings { only: true, ..given.clone() }, environment)?;
+        target.select_cluster(false);
+        target.finish()
+    }
+
     /// Reads the settings and the remembered clusters.
     fn start(given: &ExplicitSettings, environment: &Environment) -> Result<Target, SettingsError> {
         let (settings, configured) = Settings::resolve_configured(given, environment)?;
@@ -176,7 +186,8 @@ impl Target {
     /// Takes the servers and the pin from this machine's configuration. They also replace a remembered pin, so that the
     /// users of a server need not log in again after its key or its addresses have changed.
     fn use_local_cluster(&mut self, config: &Path) -> Result<(), String> {
-        if self.cluster.as_ref().is_some_and(|cluster| !matches!(cluster.tls, TlsMode::Key(_))) {
+        if self.cluster.as_ref().is_some_and(|cluster| matches!(cluster.tls, TlsMode::System | TlsMode::Authorities(_)))
+        {
             return Ok(());
         }
         let local = LocalCluster::read(config, false).map_err(|error| error.to_string())?;

@@ -432,7 +432,7 @@ mod tests {
     #[test]
     fn usage_errors_name_the_invalid_argument() {
         assert!(usage_error("--tiemout 3").contains("did you mean --timeout?"));
-        assert!(usage_error("-s localhost").contains("\"localhost\""));
+        assert!(usage_error("-s localhost:").contains("\"localhost:\""));
         assert!(usage_error("--timeout soon").contains("\"soon\""));
         assert!(usage_error("--timeout -1").contains("--timeout"));
         assert!(usage_error("--timeout nan").contains("--timeout"));

@@ -41,6 +41,8 @@ pub struct ServerList {
     rounds: u32,
     /// The failed attempts that have not been reported, because their host name has further addresses.
     unreported_failures: usize,
+    /// Whether a server was found at a given address that it does not advertise. The advertised ones may not work here.
+    is_mapped: bool,
 }
 
 impl ServerList {
@@ -56,7 +58,17 @@ impl ServerList {
         if !in_order {
             rng.shuffle(&mut known);
         }
-        ServerList { known, only, rng, current: None, preferred: None, attempts: 0, rounds: 0, unreported_failures: 0 }
+        ServerList {
+            known,
+            only,
+            rng,
+            current: None,
+            preferred: None,
+            attempts: 0,
+            rounds: 0,
+            unreported_failures: 0,
+            is_mapped: false,
+        }
     }
 
     #[must_use]
@@ -108,6 +120,7 @@ impl ServerList {
         if let Some(known) = self.current.and_then(|at| self.known.get_mut(at)) {
             (known.id, known.is_confirmed, known.has_failed) = (Some(server), true, false);
             if known.is_given {
+                self.is_mapped |= all.iter().any(|other| other.id == server && other.address != known.address);
                 self.forget_advertised(server);
             }
         }
@@ -148,8 +161,8 @@ impl ServerList {
         Some(self.known.len() - 1)
     }
 
-    /// Makes `server` the next one to try. Unless a given address is known to lead to it, tries the given addresses that
-    /// have not been identified before the advertised one. Returns false if it is excluded or is the current server.
+    /// Makes `server` the next one to try. It may be at a given address that has not been identified yet, so those are
+    /// candidates too. Returns false if it is excluded or is already the current server.
     pub fn prefer(&mut self, server: &ServerAddress) -> bool {
         self.preferred = None;
         if self.add(server) == self.current && self.current.and_then(|at| self.known.get(at)?.id) == Some(server.id) {
@@ -161,8 +174,8 @@ impl ServerList {
         }
         let others =
             self.known.iter().enumerate().filter(|&(at, known)| Some(at) != self.current && is_candidate(known));
-        self.preferred =
-            others.min_by_key(|(_, known)| (known.has_failed, !known.is_given, known.id.is_none())).map(|(at, _)| at);
+        let rank = |known: &KnownServer| (known.has_failed, self.is_mapped && !known.is_given, known.id.is_none());
+        self.preferred = others.min_by_key(|(_, known)| rank(known)).map(|(at, _)| at);
         self.preferred.is_some()
     }
 

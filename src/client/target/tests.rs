@@ -131,6 +131,17 @@ fn mapped_addresses_come_first_and_a_new_login_replaces_the_advertised_ones() {
 }
 
 #[test]
+fn a_login_survives_a_move_of_the_home_directory_and_attracts_no_benchmark() {
+    let (old, new) = (Machine::new(), Machine::new());
+    let key = old.log_in(&["a:1"], pin(1), &["a:1", "a:2"]);
+    fs::rename(old.home.path().join("syncnet"), new.home.path().join("syncnet")).unwrap();
+    assert_eq!(new.key(&[], None), key);
+    let benchmark = |servers| Target::for_benchmark(&given(servers, None), &new.environment).unwrap();
+    assert_eq!(sorted(&benchmark(&[])), LOCAL_SERVERS);
+    assert_eq!((sorted(&benchmark(&["a:2"])), benchmark(&["a:2"]).settings.tls), (vec!["a:2".into()], pin(1)));
+}
+
+#[test]
 fn concurrent_logins_keep_each_others_entries() {
     let machine = &Machine::new();
     std::thread::scope(|scope| {

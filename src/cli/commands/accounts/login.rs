@@ -54,7 +54,10 @@ pub(super) fn log_in(
     // A closed cluster lists its servers only after the login.
     let advertised = match cluster.query(Query::Status) {
         Ok(Event::Status { servers, .. }) => servers.into_iter().map(|server| server.address).collect(),
-        _ => Vec::new(),
+        _ => {
+            print_error("cannot list the cluster's other servers; log in again to remember them");
+            Vec::new()
+        }
     };
     match target.remember_login(cluster.address(), advertised) {
         Err(warning) => print_error(&warning),
