@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use syncnet::chat::authorization::AUDIT_ROOM;
 use syncnet::cli::args::accounts::AdminCommand;
+use syncnet::cli::args::bench::Bench;
 use syncnet::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
 use syncnet::cli::args::{Parsed, UsageError};
 use syncnet::cli::benchmark;
@@ -19,7 +20,6 @@ use syncnet::cli::setup;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
 use syncnet::cli::status::{demo, ready};
-use syncnet::client::core::calls::Options;
 use syncnet::client::settings::{Environment, ExplicitSettings};
 use syncnet::client::target::{Operator, Target};
 use syncnet::model::KeySecret;
@@ -40,6 +40,8 @@ fn main() -> ExitCode {
         Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
         Err(UsageError { text, code }) => return fail(&text, code),
     };
+    let given =
+        ExplicitSettings { servers: args.servers.clone(), tls: args.tls.clone(), ..ExplicitSettings::default() };
     match &args.command {
         Command::Verify { directory, json } => return log_verify(directory, *json),
         Command::Dump { directory, json, from, to } => {
@@ -56,19 +58,9 @@ fn main() -> ExitCode {
                 Err(text) => fail(&format!("syncnetctl: {text}"), 1),
             };
         }
-        Command::Status { .. }
-        | Command::Watch { .. }
-        | Command::Lead { .. }
-        | Command::Bench(_)
-        | Command::Admin { .. } => {}
+        Command::Bench(bench) => return run_benchmark(bench, &given, args.timeout),
+        Command::Status { .. } | Command::Watch { .. } | Command::Lead { .. } | Command::Admin { .. } => {}
     }
-    let given = ExplicitSettings {
-        servers: args.servers.clone(),
-        tls: args.tls.clone(),
-        // A benchmark puts its load on the servers that it is given.
-        only: matches!(args.command, Command::Bench(_)),
-        ..ExplicitSettings::default()
-    };
     let is_check = args.command == Command::Status { form: StatusFormat::Check };
     let found = Operator::resolve(&given, &Environment::from_process(), config.as_deref());
     let (operator, trust) = match found.and_then(|operator| operator.target.trust().map(|trust| (operator, trust))) {
@@ -95,13 +87,12 @@ fn main() -> ExitCode {
         Command::Status { form: output_format } => status(&args, &client, output_format, &warnings),
         Command::Watch { interval } => watch(&args, client, interval),
         Command::Lead { server } => lead(&args, &client, server),
-        Command::Admin { admin, json, .. } => match operator.options() {
-            Ok(options) => administer(options, trust, admin, json, Duration::from_micros(args.timeout.0)),
-            Err(e) => fail(&format!("syncnetctl: {e}"), 2),
-        },
-        Command::Bench(ref bench) => ExitCode::from(benchmark::run(bench, settings, args.timeout, trust)),
+        Command::Admin { admin, json, .. } => {
+            administer(&operator, trust, admin, json, Duration::from_micros(args.timeout.0))
+        }
         // Handled above.
-        Command::Verify { .. }
+        Command::Bench(_)
+        | Command::Verify { .. }
         | Command::Dump { .. }
         | Command::Cert { .. }
         | Command::Setup(_)
@@ -113,6 +104,17 @@ fn main() -> ExitCode {
 /// Formats text as one line of monitoring plugin output, in which `|` would start the performance data.
 fn plugin_line(text: &str) -> String {
     sanitize(text).replace('|', "/") + "\n"
+}
+
+fn run_benchmark(bench: &Bench, given: &ExplicitSettings, timeout: Span) -> ExitCode {
+    let target = Target::for_benchmark(given, &Environment::from_process());
+    match target.and_then(|target| Ok((target.trust()?, target))) {
+        Ok((trust, target)) => {
+            target.warnings.iter().for_each(|warning| eprintln_quietly(&format!("syncnetctl: {warning}")));
+            ExitCode::from(benchmark::run(bench, &target.settings, timeout, trust))
+        }
+        Err(e) => fail(&format!("syncnetctl: {e}"), 2),
+    }
 }
 
 fn run_demo() -> ExitCode {
@@ -130,8 +132,18 @@ fn run_demo() -> ExitCode {
 }
 
 /// Runs an administration command.
-fn administer(options: Options, trust: TlsConnector, admin: AdminCommand, json: bool, timeout: Duration) -> ExitCode {
+fn administer(
+    operator: &Operator,
+    trust: TlsConnector,
+    admin: AdminCommand,
+    json: bool,
+    timeout: Duration,
+) -> ExitCode {
     if let AdminCommand::Audit { last, follow } = admin {
+        let options = match operator.options() {
+            Ok(options) => options,
+            Err(e) => return fail(&format!("syncnetctl: {e}"), 2),
+        };
         let begin = last.map_or(tail::StartPosition::After(Seq(0)), tail::StartPosition::Last);
         return ExitCode::from(tail::run(
             options,
@@ -153,7 +165,7 @@ fn administer(options: Options, trust: TlsConnector, admin: AdminCommand, json: 
             },
         ));
     }
-    match accounts::administer(&options, &trust, admin, json, timeout) {
+    match accounts::administer(operator, &trust, admin, json, timeout) {
         Ok(lines) => exit_code(print(&lines.iter().map(|line| format!("{line}\n")).collect::<String>()), 0),
         Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
     }

@@ -33,6 +33,8 @@ mod host_names;
 mod hostile;
 #[path = "processes/inbox_topic.rs"]
 mod inbox_topic;
+#[path = "processes/invitations.rs"]
+mod invitations;
 #[path = "processes/keys.rs"]
 mod keys;
 #[path = "processes/local_clients.rs"]

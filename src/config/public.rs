@@ -8,8 +8,9 @@ use std::str::FromStr;
 use toml::Spanned;
 
 use super::schema::is_host;
-use super::{Invalid, ServerConfig, join_host_port};
+use super::{Config, Invalid, ServerConfig, join_host_port};
 use crate::limits;
+use crate::types::ServerId;
 
 /// A server's configured public addresses. [`ServerConfig`] has the accessors, which apply the defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -44,6 +45,19 @@ impl PublicAddresses {
     /// Returns the configured public hosts, without ports or brackets.
     pub fn hosts(&self) -> impl Iterator<Item = &str> {
         self.client.iter().chain(&self.http).map(|address| address.host.as_str())
+    }
+}
+
+impl Config {
+    /// Returns the address at which users open the web UI: the public URL, or else that of the server `preferred` or of
+    /// another one with HTTP.
+    pub(crate) fn web_url(&self, preferred: ServerId) -> Option<String> {
+        if let Some(url) = &self.http.public_url {
+            return Some(url.to_string());
+        }
+        let address =
+            self.server(preferred).into_iter().chain(&self.servers).find_map(ServerConfig::public_http_address)?;
+        Some(format!("{}://{address}/", if self.tls.files.is_some() { "https" } else { "http" }))
     }
 }
 

@@ -270,6 +270,8 @@ pub struct StatusRow {
     pub has_untracked_alerts: bool,
     /// Empty if the server is too old to report it.
     pub health: Box<ServerHealth>,
+    /// The public address of the cluster's web UI. Empty if it has none, or if the server is too old to report it.
+    pub web_url: Box<str>,
 }
 
 /// A server's Raft role.

@@ -408,6 +408,7 @@ impl Node {
             configured_auth: Some(self.config.chat.auth),
             has_untracked_alerts: self.has_untracked_alerts(),
             health: self.server_health().into(),
+            web_url: self.config.web_url(self.me).unwrap_or_default().into(),
         }
     }
 

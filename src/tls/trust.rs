@@ -5,7 +5,7 @@ use std::error::Error as StdError;
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -76,7 +76,7 @@ impl fmt::Display for TlsMode {
 
 /// The TLS configuration for connections to servers.
 #[derive(Clone, Debug, Default)]
-pub struct TlsConnector(Option<Arc<ClientConfig>>);
+pub struct TlsConnector(Option<(Arc<ClientConfig>, Arc<Verifier>)>);
 
 impl TlsConnector {
     /// Returns the configuration for plaintext connections.
@@ -102,10 +102,15 @@ impl TlsConnector {
         let roots = roots.transpose().map_err(|error| format!("cannot build the certificate verifier: {error}"))?;
         let builder = ClientConfig::builder_with_provider(provider()).with_protocol_versions(&[&version::TLS13]);
         let builder = builder.map_err(|error| error.to_string())?;
-        let verifier = Arc::new(Verifier { roots, key });
-        let mut config = builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
+        let verifier = Arc::new(Verifier { roots, key, accepted: Mutex::default() });
+        let mut config = builder.dangerous().with_custom_certificate_verifier(verifier.clone()).with_no_client_auth();
         config.resumption = rustls::client::Resumption::disabled();
-        Ok(TlsConnector(Some(Arc::new(config))))
+        Ok(TlsConnector(Some((Arc::new(config), verifier))))
+    }
+
+    /// Returns the key of the last server that passed verification, with this connector or a clone of it.
+    pub(crate) fn accepted_key(&self) -> Option<Pin> {
+        *self.0.as_ref()?.1.accepted.lock().ok()?
     }
 
     /// Wraps a socket that is connected to `address` (`host:port`). Starts a TLS session if TLS is enabled.
@@ -113,7 +118,7 @@ impl TlsConnector {
     /// # Errors
     /// Fails if the host is not a valid TLS server name.
     pub fn connect<S>(&self, socket: S, address: &str) -> io::Result<MaybeTlsStream<S>> {
-        let Some(config) = &self.0 else { return Ok(MaybeTlsStream::plain(socket)) };
+        let Some((config, _)) = &self.0 else { return Ok(MaybeTlsStream::plain(socket)) };
         let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
         let name = ServerName::try_from(host.to_string());
         let name = name.map_err(|_| {
@@ -153,6 +158,7 @@ fn load_roots(file: &Path) -> Result<RootCertStore, String> {
 struct Verifier {
     roots: Option<Arc<WebPkiServerVerifier>>,
     key: Option<Pin>,
+    accepted: Mutex<Option<Pin>>,
 }
 
 impl ServerCertVerifier for Verifier {
@@ -194,7 +200,12 @@ impl ServerCertVerifier for Verifier {
         leaf: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_tls13_signature(message, leaf, signed, &provider().signature_verification_algorithms)
+        // This is the last step: the certificate is trusted, and the server now proves that it has the key.
+        let valid = verify_tls13_signature(message, leaf, signed, &provider().signature_verification_algorithms)?;
+        if let Ok(mut accepted) = self.accepted.lock() {
+            *accepted = Pin::of(leaf);
+        }
+        Ok(valid)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

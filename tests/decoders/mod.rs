@@ -11,6 +11,7 @@ use syncnet::chat::SnapshotBuilder;
 use syncnet::chat::command::Command;
 use syncnet::cli::args;
 use syncnet::cli::commands::lines::LineSplitter;
+use syncnet::client::invitation::Invitation;
 use syncnet::client::settings::{Environment, Settings};
 use syncnet::config;
 use syncnet::config::Secret;
@@ -79,6 +80,7 @@ pub const ALL: &[Decoder] = &[
     decoder("configuration", configuration, 256 * KIB, 2048),
     decoder("secret", secret, 4 * KIB, 16),
     decoder("client_file", client_file, 64 * KIB, 2048),
+    decoder("invitation", invitation, 16 * KIB, 64),
     decoder("arguments", arguments, 256 * KIB, 4096),
     decoder("typed_line", typed_line, 64 * KIB, 64),
 ];
@@ -405,6 +407,14 @@ pub fn client_file(bytes: &[u8]) -> bool {
     let read = Settings::combine(&given, &environment, Some((Path::new("client.toml"), &text))).is_ok();
     environment.servers = Some(text.into_owned());
     Settings::combine(&given, &environment, None).is_ok() || read
+}
+
+/// Parses an invitation. Its link must be one harmless shell word, whatever the input was.
+pub fn invitation(bytes: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(bytes);
+    let Ok(invitation) = Invitation::parse(&text) else { return false };
+    assert!(invitation.link(Some(&text)).chars().all(|c| c.is_ascii_graphic() && c != '\''));
+    !invitation.servers.is_empty()
 }
 
 /// Parses the command lines of all programs, with one argument per input line.

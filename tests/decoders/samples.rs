@@ -79,6 +79,10 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
             vec![hex.clone().into(), base64.clone().into(), format!("{hex}\nnext:\n{base64}\n").into()]
         }
         "client_file" => vec![include_bytes!("../../conf/client.toml").to_vec(), CLIENT.into()],
+        "invitation" => vec![
+            format!("<https://a:8010/#join=AB-23&server=a:8000,%5B::1%5D&pin={}>.", "0f".repeat(32)).into_bytes(),
+            b"syncnet:///#join=x&amp;server=10.0.0.1&tls=system".to_vec(),
+        ],
         "arguments" => ARGUMENTS.iter().map(|line| line.replace(' ', "\n").into_bytes()).collect(),
         "typed_line" => vec![TYPED.into()],
         other => panic!("no samples for {other}"),

@@ -33,7 +33,7 @@ fn private_etc() -> Option<tempfile::TempDir> {
     works.then_some(etc)
 }
 
-fn edit_configuration(cluster: &Cluster, edit: impl FnOnce(String) -> String) {
+pub fn edit_configuration(cluster: &Cluster, edit: impl FnOnce(String) -> String) {
     let path = cluster.path("cluster.toml");
     fs::write(&path, edit(fs::read_to_string(&path).unwrap())).unwrap();
 }

@@ -241,7 +241,7 @@ pub static INVITE: Table = Table {
     usage: &["new|list|revoke [OPTIONS] [ID]"],
     options: &[&[AS_JSON, CONFIG], bench::COMMON],
     subcommands: &[
-        ("new", "Create an invitation and print its code once"),
+        ("new", "Create an invitation and print its code and link once"),
         ("list", "List open invitations"),
         ("revoke", "Revoke an invitation"),
     ],
@@ -252,7 +252,7 @@ pub static INVITE: Table = Table {
 /// `syncnetctl invite new`.
 pub static INVITE_NEW: Table = Table {
     name: "syncnetctl invite new",
-    summary: "Create an invitation and print its code once",
+    summary: "Create an invitation and print its code and link once",
     usage: &["[OPTIONS]"],
     options: &[
         &[

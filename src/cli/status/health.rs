@@ -315,6 +315,7 @@ mod tests {
                 configured_auth: None,
                 has_untracked_alerts: false,
                 health: Box::default(),
+                web_url: Box::default(),
             };
             ServerRow::known(&server, Some(response))
         });

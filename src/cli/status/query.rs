@@ -420,6 +420,7 @@ mod tests {
             configured_auth: None,
             has_untracked_alerts: false,
             health: Box::default(),
+            web_url: Box::default(),
         };
         let mut bytes = Vec::new();
         let quorum = Response::Quorum { available: true, leader: None };

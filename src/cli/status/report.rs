@@ -345,6 +345,7 @@ mod tests {
                 configured_auth: None,
                 has_untracked_alerts: false,
                 health: Box::default(),
+                web_url: Box::default(),
             };
             ServerRow::known(&server, online[n].then_some(response))
         };

@@ -89,6 +89,7 @@ fn status(serves: bool) -> Response {
         configured_auth: None,
         has_untracked_alerts: false,
         health: Box::default(),
+        web_url: Box::default(),
     };
     Response::Status { id: 0, row, servers: Vec::new(), cluster: "x".to_string() }
 }

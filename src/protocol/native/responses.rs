@@ -409,7 +409,7 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     out.field((row.commit, row.applied, row.last_log, row.repairing, &row.address));
     if out.version >= RECORDS_VERSION {
         out.field((row.level, row.supports, row.serves)).field((row.configured_auth, row.has_untracked_alerts));
-        out.field(&row.health);
+        out.field(&row.health).field(&row.web_url);
     }
 }
 
@@ -430,8 +430,8 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
         // Version 1 servers do not send these fields.
         _ => (FeatureLevel::RELEASED, FeatureLevel::RELEASED, leader.is_some() && !repairing),
     };
-    let (configured_auth, has_untracked_alerts, health) = match fields.version {
-        RECORDS_VERSION.. => (fields.field()?, fields.field()?, fields.field()?),
+    let (configured_auth, has_untracked_alerts, health, web_url) = match fields.version {
+        RECORDS_VERSION.. => (fields.field()?, fields.field()?, fields.field()?, fields.field()?),
         _ => Default::default(),
     };
     Ok(StatusRow {
@@ -454,5 +454,6 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
         configured_auth,
         has_untracked_alerts,
         health,
+        web_url,
     })
 }

@@ -1,27 +1,30 @@
 //! Runs the account commands of `syncnetctl`.
 
+use std::io::{self, Write};
 use std::time::Duration;
 
-use super::{admin_request, format_response, keys_of_accounts, list_accounts};
+use super::{admin_request, format_response, invitation, keys_of_accounts, list_accounts};
 use crate::cli::args::accounts::AdminCommand;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::{Failure, Requester};
-use crate::cli::commands::{EXIT_REJECTED, rejection_code};
-use crate::client::core::calls::{Event, Options, Query};
+use crate::cli::commands::{EXIT_REJECTED, EXIT_USAGE, rejection_code};
+use crate::client::core::calls::{Event, Query};
+use crate::client::target::Operator;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, KeyInfo};
-use crate::tls::trust::TlsConnector;
+use crate::tls::trust::{TlsConnector, TlsMode};
 
 /// Runs a command other than `Audit` and returns the lines to print. The timeout applies to each request.
 ///
 /// # Errors
 /// Returns the exit code and message of the first request that fails.
 pub fn administer(
-    options: &Options,
+    operator: &Operator,
     trust: &TlsConnector,
     command: AdminCommand,
     json: bool,
     timeout: Duration,
 ) -> Result<Vec<String>, Failure> {
+    let options = &operator.options().map_err(|error| (EXIT_USAGE, error.0))?;
     let connect = || {
         Requester::start(options.clone(), trust.clone(), None).map(|requester| AdminConnection { requester, timeout })
     };
@@ -40,7 +43,18 @@ pub fn administer(
         _ => {}
     }
     let Some((request, summary)) = admin_request(command)? else { return Ok(Vec::new()) };
-    let response = connect()?.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
+    let mut connection = connect()?;
+    let is_invitation = matches!(request, AccountRequest::Administer(AdminRequest::Invite { .. }));
+    // Ask first, so that a failure cannot lose the code of an invitation that exists.
+    let status = if is_invitation { connection.query(Query::Status)?.ok() } else { None };
+    let response = connection.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
+    if let Some(Event::Status { row, servers, .. }) = status {
+        let pin = trust.accepted_key().map_or(TlsMode::Off, TlsMode::Key);
+        let tls = if operator.uses_system_trust { TlsMode::System } else { pin };
+        let [line, instructions] = invitation::describe(&summary, &row, &servers, tls, json);
+        let _ = writeln!(io::stderr(), "{instructions}");
+        return Ok(vec![line]);
+    }
     Ok(format_response(&response, &summary, json))
 }
 
@@ -74,9 +88,13 @@ struct AdminConnection {
 }
 
 impl AdminConnection {
-    fn request(&mut self, request: AccountRequest) -> Result<Result<AccountResponse, Rejection>, Failure> {
+    fn query(&mut self, query: Query) -> Result<Result<Event, Rejection>, Failure> {
         self.requester.reset_timeout(self.timeout);
-        match self.requester.try_query(Query::Account(request))? {
+        self.requester.try_query(query)
+    }
+
+    fn request(&mut self, request: AccountRequest) -> Result<Result<AccountResponse, Rejection>, Failure> {
+        match self.query(Query::Account(request))? {
             Ok(Event::Account { told, .. }) => Ok(Ok(told)),
             Ok(_) => Err(unexpected()),
             Err(rejection) => Ok(Err(rejection)),

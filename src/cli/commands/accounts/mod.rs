@@ -1,6 +1,7 @@
 //! The account commands of `syncnet` and `syncnetctl`: builds the request and formats the response as text or JSON.
 
 mod administration;
+mod invitation;
 mod login;
 mod own;
 
