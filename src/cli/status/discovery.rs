@@ -51,7 +51,7 @@ struct Target {
 /// The result of a thread.
 enum Progress {
     Resolved(Vec<SocketAddr>),
-    Responded(Endpoint, StatusResponse),
+    Responded(Endpoint, Box<StatusResponse>),
 }
 
 /// The index of a target, and what happened there.
@@ -103,7 +103,7 @@ impl Discovery<'_> {
                     if self.responses.is_empty() {
                         deadline = Instant::now() + wait;
                     }
-                    self.record(at, endpoint, response);
+                    self.record(at, endpoint, *response);
                 }
                 Err(error) => self.targets[at].errors.push(error),
             }
@@ -116,7 +116,7 @@ impl Discovery<'_> {
             let (timeout, client) = (self.timeout, self.client.clone());
             self.spawn(at, move || {
                 let response = query_status_at(&endpoint, timeout, &client)?;
-                Ok(Progress::Responded(endpoint, response))
+                Ok(Progress::Responded(endpoint, Box::new(response)))
             });
         }
     }

@@ -51,6 +51,7 @@ pub struct ClientQueries {
 
 /// The result of handling a response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[allow(clippy::large_enum_variant, reason = "a released type, which is only returned and never stored")]
 pub enum QueryResult {
     /// Emit this event.
     Emit(Event),
