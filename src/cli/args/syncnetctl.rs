@@ -182,11 +182,7 @@ pub static CERT: Table = Table {
             "FILE",
             "Cluster configuration [default: conf/cluster.toml, or /etc/syncnet/cluster.toml]",
         ),
-        Opt::value(
-            "out",
-            "DIR",
-            "Directory for certificates and keys [default: the configuration's if it has ca.crt, else tls in it]",
-        ),
+        Opt::value("out", "DIR", "Directory for the files [default: tls next to the configuration, or that of init]"),
         Opt::flag("json", "Print one JSON object"),
     ]],
     subcommands: &[],
