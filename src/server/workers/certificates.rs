@@ -24,13 +24,16 @@ use crate::types::ServerId;
 /// Interval between checks for changed files.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
+/// A reloaded certificate and its status.
+type Reloaded = (TlsIdentity, CertificateStatus);
+
 /// The TLS settings for client connections, kept up to date by a background thread.
 #[derive(Debug)]
 pub struct Certificates {
     encryption: TlsSettings,
     http_encryption: TlsSettings,
     /// Channels for reload requests and reloaded certificates. `None` without TLS.
-    watch: Option<(Sender<()>, Receiver<(TlsIdentity, CertificateStatus)>)>,
+    watch: Option<(Sender<()>, Receiver<Reloaded>)>,
     /// The status and the key of the certificate in use, until the event loop takes them.
     status: Option<(CertificateStatus, Pin)>,
 }
