@@ -106,7 +106,7 @@ const CERTIFICATE_HINT: &str = "create a certificate with `syncnetctl cert` and 
 
 impl TlsConfig {
     /// Returns whether remote clients may not use plaintext and cannot use TLS either.
-    pub(super) fn rejects_remote_clients(&self) -> bool {
+    pub(crate) fn rejects_remote_clients(&self) -> bool {
         self.files.is_none() && self.plain == PlainFrom::Loopback
     }
 

@@ -35,8 +35,8 @@ use crate::model::{AuthMode, Response};
 use crate::node::{Effect, Input, Node};
 use crate::protocol::wire::auth::key_id;
 use crate::protocol::{ClientProtocol, http, native};
-use crate::storage::log::DATA_LOSS_PREFIX;
 use crate::storage::log::data_directory::DataDir;
+use crate::storage::log::data_loss::DataLoss;
 use crate::types::{AppendId, ConnId, LogLevel, Now, ServerId, Tick, Usage};
 use crate::util::machine;
 
@@ -214,16 +214,14 @@ impl Server {
         let error = self.run_loop().err();
         // A reader may stumble over deleted files first, so let the writer finish its last check.
         let last_error = self.disk.stop(WORKER_STOP_TIMEOUT).map(ServerError::from_storage);
-        let is_loss = |error: &ServerError| error.to_string().starts_with(DATA_LOSS_PREFIX);
-        match [error, last_error].into_iter().flatten().min_by_key(|error| !is_loss(error)) {
-            Some(loss) if is_loss(&loss) => {
+        match DataLoss::root_cause(error.into_iter().chain(last_error)) {
+            Some(loss) if DataLoss::of(&loss.to_string()).is_some() => {
                 let text = format!("{loss} (in {})", self.data.path().display());
                 if self.ports.len() > 1 && self.stage == ShutdownStage::Running {
                     log::error!("{text}; this server has stopped acknowledging");
                     return Ok(ExitReason::Renounced(text));
                 }
-                let advice =
-                    "the server has stopped acknowledging: put the files back, or start with an empty directory";
+                let advice = "the server has stopped acknowledging: put the files back, and start it again";
                 Err(ServerError::Damaged(format!("{text}; {advice}")))
             }
             Some(error) => Err(error),
@@ -452,8 +450,8 @@ impl Server {
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
-        if let Some((certificate, pin)) = self.clients.certificates.take_status() {
-            self.access = Arc::new(http::HttpAccess { pin: Some(pin), ..(*self.access).clone() });
+        if let Some((certificate, client_tls)) = self.clients.certificates.take_status() {
+            self.access = Arc::new(http::HttpAccess { client_tls, ..(*self.access).clone() });
             self.reconfigure_http();
             self.node.set_certificate(certificate);
         }

@@ -33,18 +33,20 @@ use crate::config::{Config, ServerConfig};
 use crate::limits;
 use crate::node::{Node, Setup};
 use crate::protocol::http;
+use crate::storage::log::CORRUPTION_PREFIX;
 use crate::storage::log::data_directory::{DataDir, DirError, IDENTITY};
+use crate::storage::log::data_loss::DataLoss;
 use crate::storage::log::disk::{RealDisk, has_unreadable, is_full};
 use crate::storage::log::recovery::{LogOptions, OpenError};
 use crate::storage::log::threads::spawn;
-use crate::storage::log::{CORRUPTION_PREFIX, DATA_LOSS_PREFIX};
 use crate::storage::maintenance::open::OpenedData;
 use crate::storage::maintenance::thread as keeper_thread;
+use crate::tls::trust::TlsMode;
 use crate::types::{GroupId, ServerId};
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. If
-    /// `quarantine_reason` is set, the data directory is first quarantined for that reason. Returns `None` if a stop
+    /// `quarantine_reason` is set, the data directory is first quarantined for that reason, unless it is a loss of files that recovery can judge. Returns `None` if a stop
     /// signal arrived while waiting for disk space.
     ///
     /// # Errors
@@ -70,8 +72,9 @@ impl Server {
         let clients_max = connections_max();
 
         // Do the slow steps before binding. Otherwise clients could connect and would wait without being served.
-        let has_lost_data = quarantine_reason.is_some_and(|reason| reason.starts_with(DATA_LOSS_PREFIX));
-        if has_lost_data {
+        let loss = quarantine_reason.and_then(DataLoss::of);
+        let quarantine_reason = quarantine_reason.filter(|_| loss != Some(DataLoss::OtherFile));
+        if loss.is_some() {
             std::thread::sleep(Duration::from_micros(limits::DATA_LOSS_RESTART_DELAY.0));
         }
         let hosts = ResolvedHosts::lookup(&config, own);
@@ -98,7 +101,7 @@ impl Server {
         let (recovered, state) = (opened.recovered, opened.state);
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
         let mut node = Node::new(setup, clock.now()).map_err(ServerError::Misconfigured)?;
-        if has_lost_data {
+        if loss.is_some() {
             node.record_data_loss();
         }
 
@@ -219,7 +222,7 @@ fn http_access(config: &Config) -> http::HttpAccess {
         public_url: config.http.public_url.clone(),
         client_addresses: servers().map(ServerConfig::public_client_address).collect(),
         // The event loop sets it whenever a certificate is loaded.
-        pin: None,
+        client_tls: TlsMode::Off,
     }
 }
 
@@ -348,17 +351,19 @@ struct ResolvedHosts {
 }
 
 impl ResolvedHosts {
-    /// Resolves the hosts. Waits for the name server without a time limit only if the server has to bind its own host.
+    /// Resolves the hosts. Waits for the name server without a time limit only if the server needs its own host's address, to bind
+    /// it or to select the multicast interface.
     fn lookup(config: &Config, own: &ServerConfig) -> ResolvedHosts {
-        let to_bind = own.listen.is_none().then(|| resolve(&own.host, 0));
-        let rest = config.servers.iter().filter(|server| server.id != own.id || to_bind.is_none());
+        let selects_interface = config.multicast.is_some() && config.interface.is_none() && own.bound_host().is_none();
+        let own_addresses = (own.listen.is_none() || selects_interface).then(|| resolve(&own.host, 0));
+        let rest = config.servers.iter().filter(|server| server.id != own.id || own_addresses.is_none());
         let rest = rest.map(|server| (server.id, server.host.clone()));
-        let mut found = match &to_bind {
+        let mut found = match &own_addresses {
             // `check_reachable` needs the other servers' addresses to tell whether this is a mistake.
             Some(Ok(all)) if all.iter().all(|own| own.ip().is_loopback()) => resolve_all(rest, |host| resolve(host, 0)),
             _ => resolve_within(limits::RESOLVE_STARTUP_WAIT, rest, |host| resolve(host, 0)),
         };
-        found.extend(to_bind.map(|addresses| (own.id, addresses)));
+        found.extend(own_addresses.map(|addresses| (own.id, addresses)));
         let mut hosts = ResolvedHosts { own: Vec::new(), own_error: None, known: Vec::new() };
         for (id, found) in found {
             match found.map(|addresses| addresses.iter().map(SocketAddr::ip).collect()) {

@@ -11,7 +11,9 @@ use rustls::server::{NoServerSessionStorage, ParsedCertificate};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{Error, InconsistentKeys, ServerConfig, SupportedProtocolVersion, version};
 
+use super::issue::AUTHORITY_NAME;
 use super::pin::Pin;
+use super::trust::TlsMode;
 use super::{pem, provider};
 use crate::config::{ConfigError, TlsFiles, load_secret};
 pub(super) use crate::model::format_date;
@@ -79,6 +81,16 @@ impl TlsIdentity {
             CertificateValidity::Expiring => Some(ValidityProblem::Soon(format_date(until))),
             CertificateValidity::Valid => None,
         }
+    }
+
+    /// Returns how a new user should verify this server. A key is pinned only if the certificate is self-signed or from
+    /// `syncnetctl cert`, because other issuers may replace the key with each renewal.
+    pub(crate) fn client_tls(&self) -> TlsMode {
+        let is_private = x509_parser::parse_x509_certificate(&self.leaf).is_ok_and(|(_, leaf)| {
+            leaf.issuer() == leaf.subject()
+                || leaf.issuer().iter_common_name().any(|name| name.as_str() == Ok(AUTHORITY_NAME))
+        });
+        if is_private { TlsMode::Key(self.pin) } else { TlsMode::System }
     }
 
     /// Returns the status at `now` for a server that clients reach at `hosts`.

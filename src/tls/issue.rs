@@ -28,6 +28,9 @@ const SERVER_VALIDITY: Duration = Duration::days(825);
 /// The validity period of the CA. It is long because replacing the CA means updating every client.
 const AUTHORITY_VALIDITY: Duration = Duration::days(20 * 365);
 
+/// The common name of the CA.
+pub(super) const AUTHORITY_NAME: &str = "SyncNet CA";
+
 /// File names within the output directory.
 pub const AUTHORITY_CERTIFICATE: &str = "ca.crt";
 pub const AUTHORITY_KEY: &str = "ca.key";
@@ -147,7 +150,7 @@ fn authority(
         (None, None) => {
             let key = new_key(dir, AUTHORITY_KEY, files)?;
             let mut params = CertificateParams::default();
-            params.distinguished_name.push(DnType::CommonName, "SyncNet CA");
+            params.distinguished_name.push(DnType::CommonName, AUTHORITY_NAME);
             params.distinguished_name.push(DnType::OrganizationName, cluster);
             params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
             params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];

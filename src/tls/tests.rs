@@ -11,6 +11,7 @@ use tempfile::TempDir;
 use super::identity::{TlsIdentity, ValidityProblem};
 use super::issue::issue;
 use super::pem;
+use super::trust::TlsMode;
 use crate::config::{self, Config, TlsFiles};
 
 fn config(extra: &str) -> Config {
@@ -52,6 +53,24 @@ fn accepts_a_chain_with_the_ca_first() {
     let leaf = fs::read_to_string(&files.certificate).unwrap();
     fs::write(&files.certificate, fs::read_to_string(dir.path().join("ca.crt")).unwrap() + &leaf).unwrap();
     assert_eq!(TlsIdentity::load(&files).unwrap().pin, pin);
+}
+
+#[test]
+fn new_users_pin_the_key_unless_another_ca_issued_the_certificate() {
+    let (_dir, files) = issued();
+    let identity = TlsIdentity::load(&files).unwrap();
+    assert_eq!(identity.client_tls(), TlsMode::Key(identity.pin));
+
+    let key = rcgen::KeyPair::from_pem(&fs::read_to_string(&files.key).unwrap()).unwrap();
+    let leaf = rcgen::CertificateParams::new(["chat.example.org".to_string()]).unwrap();
+    fs::write(&files.certificate, leaf.self_signed(&key).unwrap().pem()).unwrap();
+    assert_eq!(TlsIdentity::load(&files).unwrap().client_tls(), TlsMode::Key(identity.pin));
+
+    let mut authority = rcgen::CertificateParams::default();
+    authority.distinguished_name.push(rcgen::DnType::CommonName, "Public CA");
+    let authority = rcgen::Issuer::new(authority, rcgen::KeyPair::generate().unwrap());
+    fs::write(&files.certificate, leaf.signed_by(&key, &authority).unwrap().pem()).unwrap();
+    assert_eq!(TlsIdentity::load(&files).unwrap().client_tls(), TlsMode::System);
 }
 
 #[test]

@@ -33,8 +33,9 @@ fn confirm_running(rows: &mut [ServerRow], timeout: Span, client: &StatusClient)
     std::thread::sleep(Duration::from_micros(limits::UNREACHABLE_CONFIRMATION_DELAY.0));
     for row in rows {
         let (Some(status), Some(endpoint)) = (&mut row.answer, &row.reached_at) else { continue };
-        let again = query_status_at(endpoint, timeout, client).map(|again| again.row.health.running);
-        status.health.running.retain(|id| again.as_ref().is_ok_and(|running| running.contains(id)));
+        if let Ok(again) = query_status_at(endpoint, timeout, client) {
+            status.health.running.retain(|id| again.row.health.running.contains(id));
+        }
     }
 }
 

@@ -59,7 +59,7 @@ pub(super) fn document_for(access: &HttpAccess, is_nested: bool) -> (&'static st
     let settings = [
         ("public-url", access.public_url.as_ref().map(ToString::to_string)),
         ("client-addresses", Some(access.client_addresses.join(","))),
-        ("pin", access.pin.map(|pin| pin.to_string())),
+        ("client-tls", Some(access.client_tls.to_string())),
     ];
     let meta = |(name, value): (&str, Option<String>)| Some(format!("<meta name=\"{name}\" content=\"{}\">\n", value?));
     let settings: String = settings.into_iter().filter_map(meta).collect();

@@ -58,7 +58,7 @@ use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::websocket::frame::MessageReader;
 use crate::protocol::{ClientMessage, TimeoutAction};
-use crate::tls::pin::Pin;
+use crate::tls::trust::TlsMode;
 use crate::types::{Origin, RoomId, ServerId, Span};
 use admission::{Authenticating, Credential};
 use alerts::AlertList;
@@ -86,9 +86,9 @@ pub struct HttpAccess {
     pub has_remote_page: bool,
     pub trust: HttpTrust,
     pub public_url: Option<PublicUrl>,
-    /// The servers' public client addresses and this server's current key, for the web UI's invitation links.
+    /// The servers' public client addresses and how to verify this server, for the web UI's invitation links.
     pub client_addresses: Vec<String>,
-    pub pin: Option<Pin>,
+    pub client_tls: TlsMode,
 }
 
 impl Default for HttpAccess {
@@ -103,7 +103,7 @@ impl Default for HttpAccess {
             trust: HttpTrust::default(),
             public_url: None,
             client_addresses: Vec::new(),
-            pin: None,
+            client_tls: TlsMode::Off,
         }
     }
 }

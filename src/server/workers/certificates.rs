@@ -18,7 +18,7 @@ use crate::model::CertificateStatus;
 use crate::server::ServerError;
 use crate::server::clients::stream::TlsSettings;
 use crate::tls::identity::TlsIdentity;
-use crate::tls::pin::Pin;
+use crate::tls::trust::TlsMode;
 use crate::types::ServerId;
 
 /// Interval between checks for changed files.
@@ -35,7 +35,7 @@ pub struct Certificates {
     /// Channels for reload requests and reloaded certificates. `None` without TLS.
     watch: Option<(Sender<()>, Receiver<Reloaded>)>,
     /// The status and the key of the certificate in use, until the event loop takes them.
-    status: Option<(CertificateStatus, Pin)>,
+    status: Option<(CertificateStatus, TlsMode)>,
 }
 
 impl Certificates {
@@ -60,7 +60,7 @@ impl Certificates {
         let (reload_sender, reload_requests) = bounded(1);
         let (identity_sender, reloaded) = bounded(1);
         log::info!("TLS enabled; certificate key fingerprint {}", identity.pin);
-        let status = Some((identity.status(&hosts, Timestamp::now()), identity.pin));
+        let status = Some((identity.status(&hosts, Timestamp::now()), identity.client_tls()));
         let mut watcher =
             CertificateWatcher { files, hosts, identity, last_attempt: before, last: before, warned: None };
         thread::Builder::new()
@@ -97,17 +97,17 @@ impl Certificates {
         &self.http_encryption
     }
 
-    /// Returns the status and the key of the certificate in use, once after each load.
-    pub(crate) fn take_status(&mut self) -> Option<(CertificateStatus, Pin)> {
+    /// Returns the status of the certificate in use and how new users should verify it, once after each load.
+    pub(crate) fn take_status(&mut self) -> Option<(CertificateStatus, TlsMode)> {
         self.install_reloaded();
         self.status.take()
     }
 
     fn install_reloaded(&mut self) {
         while let Some((identity, status)) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
+            self.status = Some((status, identity.client_tls()));
             self.encryption.identity = Some(identity.config);
             self.http_encryption.identity = Some(identity.http_config);
-            self.status = Some((status, identity.pin));
         }
     }
 

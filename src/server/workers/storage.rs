@@ -7,9 +7,10 @@ use std::thread;
 use std::time::Duration;
 
 use crate::metrics::{DurationHistogram, MetricsPage};
+use crate::storage::log::data_loss::DataLoss;
 use crate::storage::log::reader::queue::{ReaderJob, ReaderQueue};
 use crate::storage::log::threads::{LogResponse, LogThreads};
-use crate::storage::log::{Append, DATA_LOSS_PREFIX, EventRef, ReadRequest, ReadResponse};
+use crate::storage::log::{Append, EventRef, ReadRequest, ReadResponse};
 use crate::storage::maintenance::thread::MaintenanceHandle;
 use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport};
 use crate::types::{AppendId, LogIndex, Position, RoomId, Seq, Tick};
@@ -183,7 +184,7 @@ impl StorageWorkers {
     }
 
     /// Stops the workers, waiting at most `limit` so that a hung disk cannot block shutdown. Returns the error message
-    /// if a worker failed, preferring one about lost files, which make the other workers fail too.
+    /// if a worker failed.
     #[must_use]
     pub fn stop(self, limit: Duration) -> Option<String> {
         let (done, wait) = mpsc::channel();
@@ -202,7 +203,7 @@ impl StorageWorkers {
                     | LogResponse::Full { .. }
                     | LogResponse::FullNoMore => None,
                 });
-                failures.min_by_key(|what| !what.starts_with(DATA_LOSS_PREFIX))
+                DataLoss::root_cause(failures)
             }
             Err(_) => {
                 log::warn!("timed out waiting for the disk; data that was already synced is safe");

@@ -33,6 +33,7 @@
 pub mod checked_file;
 pub mod checkpoint;
 pub mod data_directory;
+pub(crate) mod data_loss;
 pub mod disk;
 pub mod index;
 pub mod reader;
@@ -58,9 +59,6 @@ use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId,
 /// Storage errors are passed between threads as plain strings, so the server uses this prefix to choose its exit code.
 /// Operators also search logs for it. The value must not change.
 pub(crate) const CORRUPTION_PREFIX: &str = "damaged:";
-/// The code that starts every message about files that were deleted or replaced while the server ran. It extends
-/// [`CORRUPTION_PREFIX`].
-pub(crate) const DATA_LOSS_PREFIX: &str = "damaged: data lost:";
 
 /// The records that the node passes to the log writer in one iteration.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -39,7 +39,7 @@ pub fn spawn<D: Disk>(maintenance: MaintenanceWorker<D>, notify: Notify) -> io::
     let builder = Builder::new().name("log-keep".to_owned());
     let thread = builder.spawn(move || {
         machine::lower_thread_priority();
-        let worker = MaintenanceThread { maintenance, answers: responses_in, notify, space_checked_at: None };
+        let worker = MaintenanceThread { maintenance, answers: responses_in, notify, disk_checked_at: None };
         worker.run(&jobs_out);
     })?;
     Ok(MaintenanceHandle { jobs, answers: responses, thread })
@@ -60,8 +60,8 @@ struct MaintenanceThread<D: Disk> {
     maintenance: MaintenanceWorker<D>,
     answers: channel::Sender<Result<MaintenanceReport, String>>,
     notify: Notify,
-    /// When the free space was last checked.
-    space_checked_at: Option<Instant>,
+    /// When the disk was last checked.
+    disk_checked_at: Option<Instant>,
 }
 
 impl<D: Disk> MaintenanceThread<D> {
@@ -93,7 +93,7 @@ impl<D: Disk> MaintenanceThread<D> {
             if failed || !forwarded {
                 return;
             }
-            self.check_space();
+            self.check_disk();
         }
     }
 
@@ -111,17 +111,21 @@ impl<D: Disk> MaintenanceThread<D> {
                 Err(RecvTimeoutError::Timeout) if left > slice && !self.maintenance.has_urgent_work() => left -= slice,
                 other => return other,
             }
-            self.check_space();
+            self.check_disk();
         }
     }
 
-    /// Checks the free space periodically. Errors are ignored, since writers will notice a failing disk.
-    fn check_space(&mut self) {
+    /// Checks the free space and the newest checkpoint periodically. I/O errors are ignored, since writers will notice a
+    /// failing disk.
+    fn check_disk(&mut self) {
         let due = |at: Instant| at.elapsed() >= Duration::from_micros(DISK_CHECK_INTERVAL.0);
-        if self.space_checked_at.is_none_or(due) {
-            self.space_checked_at = Some(Instant::now());
+        if self.disk_checked_at.is_none_or(due) {
+            self.disk_checked_at = Some(Instant::now());
             if self.maintenance.check_space().is_ok() {
                 self.forward_reports();
+            }
+            if let Err(loss) = self.maintenance.check_checkpoint() {
+                self.send(Err(loss.to_string()));
             }
         }
     }

@@ -10,6 +10,7 @@ use crate::limits;
 use crate::storage::log::CORRUPTION_PREFIX;
 use crate::storage::log::checked_file::FileError;
 use crate::storage::log::checkpoint::{CheckpointInfo, Checkpoints, file_name};
+use crate::storage::log::data_loss::DataLoss;
 use crate::storage::log::disk::{Disk, Space, is_full};
 use crate::storage::log::index::entries::{IndexedSegment, SharedIndex};
 use crate::storage::log::index::file::rewrite_index_file;
@@ -106,6 +107,17 @@ impl<D: Disk> MaintenanceWorker<D> {
             self.report(MaintenanceReport::Space(space));
         }
         Ok(())
+    }
+
+    /// Fails if the newest checkpoint was deleted. The next start would need it for the entries that the log has dropped.
+    pub(super) fn check_checkpoint(&self) -> io::Result<()> {
+        let Some(newest) = self.checkpoints.list().iter().map(|info| info.id.at.index).max() else { return Ok(()) };
+        match self.disk.stamp(&file_name(newest)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                Err(DataLoss::OtherFile.error(&file_name(newest), "was deleted or renamed"))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Runs one step. Queued jobs have the highest priority, followed by the build in progress. When there is nothing

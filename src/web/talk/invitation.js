@@ -19,6 +19,7 @@ export function invitation_code(link) {
  */
 export function invitation_link(code) {
   const servers = encodeURI(setting("client-addresses"));
-  const pin = setting("pin").replace("sha256:", "");
-  return `${SHARED_BASE}#join=${code}&server=${servers}&${pin ? `pin=${pin}` : "tls=off"}`;
+  const tls = setting("client-tls");
+  const trust = tls.startsWith("sha256:") ? tls.replace("sha256:", "pin=") : `tls=${tls}`;
+  return `${SHARED_BASE}#join=${code}&server=${servers}&${trust}`;
 }

@@ -1,7 +1,7 @@
 //! Deletes, renames and replaces the files of running servers.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::{await_check, await_log, metric};
 use crate::support::cluster::{Cluster, Options};
@@ -48,6 +48,58 @@ fn an_idle_leader_that_loses_its_log_starts_over_and_gets_the_messages_back() {
     cluster.await_leader("server3");
     assert_eq!(cluster.history("server3", "ops").len(), 2);
     assert!(metric(&cluster, "server3", LOST_AT) > 0);
+}
+
+/// Starts a cluster whose servers have several full segments, and a checkpoint that covers the first ones.
+fn cluster_with_history() -> Cluster {
+    let options = Options { cluster: "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 50", ..Options::default() };
+    let cluster = Cluster::start(options);
+    cluster.syncnet(&["send", "ops"], &format!("{}\n", "x".repeat(50_000)).repeat(110)).code(0);
+    for id in ["server1", "server2", "server3"] {
+        wait_until("a checkpoint exists", || !files(&cluster.path(id).join("checkpoint"), "").is_empty());
+    }
+    cluster
+}
+
+fn files(directory: &Path, suffix: &str) -> Vec<PathBuf> {
+    let paths = fs::read_dir(directory).into_iter().flatten().map(|entry| entry.unwrap().path());
+    let is_complete = |path: &PathBuf| path.file_stem().unwrap().to_str().unwrap().parse::<u64>().is_ok();
+    let mut paths: Vec<_> =
+        paths.filter(|path| is_complete(path) && path.to_str().unwrap().ends_with(suffix)).collect();
+    paths.sort();
+    paths
+}
+
+#[test]
+fn deleting_the_oldest_segment_on_all_servers_does_not_discard_the_rest() {
+    let cluster = cluster_with_history();
+    for id in ["server1", "server2", "server3"] {
+        fs::remove_file(cluster.path(id).join(FIRST_SEGMENT)).unwrap();
+    }
+    for id in ["server1", "server2", "server3"] {
+        await_log(&cluster, id, &format!("data lost: {FIRST_SEGMENT} was deleted"));
+    }
+    assert_eq!(cluster.syncnet(&["send", "--json", "ops", "after"], "").code(0).numbers("seq"), [111]);
+    for id in ["server1", "server2", "server3"] {
+        assert!(!cluster.path(id).join("quarantine").exists(), "{}", cluster.log(id));
+    }
+}
+
+#[test]
+fn a_server_recovers_once_from_a_deleted_middle_segment_or_deleted_checkpoints() {
+    let cluster = cluster_with_history();
+    fs::remove_file(&files(&cluster.path("server1/log"), ".seg")[3]).unwrap();
+    await_log(&cluster, "server1", "data lost: log/");
+    wait_until("server1 has restarted", || cluster.log("server1").matches("data directory id").count() == 2);
+    await_check(&cluster, "SYNCNET OK").code(0);
+    fs::remove_dir_all(cluster.path("server2/checkpoint")).unwrap();
+    await_log(&cluster, "server2", "data lost: checkpoint/");
+    cluster.syncnet(&["send", "ops", "after"], "").code(0);
+    await_check(&cluster, "SYNCNET OK").code(0);
+    for id in ["server1", "server2"] {
+        assert_eq!(cluster.history(id, "ops").len(), 111, "{id}");
+        assert_eq!(cluster.log(id).matches("has stopped acknowledging").count(), 1, "{}", cluster.log(id));
+    }
 }
 
 #[test]

@@ -8,7 +8,7 @@
 use std::io::{self, ErrorKind};
 
 use crate::limits::SEGMENTS_CHECKED_PER_SYNC_MAX;
-use crate::storage::log::DATA_LOSS_PREFIX;
+use crate::storage::log::data_loss::DataLoss;
 use crate::storage::log::disk::{Disk, DiskFile, FileStamp};
 use crate::storage::log::index::entries::SharedIndex;
 use crate::storage::log::segment::{DIR_NAME, Segment};
@@ -54,15 +54,16 @@ impl<D: Disk> FileMonitor<D> {
         self.writes[0] = start;
     }
 
-    /// Fails with [`DATA_LOSS_PREFIX`] if the next start would not find everything that was written. Other I/O errors
+    /// Fails with a [`DataLoss`] if the next start would not find everything that was written. Other I/O errors
     /// prove nothing, and are left to the reads and writes that run into them.
     pub(super) fn check(&mut self, active: Segment, file: &D::File, kind: FileCheck) -> io::Result<()> {
         let name = active.file();
         if let Some(change) = name_change(&self.disk, &name, file).or_else(|| self.rollback(active, file)) {
-            return Err(lost(&name, change));
+            return Err(DataLoss::ActiveSegment.error(&name, change));
         }
         for (name, file) in &self.required {
-            name_change(&self.disk, name, file).map_or(Ok(()), |change| Err(lost(name, change)))?;
+            name_change(&self.disk, name, file)
+                .map_or(Ok(()), |change| Err(DataLoss::OtherFile.error(name, change)))?;
         }
         self.check_full_segments(kind)
     }
@@ -100,7 +101,7 @@ impl<D: Disk> FileMonitor<D> {
                 && self.index.read().has_segment(*segment)
         };
         if let Some(segment) = segments.into_iter().find(is_lost) {
-            return Err(lost(&segment.file(), DELETED));
+            return Err(DataLoss::OtherFile.error(&segment.file(), DELETED));
         }
         (self.scanned, self.is_scan_confirmed) = (stamp, is_unchanged);
         Ok(())
@@ -116,11 +117,7 @@ pub(super) fn name_change<D: Disk>(disk: &D, name: &str, file: &D::File) -> Opti
 }
 
 fn is_missing(error: &io::Error) -> bool {
-    matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::StaleNetworkFileHandle)
-}
-
-fn lost(name: &str, change: &str) -> io::Error {
-    io::Error::other(format!("{DATA_LOSS_PREFIX} {name} {change} while the server was running"))
+    matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)
 }
 
 #[cfg(test)]
@@ -180,7 +177,12 @@ mod tests {
         }
         interfere(&fixture, seed % 9);
         let error = fixture.log.check_files(kind).expect_err(&format!("seed {seed}"));
-        assert!(error.to_string().starts_with(DATA_LOSS_PREFIX), "seed {seed}: {error}");
+        let is_other = match seed % 9 {
+            3 => fixture.log.index().read().segments().len() > 1,
+            fault => fault == 5 || fault == 6,
+        };
+        let expected = if is_other { DataLoss::OtherFile } else { DataLoss::ActiveSegment };
+        assert_eq!(DataLoss::of(&error.to_string()), Some(expected), "seed {seed}: {error}");
     }
 
     #[test]
