@@ -26,8 +26,8 @@ pub(super) enum StoredKey {
 /// meant to hold the credential of an account. `is_chosen` says that the user named the file.
 pub(super) fn stored(path: &Path, is_chosen: bool) -> Result<Option<StoredKey>, String> {
     let exists = match fs::metadata(path) {
-        // `/dev/null` asks for a temporary key.
-        Ok(file) => !file.file_type().is_char_device(),
+        // `/dev/null` or an empty file asks for a temporary key.
+        Ok(file) => !(file.file_type().is_char_device() || (file.is_file() && file.len() == 0)),
         Err(error) => is_chosen && error.kind() == io::ErrorKind::PermissionDenied,
     };
     let stored = exists.then(|| read_stored(path)).transpose();

@@ -128,8 +128,7 @@ impl Target {
         path.canonicalize().or_else(|_| std::path::absolute(path)).ok()
     }
 
-    /// Returns the remembered cluster that has one of the addresses. If several do, an address that the user logged in
-    /// with counts for more than one that a server advertised, so that no cluster can claim the servers of another.
+    /// Returns the remembered cluster that has one of the addresses. Several may have it, under different credentials.
     fn find_cluster(&self, addresses: &[String]) -> Option<RememberedCluster> {
         addresses.iter().find_map(|address| {
             let rank = |cluster: &&RememberedCluster| {
@@ -177,10 +176,9 @@ impl Target {
     }
 
     fn is_at(&self, local: &LocalCluster) -> bool {
-        match &self.cluster {
-            Some(cluster) => local.is(cluster),
-            None => self.is_default() || self.named.iter().any(|address| local.inner_address_of(address).is_some()),
-        }
+        let is_named =
+            self.named.is_empty() || self.named.iter().any(|address| local.inner_address_of(address).is_some());
+        is_named && self.cluster.as_ref().is_none_or(|cluster| local.is(cluster))
     }
 
     /// Takes the servers and the pin from this machine's configuration. They also replace a remembered pin, so that the
@@ -215,18 +213,24 @@ impl Target {
         Ok(self)
     }
 
+    /// Returns the remembered cluster, unless its login used TLS and the user has turned that off.
+    fn logged_in_cluster(&self) -> Option<&RememberedCluster> {
+        self.cluster.as_ref().filter(|cluster| cluster.tls == TlsMode::Off || self.settings.tls != TlsMode::Off)
+    }
+
     /// Returns the key file for this cluster, unless the user chose the credential. A key is a bearer secret, so one that
     /// is logged in over TLS is presented only to servers that pass the same verification.
     fn cluster_key_file(&self) -> Option<PathBuf> {
         let state = self.state.as_ref().filter(|_| !self.configured.key_file && self.settings.token.is_none())?;
         let is_own = |cluster: &&RememberedCluster| !cluster.custom_key_file;
-        if let Some(cluster) = self.cluster.as_ref().filter(is_own) {
+        if let Some(cluster) = self.logged_in_cluster().filter(is_own) {
             return Some(cluster.key_file.clone());
         }
-        let tls = state.remembered_tls(&self.settings.tls, false).ok().filter(|tls| *tls != TlsMode::System);
         let mut verified = self.clusters.iter().filter(is_own).filter(|cluster| cluster.tls != TlsMode::Off);
-        // The same pin or CA at another address: a tunnel, or a server that has moved.
-        if let Some(cluster) = verified.clone().find(|cluster| Some(&cluster.tls) == tls.as_ref()) {
+        // The same pin at another address is a tunnel, or a server that has moved. A CA may vouch for many clusters.
+        let has_same_pin =
+            |cluster: &&RememberedCluster| matches!(cluster.tls, TlsMode::Key(_)) && cluster.tls == self.settings.tls;
+        if let Some(cluster) = verified.clone().find(has_same_pin) {
             return Some(cluster.key_file.clone());
         }
         verified.any(|cluster| cluster.key_file == state.file("key")).then(|| state.file("key-guest"))

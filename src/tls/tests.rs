@@ -52,6 +52,7 @@ fn accepts_a_chain_with_the_ca_first() {
     let pin = TlsIdentity::load(&files).unwrap().pin;
     let leaf = fs::read_to_string(&files.certificate).unwrap();
     fs::write(&files.certificate, fs::read_to_string(dir.path().join("ca.crt")).unwrap() + &leaf).unwrap();
+    assert_eq!(TlsMode::from_certificate(&files.certificate), Ok(TlsMode::Key(pin)));
     assert_eq!(TlsIdentity::load(&files).unwrap().pin, pin);
 }
 

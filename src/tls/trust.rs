@@ -57,7 +57,12 @@ impl TlsMode {
     /// Fails if the certificate cannot be read or parsed.
     pub fn from_certificate(certificate: &Path) -> Result<TlsMode, String> {
         let read = read(certificate).and_then(|text| pem::certificates(&text));
-        let pin = read.and_then(|found| found.first().and_then(Pin::of).ok_or("invalid certificate".to_string()));
+        // Servers accept a chain in any order.
+        let is_ca =
+            |der: &&CertificateDer<'_>| x509_parser::parse_x509_certificate(der).is_ok_and(|(_, it)| it.is_ca());
+        let pin = read.and_then(|found| {
+            found.iter().min_by_key(is_ca).and_then(Pin::of).ok_or("invalid certificate".to_string())
+        });
         pin.map(TlsMode::Key).map_err(|error| format!("{}: {error}", certificate.display()))
     }
 }

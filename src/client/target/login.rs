@@ -27,7 +27,7 @@ impl Target {
     /// Selects the key for a login to a cluster that is not remembered yet. The default key serves only if that gives no
     /// other cluster access to this one. Returns whether it selected a new file, which is useless if the login fails.
     pub(crate) fn select_login_key(&mut self) -> bool {
-        let is_remembered = self.cluster.as_ref().is_some_and(|cluster| self.has_credential_of(cluster));
+        let is_remembered = self.logged_in_cluster().is_some_and(|cluster| self.has_credential_of(cluster));
         let is_chosen = self.configured.key_file || self.settings.token.is_some();
         let Some(state) = self.state.as_ref().filter(|_| !is_chosen && !is_remembered) else { return false };
         let default = state.file("key");
@@ -57,6 +57,12 @@ impl Target {
             (_, None) if self.settings.is_local => Vec::new(),
             (_, None) => self.settings.servers.clone(),
         };
+        // An invitation link or a server can list any address. Those of another cluster stay with that cluster.
+        let others = || self.clusters.iter().filter(|cluster| !is_replaced(cluster));
+        for addresses in [&mut servers, &mut advertised] {
+            addresses
+                .retain(|address| !others().any(|other| self.has_credential_of(other) && other.has_address(address)));
+        }
         if !contains(&servers, address) {
             servers.push(address.to_string());
         }

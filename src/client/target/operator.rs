@@ -69,8 +69,11 @@ impl Operator {
                     target.clusters.iter().find(|it| target.has_credential_of(it) && local.is(it)).cloned();
             }
         } else {
+            // The remembered fallbacks are only what some server has claimed, so they get no operator key.
+            target.settings.servers.clone_from(&target.named);
             let inner: Vec<String> = target.named.iter().filter_map(|named| local.inner_address_of(named)).collect();
-            target.add_fallbacks(inner);
+            let is_known = target.cluster.is_some() && !inner.is_empty();
+            target.add_fallbacks(if is_known { local.inner_addresses() } else { inner });
         }
         self.operator_key = local.operator_key().map_err(|error| error.to_string())?;
         local.check_tokens().map_err(|error| error.to_string())

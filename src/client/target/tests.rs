@@ -98,8 +98,26 @@ fn a_key_that_is_logged_in_over_tls_goes_to_no_other_cluster() {
         assert!(guest.is_none_or(|guest| guest == machine.key(&["demo:1"], None)));
         assert_ne!(machine.key(&["demo:1"], None), key);
         assert_ne!(machine.key(&["b:1"], Some(pin(2))), key);
+        assert_ne!(machine.key(&["a:1"], Some(TlsMode::Off)), key);
         assert_ne!(machine.log_in(&["b:1"], TlsMode::Off, &[]), key);
     }
+}
+
+#[test]
+fn clusters_with_the_same_ca_do_not_share_a_key() {
+    let machine = Machine::new();
+    let ca = machine.home.path().join("ca.crt");
+    fs::write(&ca, "certificate").unwrap();
+    let key = machine.log_in(&["a:1"], TlsMode::Authorities(ca.clone()), &[]);
+    assert_eq!(machine.key(&["a:1"], Some(TlsMode::Authorities(ca.clone()))), key);
+    assert_ne!(machine.key(&["b:1"], Some(TlsMode::Authorities(ca))), key);
+}
+
+#[test]
+fn an_empty_key_file_gives_a_temporary_key_and_a_warning() {
+    let mut machine = Machine::new();
+    fs::write(machine.environment.key_file.insert(machine.home.path().join("empty")), "").unwrap();
+    assert!(machine.resolve(&[]).key().unwrap().1.unwrap().contains("it is empty"));
 }
 
 #[test]
@@ -116,7 +134,12 @@ fn neither_another_cluster_nor_an_invitation_takes_over_a_remembered_address() {
         let mut target = Target::for_invitation(link, Some(offered), &machine.environment).unwrap();
         target.select_login_key();
         assert_ne!(target.key().unwrap().0, key);
-        assert_eq!((sorted(&target), target.settings.tls), (vec!["a:1".into(), "c:1".into()], used));
+        assert_eq!((sorted(&target), &target.settings.tls), (vec!["a:1".into(), "c:1".into()], &used));
+        target.remember_login("c:1", vec!["a:2".into()]).unwrap();
+        for address in ["a:1", "a:2"] {
+            let target = machine.resolve(&[address]);
+            assert_eq!((sorted(&target), target.settings.tls), (vec!["a:1".into(), "a:2".into()], pin(1)));
+        }
     }
 }
 
@@ -183,4 +206,17 @@ fn the_operator_key_goes_only_to_the_configured_cluster() {
             (Ok(operator_key), LOCAL_SERVERS.map(String::from).into())
         );
     }
+}
+
+#[test]
+fn a_cluster_that_advertises_the_configured_addresses_gets_no_operator_key() {
+    let machine = Machine::new();
+    let config = machine.home.path().join("cluster.toml");
+    fs::write(&config, include_str!("../../../conf/cluster.toml")).unwrap();
+    let key = machine.log_in(&["localhost:1"], TlsMode::Off, &LOCAL_SERVERS);
+    let resolve = |server| Operator::resolve_with(&given(&[server], None), &machine.environment, config.clone(), false);
+    assert_eq!(resolve("localhost:1").unwrap().key(), Ok(Some(key)));
+    let operator = resolve(LOCAL_SERVERS[0]).unwrap();
+    assert_ne!(operator.key(), Ok(Some(key)));
+    assert_eq!(sorted(&operator.target), LOCAL_SERVERS);
 }
