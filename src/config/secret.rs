@@ -7,6 +7,7 @@ use std::path::Path;
 
 use super::{ConfigError, Secret};
 use crate::limits;
+use crate::util::shell;
 
 /// The hint appended to every error about a missing or unusable cluster secret.
 pub const SECRET_HINT: &str = "create one with `syncnetctl secret cluster.secret`, and copy it to every server";
@@ -35,7 +36,7 @@ fn read(path: &Path, hint: &str) -> Result<String, String> {
         return Err(format!(
             "the secret file is accessible by other users (mode {:03o}); restrict it with: chmod 600 {}",
             metadata.mode() & 0o777,
-            quoted(path)
+            shell::quote(path)
         ));
     }
     if metadata.len() > limits::SECRET_FILE_BYTES_MAX {
@@ -47,15 +48,6 @@ fn read(path: &Path, hint: &str) -> Result<String, String> {
         .read_to_string(&mut text)
         .map_err(|_| format!("the secret file is not valid UTF-8; {hint}"))?;
     Ok(text)
-}
-
-/// Quotes a path for the shell if necessary.
-pub fn quoted(path: &Path) -> String {
-    let path = path.display().to_string();
-    if path.chars().all(|c| c.is_alphanumeric() || "/._-+:@%".contains(c)) {
-        return path;
-    }
-    format!("'{}'", path.replace('\'', "'\\''"))
 }
 
 /// The marker that precedes the second secret during rotation. A line break cannot be the separator, because `base64`
@@ -205,8 +197,6 @@ mod tests {
             std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
             assert_eq!(read(&path).is_ok(), good, "{mode:o}");
         }
-        assert!(read(&path).unwrap_err().ends_with(&format!("with: chmod 600 {}", quoted(&path))));
-        assert_eq!(quoted(Path::new("/etc/syncnet/cluster.secret")), "/etc/syncnet/cluster.secret");
-        assert_eq!(quoted(Path::new("/x/ann's cluster/s")), r"'/x/ann'\''s cluster/s'");
+        assert!(read(&path).unwrap_err().ends_with(&format!("with: chmod 600 {}", shell::quote(&path))));
     }
 }

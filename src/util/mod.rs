@@ -6,4 +6,5 @@ pub mod mailbox;
 pub mod ordered_table;
 pub mod plain_text;
 pub mod rng;
+pub(crate) mod shell;
 pub mod small_list;

@@ -218,6 +218,16 @@ fn install_copies_only_the_server_files_and_replaces_nothing() {
 }
 
 #[test]
+fn install_keeps_a_certificate_private_if_it_contains_the_key() {
+    let machine = Machine::new();
+    init_with_second_server_here(&machine);
+    machine.create_root();
+    machine.run("cat c/server.key >> c/server.crt").code(0);
+    machine.run("syncnetctl install --root root c").code(0);
+    assert_eq!(mode(&machine.path("root/etc/syncnet/server.crt")), 0o600);
+}
+
+#[test]
 fn install_checks_everything_before_the_first_change() {
     let machine = Machine::new();
     init_with_second_server_here(&machine);

@@ -406,12 +406,6 @@ impl Table {
     }
 }
 
-/// Returns text as one word for sh, zsh and fish, in quotes if it needs them.
-pub(crate) fn shell_quote(text: &str) -> String {
-    let is_plain = !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
-    if is_plain { text.to_string() } else { format!("'{}'", text.replace('\'', r"'\''")) }
-}
-
 /// The longest duration accepted (ten years). Larger values are most likely typos and could overflow time arithmetic.
 const SECONDS_MAX: f64 = 315_360_000.0;
 

@@ -11,12 +11,12 @@ use std::process::Command;
 use super::files::{self, PRIVATE, PUBLIC, failed};
 use super::{CONFIG_FILE, Report, SetupError};
 use crate::cli::args::setup::InstallOptions;
-use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG, shell_quoted};
+use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
 use crate::server::startup::check;
 use crate::server::workers::certificates;
 use crate::tls::issue::AUTHORITY_KEY;
 use crate::types::ServerId;
-use crate::util::machine;
+use crate::util::{machine, shell};
 
 /// The user that the systemd unit runs the server as.
 const USER: &str = "syncnet";
@@ -53,13 +53,14 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
     items.iter().try_for_each(check_unchanged)?;
     items.extend(server_id_file(&root.join(DEFAULTS), &config, me)?);
     create_public_directory(&directory).map_err(failed("create", &directory))?;
+    let is_changed = items.iter().any(|item| !files::exists(&item.target));
     for item in &items {
         put(item, owner).map_err(failed("install", &item.target))?;
     }
 
     let mut text = format!("Installed {me} of cluster \"{}\" in {}\n", config.name, directory.display());
     if options.root.is_none() {
-        text += &start(me)?;
+        text += &start(me, is_changed)?;
     }
     if directory.join(AUTHORITY_KEY).exists() {
         warnings.push(format!("a server does not need {}; move it elsewhere", directory.join(AUTHORITY_KEY).display()));
@@ -104,8 +105,6 @@ fn server_files(from: &Path, to: &Path) -> Result<Vec<Item>, SetupError> {
     // A bare file name as the base leaves the paths as they are written.
     let ParsedConfig { config, secret_file, token_file } = config::parse(&text, Path::new(CONFIG_FILE))?;
     let (certificate, key) = config.tls.files.map(|files| (files.certificate, files.key)).unzip();
-    // One file may contain both the certificate and the key.
-    let certificate = certificate.filter(|certificate| Some(certificate) != key.as_ref());
     let private = [secret_file, token_file, key].into_iter().flatten().map(|path| (path, PRIVATE));
     let public = certificate.into_iter().chain([CONFIG_FILE.into()]).map(|path| (path, PUBLIC));
     let mut items = Vec::new();
@@ -119,6 +118,8 @@ fn server_files(from: &Path, to: &Path) -> Result<Vec<Item>, SetupError> {
             )));
         }
         let content = fs::read(from.join(&path)).map_err(failed("read", &from.join(&path)))?;
+        // One file may contain both the certificate and the key.
+        let mode = if String::from_utf8_lossy(&content).contains("PRIVATE KEY-----") { PRIVATE } else { mode };
         items.push(Item { target: to.join(path), content, mode });
     }
     Ok(items)
@@ -130,7 +131,7 @@ fn check_unchanged(item: &Item) -> Result<(), SetupError> {
             "{} already exists with different contents, so nothing was installed; if you mean to replace it, run: \
              sudo rm {}",
             item.target.display(),
-            shell_quoted(&item.target)
+            shell::quote(&item.target)
         ))),
         Err(error) if error.kind() != ErrorKind::NotFound => Err(failed("read", &item.target)(error)),
         _ => Ok(()),
@@ -154,8 +155,11 @@ fn server_id_file(path: &Path, config: &Config, me: ServerId) -> Result<Option<I
     Err(SetupError::Failed(format!("{} does not select {me}, so nothing was installed; set {line}", path.display())))
 }
 
-/// Creates the file unless it exists, and sets its owner and mode.
+/// Creates the file unless it exists, and sets its owner and mode. The target of a symbolic link belongs to someone else.
 fn put(item: &Item, (user, group): (u32, u32)) -> io::Result<()> {
+    if item.target.is_symlink() {
+        return Ok(());
+    }
     if let Some(directory) = item.target.parent() {
         create_public_directory(directory)?;
     }
@@ -177,8 +181,8 @@ fn create_public_directory(path: &Path) -> io::Result<()> {
     fs::set_permissions(path, Permissions::from_mode(path.metadata()?.permissions().mode() | 0o055))
 }
 
-/// Enables and starts the service. Without systemd, returns the commands that start the server.
-fn start(me: ServerId) -> Result<String, SetupError> {
+/// Enables and starts the service, and restarts it if its files have changed. Without systemd, returns the commands that start the server.
+fn start(me: ServerId, is_changed: bool) -> Result<String, SetupError> {
     // This is the test that sd_booted(3) documents.
     if !Path::new("/run/systemd/system").is_dir() {
         return Ok(format!(
@@ -187,17 +191,18 @@ fn start(me: ServerId) -> Result<String, SetupError> {
              sudo -u {USER} syncnetd --config {SYSTEM_CONFIG} --server-id {me}\n"
         ));
     }
-    let cause = match Command::new("systemctl").args(["enable", "--quiet", "--now", "syncnetd.service"]).status() {
-        Ok(status) if status.success() => {
-            return Ok("syncnetd is running, and starts at boot. A new cluster forms once all its servers have \
-                       started; check with: sudo syncnetctl status\n"
-                .to_string());
-        }
-        Ok(status) => status.to_string(),
-        Err(error) => error.to_string(),
-    };
-    Err(SetupError::Failed(format!(
-        "the files are installed, but `systemctl enable --now syncnetd` failed ({cause}); see `journalctl -u \
-         syncnetd`, and then run this command again"
-    )))
+    for action in ["enable", if is_changed { "restart" } else { "start" }] {
+        let cause = match Command::new("systemctl").args([action, "--quiet", "syncnetd.service"]).status() {
+            Ok(status) if status.success() => continue,
+            Ok(status) => status.to_string(),
+            Err(error) => error.to_string(),
+        };
+        return Err(SetupError::Failed(format!(
+            "the files are installed, but `systemctl {action} syncnetd` failed ({cause}); see `journalctl -u \
+             syncnetd`, and then run this command again"
+        )));
+    }
+    Ok("syncnetd is running, and starts at boot. A new cluster forms once all its servers have started; check with: \
+        sudo syncnetctl status\n"
+        .to_string())
 }

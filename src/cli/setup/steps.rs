@@ -4,13 +4,14 @@ use std::path::Path;
 
 use super::template::is_same_machine;
 use super::{CONFIG_FILE, NewCluster, Report};
-use crate::config::{ServerConfig, is_loopback, shell_quoted};
+use crate::config::{ServerConfig, is_loopback};
 use crate::util::machine;
+use crate::util::shell;
 
 /// Returns the remaining steps for the cluster in `directory`, as commands to copy.
 pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {
     let servers = &cluster.config.servers;
-    let path = |name: &str| shell_quoted(&directory.join(name));
+    let path = |name: &str| shell::quote(directory.join(name));
     let mut text = format!(
         "Created a closed TLS cluster in {}. Keep {} private, and off the other servers.\nCertificate pin: {}\n",
         directory.display(),
@@ -24,7 +25,7 @@ pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {
     for server in servers {
         let (host, id) = (&server.host, server.id);
         let (shell, source, config) = if is_this_machine(host) {
-            (String::new(), shell_quoted(directory), path(CONFIG_FILE))
+            (String::new(), shell::quote(directory), path(CONFIG_FILE))
         } else {
             let target = if host.contains(':') { format!("'[{host}]:'") } else { format!("{host}:") };
             let command = format!("scp {}* {}* {target}", path("cluster."), path("server."));
@@ -48,15 +49,11 @@ pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {
     };
     step("Copy the servers' files to the other hosts", &copy);
     step("Start the servers (each host needs the SyncNet package)", &start);
-    let addresses = servers.iter().map(|server| format!(" -s {}", shell_word(&server.address(server.client_port))));
+    let addresses = servers.iter().map(|server| format!(" -s {}", shell::quote(server.address(server.client_port))));
     let login = format!("syncnet login ann{} --tls {}", addresses.collect::<String>(), cluster.pin);
     let add = format!("syncnetctl user add ann --admin --config {}", path(CONFIG_FILE));
     step("Create the first administrator, and log in", &[add, login]);
     Report { text, warnings: even_count_warning(servers.len()).into_iter().collect() }
-}
-
-fn shell_word(text: &str) -> String {
-    shell_quoted(Path::new(text))
 }
 
 /// Guesses without asking a name server. A wrong `false` only suggests copying the files to this machine.

@@ -15,13 +15,13 @@ use super::health::Health;
 use super::query::{StatusClient, survey};
 use super::report::ClusterReport;
 use super::watchdog::Watchdog;
-use crate::cli::args::shell_quote;
 use crate::cli::commands::time::now_ms;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;
 use crate::config;
 use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::{ServerId, Span};
+use crate::util::shell;
 
 const CONFIG: &str = include_str!("../../../conf/cluster.toml");
 /// How long to wait for the cluster to become healthy before showing its status anyway.
@@ -95,7 +95,7 @@ fn client_options(addresses: &[String], default_servers: &[String]) -> String {
 fn program_path(name: &str) -> String {
     let has_path = std::env::args_os().next().is_some_and(|invoked_as| invoked_as.as_encoded_bytes().contains(&b'/'));
     match std::env::current_exe() {
-        Ok(program) if has_path => shell_quote(&program.with_file_name(name).to_string_lossy()),
+        Ok(program) if has_path => shell::quote(program.with_file_name(name)),
         _ => name.to_string(),
     }
 }

@@ -1,6 +1,7 @@
 //! The completion script for bash. It does not need the bash-completion package.
 
-use super::{Command, Paths, Values, shell_quote, spellings};
+use super::{Command, Paths, Values, spellings};
+use crate::util::shell;
 
 /// Follows the subcommands on the command line, and offers the candidates that `_PROGRAM_describe` lists for the last.
 const DRIVER: &str = r#"
@@ -56,10 +57,10 @@ pub(super) fn script(program: &str, commands: &[Command]) -> String {
         }
         text += &format!(
             "    {})\n        subcommands={} arguments={}\n        options={}\n        values=({values} )\n        ;;\n",
-            shell_quote(&command.name),
-            shell_quote(&subcommands.join(" ")),
+            shell::quote(&command.name),
+            shell::quote(subcommands.join(" ")),
             candidates(command.arguments),
-            shell_quote(&options.join(" ")),
+            shell::quote(options.join(" ")),
         );
     }
     text + "    esac\n}\n" + &DRIVER.replace("PROGRAM", program)
@@ -71,5 +72,5 @@ fn candidates(values: Values) -> String {
         Paths::Files => "@file",
         Paths::Directories => "@directory",
     });
-    shell_quote(&values.words.iter().copied().chain(action).collect::<Vec<_>>().join(" "))
+    shell::quote(values.words.iter().copied().chain(action).collect::<Vec<_>>().join(" "))
 }

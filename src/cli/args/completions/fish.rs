@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{Command, Paths, Values, shell_quote, spellings};
+use super::{Command, Paths, Values, spellings};
+use crate::util::shell;
 
 /// Tests whether the subcommands on the command line select the given command.
 const CONDITION: &str = r#"function __PROGRAM_is
@@ -24,7 +25,7 @@ complete -c PROGRAM -f
 "#;
 
 pub(super) fn script(program: &str, commands: &[Command]) -> String {
-    let names: Vec<String> = commands.iter().map(|command| shell_quote(&command.name)).collect();
+    let names: Vec<String> = commands.iter().map(|command| shell::quote(&command.name)).collect();
     // Only these options can precede a subcommand.
     let leading = commands.iter().filter(|command| !command.subcommands.is_empty()).flat_map(|parent| &parent.options);
     let value_options: BTreeSet<String> =
@@ -36,7 +37,7 @@ pub(super) fn script(program: &str, commands: &[Command]) -> String {
     for command in commands {
         let complete = format!("complete -c {program} -n '__{program}_is {}'", command.name);
         for (word, help) in command.subcommands {
-            text += &format!("{complete} -a {word} -d {}\n", shell_quote(help));
+            text += &format!("{complete} -a {word} -d {}\n", shell::quote(help));
         }
         if command.arguments != Values::NONE {
             text += &format!("{complete}{}\n", candidates(command.arguments));
@@ -44,7 +45,7 @@ pub(super) fn script(program: &str, commands: &[Command]) -> String {
         for opt in &command.options {
             let short = opt.short.map_or(String::new(), |short| format!(" -s {short}"));
             let value = opt.value.map_or(String::new(), |name| format!(" -r{}", candidates(Values::of(name))));
-            text += &format!("{complete} -l {}{short}{value} -d {}\n", opt.long, shell_quote(opt.help));
+            text += &format!("{complete} -l {}{short}{value} -d {}\n", opt.long, shell::quote(opt.help));
         }
     }
     text
@@ -58,5 +59,5 @@ fn candidates(values: Values) -> String {
         Some(Paths::Directories) => ("-f", Some("(__fish_complete_directories)")),
     };
     let words: Vec<&str> = values.words.iter().copied().chain(directories).collect();
-    format!(" {files} -a {}", shell_quote(&words.join(" ")))
+    format!(" {files} -a {}", shell::quote(words.join(" ")))
 }

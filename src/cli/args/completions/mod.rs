@@ -4,7 +4,7 @@ mod bash;
 mod fish;
 mod zsh;
 
-use super::{Matches, Opt, PROGRAMS, Table, UsageError, shell_quote};
+use super::{Matches, Opt, PROGRAMS, Table, UsageError};
 
 /// `syncnetctl completions`.
 pub(super) static COMPLETIONS: Table = Table {

@@ -1,6 +1,7 @@
 //! The completion script for zsh, with one function per command. It works in `fpath` and when sourced.
 
-use super::{Command, Opt, Paths, Values, shell_quote};
+use super::{Command, Opt, Paths, Values};
+use crate::util::shell;
 
 pub(super) fn script(program: &str, commands: &[Command]) -> String {
     let functions: String = commands.iter().map(function).collect();
@@ -20,7 +21,7 @@ fn function(command: &Command) -> String {
         specs.push(format!("*: :{action}"));
     } else {
         specs.extend([": :->command".to_string(), "*:: :->arguments".to_string()]);
-        let described = command.subcommands.iter().map(|(word, help)| shell_quote(&format!("{word}:{help}")));
+        let described = command.subcommands.iter().map(|(word, help)| shell::quote(format!("{word}:{help}")));
         dispatch = format!(
             "    local subcommands=(\n        {}\n    )\n    case $state in\n    \
              command) _describe command subcommands && ret=0 ;;\n    \
@@ -28,7 +29,7 @@ fn function(command: &Command) -> String {
             described.collect::<Vec<_>>().join("\n        ")
         );
     }
-    let specs: String = specs.iter().map(|spec| format!(" \\\n        {}", shell_quote(spec))).collect();
+    let specs: String = specs.iter().map(|spec| format!(" \\\n        {}", shell::quote(spec))).collect();
     format!(
         "\n{name}() {{\n    local curcontext=$curcontext state state_descr line ret=1\n    local -A opt_args\n    \
          _arguments -C -S{specs} && ret=0\n{dispatch}    return ret\n}}\n"
