@@ -331,3 +331,20 @@ fn scripts_use_only_options_that_exist() {
     }
     assert!(calls > 8, "only {calls} calls were found");
 }
+
+/// `scripts/test_docker.sh` runs the containers. This catches a mismatch without an engine.
+#[test]
+fn compose_publishes_the_advertised_addresses_on_loopback_only() {
+    let path = package_dir().join("conf/compose.toml");
+    let config = syncnet::config::read(&path).unwrap().config;
+    let mut expected = BTreeSet::new();
+    for server in &config.servers {
+        expected.insert(format!("{}:{}", server.public_client_address(), server.client_port));
+        expected.insert(format!("{}:{}", server.public_http_address().unwrap(), server.http_port.unwrap()));
+    }
+    let compose = read("compose.yaml");
+    let ports = compose.lines().filter_map(|line| line.trim().strip_prefix("ports: "));
+    let published: BTreeSet<_> = ports.flat_map(|list| list.split('"').skip(1).step_by(2)).map(String::from).collect();
+    assert_eq!(published, expected);
+    assert!(published.iter().all(|port| port.starts_with("127.0.0.1:")), "{published:?}");
+}

@@ -7,7 +7,6 @@ mod operator;
 #[cfg(test)]
 mod tests;
 
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 pub use operator::Operator;
@@ -17,7 +16,7 @@ use super::key::{self, Key, StoredKey};
 use super::local_cluster::LocalCluster;
 use super::remembered::{RememberedCluster, StateDirectory, contains};
 use super::settings::{Configured, Environment, ExplicitSettings, Settings, SettingsError, host_port};
-use crate::config::SYSTEM_CONFIG;
+use crate::config::{self, SYSTEM_CONFIG};
 use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::util::rng::Rng;
 
@@ -282,7 +281,5 @@ impl Target {
 }
 
 fn is_loopback(address: &str) -> bool {
-    host_port(address).is_ok_and(|(host, _)| {
-        host.eq_ignore_ascii_case("localhost") || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
-    })
+    host_port(address).is_ok_and(|(host, _)| config::is_loopback(host))
 }

@@ -21,7 +21,7 @@ pub use cert::cert;
 pub use init::{NewCluster, init};
 pub use standalone::ensure_configuration;
 
-/// The name of the configuration in a directory that [`init`] has written.
+/// The name of the configuration in a directory that [`init()`] has written.
 pub const CONFIG_FILE: &str = "cluster.toml";
 const SECRET_FILE: &str = "cluster.secret";
 
