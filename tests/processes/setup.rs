@@ -149,8 +149,10 @@ fn cert_renews_what_init_wrote_and_warns_about_a_second_ca() {
     }
     // A server has the certificate but not the CA.
     machine.run("rm c/ca.crt c/ca.key").code(0);
+    machine.fails("syncnetctl cert --config c/cluster.toml", 1, "cannot renew c/server.crt: there is no ca.key in");
+    assert!(!machine.path("c/tls").exists());
     for warning in ["a new CA was created", "has another key"] {
-        let ran = machine.run("syncnetctl cert --config c/cluster.toml").code(0);
+        let ran = machine.run("syncnetctl cert --config c/cluster.toml --out new").code(0);
         assert!(ran.stderr.contains(warning) && ran.stderr.contains("c/server.crt"), "{ran:?}");
     }
 }

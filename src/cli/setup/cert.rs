@@ -12,7 +12,8 @@ use crate::tls::trust::TlsMode;
 /// Creates or renews the certificate of the configuration `given`, in the directory `out`.
 ///
 /// # Errors
-/// Fails if the configuration is invalid or the certificate cannot be created.
+/// Fails if the configuration is invalid or the certificate cannot be created. Without `out`, a certificate that is in
+/// use is never replaced by one from a new CA.
 pub fn cert(given: Option<&Path>, out: Option<&Path>, json: bool) -> Result<Report, SetupError> {
     let here = Path::new(CONFIG_FILE);
     let path = config::find_config(given.or((here.exists() && is_next_to_authority(here)).then_some(here)));
@@ -22,6 +23,13 @@ pub fn cert(given: Option<&Path>, out: Option<&Path>, json: bool) -> Result<Repo
     let installed = config.tls.files.as_ref().and_then(|files| {
         TlsMode::from_certificate(&files.certificate).ok().map(|trust| (files.certificate.display(), trust))
     });
+    if let Some((file, _)) = installed.as_ref().filter(|_| out.is_none() && !directory.join(AUTHORITY_KEY).exists()) {
+        return Err(SetupError::Failed(format!(
+            "cannot renew {file}: there is no {AUTHORITY_KEY} in {}; run this command in the directory that has the \
+             CA, or create a new CA with --out DIR, which every client then has to trust",
+            directory.display()
+        )));
+    }
     let issued = issue(&config, &directory, Timestamp::now()).map_err(SetupError::Failed)?;
     let difference = |trust| match issued.files.contains(&AUTHORITY_KEY) {
         true => Some("a new CA was created, but the certificate in use was issued by another"),
