@@ -270,6 +270,7 @@ fn a_manual_leadership_transfer_loses_nothing() {
     assert_all_acknowledged(sender.wait(), 200);
     cluster.await_leader("server1");
     assert_all_have(&cluster, "ops", &lines(1, 200));
+    assert!(lead("sever2").code(1).stderr.contains("there is no server sever2; the servers are server1, "));
     let too_soon = lead("server2").code(1);
     assert!(too_soon.stderr.contains("try again in 5 seconds"), "{too_soon:?}");
 }

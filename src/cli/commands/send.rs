@@ -300,7 +300,8 @@ impl LineSender {
             }
             Event::OpenRefused { code, text } => {
                 let hint = if code.is_name_conflict() { " (choose another with -u NAME)" } else { "" };
-                print_error(&format!("name rejected: {}{hint}", render::sanitize(&text)));
+                let subject = if code == ErrorCode::LoginNeeded { "" } else { "name rejected: " };
+                print_error(&format!("{subject}{}{hint}", render::sanitize(&text)));
                 Err(commands::rejection_code(code))
             }
             Event::NoQuorum => {

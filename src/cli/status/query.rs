@@ -184,6 +184,10 @@ pub fn transfer_leadership(
     timeout: Span,
     client: &StatusClient,
 ) -> Result<(), QueryError> {
+    if !survey.rows.iter().any(|row| row.name == to.as_str()) {
+        let names: Vec<&str> = survey.rows.iter().map(|row| row.name.as_str()).collect();
+        return Err(QueryError::Refused(format!("there is no server {to}; the servers are {}", names.join(", "))));
+    }
     let leading = survey.online().filter(|(row, _)| row.role == Role::Leader);
     let Some((leader, endpoint)) = leading.max_by_key(|(row, _)| row.term) else {
         return match survey.unreachable_leader() {
@@ -237,7 +241,10 @@ fn round_trip<T>(
         let body = match split(&bytes, limits::CLIENT_FRAME_BYTES_MAX) {
             Split::Complete { body, consumed } => Some((decode_response(version, body), consumed)),
             Split::Incomplete => None,
-            Split::TooLong(length) => return Err(QueryError::NotOurs(format!("it announced {length} bytes"))),
+            Split::TooLong(length) => {
+                let hint = if bytes.starts_with(b"HTTP") { "; this is an HTTP port, not a client port" } else { "" };
+                return Err(QueryError::NotOurs(format!("it announced {length} bytes{hint}")));
+            }
         };
         if let Some((response, consumed)) = body {
             bytes.drain(..consumed);
@@ -499,7 +506,10 @@ mod tests {
         encode_response(1, &Response::Fatal { text: text.clone() }, &mut rejection);
         for (bytes, error) in [
             (rejection, QueryError::Refused(text)),
-            (b"HTTP/1.1 400".to_vec(), QueryError::NotOurs("it announced 1347703880 bytes".to_string())),
+            (
+                b"HTTP/1.1 400".to_vec(),
+                QueryError::NotOurs("it announced 1347703880 bytes; this is an HTTP port, not a client port".into()),
+            ),
             (vec![], QueryError::Unreachable("the server closed the connection".to_string())),
         ] {
             let (one, address) = listener();

@@ -102,6 +102,9 @@ impl ClusterReport {
         let reason = match (older.as_str(), absent.as_str()) {
             ("", _) if level >= newest => return None,
             ("", "") => "the leader is about to raise it".to_string(),
+            ("", absent) if online().all(|row| row.last_log == 0) => {
+                format!("a new cluster forms once all servers have started; waiting for {absent}")
+            }
             ("", absent) => format!("not seen since the upgrade: {absent}"),
             (older, _) => format!("still to upgrade: {older}"),
         };
@@ -461,6 +464,9 @@ DEGRADED - server1 is offline
         let half = with([(3, 4), (3, 3), (3, 3)], [true; 3]);
         assert_eq!(half.upgrade(), behind("still to upgrade: server2, server3"));
         assert_eq!(with([(3, 4); 3], [true, false, true]).upgrade(), behind("not seen since the upgrade: server2"));
+        let mut new = with([(3, 4); 3], [true, false, false]);
+        new.survey.rows[0].answer.as_mut().unwrap().last_log = 0;
+        assert!(new.upgrade().unwrap().ends_with("all servers have started; waiting for server2, server3"));
         assert_eq!(with([(3, 4); 3], [true; 3]).upgrade(), behind("the leader is about to raise it"));
         // One follower has not yet learned of the new level.
         let done = with([(4, 4), (3, 4), (4, 4)], [true; 3]);
