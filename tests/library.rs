@@ -111,7 +111,7 @@ fn invalid_input_is_rejected_and_the_client_stays_usable() {
     for _ in 0..2 {
         assert_eq!(namesake.send("ops", "not ann").unwrap_err().code(), Some("name_taken"));
     }
-    for builder in [Client::builder().server("no-port"), Client::builder().token("x"), Client::builder().tls("")] {
+    for builder in [Client::builder().server("host:port"), Client::builder().token("x"), Client::builder().tls("")] {
         assert!(matches!(builder.connect(), Err(Error::Config(_))));
     }
 }

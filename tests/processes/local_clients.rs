@@ -135,7 +135,7 @@ fn local_addresses_may_use_plaintext() {
         // The client connects from the first address of its namespace, which is the server's gateway.
         let status = cluster.status(&["--simple"]);
         assert_eq!(
-            (status.stdout.contains("server1"), format!("{status:?}").contains("requires TLS")),
+            (status.stdout.contains("server1"), format!("{status:?}").contains("only clients on its own machine")),
             (is_local, !is_local),
             "{status:?}"
         );

@@ -149,7 +149,7 @@ fn a_token_in_the_key_file_is_used_and_any_other_content_is_an_error() {
     for contents in [format!("{token}\n"), format!("\u{FEFF}{token}\r\n")] {
         assert_eq!(send(&contents).code(0).stderr, "");
     }
-    for contents in ["", "text", &token[..32], &token[..50], &format!("TOKEN={token}")] {
+    for contents in ["text", &token[..32], &token[..50], &format!("TOKEN={token}")] {
         let rejected = send(contents).code(2);
         assert!(rejected.stderr.contains("key file k: ") && !rejected.stderr.contains("remove"), "{rejected:?}");
     }

@@ -9,7 +9,8 @@ use crate::support::package_dir;
 
 #[test]
 fn alerts_and_dashboard_use_only_existing_metrics() {
-    let cluster = Cluster::start(Options::default());
+    // Some metrics exist only with a certificate.
+    let cluster = crate::remembered::launch_with_ann(crate::remembered::configure_secure(false));
     let page = cluster.get("server3", "/metrics");
     let exported: BTreeSet<&str> =
         page.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()).collect();
