@@ -17,7 +17,7 @@ password='correct horse battery'
 servers=(10.0.0.1 10.0.0.2 10.0.0.3)
 laptop=10.0.0.4
 image=$root/target/install-test/root
-declare -A init_pid
+declare -A init_pid nspawn_pid
 
 fail() {
     echo "test_install.sh: $*" >&2
@@ -89,12 +89,12 @@ boot() {
             --resolv-conf=off --machine "host${host##*.}" --directory "/run/hosts/$host/root" \
             --network-namespace-path "/run/netns/$host"
     ) </dev/null >/dev/null &
-    eventually has_booted "$host" $!
+    nspawn_pid[$host]=$!
+    eventually has_booted "$host"
 }
 
-# has_booted HOST NSPAWN_PID
 has_booted() {
-    init_pid[$1]=$(pgrep --parent "$2" --exact systemd) && on "$1" systemctl is-active multi-user.target
+    init_pid[$1]=$(pgrep --parent "${nspawn_pid[$1]}" --exact systemd) && on "$1" systemctl is-active multi-user.target
 }
 
 # on HOST COMMAND...: runs a shell command in the user's home directory.
@@ -204,6 +204,8 @@ check_newcomer() {
     type_on "$laptop" "syncnet login --invitation '$link' bob"
     kill -KILL "${init_pid[${servers[0]}]}"
     on "$laptop" syncnet send ops three
+    # systemd-nspawn locks the host's directory until it has exited.
+    wait "${nspawn_pid[${servers[0]}]}" || true
     boot "${servers[0]}"
     await_health
     expect "${servers[0]}" 'syncnet tail --no-follow ops' '*one*two*bob*three'
