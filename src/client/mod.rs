@@ -8,6 +8,7 @@ pub mod key;
 pub mod link;
 mod local_cluster;
 mod remembered;
+mod resolver;
 pub mod settings;
 pub mod socket;
 pub mod target;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
-use std::net::{SocketAddr, ToSocketAddrs};
+use std::net::SocketAddr;
 use std::sync::Arc;
 
-use crossbeam_channel::{Receiver, Sender, bounded};
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token, Waker};
 
+use super::resolver::Resolver;
 use crate::limits;
 use crate::model::{Request, Response};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
@@ -33,15 +33,12 @@ pub(super) enum SocketEvent {
 #[derive(Debug)]
 enum SocketState {
     None,
-    /// Waiting for the resolver thread.
+    /// Waiting for the resolver.
     Resolving,
     /// Connecting to the given address. The remaining addresses are tried if that fails.
     Connecting(TcpStream, SocketAddr, Vec<SocketAddr>),
     Open(MaybeTlsStream<TcpStream>),
 }
-
-/// A host name and the result of resolving it.
-type LookupResult = (String, Result<Vec<SocketAddr>, String>);
 
 /// The addresses of a host name. Each IPv4 address is taken for a server of its own, and an IPv6 address for another way
 /// to reach one. They are sorted, because DNS servers rotate them.
@@ -75,8 +72,7 @@ pub(super) struct ClientSocket {
     /// The protocol version chosen by the server.
     version: u16,
     waker: Arc<Waker>,
-    /// The channels to and from the resolver thread. The thread is spawned the first time a host name needs resolving.
-    resolver: Option<(Sender<String>, Receiver<LookupResult>)>,
+    resolver: Resolver,
     /// The last resolved addresses of each host name. They are cached because a DNS lookup may take longer than the
     /// connect timeout.
     known: BTreeMap<String, HostAddresses>,
@@ -103,8 +99,8 @@ impl ClientSocket {
             slot: 0,
             first_slot: usize::from(getrandom::u32().unwrap_or(0) as u16),
             version: 1,
+            resolver: Resolver::new(Arc::clone(&waker)),
             waker,
-            resolver: None,
             known: BTreeMap::new(),
             unresponsive: Vec::new(),
             readable: false,
@@ -151,22 +147,13 @@ impl ClientSocket {
         if let Ok(at) = address.parse::<SocketAddr>() {
             return self.connect_to(registry, vec![at]);
         }
-        // Resolving can take many seconds, so it runs on another thread.
-        let waker = Arc::clone(&self.waker);
-        let (names, _) = self.resolver.get_or_insert_with(|| spawn_resolver(waker));
-        let queued = names.try_send(address.to_string());
+        let started = self.resolver.start(address);
         if let Some(known) = self.resolved() {
-            // Use the cached addresses now. If they are stale, the lookup queued above updates them for a later
+            // Use the cached addresses now. If they are stale, the lookup started above updates them for a later
             // attempt.
             return self.connect_to(registry, known);
         }
-        match queued {
-            Ok(()) => {
-                self.state = SocketState::Resolving;
-                Ok(())
-            }
-            Err(_) => Err("a previous host name lookup is still in progress".to_string()),
-        }
+        started.map(|()| self.state = SocketState::Resolving)
     }
 
     fn connect_to(&mut self, registry: &Registry, mut addresses: Vec<SocketAddr>) -> Result<(), String> {
@@ -198,9 +185,7 @@ impl ClientSocket {
 
     /// Advances a pending connection attempt.
     pub(super) fn progress(&mut self, registry: &Registry) -> Option<SocketEvent> {
-        while let Some((_, found)) = &self.resolver
-            && let Ok((name, addresses)) = found.try_recv()
-        {
+        while let Some((name, addresses)) = self.resolver.next_result() {
             if let Ok(addresses) = &addresses {
                 self.known.insert(name.clone(), HostAddresses::new(addresses.clone()));
             }
@@ -363,25 +348,6 @@ impl ClientSocket {
     }
 }
 
-fn spawn_resolver(waker: Arc<Waker>) -> (Sender<String>, Receiver<LookupResult>) {
-    let (names, jobs) = bounded::<String>(1);
-    let (results, found) = bounded(1);
-    // If spawning fails, the channel is disconnected and every lookup fails with an error.
-    let _ = std::thread::Builder::new().name("syncnet-names".to_string()).spawn(move || {
-        for name in jobs {
-            let addresses = match name.to_socket_addrs() {
-                Ok(addresses) => Ok(addresses.collect()),
-                Err(error) => Err(format!("cannot resolve host name: {error}")),
-            };
-            if results.send((name, addresses)).is_err() {
-                return;
-            }
-            let _ = waker.wake();
-        }
-    });
-    (names, found)
-}
-
 /// Describes an I/O error, omitting the OS error number for the common cases.
 fn describe_error(error: &io::Error) -> String {
     match error.kind() {
@@ -395,23 +361,52 @@ fn describe_error(error: &io::Error) -> String {
 mod tests {
     use super::*;
 
-    #[test]
-    fn late_lookup_result_is_used_for_the_next_attempt() {
+    /// Returns a socket for which every name is this machine, except that the lookup of `silent` never ends.
+    fn socket_with_mock_dns() -> (mio::Poll, ClientSocket, std::net::TcpListener) {
         let poll = mio::Poll::new().unwrap();
         let waker = Arc::new(Waker::new(poll.registry(), mio::Token(0)).unwrap());
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let mut socket = ClientSocket::new(waker, TlsConnector::off());
-        let (names, _jobs) = bounded(1);
-        let (results, found) = bounded(1);
-        socket.resolver = Some((names, found));
-        socket.connect(poll.registry(), "server1:8000", 0).unwrap();
+        socket.resolver.lookup = |name| {
+            let (host, port) = name.split_once(':').unwrap();
+            if host == "silent" {
+                loop {
+                    std::thread::park();
+                }
+            }
+            Ok(vec![format!("127.0.0.1:{port}").parse().unwrap()])
+        };
+        (poll, socket, std::net::TcpListener::bind("127.0.0.1:0").unwrap())
+    }
+
+    fn await_wakeup(poll: &mut mio::Poll) {
+        let mut events = mio::Events::with_capacity(1);
+        poll.poll(&mut events, Some(std::time::Duration::from_secs(30))).unwrap();
+        assert!(!events.is_empty(), "no lookup has finished");
+    }
+
+    #[test]
+    fn late_lookup_result_is_used_for_the_next_attempt() {
+        let (mut poll, mut socket, listener) = socket_with_mock_dns();
+        let address = format!("server1:{}", listener.local_addr().unwrap().port());
+        socket.connect(poll.registry(), &address, 0).unwrap();
         socket.close();
-        let addresses = vec![listener.local_addr().unwrap()];
-        results.send(("server1:8000".to_string(), Ok(addresses))).unwrap();
+        await_wakeup(&mut poll);
         assert!(socket.progress(poll.registry()).is_none());
-        // The cached addresses are used even though the resolver is busy.
-        socket.connect(poll.registry(), "server1:8000", 0).unwrap();
+        // The cached addresses are used without waiting for the new lookup.
+        socket.connect(poll.registry(), &address, 0).unwrap();
         assert!(matches!(socket.state, SocketState::Connecting(..)), "{:?}", socket.state);
+    }
+
+    #[test]
+    fn a_lookup_that_hangs_does_not_delay_that_of_another_server() {
+        let (mut poll, mut socket, listener) = socket_with_mock_dns();
+        let address = format!("server2:{}", listener.local_addr().unwrap().port());
+        for address in ["silent:1", "silent:1", &address] {
+            socket.connect(poll.registry(), address, 0).unwrap();
+        }
+        await_wakeup(&mut poll);
+        socket.progress(poll.registry());
+        assert!(matches!(socket.state, SocketState::Connecting(..) | SocketState::Open(_)), "{:?}", socket.state);
     }
 
     #[test]
