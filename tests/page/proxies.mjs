@@ -42,8 +42,7 @@ async function with_proxy(settings, scenario) {
 async function explains(url, text, picture) {
   const page = await browser.newPage();
   await page.goto(url);
-  await page.locator("body").filter({ hasText: text }).waitFor();
-  assert.match(await page.innerText("body"), text);
+  await until(`the page shows ${text}`, async () => text.test(await page.innerText("body")));
   if (pictures) await page.screenshot({ path: join(pictures, `${picture}.png`) });
   await page.close();
 }
