@@ -13,6 +13,7 @@
 //! - [`AccountRequest`]: account management.
 //! - [`Search`]: a message search query.
 //! - [`ClusterHistory`]: a server's recent cluster history.
+//! - [`Membership`]: the servers of the cluster.
 
 mod account;
 mod alert;
@@ -21,6 +22,7 @@ mod event;
 mod health;
 mod history;
 mod inbox;
+mod membership;
 mod name;
 mod notice;
 mod operation;
@@ -43,6 +45,7 @@ pub(crate) use health::{describe_missing_link, format_date};
 pub use history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
 pub use inbox::{Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings};
 pub(crate) use inbox::{INBOX_TOPIC_PREFIX, format_delay};
+pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberChange, MemberRole, Membership};
 pub use name::Name;
 pub use notice::Notice;
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
