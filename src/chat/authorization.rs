@@ -55,6 +55,9 @@ pub enum Permission<'a> {
     ManageOwnAccount,
     /// Manage other users' accounts.
     Administer,
+    /// Receive the whole log, with private rooms and password hashes, as a backup or as a new server. The node grants
+    /// this only on the operator channel.
+    CopyData,
 }
 
 impl<'a> Permission<'a> {
@@ -71,7 +74,8 @@ impl<'a> Permission<'a> {
             | Permission::TransferLeadership
             | Permission::OpenSession
             | Permission::ManageOwnAccount
-            | Permission::Administer => None,
+            | Permission::Administer
+            | Permission::CopyData => None,
         }
     }
 }
@@ -97,13 +101,18 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
         (Principal::Account(account, _), _) if account.is_suspended => return Err(ErrorCode::Suspended),
         (
             Principal::Operator,
-            Permission::ViewCluster | Permission::TransferLeadership | Permission::Read(_) | Permission::Administer,
+            Permission::ViewCluster
+            | Permission::TransferLeadership
+            | Permission::Read(_)
+            | Permission::Administer
+            | Permission::CopyData,
         ) => {}
         (Principal::Operator, _) => return Err(ErrorCode::LoginNeeded),
         (
             Principal::Proxy,
             Permission::TransferLeadership
             | Permission::Administer
+            | Permission::CopyData
             | Permission::ManageOwnAccount
             | Permission::Resign(_)
             | Permission::Moderate(_)
@@ -134,6 +143,7 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
                 Permission::Resign(room) | Permission::Moderate(room) | Permission::Govern(room) => {
                     token_scope.scope == Scope::All && is_in_scope(room)
                 }
+                Permission::CopyData => false,
                 Permission::ManageOwnAccount => is_unrestricted,
                 // In open mode even guests may transfer leadership, so ordinary accounts may too.
                 Permission::TransferLeadership if auth == AuthMode::Open => is_unrestricted,
@@ -155,6 +165,7 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
         ) => {
             return Err(ErrorCode::LoginNeeded);
         }
+        (Principal::Guest, Permission::CopyData) => return Err(ErrorCode::NotPermitted),
         (Principal::Guest, permission) => match (auth, permission) {
             (AuthMode::Open, _) | (AuthMode::Accounts, Permission::Read(_)) => {}
             (AuthMode::Accounts | AuthMode::Closed, _) => return Err(ErrorCode::LoginNeeded),
@@ -204,7 +215,8 @@ fn check_room_role(
         | Permission::Create(_)
         | Permission::Resign(_)
         | Permission::ManageOwnAccount
-        | Permission::Administer => {
+        | Permission::Administer
+        | Permission::CopyData => {
             return Ok(());
         }
     };
@@ -272,6 +284,7 @@ mod tests {
         ];
         for (auth, principal, expected) in table {
             assert_eq!(row(auth, principal), expected, "{auth:?} {principal:?}");
+            assert_eq!(authorize(auth, principal, Permission::CopyData).is_ok(), principal == Principal::Operator);
             // Anything that a stricter mode allows must also be allowed in a less strict mode.
             for laxer in [AuthMode::Open, AuthMode::Accounts].into_iter().filter(|laxer| *laxer < auth) {
                 assert!(

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::key::Key;
 use super::remembered::{RememberedCluster, contains};
-use crate::config::{self, ConfigError, ParsedConfig, ServerConfig};
+use crate::config::{self, ConfigError, ParsedConfig, Secret, ServerConfig};
 use crate::protocol::wire::auth::operator_key;
 use crate::tls::trust::TlsMode;
 
@@ -30,6 +30,11 @@ impl LocalCluster {
     pub fn inner_addresses(&self) -> Vec<String> {
         let config = &self.0.config;
         config::loopback_addresses(config).unwrap_or_else(|| config.servers.iter().map(inner_address).collect())
+    }
+
+    /// Returns the inner addresses of all servers, even if they accept only local clients.
+    pub fn member_addresses(&self) -> Vec<String> {
+        self.0.config.servers.iter().map(inner_address).collect()
     }
 
     /// Returns the inner address of the server that has this inner or public address.
@@ -60,6 +65,15 @@ impl LocalCluster {
             None => Vec::new(),
         };
         Ok(Some(operator_key(&self.0.config.name, secrets.first())))
+    }
+
+    pub fn name(&self) -> &str {
+        &self.0.config.name
+    }
+
+    /// Loads the secrets. Returns none if the configuration has no `secret_file`.
+    pub fn secrets(&self) -> Result<Vec<Secret>, ConfigError> {
+        self.0.secret_file.as_deref().map_or(Ok(Vec::new()), config::load_secrets)
     }
 
     /// Checks the token file, if this user may read it. No server would start with a broken one.

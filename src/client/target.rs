@@ -9,7 +9,7 @@ mod tests;
 
 use std::path::{Path, PathBuf};
 
-pub use operator::Operator;
+pub use operator::{ChannelTarget, Operator};
 
 use super::core::calls::Options;
 use super::key::{self, Key, StoredKey};

@@ -443,6 +443,9 @@ pub const COMMANDS_GUARANTEED: usize = 16;
 /// the peer links to a crawl. With this limit, 700 clients per GiB of RAM can stop reading. A client still receives at
 /// least about 64 KiB per round trip.
 pub const CLIENT_SOCKET_BYTES: usize = 64 * 1024;
+/// Send buffer of an operator channel's socket, in bytes, if `net.core.wmem_max` allows it. A backup receives up to
+/// this much per round trip. Only a client that has proved the cluster secret gets it.
+pub(crate) const OPERATOR_SOCKET_BYTES: usize = 4 * 1024 * 1024;
 /// Maximum bytes of frames queued for one peer. On overflow, frames are dropped and the link is reset so that both
 /// sides notice.
 pub const PEER_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;

@@ -41,8 +41,10 @@ pub(super) struct Connection {
 /// The identity of a connection that authenticated without a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Caller {
-    /// A client that knows the cluster secret.
+    /// A client that has presented the operator key.
     Operator,
+    /// A client that has proved the cluster secret, on a connection that is encrypted with it.
+    OperatorChannel,
     Key(KeyId),
 }
 

@@ -6,6 +6,7 @@ use super::availability::QuorumContact;
 use super::connections::Caller;
 use super::rejections::Rejections;
 use super::revocation::StreamKeys;
+use super::secret_proofs::FailedProofs;
 use crate::chat::Room;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
@@ -22,6 +23,7 @@ pub(super) struct AccessControl {
     pub mode: AuthPolicy,
     pub streams: StreamKeys,
     pub rejections: Rejections,
+    pub failed_proofs: FailedProofs,
     pub contact: QuorumContact,
 }
 
@@ -120,16 +122,20 @@ impl Node {
         match (&connection.caller, &connection.bound) {
             (Some(caller), _) => match **caller {
                 Caller::Key(key) => Some(key),
-                Caller::Operator => None,
+                Caller::Operator | Caller::OperatorChannel => None,
             },
             (None, Some(bound)) => self.state.session(bound.session).map(|session| session.key),
             (None, None) => None,
         }
     }
 
+    fn caller_of(&self, conn: ConnId) -> Option<Caller> {
+        self.connections.get(conn)?.caller.as_deref().copied()
+    }
+
     pub(super) fn principal_of(&self, conn: ConnId) -> Principal<'_> {
         let connection = self.connections.get(conn);
-        if connection.and_then(|connection| connection.caller.as_deref()) == Some(&Caller::Operator) {
+        if matches!(self.caller_of(conn), Some(Caller::Operator | Caller::OperatorChannel)) {
             return Principal::Operator;
         }
         match (self.key_of(conn), connection.map(|connection| connection.codec)) {
@@ -143,7 +149,12 @@ impl Node {
 
     pub(super) fn authorize(&self, conn: ConnId, permission: Permission<'_>) -> Result<(), ErrorCode> {
         let principal = self.principal_of(conn);
-        authorize(self.auth_on(conn, principal), principal, permission)
+        authorize(self.auth_on(conn, principal), principal, permission)?;
+        // The operator key is a bearer token, which may have been sent in plaintext.
+        if permission == Permission::CopyData && self.caller_of(conn) != Some(Caller::OperatorChannel) {
+            return Err(ErrorCode::NotPermitted);
+        }
+        Ok(())
     }
 
     /// Returns a room if the connection may read it. Returns `None` if the room does not exist or is hidden from the

@@ -39,6 +39,8 @@ pub struct Setup {
 pub enum Input {
     /// A client sent its hello. Carries the encoding for its room events, and its network.
     ClientCame(ConnId, Codec, Origin),
+    /// The client that just came has proved the cluster secret on the operator channel.
+    SecretProved(ConnId),
     /// A proxy session connected. It does not subscribe to rooms.
     AgentCame(ConnId, Origin),
     /// A request from a client.

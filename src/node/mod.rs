@@ -48,6 +48,7 @@ mod requests;
 mod revocation;
 mod rooms;
 mod search;
+mod secret_proofs;
 mod watchers;
 
 pub use crate::types::LogLevel;
@@ -224,6 +225,7 @@ impl Node {
         self.dirty = true;
         match input {
             Input::ClientCame(conn, codec, origin) => self.on_client_connected(conn, Some(codec), origin),
+            Input::SecretProved(conn) => self.on_secret_proved(conn),
             Input::AgentCame(conn, origin) => self.on_client_connected(conn, None, origin),
             Input::Client(conn, request) => self.handle_request(conn, request),
             Input::ClientGone(conn) => self.on_client_disconnected(conn),

@@ -20,10 +20,12 @@ pub(crate) enum CredentialKind {
     Token,
     ClusterToken,
     SessionSecret,
+    /// A proof on the operator channel.
+    ClusterSecret,
 }
 
 /// The metric label of each `CredentialKind`, in declaration order.
-const LABELS: [&str; 5] = ["password", "invitation", "token", "cluster_token", "session_secret"];
+const LABELS: [&str; 6] = ["password", "invitation", "token", "cluster_token", "session_secret", "cluster_secret"];
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rejections {

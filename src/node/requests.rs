@@ -317,7 +317,7 @@ impl Node {
     }
 
     /// Sends the cluster information. For an unauthorized client, the cluster name, servers and leader are left out.
-    fn welcome(&mut self, conn: ConnId) {
+    pub(super) fn welcome(&mut self, conn: ConnId) {
         let is_known = self.authorize(conn, Permission::ViewCluster).is_ok();
         let known = |is_known: bool, text: &str| if is_known { text.to_string() } else { String::new() };
         let welcome = Response::Welcome {

@@ -13,9 +13,9 @@ use syncnet::consensus::message::{
 use syncnet::limits;
 use syncnet::protocol::wire::auth::{LinkSide, link_proof};
 use syncnet::protocol::wire::datagram::{DatagramEnvelope, decode_datagram, encode_datagram};
+use syncnet::protocol::wire::encryption::NoiseOffers;
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::protocol::wire::peer::{Handshake, MAGIC, VERSIONS, decode_handshake, encode_handshake};
-use syncnet::server::peers::encryption::NoiseOffers;
 use syncnet::types::{Boot, ClusterId, DirectoryId, GroupId, LogIndex, RingPosition, ServerId, Term};
 
 use super::hostile::{NormalClient, term_and_leader};

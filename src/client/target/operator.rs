@@ -1,13 +1,15 @@
 //! How `syncnetctl` finds the cluster and its credential.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use super::Target;
 use crate::client::core::calls::Options;
 use crate::client::key::Key;
 use crate::client::local_cluster::LocalCluster;
+use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
-use crate::config::find_config;
+use crate::config::{Secret, find_config};
 use crate::tls::trust::TlsMode;
 
 /// The cluster that `syncnetctl` talks to. The cluster configuration is used only if it describes that cluster, because
@@ -19,6 +21,27 @@ pub struct Operator {
     pub(crate) uses_system_trust: bool,
     config: PathBuf,
     operator_key: Option<Key>,
+}
+
+/// What is needed to open the operator channel to the servers of a cluster.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ChannelTarget {
+    pub cluster: String,
+    /// Never empty.
+    pub secrets: Vec<Secret>,
+    /// The client addresses to try, in order.
+    pub addresses: Vec<String>,
+}
+
+impl ChannelTarget {
+    /// Opens the channel to one server.
+    ///
+    /// # Errors
+    /// Fails if the server is unreachable or belongs to another cluster.
+    pub fn connect(&self, address: &str, timeout: Duration) -> Result<OperatorChannel, ChannelError> {
+        OperatorChannel::connect(address, &self.cluster, &self.secrets, timeout)
+    }
 }
 
 impl Operator {
@@ -88,6 +111,29 @@ impl Operator {
             Some(key) if self.target.settings.token.is_none() => Ok(Some(key)),
             _ => self.target.existing_key(),
         }
+    }
+
+    /// Returns the cluster's name and secrets from the configuration, and the servers that the user named, or else the
+    /// configured ones. The handshake does not reveal the secret, so unlike the operator key it may go to any address.
+    ///
+    /// # Errors
+    /// Fails if the configuration or its secret cannot be read, or if it has no secret.
+    pub fn channel_target(&self) -> Result<ChannelTarget, SettingsError> {
+        let error = |cause: String| SettingsError(format!("this command needs the cluster secret: {cause}"));
+        let local = LocalCluster::read(&self.config, true).map_err(|cause| error(cause.to_string()))?;
+        let local = local.ok_or_else(|| error(format!("cannot read {}", self.config.display())))?;
+        let secrets = local.secrets().map_err(|cause| error(cause.to_string()))?;
+        if secrets.is_empty() {
+            return Err(error(format!(
+                "{} has no secret_file; create one with `syncnetctl secret cluster.secret`, set secret_file in \
+                 [cluster] on every server, and restart them",
+                self.config.display()
+            )));
+        }
+        let target = &self.target;
+        let addresses =
+            if target.named.is_empty() { local.member_addresses() } else { target.settings.servers.clone() };
+        Ok(ChannelTarget { cluster: local.name().to_owned(), secrets, addresses })
     }
 
     /// Returns the options for an administration command.

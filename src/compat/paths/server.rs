@@ -78,7 +78,7 @@ pub mod resolve {
 }
 
 pub mod sealing {
-    pub use crate::server::peers::encryption::{LinkCipher as Seal, NoiseOffers as Offers, accept};
+    pub use crate::protocol::wire::encryption::{LinkCipher as Seal, NoiseOffers as Offers, accept};
 }
 
 pub mod secrets {

@@ -144,6 +144,11 @@ impl<S: Read + Write> Connection<S> {
         }
     }
 
+    /// Queues bytes that are already encoded.
+    pub(super) fn queue_bytes(&mut self, bytes: &[u8]) {
+        self.output.extend(bytes);
+    }
+
     /// Queues the rendered metrics.
     pub fn queue_metrics(&mut self, metrics: &str) {
         if self.state != ConnectionState::Lingering {

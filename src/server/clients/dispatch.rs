@@ -4,6 +4,7 @@ use mio::net::TcpStream;
 
 use super::LocalRequest;
 use super::budget::ClientQuota;
+use super::operator;
 use super::proxied::RequestGate;
 use super::rate_limit::{ClientRateLimiter, weight, weight_of_text};
 use crate::limits;
@@ -52,6 +53,9 @@ pub(super) fn dispatch_next(
     if conn.is_full(quota.output) {
         return Dispatch::Backpressure;
     }
+    if operator::is_offered(conn) {
+        return if has_query_budget { operator::handshake(conn, gate.node, now) } else { Dispatch::OverBudget };
+    }
     // Parsing removes a pending request from the protocol layer's queue, so the request would be lost if there were no
     // budget to handle it.
     if conn.conversation.has_pending() && !has_query_budget {
@@ -98,6 +102,10 @@ pub(super) fn dispatch_next(
         }
         ClientMessage::Hello(codec) => {
             node.step(now, Input::ClientCame(id, codec, origin));
+            if conn.stream.is_operator_channel() {
+                operator::widen(conn.stream.socket());
+                node.step(now, Input::SecretProved(id));
+            }
             1
         }
         ClientMessage::Post(_) | ClientMessage::Metrics if !has_query_budget => return Dispatch::OverBudget,

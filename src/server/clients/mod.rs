@@ -8,6 +8,7 @@ mod awaited_rooms;
 mod budget;
 pub mod connection;
 mod dispatch;
+mod operator;
 mod proxied;
 mod rate_limit;
 pub mod stream;
@@ -201,7 +202,7 @@ impl Clients {
         let is_native = matches!(conversation, ClientProtocol::Native(_));
         set_options(&SockRef::from(&stream), is_native);
         let encryption = if is_native { self.certificates.encryption() } else { self.certificates.http_encryption() };
-        let stream = DetectingStream::new(stream, address.ip(), encryption);
+        let stream = DetectingStream::new(stream, address.ip(), encryption).with_operator_channel(is_native);
         let mut conn = Connection::new((address.ip(), origin), stream, conversation);
         reset_timeout(id, &mut conn, context);
         self.table.insert(id, conn);

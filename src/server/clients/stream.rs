@@ -1,4 +1,5 @@
-//! Detects TLS or plaintext from a client's first bytes, so that every client port accepts both.
+//! Detects TLS or plaintext from a client's first bytes, so that every client port accepts both. The native port also
+//! accepts the operator channel, which has its own encryption.
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::IpAddr;
@@ -6,7 +7,9 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 
+use super::operator::RecordLayer;
 use crate::config::PlainFrom;
+use crate::protocol::wire::operator::PREAMBLE;
 use crate::tls;
 
 /// The TLS settings for client connections.
@@ -23,6 +26,8 @@ pub struct DetectingStream<S> {
     inner: tls::stream::MaybeTlsStream<S>,
     /// The detection state. `None` once the transport is known.
     detection: Option<Box<Detection>>,
+    /// Present once the handshake of the operator channel has succeeded.
+    records: Option<Box<RecordLayer>>,
 }
 
 /// Detection state for a client that has not sent enough bytes yet.
@@ -30,6 +35,7 @@ pub struct DetectingStream<S> {
 struct Detection {
     identity: Option<Arc<ServerConfig>>,
     allows_plaintext: bool,
+    allows_operator_channel: bool,
     /// The bytes received so far, kept until the transport is known.
     buffered: Vec<u8>,
 }
@@ -40,6 +46,7 @@ enum Transport {
     /// More bytes are needed.
     Unknown,
     Tls,
+    OperatorChannel,
     Plain,
 }
 
@@ -50,6 +57,8 @@ fn detect_transport(bytes: &[u8]) -> Transport {
     match bytes {
         [] | [22] | [22, 3] => Transport::Unknown,
         [22, 3, 1..=4, ..] => Transport::Tls,
+        _ if bytes.starts_with(&PREAMBLE) => Transport::OperatorChannel,
+        _ if PREAMBLE.starts_with(bytes) => Transport::Unknown,
         _ => Transport::Plain,
     }
 }
@@ -60,9 +69,30 @@ impl<S> DetectingStream<S> {
         let (identity, allows_plaintext) = (encryption.identity.clone(), encryption.plain.allows(from));
         // Skip detection if plaintext is the only option.
         let is_plaintext_only = identity.is_none() && allows_plaintext;
-        let detection =
-            (!is_plaintext_only).then(|| Detection { identity, allows_plaintext, buffered: Vec::new() }.into());
-        DetectingStream { inner: tls::stream::MaybeTlsStream::plain(socket), detection }
+        let detection = Detection { identity, allows_plaintext, allows_operator_channel: false, buffered: Vec::new() };
+        let detection = (!is_plaintext_only).then(|| detection.into());
+        DetectingStream { inner: tls::stream::MaybeTlsStream::plain(socket), detection, records: None }
+    }
+
+    /// Sets whether the handshake of the operator channel is passed on even if plaintext is not allowed.
+    pub(super) fn with_operator_channel(mut self, is_allowed: bool) -> DetectingStream<S> {
+        if let Some(detection) = &mut self.detection {
+            detection.allows_operator_channel = is_allowed;
+        }
+        self
+    }
+
+    /// Turns a plaintext stream into an operator channel.
+    pub(super) fn encrypt(&mut self, records: RecordLayer) {
+        self.records = Some(records.into());
+    }
+
+    pub(super) fn is_operator_channel(&self) -> bool {
+        self.records.is_some()
+    }
+
+    pub(super) fn is_tls(&self) -> bool {
+        self.inner.is_tls()
     }
 
     pub fn socket(&mut self) -> &mut S {
@@ -78,7 +108,7 @@ impl<S> DetectingStream<S> {
     /// Returns whether written bytes are still buffered. [`Write::flush`] sends them.
     #[must_use]
     pub fn has_buffered_output(&self) -> bool {
-        self.inner.has_buffered_output()
+        self.inner.has_buffered_output() || self.records.as_ref().is_some_and(|records| records.has_buffered_output())
     }
 }
 
@@ -93,6 +123,9 @@ impl<S: Read + Write> Read for DetectingStream<S> {
     /// Reads like the socket, with two special errors. [`ErrorKind::Interrupted`] means that the received bytes were
     /// not application data. [`ErrorKind::PermissionDenied`] means that the client must use TLS.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        if let Some(records) = &mut self.records {
+            return records.read(&mut self.inner.socket, out);
+        }
         let Some(detection) = &mut self.detection else { return self.inner.read(out) };
         let buffered = detection.buffered.len();
         let Some((front, rest)) = out.split_at_mut_checked(buffered).filter(|(_, rest)| !rest.is_empty()) else {
@@ -116,6 +149,7 @@ impl<S: Read + Write> Read for DetectingStream<S> {
                 self.inner.feed(bytes)?;
                 return Err(ErrorKind::Interrupted.into());
             }
+            (Transport::OperatorChannel, _) => detection.allows_plaintext |= detection.allows_operator_channel,
             // Without a certificate, TLS bytes go to the protocol parser, which rejects them.
             (Transport::Plain | Transport::Tls, _) => {}
         }
@@ -127,11 +161,17 @@ impl<S: Read + Write> Read for DetectingStream<S> {
 
 impl<S: Read + Write> Write for DetectingStream<S> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.inner.write(bytes)
+        match &mut self.records {
+            Some(records) => records.write(&mut self.inner.socket, bytes),
+            None => self.inner.write(bytes),
+        }
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.inner.flush()
+        match &mut self.records {
+            Some(records) => records.flush(&mut self.inner.socket),
+            None => self.inner.flush(),
+        }
     }
 }
 

@@ -21,12 +21,11 @@
 use crate::config::Secret;
 use crate::consensus::message::SenderIdentity;
 use crate::protocol::wire::auth::{LinkSide, link_proof, verify_link};
+use crate::protocol::wire::encryption::{LinkCipher, NoiseOffers, accept};
 use crate::protocol::wire::frame::LENGTH_BYTES;
 use crate::protocol::wire::peer::{ENCRYPTED_SINCE, Handshake, MAGIC, decode_handshake, encode_handshake};
 use crate::protocol::wire::{Error, common_version};
 use crate::types::ServerId;
-
-use super::encryption::{LinkCipher, NoiseOffers, accept};
 
 /// This server's identity and what it requires of its peers.
 #[derive(Clone, Debug)]

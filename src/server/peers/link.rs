@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 
 use mio::net::TcpStream;
 
-use super::encryption::LinkCipher;
 use super::handshake::PeerHandshake;
 use crate::limits;
+use crate::protocol::wire::encryption::LinkCipher;
 use crate::server::buffer::Buffer;
 use crate::server::clients::connection::{ReadStatus, SendStatus, write};
 use crate::types::{Boot, ConnId, DirectoryId, ServerId, Tick};

@@ -4,7 +4,6 @@
 //! process is detected by its connection reset rather than by a timeout.
 
 pub mod datagrams;
-pub mod encryption;
 pub mod handshake;
 pub mod link;
 #[cfg(test)]

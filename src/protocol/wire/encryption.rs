@@ -1,4 +1,5 @@
-//! Sans-IO encryption for peer links: the Noise `NNpsk0` handshake, keyed by the cluster secret, and the record layer.
+//! Encryption for peer links and the operator channel: the Noise `NNpsk0` handshake, keyed by the cluster secret, and
+//! the record layer. It performs no I/O, but takes its ephemeral keys from the operating system.
 //!
 //! A record is a frame with an encrypted body. Record boundaries are independent of peer protocol frames: one record
 //! may hold thousands of frames, and a long frame spans several records. Decryption fails if a record is replayed,
@@ -10,13 +11,12 @@ use crate::config::Secret;
 use crate::limits;
 use crate::protocol::wire::auth::link_key;
 use crate::protocol::wire::frame::{Split, frame, split};
-use crate::server::buffer::Buffer;
 
 const PATTERN: &str = "Noise_NNpsk0_25519_ChaChaPoly_BLAKE2s";
 /// Size of a record's authentication tag.
 const TAG_BYTES: usize = 16;
 /// Size of a handshake message: a public key and an authentication tag.
-const MESSAGE_BYTES: usize = 32 + TAG_BYTES;
+pub(super) const MESSAGE_BYTES: usize = 32 + TAG_BYTES;
 /// Each direction derives a new key from the old one after this many records, so that a key read from process memory
 /// cannot decrypt earlier traffic.
 const RECORDS_PER_KEY: u64 = 1 << 16;
@@ -82,12 +82,12 @@ pub fn accept(secrets: &[Secret], hellos: &[u8], offers: &[Vec<u8>]) -> Option<(
 pub struct LinkCipher {
     noise: TransportState,
     /// The start of an incomplete incoming record.
-    partial: Buffer,
+    partial: Vec<u8>,
 }
 
 impl LinkCipher {
     fn new(state: HandshakeState) -> Option<LinkCipher> {
-        Some(LinkCipher { noise: state.into_transport_mode().ok()?, partial: Buffer::default() })
+        Some(LinkCipher { noise: state.into_transport_mode().ok()?, partial: Vec::new() })
     }
 
     /// Encrypts as much of `bytes` as fits into one record and appends it to `out`. Returns the number of bytes
@@ -114,11 +114,11 @@ impl LinkCipher {
         // Avoid copying: only incomplete records are buffered.
         if self.partial.is_empty() {
             let used = decrypt_complete(&mut self.noise, bytes, out)?;
-            self.partial.extend(bytes.get(used..).unwrap_or_default());
+            self.partial.extend_from_slice(bytes.get(used..).unwrap_or_default());
         } else {
-            self.partial.extend(bytes);
-            let used = decrypt_complete(&mut self.noise, self.partial.pending(), out)?;
-            self.partial.consume(used);
+            self.partial.extend_from_slice(bytes);
+            let used = decrypt_complete(&mut self.noise, &self.partial, out)?;
+            self.partial.drain(..used);
         }
         Ok(())
     }

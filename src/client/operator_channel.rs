@@ -1,0 +1,250 @@
+//! A blocking connection to one server's client port, encrypted and authenticated in both directions with the cluster
+//! secret. It works the same with and without TLS. Backups and joining servers need it.
+
+use std::fmt;
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{TcpStream, ToSocketAddrs};
+use std::time::{Duration, Instant};
+
+use crate::config::Secret;
+use crate::limits;
+use crate::model::{Request, Response};
+use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
+use crate::protocol::wire::encryption::LinkCipher;
+use crate::protocol::wire::frame::{Split, split};
+use crate::protocol::wire::operator::{self, PREAMBLE, Rejection};
+
+/// Why the operator channel failed. The messages do not name the server, so callers put its address in front.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ChannelError {
+    /// The connection failed, was lost or timed out.
+    Unreachable(String),
+    /// The server closed the connection with this reason.
+    Closed(String),
+    /// Too many proofs from this network have failed recently.
+    TooManyTries,
+    /// The server has another secret or cluster name.
+    WrongSecret,
+    /// The server has no secret.
+    NoSecret,
+    /// The server runs a release without the operator channel.
+    OlderRelease,
+    /// The other side does not follow the protocol.
+    Protocol(String),
+}
+
+impl ChannelError {
+    /// Returns whether a retry at the same server cannot succeed until an operator changes something.
+    #[must_use]
+    pub fn is_permanent(&self) -> bool {
+        !matches!(self, ChannelError::Unreachable(_) | ChannelError::Closed(_) | ChannelError::TooManyTries)
+    }
+}
+
+impl fmt::Display for ChannelError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ChannelError::Unreachable(cause) => write!(f, "no connection: {cause}"),
+            ChannelError::Closed(reason) => write!(f, "the server closed the connection: {reason}"),
+            ChannelError::TooManyTries => {
+                f.write_str("too many attempts with a wrong cluster secret from this network; retry in a minute")
+            }
+            ChannelError::WrongSecret => f.write_str(
+                "the server has a different cluster secret or cluster name: use the name and secret_file of its \
+                 configuration",
+            ),
+            ChannelError::NoSecret => f.write_str(
+                "the server has no cluster secret: create one with `syncnetctl secret cluster.secret`, set secret_file \
+                 in [cluster] on every server, and restart them",
+            ),
+            ChannelError::OlderRelease => f.write_str("the server runs an older release: upgrade it"),
+            ChannelError::Protocol(cause) => write!(f, "not the client port of a SyncNet server: {cause}"),
+        }
+    }
+}
+
+impl std::error::Error for ChannelError {}
+
+impl From<io::Error> for ChannelError {
+    fn from(error: io::Error) -> ChannelError {
+        ChannelError::Unreachable(match error.kind() {
+            ErrorKind::TimedOut | ErrorKind::WouldBlock => "timed out".to_owned(),
+            _ => error.to_string(),
+        })
+    }
+}
+
+/// An established operator channel.
+#[derive(Debug)]
+pub struct OperatorChannel {
+    socket: Socket,
+    cipher: LinkCipher,
+    /// Decrypted bytes, of which the first `consumed` have been decoded.
+    input: Vec<u8>,
+    consumed: usize,
+    version: u16,
+    welcome: Option<Response>,
+}
+
+impl OperatorChannel {
+    /// Connects to the client port at `host:port` and authenticates as the operator. `timeout` applies to each step of
+    /// this call except the DNS lookup, and to each later [`send`](Self::send) and [`receive`](Self::receive).
+    ///
+    /// # Errors
+    /// Fails if the server is unreachable, or has none of the secrets.
+    pub fn connect(
+        address: &str,
+        cluster: &str,
+        secrets: &[Secret],
+        timeout: Duration,
+    ) -> Result<OperatorChannel, ChannelError> {
+        let mut socket = Socket::connect(address, timeout)?;
+        let cipher = handshake(&mut socket, cluster, secrets)?;
+        let mut channel = OperatorChannel { socket, cipher, input: Vec::new(), consumed: 0, version: 1, welcome: None };
+        channel.send(&Request::Hello { agent: format!("syncnet operator {}", env!("CARGO_PKG_VERSION")) })?;
+        // The server welcomes the client as a guest, and then as the operator.
+        for _ in 0..2 {
+            channel.welcome = match channel.receive()? {
+                welcome @ Response::Welcome { .. } => Some(welcome),
+                _ => return Err(ChannelError::Protocol("expected a welcome".to_owned())),
+            };
+        }
+        Ok(channel)
+    }
+
+    /// Returns the [`Response::Welcome`] that names the server and its cluster.
+    #[must_use]
+    pub fn welcome(&self) -> Option<&Response> {
+        self.welcome.as_ref()
+    }
+
+    /// Changes the timeout for later calls.
+    pub fn set_timeout(&mut self, timeout: Duration) {
+        self.socket.timeout = timeout;
+    }
+
+    /// Sends a request.
+    ///
+    /// # Errors
+    /// Fails if the connection is lost.
+    pub fn send(&mut self, request: &Request) -> Result<(), ChannelError> {
+        let (mut frame, mut records) = (Vec::new(), Vec::new());
+        encode_request(request, &mut frame);
+        let mut rest = &frame[..];
+        while !rest.is_empty() {
+            let n = self.cipher.encrypt(rest, &mut records).ok_or_else(|| io::Error::from(ErrorKind::BrokenPipe))?;
+            rest = &rest[n..];
+        }
+        Ok(self.socket.write(&records)?)
+    }
+
+    /// Returns the next response. Skips unknown responses and unsolicited [`Response::Quorum`] notices.
+    ///
+    /// # Errors
+    /// Fails if the connection is lost or times out. A [`Response::Fatal`] becomes [`ChannelError::Closed`].
+    pub fn receive(&mut self) -> Result<Response, ChannelError> {
+        let deadline = Instant::now() + self.socket.timeout;
+        loop {
+            let frame = match split(&self.input[self.consumed..], limits::PEER_FRAME_BYTES_MAX) {
+                Split::Complete { body, consumed } => {
+                    self.consumed += consumed;
+                    decode_response(self.version, body).map_err(|error| ChannelError::Protocol(error.to_string()))?
+                }
+                Split::TooLong(n) => return Err(ChannelError::Protocol(format!("frame of {n} bytes"))),
+                Split::Incomplete => {
+                    self.input.drain(..std::mem::take(&mut self.consumed));
+                    let received = self.socket.read(deadline)?;
+                    self.cipher.decrypt(received, &mut self.input).map_err(ChannelError::Unreachable)?;
+                    continue;
+                }
+            };
+            if let ResponseFrame::Welcome(version, _) = frame {
+                self.version = version;
+            }
+            match frame.into_response() {
+                None | Some(Response::Quorum { .. }) => {}
+                Some(Response::Fatal { text }) => return Err(closed(&text)),
+                Some(response) => return Ok(response),
+            }
+        }
+    }
+}
+
+fn handshake(socket: &mut Socket, cluster: &str, secrets: &[Secret]) -> Result<LinkCipher, ChannelError> {
+    let (mut request, mut response) = (Vec::new(), Vec::new());
+    let offers = operator::offer(cluster, secrets, &mut request);
+    socket.write(&request)?;
+    let deadline = Instant::now() + socket.timeout;
+    loop {
+        response.extend_from_slice(socket.read(deadline)?);
+        let message = operator::split_message(&response);
+        match message.unwrap_or_else(|| split(&response, limits::HANDSHAKE_BYTES_MAX)) {
+            Split::Incomplete => {}
+            Split::TooLong(_) => return Err(ChannelError::Protocol("unexpected response".to_owned())),
+            Split::Complete { body, .. } if message.is_none() => return Err(plaintext_error(body)),
+            Split::Complete { body, .. } => {
+                return operator::finish(offers, body).map_err(|rejection| match rejection {
+                    Rejection::WrongSecret => ChannelError::WrongSecret,
+                    Rejection::NoSecret => ChannelError::NoSecret,
+                    Rejection::TooManyTries => ChannelError::TooManyTries,
+                });
+            }
+        }
+    }
+}
+
+/// Interprets a native frame in place of the handshake. Any server sends one if it is full or has banned the client.
+fn plaintext_error(body: &[u8]) -> ChannelError {
+    let Ok(ResponseFrame::Answer(Response::Fatal { text })) = decode_response(1, body) else {
+        return ChannelError::Protocol("unexpected response".to_owned());
+    };
+    // Older releases have no code for this. They quote the preamble as a frame length, or demand TLS.
+    if text.contains(&u32::from_le_bytes(PREAMBLE).to_string()) || text.contains("TLS") {
+        ChannelError::OlderRelease
+    } else {
+        closed(&text)
+    }
+}
+
+fn closed(reason: &str) -> ChannelError {
+    ChannelError::Closed(reason.chars().filter(|c| !c.is_control()).collect())
+}
+
+#[derive(Debug)]
+struct Socket {
+    stream: TcpStream,
+    timeout: Duration,
+    scratch: Vec<u8>,
+}
+
+impl Socket {
+    fn connect(address: &str, timeout: Duration) -> io::Result<Socket> {
+        let mut result = Err(io::Error::other("the host has no address"));
+        for address in address.to_socket_addrs()? {
+            result = result.or_else(|_| TcpStream::connect_timeout(&address, timeout));
+        }
+        let stream = result?;
+        stream.set_nodelay(true)?;
+        Ok(Socket { stream, timeout, scratch: vec![0; 4 * limits::RECORD_BYTES_MAX] })
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.stream.set_write_timeout(Some(self.timeout))?;
+        self.stream.write_all(bytes)
+    }
+
+    /// Waits for at least one byte.
+    fn read(&mut self, deadline: Instant) -> io::Result<&[u8]> {
+        loop {
+            let left = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero());
+            self.stream.set_read_timeout(Some(left.ok_or(ErrorKind::TimedOut)?))?;
+            match self.stream.read(&mut self.scratch) {
+                Ok(0) => return Err(io::Error::other("the server closed the connection")),
+                Ok(n) => return Ok(&self.scratch[..n]),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}

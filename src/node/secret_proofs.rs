@@ -1,0 +1,48 @@
+//! Clients that prove the cluster secret on the operator channel. The server runs the handshake; the node limits failed
+//! attempts and grants the identity.
+
+use super::Node;
+use super::connections::Caller;
+use super::rate_limiter::RateLimiter;
+use super::rejections::CredentialKind;
+use crate::config::Secret;
+use crate::limits;
+use crate::types::{ConnId, Now, Origin, Tick};
+
+/// The failed proofs of each network.
+#[derive(Clone, Debug)]
+pub(super) struct FailedProofs(RateLimiter<Origin>);
+
+impl Default for FailedProofs {
+    fn default() -> FailedProofs {
+        FailedProofs(RateLimiter::new(limits::LOGIN_ATTEMPT_BURST))
+    }
+}
+
+impl Node {
+    /// Returns the cluster's name and its current secrets.
+    pub(crate) fn cluster_credentials(&self) -> (&str, &[Secret]) {
+        (&self.config.name, &self.config.secrets)
+    }
+
+    /// Returns whether a network is within the limit for failed proofs.
+    pub(crate) fn may_prove_secret(&self, now: Tick, origin: Origin) -> bool {
+        self.access.failed_proofs.0.wait(now, &origin).is_none()
+    }
+
+    /// Counts a failed proof like a wrong password. Each server enforces its share of the cluster-wide limit.
+    pub(crate) fn record_wrong_secret(&mut self, now: Now, origin: Origin) {
+        self.now = now;
+        let cost = limits::LOGIN_ATTEMPT_COST.times(self.config.servers.len() as u64);
+        self.access.failed_proofs.0.spend(now.tick, origin, cost);
+        self.record_rejection(CredentialKind::ClusterSecret, Some(origin));
+    }
+
+    /// Makes a connection the operator, and welcomes it again as after `Identify`.
+    pub(super) fn on_secret_proved(&mut self, conn: ConnId) {
+        if !self.config.secrets.is_empty() {
+            self.set_caller(conn, Caller::OperatorChannel);
+        }
+        self.welcome(conn);
+    }
+}
