@@ -61,6 +61,35 @@ pub struct Server {
     pub heartbeat_port: u16,
     host: Host,
     child: Option<Child>,
+    /// The configuration file, in the cluster's directory.
+    pub config: String,
+    /// Additional arguments for every start.
+    pub arguments: Vec<String>,
+}
+
+impl Server {
+    fn new(id: String, host: Host) -> Server {
+        Server {
+            id,
+            client_port: tcp_port(),
+            http_port: tcp_port(),
+            peer_port: tcp_port(),
+            heartbeat_port: udp_port(),
+            host,
+            child: None,
+            config: "cluster.toml".to_string(),
+            arguments: Vec::new(),
+        }
+    }
+
+    /// Returns the server's `[[server]]` table.
+    pub fn section(&self, ring: usize) -> String {
+        format!(
+            "[[server]]\nid = \"{}\"\nring_position = {ring}\nhost = \"{}\"\nclient_port = {}\nhttp_port = {}\n\
+             heartbeat_port = {}\npeer_port = {}\n",
+            self.id, self.host.address, self.client_port, self.http_port, self.heartbeat_port, self.peer_port
+        )
+    }
 }
 
 /// Where a server runs.
@@ -159,25 +188,8 @@ impl Cluster {
         }
         let mut servers = Vec::new();
         for (n, host) in hosts.iter().enumerate() {
-            let server = Server {
-                id: format!("server{}", n + 1),
-                client_port: tcp_port(),
-                http_port: tcp_port(),
-                peer_port: tcp_port(),
-                heartbeat_port: udp_port(),
-                host: host.clone(),
-                child: None,
-            };
-            toml += &format!(
-                "[[server]]\nid = \"{}\"\nring_position = {n}\nhost = \"{}\"\nclient_port = {}\nhttp_port = {}\n\
-                 heartbeat_port = {}\npeer_port = {}\n",
-                server.id,
-                server.host.address,
-                server.client_port,
-                server.http_port,
-                server.heartbeat_port,
-                server.peer_port
-            );
+            let server = Server::new(format!("server{}", n + 1), host.clone());
+            toml += &server.section(n);
             servers.push(server);
         }
         fs::write(dir.path().join("cluster.toml"), toml).expect("a writable directory");
@@ -224,7 +236,7 @@ impl Cluster {
     }
 
     pub fn server_command(&self, id: &str) -> Command {
-        let host = &self.servers[self.index(id)].host;
+        let Server { host, config, arguments, .. } = &self.servers[self.index(id)];
         let program = self.programs.join("syncnetd");
         let mut command = match self.descriptor_limit {
             None => host.command(&program),
@@ -237,8 +249,9 @@ impl Cluster {
         };
         command
             .current_dir(self.dir.path())
-            .args(["--config", "cluster.toml", "--server-id", id, "--data-dir"])
-            .arg(self.data_dir(id));
+            .args(["--config", config, "--server-id", id, "--data-dir"])
+            .arg(self.data_dir(id))
+            .args(arguments);
         command
     }
 
@@ -246,6 +259,53 @@ impl Cluster {
     pub fn launch(&mut self, id: &str) {
         let command = self.server_command(id);
         self.launch_as(id, command);
+    }
+
+    pub fn server_mut(&mut self, id: &str) -> &mut Server {
+        let at = self.index(id);
+        &mut self.servers[at]
+    }
+
+    /// Adds a server that will join through the server `via`, without starting it. It gets the highest ring position,
+    /// and the file `ID.toml`, which has the cluster's settings and only its own `[[server]]`. The cluster needs a secret.
+    pub fn configure_joiner(&mut self, id: &str, via: &str, extra_args: &[&str]) {
+        let mut server = Server::new(id.to_string(), Host::localhost());
+        let shared = fs::read_to_string(self.path("cluster.toml")).expect("a readable file");
+        let settings = shared.split("[[server]]").next().unwrap_or_default();
+        server.config = format!("{id}.toml");
+        fs::write(self.path(&server.config), settings.to_string() + &server.section(self.servers.len()))
+            .expect("a writable directory");
+        server.arguments = [&["--join", &self.address(via)], extra_args].concat().into_iter().map(Into::into).collect();
+        self.servers.push(server);
+    }
+
+    /// Starts a new server with `--join`, and waits until it serves clients. `launch` restarts it with the same flags.
+    #[track_caller]
+    pub fn join(&mut self, id: &str, via: &str, extra_args: &[&str]) {
+        self.configure_joiner(id, via, extra_args);
+        self.launch(id);
+        self.await_serving(id);
+    }
+
+    /// Waits until a server follows a leader and has caught up.
+    #[track_caller]
+    pub fn await_serving(&mut self, id: &str) {
+        wait_until(&format!("{id} serves clients"), || {
+            assert_eq!(self.exit_status(id), None, "{id} has exited");
+            TcpStream::connect(self.http(id)).is_ok()
+                && self.http_request(id, "GET /readyz HTTP/1.0\r\n").starts_with("HTTP/1.1 200 ")
+        });
+    }
+
+    /// Waits until a server exits on its own, and returns its exit code.
+    #[track_caller]
+    pub fn await_exit(&mut self, id: &str) -> Option<i32> {
+        let mut status = None;
+        wait_until(&format!("{id} exits"), || {
+            status = self.exit_status(id);
+            status.is_some()
+        });
+        status?.code()
     }
 
     /// Starts a server through a wrapper command, which must `exec` it.
