@@ -205,6 +205,10 @@ const LAYERS: &[(&str, &[&str])] = &[
         "storage::maintenance",
         &["consensus::message", "consensus::chain", "consensus::members", "chat", "protocol::wire", "storage::log"],
     ),
+    (
+        "storage::backup",
+        &["consensus::message", "consensus::chain", "chat", "protocol::wire", "storage::log", "storage::maintenance"],
+    ),
     // The node may use the maintenance worker's message types, but not the worker itself.
     (
         "node",

@@ -3,6 +3,7 @@
 
 mod access;
 mod alerts;
+mod backup;
 mod client;
 mod health;
 mod requests;
@@ -12,6 +13,7 @@ mod webhooks;
 use crate::types::tick::Span;
 pub(crate) use access::*;
 pub(crate) use alerts::*;
+pub(crate) use backup::*;
 pub use client::*;
 pub(crate) use health::*;
 pub(crate) use requests::*;

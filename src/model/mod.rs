@@ -17,6 +17,7 @@
 
 mod account;
 mod alert;
+mod backup;
 mod error_code;
 mod event;
 mod health;
@@ -38,6 +39,7 @@ pub use account::{
 };
 pub use alert::{AlertState, OpenAlert};
 pub(crate) use alert::{FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
+pub use backup::{BackupHead, BackupRequest, BackupResponse};
 pub use error_code::ErrorCode;
 pub use event::{EventKind, RoomEvent};
 pub use health::{CertificateStatus, CertificateValidity, ServerHealth};

@@ -1,4 +1,7 @@
-//! Persistence: the append-only [`log`], and the [`maintenance`] worker that checkpoints, indexes and trims it.
+//! Persistence: the append-only [`log`], the [`maintenance`] worker that checkpoints, indexes and trims it, and the
+//! format of a [`backup`].
 
+#[allow(dead_code, unused_imports)]
+pub mod backup;
 pub mod log;
 pub mod maintenance;

@@ -8,6 +8,7 @@
 
 mod append;
 pub mod auth;
+pub mod backup;
 pub mod checkpoint;
 pub mod command;
 pub mod datagram;

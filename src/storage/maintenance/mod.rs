@@ -17,7 +17,7 @@ mod build;
 pub mod offline;
 pub mod open;
 mod progress;
-mod replay;
+pub(in crate::storage) mod replay;
 mod retention;
 mod scrub;
 mod search_index;

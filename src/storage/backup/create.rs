@@ -1,0 +1,228 @@
+//! One run of `backup create`: copies what a server has after the end of the backup, and commits it.
+
+use super::base::BaseWriter;
+use super::manifest::{FileInfo, FileKind, Generation, Manifest};
+use super::pack::{self, PackWriter};
+use super::{BackupError, Progress, directory};
+use crate::consensus::chain::chain;
+use crate::limits;
+use crate::model::{BackupHead, BackupRequest, BackupResponse};
+use crate::protocol::wire::backup::decode_entries;
+use crate::protocol::wire::checkpoint::{CheckpointPart, Decoder, Parsed};
+use crate::storage::log::disk::{Disk, DiskFile};
+use crate::types::LogIndex;
+
+/// A connection to a server.
+pub(crate) trait Source {
+    /// Sends a request and waits for the response. An error is a message for the user.
+    fn request(&mut self, request: BackupRequest) -> Result<BackupResponse, String>;
+}
+
+#[derive(Debug)]
+pub(crate) enum CopyError {
+    /// The server has failed. The run can continue with another one.
+    Source(String),
+    /// The run cannot continue.
+    Backup(BackupError),
+}
+
+impl From<BackupError> for CopyError {
+    fn from(error: BackupError) -> CopyError {
+        CopyError::Backup(error)
+    }
+}
+
+/// The result of a successful run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Created {
+    pub head: BackupHead,
+    /// The last entry that the base covers, or 0 if there is no base.
+    pub start: LogIndex,
+    /// The end of the previous generation, if this run had to start a new one.
+    pub superseded: Option<LogIndex>,
+    /// The number of entries that this run has added.
+    pub entries: u64,
+    /// The number of bytes that this run has added.
+    pub bytes: u64,
+}
+
+/// A run in progress. Dropping it removes everything that it has not committed.
+#[derive(Debug)]
+pub(crate) struct Run<D: Disk> {
+    disk: D,
+    committed: Manifest,
+    /// The generation that is being extended. Its `head` is updated at the end.
+    draft: Generation,
+    /// Whether `draft` continues the last committed generation.
+    continues: bool,
+    /// The chain checksum at the last entry of `draft`.
+    chain: u32,
+    /// The last pack of `draft`, if it has unsynced blocks.
+    pack: Option<PackWriter<D::File>>,
+    last_number: u32,
+    /// The size at which a pack is closed.
+    pub(super) pack_bytes: u64,
+}
+
+impl<D: Disk> Run<D> {
+    /// Prepares a run. The caller must hold the write lock.
+    pub fn begin(disk: D) -> Result<Run<D>, BackupError> {
+        let committed = match directory::read_manifest(&disk).map_err(with_advice)? {
+            Some(manifest) => manifest,
+            // With an empty manifest, the packs of an interrupted first run cannot be mistaken for those of a backup
+            // that has lost its manifest.
+            None => directory::commit(&disk, &Manifest::default()).map(|()| Manifest::default())?,
+        };
+        let current = committed.generations.last().cloned();
+        current.iter().flat_map(Generation::files).try_for_each(|file| check_end(&disk, file)).map_err(with_advice)?;
+        directory::remove_unlisted(&disk)?;
+        let (continues, draft) = (current.is_some(), current.unwrap_or_default());
+        let (chain, last_number, pack_bytes) = (draft.head.chain, committed.last_number(), limits::BACKUP_PACK_BYTES);
+        Ok(Run { disk, committed, draft, continues, chain, pack: None, last_number, pack_bytes })
+    }
+
+    /// Returns the last entry that has been copied.
+    pub fn position(&self) -> LogIndex {
+        self.draft.last()
+    }
+
+    /// Copies everything that the cluster has committed by now, and commits the backup.
+    pub fn copy(&mut self, source: &mut impl Source, progress: Progress<'_>) -> Result<Created, CopyError> {
+        let BackupResponse::Head { head, first, .. } =
+            source.request(BackupRequest::Head).map_err(CopyError::Source)?
+        else {
+            return Err(unexpected_response());
+        };
+        if self.position() > LogIndex(0) && head.cluster != self.draft.head.cluster {
+            return Err(CopyError::Backup(BackupError::Unusable(format!(
+                "this is a backup of cluster {:016x}, but the servers belong to cluster {:016x} (a restore creates a \
+                 new cluster); back up to a new directory",
+                self.draft.head.cluster.0, head.cluster.0
+            ))));
+        }
+        self.draft.head.cluster = head.cluster;
+        if self.position().next() < first && self.position() < head.index {
+            self.copy_base(source, head.index)?;
+        }
+        let start = self.position();
+        while self.position() < head.index {
+            self.copy_entries(source, head.index)?;
+            progress(self.position().0 - start.0, head.index.0 - start.0);
+        }
+        // The checksum covers all earlier entries, so this also shows that the old part of the backup is the server's.
+        if (self.position(), self.chain) != (head.index, head.chain) {
+            return Err(CopyError::Backup(BackupError::Unusable(
+                "the cluster's history differs from this backup, for example because copies of its data directories \
+                 were put back; keep this backup, and back up to a new directory"
+                    .to_owned(),
+            )));
+        }
+        Ok(self.commit(head)?)
+    }
+
+    /// Replaces the draft with a new generation that starts at the server's checkpoint.
+    fn copy_base(&mut self, source: &mut impl Source, end: LogIndex) -> Result<(), CopyError> {
+        let mut writer = BaseWriter::create(&self.disk, next_number(&mut self.last_number))?;
+        let (mut offset, mut header) = (0, None);
+        loop {
+            let response = source.request(BackupRequest::Checkpoint { offset }).map_err(CopyError::Source)?;
+            let BackupResponse::Checkpoint { chunk, size } = response else { return Err(unexpected_response()) };
+            if offset == 0
+                && let Parsed::Complete { part: CheckpointPart::Head(found), .. } = Decoder::new().next(&chunk)
+            {
+                header = Some(found);
+            }
+            let Some(header) = header.as_ref().filter(|header| header.at.index <= end && !chunk.is_empty()) else {
+                return Err(CopyError::Source("cannot use the server's checkpoint".to_owned()));
+            };
+            writer.write(&chunk)?;
+            offset += chunk.len() as u64;
+            if offset >= size {
+                let base = Some(writer.finish(header.at.index)?);
+                self.draft = Generation { head: self.draft.head, base, packs: Vec::new() };
+                (self.continues, self.chain, self.pack) = (false, header.chain, None);
+                return Ok(());
+            }
+        }
+    }
+
+    fn copy_entries(&mut self, source: &mut impl Source, to: LogIndex) -> Result<(), CopyError> {
+        let from = self.position().next();
+        let response = source.request(BackupRequest::Entries { from, to }).map_err(CopyError::Source)?;
+        let BackupResponse::Entries(encoded) = response else { return Err(unexpected_response()) };
+        let entries = decode_entries(from, &encoded).map_err(|error| CopyError::Source(error.to_string()))?;
+        let last =
+            entries.last().map(|entry| entry.index).filter(|last| *last <= to).ok_or_else(unexpected_response)?;
+        let unfinished = self.draft.packs.pop_if(|pack| pack.bytes < self.pack_bytes);
+        let mut pack = match (self.pack.take(), unfinished) {
+            (Some(pack), _) => pack,
+            (None, Some(info)) => PackWriter::open(&self.disk, info)?,
+            (None, None) => {
+                PackWriter::create(&self.disk, next_number(&mut self.last_number), (self.draft.head.cluster, from))?
+            }
+        };
+        pack.append(&encoded, last)?;
+        self.draft.packs.push(pack.info);
+        self.chain = entries.iter().fold(self.chain, |prev, it| chain(prev, it.term, it.index, it.kind, &it.payload));
+        if pack.info.bytes < self.pack_bytes {
+            self.pack = Some(pack);
+        } else {
+            pack.sync()?;
+        }
+        Ok(())
+    }
+
+    fn commit(&mut self, head: BackupHead) -> Result<Created, BackupError> {
+        self.pack.take().map_or(Ok(()), |pack| pack.sync())?;
+        self.draft.head = head;
+        let mut manifest = self.committed.clone();
+        let superseded = manifest.generations.last().map(Generation::last).filter(|_| !self.continues);
+        let previous = manifest.generations.pop_if(|_| self.continues);
+        manifest.generations.push(self.draft.clone());
+        directory::commit(&self.disk, &manifest)?;
+        let bytes = |generation: &Generation| generation.files().map(|file| file.bytes).sum::<u64>();
+        let start = self.draft.start();
+        Ok(Created {
+            head,
+            start,
+            superseded,
+            entries: head.index.0 - previous.as_ref().map_or(start, Generation::last).0,
+            bytes: bytes(&self.draft) - previous.as_ref().map_or(0, bytes),
+        })
+    }
+}
+
+impl<D: Disk> Drop for Run<D> {
+    fn drop(&mut self) {
+        // Free the space in case the disk is full. If this fails, the next run does it.
+        let _ = directory::remove_unlisted(&self.disk);
+    }
+}
+
+pub(super) fn next_number(last: &mut u32) -> u32 {
+    *last = last.saturating_add(1);
+    *last
+}
+
+/// Checks that a file exists and is complete, so that a run does not report success for a backup that has lost a part.
+fn check_end(disk: &impl Disk, info: &FileInfo) -> Result<(), BackupError> {
+    if info.kind == FileKind::Pack {
+        return pack::check_last_hash(disk, info);
+    }
+    let last_byte = disk.open(&info.name()).and_then(|file| file.read_at(&mut [0], info.bytes.saturating_sub(1)));
+    last_byte.map_err(BackupError::read(&info.name()))
+}
+
+fn with_advice(error: BackupError) -> BackupError {
+    match error {
+        BackupError::Corrupt { file, problem } => {
+            let problem = format!("{problem}; replace the file with a copy, or back up to a new directory");
+            BackupError::Corrupt { file, problem }
+        }
+        other => other,
+    }
+}
+
+fn unexpected_response() -> CopyError {
+    CopyError::Source("unexpected response".to_owned())
+}
