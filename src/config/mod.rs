@@ -3,6 +3,7 @@
 
 mod http;
 mod local;
+mod member;
 mod public;
 mod quantity;
 mod schema;

@@ -42,6 +42,19 @@ impl PublicAddresses {
         })
     }
 
+    /// Parses the result of [`to_texts`](PublicAddresses::to_texts).
+    pub(super) fn from_texts(client: Option<&str>, http: Option<&str>) -> Result<PublicAddresses, String> {
+        let parse = |text| Authority::parse(text).map_err(|problem| format!("public address {text:?} {problem}"));
+        Ok(PublicAddresses { client: client.map(parse).transpose()?, http: http.map(parse).transpose()? })
+    }
+
+    /// Returns the client and the HTTP address as they would be configured.
+    pub(super) fn to_texts(&self) -> (Option<String>, Option<String>) {
+        let text =
+            |public: &Authority| public.port.map_or(public.host.clone(), |port| join_host_port(&public.host, port));
+        (self.client.as_ref().map(text), self.http.as_ref().map(text))
+    }
+
     /// Returns the configured public hosts, without ports or brackets.
     pub fn hosts(&self) -> impl Iterator<Item = &str> {
         self.client.iter().chain(&self.http).map(|address| address.host.as_str())

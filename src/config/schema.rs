@@ -561,7 +561,7 @@ fn or_default<W, T>(raw: Option<&Spanned<W>>, value: impl Fn(&W) -> T, default: 
 }
 
 /// Returns an error message if two servers have conflicting settings.
-fn collision(one: &ServerConfig, two: &ServerConfig) -> Option<String> {
+pub(super) fn collision(one: &ServerConfig, two: &ServerConfig) -> Option<String> {
     if one.id == two.id {
         return Some(format!("two servers have the id \"{}\"; they must differ", one.id));
     }

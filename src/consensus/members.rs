@@ -1,57 +1,137 @@
 //! Encodes and decodes membership entries, and compares the membership with the configuration. The encoding is written
 //! by hand because the consensus core needs to read these entries but must not depend on `protocol::wire`.
 //!
-//! Layout (little-endian): version u16 (1), cluster id u64, member count u16, then for each member: id length u8, id,
-//! ring position u16, directory id u64.
+//! Layout (little-endian): version u16, cluster id u64, member count u16, then for each member: id length u8, id,
+//! ring position u16, directory id u64. That is all of version 1, which a cluster uses until its servers first change.
+//!
+//! Version 2 continues with each member's role u8, host, client port u16, HTTP port u16 (0 for none), heartbeat port
+//! u16, peer port u16, public client address and public HTTP address (empty for none). Then follow the number of retired
+//! directories u16, their ids, and the author and summary of the change. A text is a length u16 and UTF-8.
 
-use crate::config::Config;
+use crate::config::{Config, ServerConfig};
 use crate::consensus::message::{ClusterMember, ClusterMembers};
 use crate::limits;
+use crate::model::{ChangeRecord, Member, MemberAddress, MemberRole, Membership};
 use crate::types::{ClusterId, DirectoryId, RingPosition, ServerId};
 use crate::util::rng::mix;
 
-const VERSION: u16 = 1;
+const FIXED_VERSION: u16 = 1;
+const DYNAMIC_VERSION: u16 = 2;
+/// The roles, indexed by their number in an entry.
+const ROLES: [MemberRole; 4] = [MemberRole::Voter, MemberRole::Learner, MemberRole::Replica, MemberRole::Leaving];
 
+/// Stands in for the digest of the configured servers if a server takes the membership from the log. It matches any
+/// digest.
+pub const ANY_SERVERS: u64 = 0;
+
+/// Encodes a membership that has never changed.
 #[must_use]
 pub fn encode_members(members: &ClusterMembers) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(12 + members.members.len() * 24);
-    bytes.extend_from_slice(&VERSION.to_le_bytes());
-    bytes.extend_from_slice(&members.cluster.0.to_le_bytes());
-    bytes.extend_from_slice(&(members.members.len() as u16).to_le_bytes());
-    for member in &members.members {
+    encode_membership(&fixed_membership(members))
+}
+
+/// Decodes an entry's payload. Returns `None` unless it is a valid membership entry of version 1.
+#[must_use]
+pub fn decode_members(bytes: &[u8]) -> Option<ClusterMembers> {
+    decode_membership(bytes).filter(|membership| !membership.is_dynamic()).as_ref().map(cluster_members)
+}
+
+#[must_use]
+pub fn encode_membership(membership: &Membership) -> Vec<u8> {
+    let version = if membership.is_dynamic() { DYNAMIC_VERSION } else { FIXED_VERSION };
+    let mut bytes = Vec::with_capacity(12 + membership.members.len() * 24);
+    bytes.extend_from_slice(&version.to_le_bytes());
+    bytes.extend_from_slice(&membership.cluster.0.to_le_bytes());
+    bytes.extend_from_slice(&(membership.members.len() as u16).to_le_bytes());
+    for member in &membership.members {
         let id = member.id.as_str().as_bytes();
         bytes.push(id.len() as u8);
         bytes.extend_from_slice(id);
         bytes.extend_from_slice(&member.ring.0.to_le_bytes());
         bytes.extend_from_slice(&member.directory.0.to_le_bytes());
     }
+    let Some(change) = &membership.change else {
+        return bytes;
+    };
+    for member in &membership.members {
+        bytes.extend(ROLES.iter().position(|&role| role == member.role).map(|number| number as u8));
+        member.address.iter().for_each(|address| put_address(address, &mut bytes));
+    }
+    bytes.extend_from_slice(&(membership.retired.len() as u16).to_le_bytes());
+    bytes.extend(membership.retired.iter().flat_map(|directory| directory.0.to_le_bytes()));
+    put_text(&change.author, &mut bytes);
+    put_text(&change.summary, &mut bytes);
     bytes
+}
+
+fn put_address(address: &MemberAddress, bytes: &mut Vec<u8>) {
+    put_text(&address.host, bytes);
+    let ports = [address.client_port, address.http_port.unwrap_or(0), address.heartbeat_port, address.peer_port];
+    bytes.extend(ports.into_iter().flat_map(u16::to_le_bytes));
+    put_text(address.public_client_address.as_deref().unwrap_or_default(), bytes);
+    put_text(address.public_http_address.as_deref().unwrap_or_default(), bytes);
+}
+
+fn put_text(text: &str, bytes: &mut Vec<u8>) {
+    bytes.extend_from_slice(&(text.len() as u16).to_le_bytes());
+    bytes.extend_from_slice(text.as_bytes());
 }
 
 /// Decodes an entry's payload. Returns `None` if it is not a valid membership entry.
 #[must_use]
-pub fn decode_members(bytes: &[u8]) -> Option<ClusterMembers> {
-    let mut rest = bytes;
-    if u16::from_le_bytes(take(&mut rest)?) != VERSION {
-        return None;
-    }
-    let cluster = ClusterId(u64::from_le_bytes(take(&mut rest)?));
-    let count = usize::from(u16::from_le_bytes(take(&mut rest)?));
-    if count == 0 || count > limits::SERVERS_MAX {
+pub fn decode_membership(bytes: &[u8]) -> Option<Membership> {
+    let rest = &mut &*bytes;
+    let version = take_u16(rest)?;
+    let cluster = ClusterId(u64::from_le_bytes(take(rest)?));
+    let count = usize::from(take_u16(rest)?);
+    if count > limits::SERVERS_MAX {
         return None;
     }
     let mut members = Vec::with_capacity(count);
     for _ in 0..count {
-        let [length] = take(&mut rest)?;
-        let (id, after) = rest.split_at_checked(usize::from(length))?;
-        rest = after;
-        let id = ServerId::new(std::str::from_utf8(id).ok()?)?;
-        let ring = RingPosition(u16::from_le_bytes(take(&mut rest)?));
-        let directory = DirectoryId(u64::from_le_bytes(take(&mut rest)?));
+        let [length] = take(rest)?;
+        let id = ServerId::new(std::str::from_utf8(rest.split_off(..usize::from(length))?).ok()?)?;
+        let ring = RingPosition(take_u16(rest)?);
+        let directory = DirectoryId(u64::from_le_bytes(take(rest)?));
         members.push(ClusterMember { id, ring, directory });
     }
-    let members = ClusterMembers { cluster, members };
-    (rest.is_empty() && is_valid(&members)).then_some(members)
+    let mut membership = Some(ClusterMembers { cluster, members }).filter(is_valid).as_ref().map(fixed_membership)?;
+    match version {
+        FIXED_VERSION => {}
+        DYNAMIC_VERSION => take_dynamic_part(rest, &mut membership)?,
+        _ => return None,
+    }
+    (rest.is_empty() && membership.voters().next().is_some()).then_some(membership)
+}
+
+fn take_dynamic_part(rest: &mut &[u8], membership: &mut Membership) -> Option<()> {
+    for member in &mut membership.members {
+        let [role] = take(rest)?;
+        member.role = *ROLES.get(usize::from(role))?;
+        member.address = Some(MemberAddress {
+            host: take_text(rest)?,
+            client_port: take_u16(rest)?,
+            http_port: Some(take_u16(rest)?).filter(|&port| port != 0),
+            heartbeat_port: take_u16(rest)?,
+            peer_port: take_u16(rest)?,
+            public_client_address: Some(take_text(rest)?).filter(|text| !text.is_empty()),
+            public_http_address: Some(take_text(rest)?).filter(|text| !text.is_empty()),
+        });
+    }
+    for _ in 0..take_u16(rest)? {
+        membership.retired.push(DirectoryId(u64::from_le_bytes(take(rest)?)));
+    }
+    membership.change = Some(ChangeRecord { author: take_text(rest)?, summary: take_text(rest)? });
+    Some(())
+}
+
+fn take_text(rest: &mut &[u8]) -> Option<String> {
+    let length = usize::from(take_u16(rest)?);
+    std::str::from_utf8(rest.split_off(..length)?).ok().map(str::to_owned)
+}
+
+fn take_u16(rest: &mut &[u8]) -> Option<u16> {
+    take(rest).map(u16::from_le_bytes)
 }
 
 fn take<const N: usize>(rest: &mut &[u8]) -> Option<[u8; N]> {
@@ -68,6 +148,32 @@ pub(super) fn is_valid(members: &ClusterMembers) -> bool {
     sorted && count > 0 && count <= limits::SERVERS_MAX && members.cluster.0 != 0
 }
 
+pub(super) fn fixed_membership(members: &ClusterMembers) -> Membership {
+    let voter = |&ClusterMember { id, ring, directory }: &ClusterMember| Member {
+        id,
+        ring,
+        directory,
+        role: MemberRole::Voter,
+        address: None,
+    };
+    let (cluster, members) = (members.cluster, members.members.iter().map(voter).collect());
+    Membership { cluster, members, retired: Vec::new(), change: None }
+}
+
+pub(super) fn cluster_members(membership: &Membership) -> ClusterMembers {
+    let member = |member: &Member| ClusterMember { id: member.id, ring: member.ring, directory: member.directory };
+    ClusterMembers { cluster: membership.cluster, members: membership.members.iter().map(member).collect() }
+}
+
+/// Returns the membership of a restored cluster, in which `server` is the only member.
+#[must_use]
+pub fn restored_membership(cluster: ClusterId, server: &ServerConfig, directory: DirectoryId) -> Membership {
+    let address = Some(MemberAddress::of(server));
+    let member = Member { id: server.id, ring: server.ring, directory, role: MemberRole::Voter, address };
+    let change = ChangeRecord { author: String::new(), summary: format!("started over with {} alone", server.id) };
+    Membership { cluster, members: vec![member], retired: Vec::new(), change: Some(change) }
+}
+
 /// Computes a digest of the configured server ids and ring positions. Servers with different digests must not
 /// communicate.
 pub(super) fn configured_digest(config: &Config) -> u64 {
@@ -81,8 +187,11 @@ pub(super) fn configured_digest(config: &Config) -> u64 {
     digest
 }
 
-/// Returns an error message if the membership in the log differs from the configured servers.
-pub(super) fn config_mismatch(members: &ClusterMembers, config: &Config) -> Option<String> {
+/// Returns an error message if a membership that has never changed differs from the configured servers.
+pub(crate) fn config_mismatch(members: &Membership, config: &Config) -> Option<String> {
+    if members.is_dynamic() {
+        return None;
+    }
     let mut differences = Vec::new();
     for member in &members.members {
         match config.server(member.id) {
@@ -101,7 +210,10 @@ pub(super) fn config_mismatch(members: &ClusterMembers, config: &Config) -> Opti
     }
     let details = differences.join("; ");
     (!differences.is_empty()).then(|| {
-        format!("the configuration does not match the cluster membership: {details}. Restore the previous server list")
+        format!(
+            "the configuration does not match the cluster membership: {details}. Restore the previous server list; \
+             add servers with `syncnetd --join`, and remove them with `syncnetctl member remove`"
+        )
     })
 }
 

@@ -15,12 +15,18 @@ pub struct Entry {
     pub payload: Blob,
 }
 
+impl Entry {
+    pub(crate) fn position(&self) -> LogPosition {
+        LogPosition { term: self.term, index: self.index }
+    }
+}
+
 /// The type of an entry's payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum EntryKind {
     /// The empty entry that a leader appends at the start of its term.
     Noop,
-    /// A [`ClusterMembers`], encoded by `consensus::members`.
+    /// A [`Membership`](crate::model::Membership), encoded by `consensus::members`.
     Members,
     /// Commands for the state machine.
     Command,
@@ -50,7 +56,7 @@ pub struct LogPosition {
     pub index: LogIndex,
 }
 
-/// The cluster membership: the payload of log entry 1 and of every later membership change.
+/// The servers that formed a cluster. See [`Membership`](crate::model::Membership) for the general form.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ClusterMembers {
     /// The random id assigned when the cluster was formed.
@@ -210,6 +216,8 @@ pub enum ClusterMessage {
     /// Like `TransferNow`, but requested by an operator. The target keeps leadership for a while, even if another
     /// server has a higher ring position. Requires feature level 5.
     TransferChosen { group: GroupId, term: Term },
+    /// Tells a server that a committed membership entry has removed it. Requires feature level 7.
+    Removed { directory: DirectoryId },
 }
 
 /// The reason why a pre-vote was rejected.

@@ -40,6 +40,7 @@ use crate::consensus::replication::memory_log::MemoryLog;
 use crate::consensus::replication::read_index::Reads;
 use crate::consensus::replication::repair::Repair;
 use crate::consensus::role::{Leaderless, RoleState};
+use crate::model::Membership;
 use crate::types::{
     Blob, Boot, ClusterId, DirectoryId, GroupId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Term, Tick,
 };
@@ -53,8 +54,8 @@ pub enum ReplicaRole {
     Follower,
     /// Requesting votes.
     Candidate,
-    /// Receives the log but cannot vote, because the cluster is not formed or the membership lists a different data
-    /// directory for this server.
+    /// Receives the log but cannot vote, because the cluster is not formed, this server is not a voter, or the
+    /// membership lists a different data directory for it.
     Learner,
 }
 
@@ -112,6 +113,10 @@ pub enum ClusterOutput {
     StoreCheckpoint { id: CheckpointId, offset: u64, bytes: Blob },
     /// This data directory may have lost a vote or an acknowledged entry. Quarantine it and restart with an empty one.
     Renounce(String),
+    /// The servers to connect to, or their addresses, may have changed.
+    ServersChanged,
+    /// This server has been removed from the cluster. Exit with this message.
+    Removed(String),
 }
 
 /// One server's replica: its log, its role and its view of the peers.
@@ -128,12 +133,15 @@ pub struct Cluster {
     /// the peers may still be queued in our sockets.
     pause_grace_until: Tick,
     outputs: VecDeque<ClusterOutput>,
-    /// The digest of the configured servers. The configuration always matches the membership in the log, because the
-    /// server does not start otherwise.
+    /// The digest of the configured servers, or [`members::ANY_SERVERS`] if the log lists the servers.
     members_digest: u64,
-    /// All configured servers except this one.
+    /// The other members, or the other configured servers until there are members, and any other connected server.
     peers: BTreeMap<ServerId, PeerState>,
     roster: Roster,
+    /// If this server was started to join a cluster, the membership entry that it was told and its index.
+    joined: Option<Arc<(LogIndex, Membership)>>,
+    /// Whether [`ClusterOutput::Removed`] was emitted.
+    is_removed: bool,
     /// Whether this data directory replaces one that was lost or quarantined.
     replaced: bool,
     /// Whether [`ClusterOutput::Renounce`] was emitted. If so, this replica no longer votes or acknowledges entries.
@@ -196,12 +204,26 @@ impl Cluster {
         now: Now,
         seed: u64,
     ) -> Result<Cluster, String> {
+        Cluster::start(config, identity, recovered, None, now, seed)
+    }
+
+    /// Like [`new`](Cluster::new). If the server is joining a cluster, `joined` is a committed membership entry that
+    /// lists it, with its index. Such a server never bootstraps a cluster, and ignores the other configured servers.
+    ///
+    /// # Errors
+    /// Also fails if the log belongs to a cluster other than the one to join.
+    pub fn start(
+        config: Arc<Config>,
+        identity: ReplicaIdentity,
+        recovered: Recovered,
+        joined: Option<(LogIndex, Membership)>,
+        now: Now,
+        seed: u64,
+    ) -> Result<Cluster, String> {
         let ReplicaIdentity { server: me, directory, boot, replaced } = identity;
         let Some(ring) = config.server(me).map(|server| server.ring) else {
             return Err(format!("{me} is not in the configuration"));
         };
-        let others = config.servers.iter().filter(|server| server.id != me);
-        let peers = others.map(|server| (server.id, PeerState::new(server.ring))).collect();
         let mut rng = Rng::new(seed);
         let jitter = Span(rng.below(config.timing.election_timeout.0 / 4 + 1));
         let mut cluster = Cluster {
@@ -214,8 +236,10 @@ impl Cluster {
             pause_grace_until: now.tick,
             outputs: VecDeque::new(),
             members_digest: members::configured_digest(&config),
-            peers,
+            peers: BTreeMap::new(),
             roster: Roster::default(),
+            joined: joined.map(Arc::new),
+            is_removed: false,
             replaced,
             is_quarantining: false,
             hard_state: recovered.state,
@@ -242,8 +266,10 @@ impl Cluster {
             config,
         };
         cluster.recover_members(&recovered.members)?;
-        cluster.commit = cluster.commit.max(recovered.state.commit.min(recovered.last.index));
+        let commit = recovered.state.commit.max(cluster.roster.implied_commit());
+        cluster.commit = cluster.commit.max(commit.min(recovered.last.index));
         cluster.hard_state.commit = cluster.commit;
+        cluster.follow_roster();
         cluster.commit_members();
         cluster.commit_first_entry();
         cluster.report_catching_up();
@@ -296,6 +322,7 @@ impl Cluster {
             }
             ClusterMessage::Committed { at, .. } => self.on_committed(from, at),
             ClusterMessage::LogLost { term, acknowledged, .. } => self.on_log_lost(from, term, acknowledged),
+            ClusterMessage::Removed { directory } => self.on_removed(directory),
             ClusterMessage::Form { members } => self.on_form(from, members),
             ClusterMessage::Hello { cluster, members, replaced } => self.on_hello(from, cluster, members, replaced),
         }
@@ -439,9 +466,8 @@ impl Cluster {
     /// Returns this server's identity for datagrams and handshakes.
     #[must_use]
     pub fn sender(&self) -> SenderIdentity {
-        let formed = self.roster.active().filter(|_| self.formed());
         SenderIdentity {
-            cluster: formed.map_or(ClusterId(0), |formed| formed.cluster),
+            cluster: self.cluster_id().filter(|_| self.formed() || self.joined.is_some()).unwrap_or(ClusterId(0)),
             members: self.members_digest,
             server: self.me,
             directory: self.directory,
@@ -479,7 +505,7 @@ impl Cluster {
 
     /// Returns the status of each peer as seen by this server.
     pub fn peer_statuses(&self) -> impl Iterator<Item = PeerStatus> + '_ {
-        self.peers.iter().map(|(&server, peer)| peer.status(server))
+        self.peers.iter().filter(|(_, peer)| peer.is_listed).map(|(&server, peer)| peer.status(server))
     }
 
     fn is_linked(&self, server: ServerId) -> bool {
@@ -499,7 +525,10 @@ impl Cluster {
 
 fn group_of(message: &ClusterMessage) -> Option<GroupId> {
     match message {
-        ClusterMessage::Ping | ClusterMessage::Form { .. } | ClusterMessage::Hello { .. } => None,
+        ClusterMessage::Ping
+        | ClusterMessage::Removed { .. }
+        | ClusterMessage::Form { .. }
+        | ClusterMessage::Hello { .. } => None,
         ClusterMessage::PreVote { group, .. }
         | ClusterMessage::PreVoteAnswer { group, .. }
         | ClusterMessage::Vote { group, .. }

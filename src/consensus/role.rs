@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::consensus::membership::peer::PeerState;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind, LogPosition, RingToken};
 use crate::consensus::replication::progress::FollowerProgress;
 use crate::consensus::{Cluster, ReplicaRole};
@@ -356,18 +355,11 @@ impl Cluster {
         let reason = if candidate.is_transfer { "leadership transfer; votes from " } else { "votes from " };
         let text = format!("{} is leader in term {} ({reason}{})", self.me, self.hard_state.term, votes.join(", "));
         self.log_event(LogLevel::Info, text);
-        let (at, next) = (self.now.tick, self.log.last().index.next());
-        let fresh = |(&server, peer): (&ServerId, &PeerState)| {
-            let mut progress = FollowerProgress::new(next, at);
-            progress.directory = peer.link.as_ref().map(|link| link.directory);
-            (server, progress)
-        };
-        let progress = self.peers.iter().map(fresh).collect();
         self.role = RoleState::Leader(Box::new(Leader {
-            term_start: next,
+            term_start: self.log.last().index.next(),
             votes: voters,
             no_checkpoint_at: None,
-            progress,
+            progress: BTreeMap::new(),
             round: 0,
             is_round_open: false,
             read_requests: VecDeque::new(),
@@ -378,6 +370,7 @@ impl Cluster {
             transfer: None,
             preferred: None,
         }));
+        self.update_followers();
         self.reads.leader_changed();
         self.heartbeat_due = true;
         self.append_own(EntryKind::Noop, Blob::empty());

@@ -25,6 +25,12 @@ released_paths!(limits);
 /// Maximum servers per cluster. More voters make every commit wait for more disks, and five already tolerate two
 /// failures.
 pub const SERVERS_MAX: usize = 9;
+/// Maximum peers, including connected servers that are not known as members: a server that has missed every change may
+/// meet a completely different set.
+pub(crate) const PEERS_MAX: usize = 2 * SERVERS_MAX;
+/// Maximum data directories of removed servers that a membership entry remembers, at 8 bytes each. A server that was
+/// removed earlier is not told to exit, but cannot affect the cluster either.
+pub(crate) const RETIRED_DIRECTORIES_MAX: usize = 64;
 /// Maximum length of a server ID, in bytes. IDs are stored inline in every message that names a server.
 pub const SERVER_ID_BYTES_MAX: usize = 23;
 /// Maximum length of a cluster name, in bytes.

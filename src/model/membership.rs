@@ -119,6 +119,11 @@ pub enum MemberChange {
         old: ServerId,
         new: ServerId,
     },
+    /// Accepts the new data directory of a member that has lost its old one and caught up again.
+    Admit {
+        id: ServerId,
+        directory: DirectoryId,
+    },
     SetAddress {
         id: ServerId,
         address: MemberAddress,

@@ -127,6 +127,10 @@ pub enum Effect {
     /// This data directory can no longer be trusted. The process must restart with a new one, and fetch the data from
     /// the other servers. Carries the reason.
     Renounce(String),
+    /// The effective configuration has changed. It starts out equal to [`Setup::config`].
+    Config(Arc<Config>),
+    /// This server has been removed from the cluster. The process must stop, and log this message.
+    Removed(String),
 }
 
 /// A line for the server log.

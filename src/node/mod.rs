@@ -29,6 +29,7 @@ mod availability;
 mod commands;
 mod confusables;
 mod connections;
+mod effective_config;
 mod fairness;
 pub mod fanout;
 mod feature_levels;
@@ -65,7 +66,7 @@ use crate::config::Config;
 use crate::consensus::message::{Datagram, Record, SenderIdentity};
 use crate::consensus::{Cluster, ClusterOutput, ReadPurpose, ReplicaIdentity, ReplicaRole};
 use crate::limits;
-use crate::model::{Ack, Response, SequencedOperation};
+use crate::model::{Ack, Membership, Response, SequencedOperation};
 use crate::protocol::wire::peer::PeerMessage;
 use crate::storage::log::{Append, EventRef, ReadFrom, ReadRequest, ReadResponse};
 use crate::storage::maintenance::RetentionStatus;
@@ -100,6 +101,9 @@ enum PendingRead {
 /// One server of the cluster, without its sockets, files and clocks.
 #[derive(Clone, Debug)]
 pub struct Node {
+    /// The configuration as loaded.
+    file: Arc<Config>,
+    /// The effective configuration.
     config: Arc<Config>,
     me: ServerId,
     started: Tick,
@@ -165,13 +169,27 @@ impl Node {
     /// # Errors
     /// Returns a description of the difference if the members in the log do not match the configuration.
     pub fn new(setup: Setup, now: Now) -> Result<Node, String> {
+        Node::start(setup, None, now)
+    }
+
+    /// Creates the node of a server that joins a cluster. `joined` is the committed membership entry that lists it, with
+    /// its index.
+    ///
+    /// # Errors
+    /// Fails if the recovered log belongs to another cluster.
+    pub fn joining(setup: Setup, joined: (LogIndex, Membership), now: Now) -> Result<Node, String> {
+        Node::start(setup, Some(joined), now)
+    }
+
+    fn start(setup: Setup, joined: Option<(LogIndex, Membership)>, now: Now) -> Result<Node, String> {
         let Setup { config, me, directory, boot, recovered, state, replaced, seed } = setup;
         let touch_at = now.tick.after(config.chat.touch_interval);
         let identity = ReplicaIdentity { server: me, directory, boot, replaced };
-        let mut cluster = Cluster::new(Arc::clone(&config), identity, recovered, now, seed)?;
+        let mut cluster = Cluster::start(Arc::clone(&config), identity, recovered, joined, now, seed)?;
         cluster.applied(state.applied());
         let contact = availability::QuorumContact::new(cluster.commit());
-        Ok(Node {
+        let mut node = Node {
+            file: Arc::clone(&config),
             config,
             me,
             started: now.tick,
@@ -216,7 +234,9 @@ impl Node {
             presence: presence::Presence::default(),
             access: identity::AccessControl { contact, ..Default::default() },
             watchers: watchers::Watchers::default(),
-        })
+        };
+        node.refresh_config();
+        Ok(node)
     }
 
     /// Handles one input.
@@ -480,6 +500,8 @@ impl Node {
             ClusterOutput::ReadCheckpoint { follower, id, offset } => self.read_checkpoint_chunk(follower, id, offset),
             ClusterOutput::StoreCheckpoint { id, offset, bytes } => self.store_checkpoint_chunk(id, offset, bytes),
             ClusterOutput::Renounce(text) => self.effects.push_back(Effect::Renounce(text)),
+            ClusterOutput::ServersChanged => self.refresh_config(),
+            ClusterOutput::Removed(text) => self.effects.push_back(Effect::Removed(text)),
             ClusterOutput::Misconfigured(text) => self.effects.push_back(Effect::Misconfigured(text)),
         }
     }

@@ -651,9 +651,19 @@ impl Server {
                 log::error!("{reason}");
                 self.quarantine_reason.get_or_insert(reason);
             }
+            Effect::Config(config) => self.on_config(&config),
+            Effect::Removed(text) => {
+                log::info!("{text}");
+                self.node.step(self.now, Input::Stop);
+            }
             Effect::Misconfigured(text) => return Err(ServerError::Misconfigured(text)),
         }
         Ok(())
+    }
+
+    /// Applies a change of the effective configuration.
+    fn on_config(&mut self, config: &crate::config::Config) {
+        log::debug!("the cluster has {} servers", config.servers.len());
     }
 
     /// Handles pending signals. Returns false to exit immediately.

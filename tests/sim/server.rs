@@ -621,6 +621,8 @@ impl World {
                 None => self.step(at, Input::Hashed(job, fake_hash(work))),
             },
             Effect::Renounce(reason) => self.renounce(at, &reason),
+            Effect::Config(_) => {}
+            Effect::Removed(text) => self.fail(text),
             Effect::Misconfigured(text) => self.fail(format!("{}: misconfigured: {text}", server_id(at))),
         }
     }

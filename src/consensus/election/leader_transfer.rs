@@ -22,13 +22,13 @@ impl Cluster {
     }
 
     /// Returns whether the process may exit after [`stop`](Cluster::stop). This is the case once this server is not the
-    /// leader, no other member is connected, or the leadership transfer has timed out.
+    /// leader, no other voter is connected, or the leadership transfer has timed out.
     #[must_use]
     pub fn stopped(&self, now: Now) -> bool {
         let Some(since) = self.stopping else {
             return false;
         };
-        let alone = self.linked_members().is_empty();
+        let alone = !self.linked_members().into_iter().any(|server| self.roster.has_vote(server));
         let timed_out = now.tick.since(since) >= limits::TRANSFER_TIMEOUT;
         !matches!(self.role, RoleState::Leader(_)) || alone || timed_out
     }
@@ -38,6 +38,7 @@ impl Cluster {
         let timing = &self.config.timing;
         let max_silence = timing.heartbeat_interval.times(3);
         self.is_link_member(server)
+            && self.roster.latest().is_some_and(|latest| latest.voters().any(|voter| voter.id == server))
             && self.peer(server).is_some_and(|peer| self.is_eligible(server, peer))
             && progress.mode == SendMode::Replicate
             && self.log.last().index.0 - progress.received.0 <= limits::CAUGHT_UP_ENTRIES
@@ -104,9 +105,11 @@ impl Cluster {
     /// On the leader, starts a transfer if one is due, or aborts one that has timed out.
     pub(in crate::consensus) fn check_transfer(&mut self) {
         let now = self.now.tick;
-        let stopping = self.stopping.is_some();
+        let (stopping, is_leaving) = (self.stopping.is_some(), !self.roster.has_vote(self.me));
         let urgent_reason = if stopping {
             Some("it is shutting down")
+        } else if is_leaving {
+            Some("it is being removed")
         } else if !self.has_disk_space {
             Some("its disk is nearly full")
         } else if !self.fit {
@@ -146,7 +149,7 @@ impl Cluster {
         };
         let since = leader.preferred.filter(|&(server, _)| server == target).map_or(now, |(_, since)| since);
         leader.preferred = Some((target, since));
-        if stopping || now.since(since) >= limits::PREFERRED_AFTER {
+        if stopping || is_leaving || now.since(since) >= limits::PREFERRED_AFTER {
             leader.transfer =
                 Some(LeaderTransfer { to: target, since: now, is_manual: false, is_target_notified: false });
             let reason = urgent_reason.unwrap_or("the target has a higher ring position");

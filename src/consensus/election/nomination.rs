@@ -10,7 +10,7 @@ use crate::config::Election;
 use crate::consensus::membership::peer::{PeerHeartbeat, PeerState};
 use crate::consensus::message::{ClusterMessage, Datagram, LogPosition, PreVoteRejection, RingToken};
 use crate::consensus::role::{Leaderless, PreVoteRound, RoleState};
-use crate::consensus::{Cluster, ClusterOutput, quorum};
+use crate::consensus::{Cluster, ClusterOutput};
 use crate::limits;
 use crate::types::{GroupId, LogLevel, ServerId, Term, Tick};
 
@@ -18,14 +18,18 @@ use crate::types::{GroupId, LogLevel, ServerId, Term, Tick};
 type ElectionPriority = (LogPosition, u64);
 
 impl Cluster {
-    /// Returns whether our vote counts, which requires a committed membership entry that lists this server with its
-    /// current data directory.
+    /// Returns whether our vote counts: the active entry or a pending one makes this server a voter, and none lists it
+    /// with another data directory. A voter of either entry must be able to campaign, because it may be the only one
+    /// with the longest log.
     pub(in crate::consensus) fn is_voter(&self) -> bool {
-        self.formed() && !self.is_quarantining && self.is_member(self.me, self.directory)
+        self.formed()
+            && !self.is_quarantining
+            && self.is_member(self.me, self.directory)
+            && self.roster.has_vote(self.me)
     }
 
-    /// Returns whether we may vote. Our log must contain the membership entry that admits us, but the entry does not
-    /// have to be committed. A candidate counts our vote only if it knows that the entry is committed.
+    /// Returns whether we may vote. Our log must list us with our data directory, but the entry does not have to be
+    /// committed, and our role does not matter: we may have missed our promotion. The candidate decides what counts.
     pub(in crate::consensus) fn may_vote(&self) -> bool {
         self.formed() && !self.is_quarantining && self.roster.latest_contains(self.me, self.directory)
     }
@@ -43,14 +47,20 @@ impl Cluster {
     }
 
     fn is_self_eligible(&self) -> bool {
-        self.could_lead() && self.working_members().len() + 1 >= self.majority()
+        self.could_lead() && self.reaches_quorum(self.me, &self.working_members())
+    }
+
+    /// Returns whether a voter and the servers that it has links to are a quorum.
+    fn reaches_quorum(&self, server: ServerId, links: &[ServerId]) -> bool {
+        self.roster.is_quorum(|other| other == server || links.contains(&other))
     }
 
     /// Returns whether a peer could lead, judging by its last heartbeat. A connected member that has not sent a
     /// heartbeat yet counts as eligible.
     pub(in crate::consensus) fn is_eligible(&self, server: ServerId, peer: &PeerState) -> bool {
         let timing = &self.config.timing;
-        if !peer.is_alive(self.now.tick, timing) || self.lost_leader() == Some(server) {
+        if !peer.is_alive(self.now.tick, timing) || self.lost_leader() == Some(server) || !self.roster.has_vote(server)
+        {
             return false;
         }
         let link = peer.link.as_ref();
@@ -59,12 +69,11 @@ impl Cluster {
         let Some(heartbeat) = peer.last_heartbeat.as_ref().filter(own) else {
             return link.is_some_and(|link| self.is_member(server, link.directory));
         };
-        let links = heartbeat.links.iter().filter(|&&other| other != server && self.member(other).is_some()).count();
         self.is_member(server, heartbeat.directory)
             && heartbeat.flags.formed
             && heartbeat.flags.fit
             && !heartbeat.flags.stopping
-            && links + 1 >= self.majority()
+            && self.reaches_quorum(server, &heartbeat.links)
     }
 
     fn priority(&self) -> ElectionPriority {
@@ -111,7 +120,7 @@ impl Cluster {
         leaderless.timer_started_at.after(wait).after(leaderless.jitter)
     }
 
-    /// Returns whether all members are connected and none of them has a leader. The first election waits for this,
+    /// Returns whether all voters are connected and none of them has a leader. The first election waits for this,
     /// because the server with the highest priority may still be starting up.
     fn are_all_members_leaderless(&self) -> bool {
         let is_leaderless = |(&server, peer): (&ServerId, &PeerState)| {
@@ -121,7 +130,7 @@ impl Cluster {
                     heartbeat.flags.formed && heartbeat.leader.is_none() && self.is_member(server, heartbeat.directory)
                 })
         };
-        self.peers.iter().all(is_leaderless)
+        self.peers.iter().filter(|(server, _)| self.roster.has_vote(**server)).all(is_leaderless)
     }
 
     /// Lets this server campaign without waiting for the election timeout, provided that it is the nominee. Called
@@ -149,7 +158,7 @@ impl Cluster {
             return;
         }
         match self.config.election {
-            _ if self.member_count() == 1 => self.start_pre_vote("it is the only member"),
+            _ if self.reaches_quorum(self.me, &[]) => self.start_pre_vote("it is the only voter"),
             Election::Highest if self.servers_ahead() == 0 => {
                 self.start_pre_vote("it has the highest ring position among up-to-date servers")
             }
@@ -222,6 +231,7 @@ impl Cluster {
 
     pub(in crate::consensus) fn on_pre_vote(&mut self, from: ServerId, term: Term, last: LogPosition) {
         if !self.may_vote() || !self.accepts_as_leader(from) {
+            self.send_committed_change(from);
             return;
         }
         if let Some(heartbeat) = self.peers.get_mut(&from).and_then(|peer| peer.last_heartbeat.as_mut()) {
@@ -292,9 +302,8 @@ impl Cluster {
     }
 
     fn count_pre_votes(&mut self) {
-        let majority = self.majority();
         if let RoleState::Leaderless(Leaderless { pre_vote: Some(pre_vote), .. }) = &self.role
-            && pre_vote.granted.len() >= majority
+            && self.roster.is_quorum(|server| pre_vote.granted.contains(&server))
             && pre_vote.term == self.hard_state.term.next()
         {
             self.become_candidate(false);
@@ -303,11 +312,11 @@ impl Cluster {
 
     // --- Ring election ----------------------------------------------------------------------------
 
-    /// Returns the next live server on the ring, wrapping around from the highest position to the lowest.
+    /// Returns the next live voter on the ring, wrapping around from the highest position to the lowest.
     fn successor(&self) -> Option<ServerId> {
         let timing = &self.config.timing;
         let live = |&(&server, peer): &(&ServerId, &PeerState)| {
-            peer.is_alive(self.now.tick, timing) && self.lost_leader() != Some(server) && self.member(server).is_some()
+            peer.is_alive(self.now.tick, timing) && self.lost_leader() != Some(server) && self.roster.has_vote(server)
         };
         let mut ring: Vec<_> = self.peers.iter().filter(live).map(|(&id, peer)| (peer.ring, id)).collect();
         ring.sort_unstable();
@@ -392,9 +401,5 @@ impl Cluster {
         {
             self.send_own_token();
         }
-    }
-
-    pub(in crate::consensus) fn majority(&self) -> usize {
-        quorum::majority(self.member_count())
     }
 }

@@ -129,11 +129,10 @@ impl Cluster {
     /// 2. After the restart we campaign for the same term and receive the same votes again.
     /// 3. We lead the same term twice, with two different logs.
     pub(in crate::consensus) fn count_votes(&mut self) {
-        let (me, majority) = (self.me, self.majority());
         if let RoleState::Candidate(candidate) = &self.role
             && self.is_voter()
-            && candidate.votes.len() >= majority
-            && candidate.votes.contains(&me)
+            && self.roster.is_quorum(|server| candidate.votes.contains(&server))
+            && candidate.votes.contains(&self.me)
         {
             self.become_leader();
         }
@@ -186,9 +185,10 @@ impl Cluster {
         };
         let timeout = self.config.timing.election_timeout;
         let recent = |at| self.now.tick.since(at) <= timeout;
-        let responsive = leader.progress.values().filter(|progress| recent(progress.last_response_at));
-        let own = usize::from(self.is_voter());
-        responsive.count() + own >= self.majority()
+        self.roster.is_quorum(|server| match leader.progress.get(&server) {
+            Some(progress) => recent(progress.last_response_at),
+            None => server == self.me && self.is_voter(),
+        })
     }
 
     /// On the leader, steps down if no quorum responds or the local disk has stalled.

@@ -5,7 +5,9 @@
 //! and a server that never joined could together bootstrap a second cluster alongside the first. The bootstrapping
 //! server sends the entry only after storing it durably, so there can never be two different first entries.
 
-use crate::consensus::members::{config_mismatch, configured_digest, encode_members, is_valid};
+use crate::consensus::members::{
+    ANY_SERVERS, cluster_members, config_mismatch, encode_members, fixed_membership, is_valid,
+};
 use crate::consensus::membership::peer::PeerHello;
 use crate::consensus::message::{ClusterMember, ClusterMembers, ClusterMessage, Entry, EntryKind};
 use crate::consensus::{Cluster, ClusterOutput};
@@ -24,7 +26,7 @@ impl Cluster {
     }
 
     pub(in crate::consensus) fn on_hello(&mut self, from: ServerId, cluster: ClusterId, digest: u64, replaced: bool) {
-        if digest != configured_digest(&self.config) {
+        if digest != self.members_digest && digest != ANY_SERVERS && self.members_digest != ANY_SERVERS {
             let text = format!("{from} has a mismatched configuration (servers or ring positions)");
             self.log_event(LogLevel::Error, text);
         }
@@ -42,7 +44,7 @@ impl Cluster {
     pub(in crate::consensus) fn send_hello(&mut self, to: ServerId) {
         let hello = ClusterMessage::Hello {
             cluster: self.sender().cluster,
-            members: configured_digest(&self.config),
+            members: self.members_digest,
             replaced: self.replaced,
         };
         self.send(to, hello);
@@ -58,19 +60,20 @@ impl Cluster {
             && self.formed()
             && self.durability.index().0 >= 1
             && self.is_member(server, link.directory)
-            && let Some(members) = self.roster.first_entry().cloned()
+            && let Some((LogIndex(1), first)) = self.membership()
         {
-            self.send(server, ClusterMessage::Form { members });
+            self.send(server, ClusterMessage::Form { members: cluster_members(first) });
         }
     }
 
+    /// Returns whether this server has no log and is not joining an existing cluster.
     fn is_empty(&self) -> bool {
-        self.member_count() == 0 && self.log.last().index.0 == 0
+        self.joined.is_none() && self.member_count() == 0 && self.log.last().index.0 == 0
     }
 
     /// Lists the servers that block the bootstrap, each with the reason.
     fn bootstrap_blockers(&self) -> Vec<String> {
-        let digest = configured_digest(&self.config);
+        let digest = self.members_digest;
         let mut blockers = Vec::new();
         for (server, peer) in &self.peers {
             match peer.link.as_ref().map(|link| link.hello) {
@@ -120,15 +123,16 @@ impl Cluster {
             self.set_term(term, None);
         }
         let payload = Blob::new(&encode_members(&members));
-        self.roster.push(LogIndex(1), members);
-        self.write_entry(Entry { index: LogIndex(1), term, kind: EntryKind::Members, payload });
+        let entry = Entry { index: LogIndex(1), term, kind: EntryKind::Members, payload };
+        self.roster.push(entry.position(), fixed_membership(&members));
+        self.write_entry(entry);
     }
 
     pub(in crate::consensus) fn on_form(&mut self, from: ServerId, members: ClusterMembers) {
         if !self.is_empty() || !is_valid(&members) {
             return;
         }
-        if let Some(mismatch) = config_mismatch(&members, &self.config) {
+        if let Some(mismatch) = config_mismatch(&fixed_membership(&members), &self.config) {
             self.outputs.push_back(ClusterOutput::Misconfigured(mismatch));
             return;
         }

@@ -10,33 +10,34 @@
 
 use crate::config::{self};
 use crate::consensus::membership::peer::{PeerHeartbeat, PeerLink, PeerState};
-use crate::consensus::message::{ClusterMember, ClusterMessage, Datagram, GroupHeartbeat, Heartbeat, HeartbeatFlags};
+use crate::consensus::message::{ClusterMessage, Datagram, GroupHeartbeat, Heartbeat, HeartbeatFlags};
 use crate::consensus::role::RoleState;
 use crate::consensus::{Cluster, quorum};
 use crate::limits;
-use crate::types::{Boot, DirectoryId, GroupId, LogIndex, LogLevel, Now, ServerId, Span, Tick};
+use crate::model::{Member, Membership};
+use crate::types::{Boot, DirectoryId, GroupId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Tick};
 
 impl Cluster {
     /// Registers a newly established link to a server. An existing link to that server is treated as reset.
     pub fn link_up(&mut self, now: Now, server: ServerId, directory: DirectoryId, boot: Boot) {
         self.advance_clock(now);
         let at = self.now.tick;
-        if !self.peers.contains_key(&server) {
+        if server == self.me || (self.peers.len() >= limits::PEERS_MAX && !self.peers.contains_key(&server)) {
             return;
         }
         if self.peer(server).is_some_and(|peer| peer.link.is_some()) {
             self.link_lost(server, "its link was replaced");
         }
-        if let Some(peer) = self.peers.get_mut(&server) {
-            peer.link =
-                Some(PeerLink { directory, boot, last_received_at: at, is_silent: false, is_busy: true, hello: None });
-            peer.reset_at = None;
-        }
+        let peer = self.peers.entry(server).or_insert(PeerState::new(RingPosition(0)));
+        peer.link =
+            Some(PeerLink { directory, boot, last_received_at: at, is_silent: false, is_busy: true, hello: None });
+        peer.reset_at = None;
         self.heartbeat_due = true;
         self.report_peer(server, "");
         self.send_hello(server);
         self.send_first_entry(server);
         self.send_committed(server);
+        self.notify_if_removed(server);
         self.restart_fetch_round();
         self.replica_link_up(server, directory);
         self.maybe_campaign();
@@ -56,6 +57,7 @@ impl Cluster {
             peer.link = None;
             peer.reset_at = Some(at);
         }
+        self.peers.retain(|_, peer| peer.is_listed || peer.link.is_some());
         self.heartbeat_due = true;
         self.report_peer(server, reason);
         self.reads.link_down(server);
@@ -164,7 +166,8 @@ impl Cluster {
             commit: self.commit,
             digest: self.digests.back().copied().unwrap_or_default(),
         };
-        let links = if self.formed() { self.working_members() } else { self.links().collect() };
+        let links =
+            if self.formed() { self.working_members() } else { self.links().take(limits::SERVERS_MAX).collect() };
         Heartbeat { flags, links, groups: vec![beat] }
     }
 
@@ -285,12 +288,12 @@ impl Cluster {
         }
     }
 
-    /// Returns the highest index at which a majority of members reported the same state digest as ours. A digest covers
+    /// Returns the highest index at which a majority of voters reported the same state digest as ours. A digest covers
     /// all earlier entries, so the states also matched at every earlier index.
     #[must_use]
     pub fn agreed(&self) -> LogIndex {
         let own = self.digests.back().map_or(LogIndex(0), |&(index, _)| index);
-        let agreed = |member: &ClusterMember| {
+        let agreed = |member: &Member| {
             if member.id == self.me {
                 return own;
             }
@@ -302,8 +305,7 @@ impl Cluster {
                 },
             )
         };
-        let members = self.roster.active().map_or(&[][..], |members| &members.members);
-        quorum::quorum_value(members.iter().map(agreed).collect())
+        quorum::quorum_value(self.roster.active().into_iter().flat_map(Membership::voters).map(agreed).collect())
     }
 
     fn compare_digests(&mut self, from: ServerId, directory: DirectoryId, (index, theirs): (LogIndex, u64)) {
@@ -327,8 +329,8 @@ impl Cluster {
     /// warning is logged once per directory.
     pub(in crate::consensus) fn report_unknown_directory(&mut self, server: ServerId, directory: DirectoryId) {
         let now = self.now.tick;
-        if self.leader() == Some(server) {
-            return; // The leader must be a member. We have not received the entry that admitted it yet.
+        if self.leader() == Some(server) || self.member(server).is_none() || self.membership_at_join().is_some() {
+            return; // We have not received the entry that added or admitted it yet, or it has been removed.
         }
         let is_suppressed =
             |(known, at): (DirectoryId, Tick)| known == directory || now.since(at) < limits::WARNING_INTERVAL;

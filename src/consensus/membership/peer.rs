@@ -19,6 +19,8 @@ pub struct PeerStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::consensus) struct PeerState {
     pub(in crate::consensus) ring: RingPosition,
+    /// False for a connected server that neither the membership nor the configuration lists.
+    pub(in crate::consensus) is_listed: bool,
     pub(in crate::consensus) link: Option<PeerLink>,
     pub(in crate::consensus) last_heartbeat: Option<PeerHeartbeat>,
     /// When the last link was reset. `None` while a link is up.
@@ -74,6 +76,7 @@ impl PeerState {
     pub(in crate::consensus) fn new(ring: RingPosition) -> PeerState {
         PeerState {
             ring,
+            is_listed: false,
             link: None,
             last_heartbeat: None,
             reset_at: None,

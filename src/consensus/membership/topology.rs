@@ -22,7 +22,7 @@ impl Cluster {
             if !self.peer(server).is_some_and(|peer| peer.has_working_link()) {
                 insert(self.me);
             }
-            // Heartbeats list only the links to voters.
+            // Heartbeats list only the links to members.
             if !self.is_linked(server) || self.is_link_member(server) {
                 for (peer, links) in self.reported_links() {
                     if peer != server && !links.contains(&server) {
@@ -31,7 +31,7 @@ impl Cluster {
                 }
             }
         }
-        if self.is_voter() {
+        if self.formed() && !self.is_quarantining && self.is_member(self.me, self.directory) {
             let deaf = self.reported_links().filter(|(_, links)| !links.contains(&self.me));
             missing.extend(deaf.map(|(peer, _)| (peer.min(self.me), peer.max(self.me))));
         }
@@ -40,7 +40,7 @@ impl Cluster {
 
     /// Returns the working links of each peer whose heartbeats currently arrive over a link.
     fn reported_links(&self) -> impl Iterator<Item = (ServerId, &[ServerId])> {
-        self.peers.iter().filter(|(_, peer)| peer.has_working_link()).filter_map(|(&server, peer)| {
+        self.peers.iter().filter(|(_, peer)| peer.is_listed && peer.has_working_link()).filter_map(|(&server, peer)| {
             let (link, heartbeat) = (peer.link.as_ref()?, peer.last_heartbeat.as_ref()?);
             (heartbeat.directory == link.directory).then_some((server, heartbeat.links.as_slice()))
         })

@@ -5,7 +5,7 @@
 //!    checkpoint id identifies the same bytes on every server.
 //! 3. The follower installs the checkpoint, and normal replication resumes after it.
 
-use crate::consensus::members::{self, decode_members};
+use crate::consensus::members::decode_membership;
 use crate::consensus::message::{CheckpointId, ClusterMessage, Entry, LogPosition, Record};
 use crate::consensus::replication::progress::{CheckpointStage, CheckpointTransfer, SendMode};
 use crate::consensus::role::RoleState;
@@ -216,21 +216,18 @@ impl Cluster {
             self.send_checkpoint_response(id, id.bytes);
             return false;
         }
-        let Some(found) = decode_members(&members.payload).filter(|_| members.index <= id.at.index) else {
+        let Some(found) = decode_membership(&members.payload).filter(|_| members.index <= id.at.index) else {
             self.log_event(LogLevel::Error, "the checkpoint has no valid membership entry".to_owned());
             return false;
         };
-        if let Some(mismatch) = members::config_mismatch(&found, &self.config) {
-            self.outputs.push_back(ClusterOutput::Misconfigured(mismatch));
-            return false;
-        }
         if self.hard_state.term < id.at.term {
             self.set_term(id.at.term, None);
         }
         let has_holes = self.log.holes() > 0;
         self.log.reset_to(id.at, id.chain);
         let is_first = self.member_count() == 0;
-        self.roster.reset_to(members.index, found);
+        self.roster.reset_to(members.position(), found);
+        self.follow_roster();
         if is_first {
             self.report_catching_up();
         }

@@ -108,7 +108,7 @@ impl Cluster {
     /// have lost a vote, so the data directory is quarantined.
     pub(in crate::consensus) fn on_log_lost(&mut self, from: ServerId, term: Term, acknowledged: LogIndex) {
         let is_from_leader = matches!(&self.role, RoleState::Following(following) if following.leader == from);
-        if is_from_leader && term == self.hard_state.term && self.is_voter() {
+        if is_from_leader && term == self.hard_state.term && self.formed() && self.is_member(self.me, self.directory) {
             let text = format!(
                 "the log ends before entry {acknowledged}, which this server had acknowledged to leader {from}: the \
                  disk has lost data"

@@ -228,7 +228,9 @@ impl Cluster {
     fn truncate(&mut self, to: LogIndex) {
         self.log.truncate(to);
         self.durability.truncated(to);
-        self.roster.truncate(to);
+        if self.roster.truncate(to) {
+            self.follow_roster();
+        }
         if let RoleState::Following(following) = &mut self.role {
             following.matched = following.matched.min(to);
         }

@@ -1,11 +1,11 @@
 //! The leader side of replication: proposals, appends, follower responses and the commit index. Appends are built when
 //! the outputs are drained, so all proposals from one iteration reach a follower in a single message.
 
-use crate::consensus::message::{AppendResult, ClusterMember, ClusterMessage, Entry, EntryKind};
+use crate::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind};
 use crate::consensus::replication::memory_log::entry_bytes;
 use crate::consensus::replication::progress::{FollowerProgress, SendMode};
 use crate::consensus::role::RoleState;
-use crate::consensus::{Cluster, ClusterOutput, ReadPurpose, quorum};
+use crate::consensus::{Cluster, ClusterOutput, ReadPurpose};
 use crate::limits;
 use crate::types::{Blob, GroupId, LogIndex, LogLevel, Now, ServerId, Term};
 
@@ -340,15 +340,14 @@ impl Cluster {
             Some(progress) => progress.counted,
             None => LogIndex(0),
         };
-        let Some(members) = self.roster.active() else {
-            return;
-        };
-        let counted_index = |member: &ClusterMember| {
-            if self.roster.counts_toward_quorum(member) { durable(member.id) } else { LogIndex(0) }
-        };
-        let reached = quorum::quorum_value(members.members.iter().map(counted_index).collect());
+        let reached = self.roster.quorum_value(durable);
         if reached >= leader.term_start && reached > self.commit {
+            let was_joint = !self.roster.is_settled();
             self.set_commit(reached);
+            if was_joint {
+                // The new voters alone may have more entries.
+                self.advance_commit();
+            }
         }
     }
 }

@@ -52,9 +52,9 @@ pub(in crate::consensus) struct FollowerProgress {
     pub(in crate::consensus) reading: Option<LogIndex>,
     /// The earliest time for the next disk read, after a read that returned nothing.
     pub(in crate::consensus) retry_read_at: Tick,
-    /// When the follower last responded in this term. Responses from a learner do not count.
+    /// When the follower last responded in this term with the listed data directory.
     pub(in crate::consensus) last_response_at: Tick,
-    /// The highest round that the follower has acknowledged. Responses from a learner do not count.
+    /// The highest round that the follower has acknowledged with the listed data directory.
     pub(in crate::consensus) round: u64,
     /// The highest round sent to the follower.
     pub(in crate::consensus) round_sent: u64,

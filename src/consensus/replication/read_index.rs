@@ -6,9 +6,9 @@
 
 use std::collections::VecDeque;
 
-use crate::consensus::message::{ClusterMember, ClusterMessage};
+use crate::consensus::message::ClusterMessage;
 use crate::consensus::role::{ReadIndexRequest, RoleState};
-use crate::consensus::{Cluster, ClusterOutput, quorum};
+use crate::consensus::{Cluster, ClusterOutput};
 use crate::limits;
 use crate::types::{GroupId, LogIndex, Now, ServerId, Span, Tick};
 
@@ -125,13 +125,7 @@ impl Cluster {
             Some(progress) => progress.round,
             None => 0,
         };
-        let Some(members) = self.roster.active() else {
-            return;
-        };
-        let counted_round = |member: &ClusterMember| {
-            if self.roster.counts_toward_quorum(member) { rounds(member.id) } else { 0 }
-        };
-        let confirmed = quorum::quorum_value(members.members.iter().map(counted_round).collect());
+        let confirmed = self.roster.quorum_value(rounds);
         let mut done = Vec::new();
         while let Some(request) = leader.read_requests.front().filter(|request| request.round <= confirmed) {
             // Everything committed by earlier leaders precedes the first entry of our term.

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::consensus::members::decode_members;
+use crate::consensus::members::decode_membership;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind, Hole, Record};
 use crate::consensus::replication::memory_log::entry_bytes;
 use crate::consensus::{Cluster, ClusterOutput, ReadPurpose};
@@ -58,10 +58,12 @@ impl Cluster {
     }
 
     /// Returns whether this server's copy of the log is incomplete: it has unreadable entries, it has diverged from the
-    /// leader's log, or this server is still a learner.
+    /// leader's log, or its data directory has not been admitted yet.
     #[must_use]
     pub fn is_repairing(&self) -> bool {
-        self.log.holes() > 0 || self.has_diverged() || (self.formed() && !self.is_voter())
+        self.log.holes() > 0
+            || self.has_diverged()
+            || (self.formed() && (self.is_quarantining || self.awaits_admission()))
     }
 
     /// Returns the highest index up to which our log is durable and readable.
@@ -150,8 +152,9 @@ impl Cluster {
     pub(in crate::consensus) fn write_fill(&mut self, entry: Entry) {
         let group = GroupId::ROOT;
         let chain = self.log.fill(&entry);
-        if let Some(members) = decode_members(&entry.payload).filter(|_| entry.kind == EntryKind::Members) {
-            self.roster.insert(entry.index, members);
+        if let Some(members) = decode_membership(&entry.payload).filter(|_| entry.kind == EntryKind::Members) {
+            self.roster.insert(entry.position(), members);
+            self.follow_roster();
             self.commit_members();
         }
         self.durability.wrote_fill(entry.index);
@@ -188,6 +191,8 @@ impl Cluster {
     /// Returns the next server to fetch from, starting with the leader.
     fn next_fetch_source(&self) -> Option<ServerId> {
         let mut servers = self.linked_members();
+        // While catching up, we may know none of the current members.
+        servers.extend(self.leader().filter(|&leader| self.is_linked(leader) && self.member(leader).is_none()));
         servers.retain(|server| !self.repair.tried.contains(server));
         let leader = self.leader().filter(|leader| servers.contains(leader));
         leader.or(servers.first().copied())

@@ -40,7 +40,8 @@ impl World {
                         );
                     }
                 }
-                ClusterOutput::LeaderChanged => {}
+                ClusterOutput::LeaderChanged | ClusterOutput::ServersChanged => {}
+                ClusterOutput::Removed(text) => self.events.push((self.now, server, LogLevel::Info, text)),
                 ClusterOutput::Event { level, text } => self.events.push((self.now, server, level, text)),
                 ClusterOutput::ReadCheckpoint { follower, id, offset } => {
                     let node = &self.servers[&server];

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::harness::{World, id};
 use crate::config::{Election, LeaderMode};
-use crate::consensus::members::encode_members;
+use crate::consensus::members::encode_membership;
 use crate::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind, LogPosition};
 use crate::consensus::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use crate::types::{AppendId, Blob, DirectoryId, GroupId, LogIndex, LogLevel, Now, ServerId, Span, Term, Tick};
@@ -136,7 +136,7 @@ fn uncommitted_admission_counts_neither_directory() {
         index: prev.index.next(),
         term: Term(9),
         kind: EntryKind::Members,
-        payload: Blob::new(&encode_members(&members)),
+        payload: Blob::new(&encode_membership(&members)),
     };
     let append = |commit, entries, prev| ClusterMessage::Append {
         group: GROUP,

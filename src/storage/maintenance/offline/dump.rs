@@ -3,7 +3,7 @@
 use super::OfflineDirectory;
 use super::fields::{FieldValue, Fields};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
-use crate::consensus::members::decode_members;
+use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
 use crate::model::{Amendment, Notice, Operation, OperationHeader, RoomChange, RoomRole, SequencedOperation};
 use crate::protocol::wire::{Error, entry as wire_entry};
@@ -184,13 +184,17 @@ fn entry(kind: EntryKind, payload: &[u8]) -> Fields {
         EntryKind::Noop => Fields::new().text("entry", "noop"),
         EntryKind::Members => {
             let fields = Fields::new().text("entry", "members");
-            match decode_members(payload) {
+            match decode_membership(payload) {
                 Some(members) => {
                     let rows = members.members.iter().map(|member| {
-                        Fields::new()
+                        let row = Fields::new()
                             .text("id", member.id.as_str())
                             .number("ring_position", u64::from(member.ring.0))
-                            .hex("directory", &member.directory.0.to_be_bytes())
+                            .hex("directory", &member.directory.0.to_be_bytes());
+                        match &member.address {
+                            Some(address) => row.text("role", member.role.name()).text("host", &address.host),
+                            None => row,
+                        }
                     });
                     fields
                         .hex("cluster", &members.cluster.0.to_be_bytes())

@@ -1,0 +1,212 @@
+//! How the leader changes the membership.
+//!
+//! It proposes one entry at a time, and only after it has committed an entry of its own term. A request names the entry
+//! that it builds on, so that a delayed retry cannot undo a later change.
+//!
+//! A server whose data directory differs from the listed one receives the log but does not count. Once it has caught up,
+//! the leader proposes an entry with the new directory ("admission"). Two rules make this safe:
+//!
+//! 1. While a server has the new entry in its log but does not know it to be committed, it counts neither the old nor
+//!    the new directory, for commits or for elections. Any majority without the entry therefore overlaps the majority
+//!    that committed it.
+//! 2. The leader that proposes the entry must have been elected without the replaced server's vote. Any vote cast with
+//!    the old directory then belongs to an earlier term, so the server cannot vote twice in the same term.
+
+use crate::consensus::members::encode_membership;
+use crate::consensus::membership::peer::PeerState;
+use crate::consensus::membership::plan::{self, list};
+use crate::consensus::message::{EntryKind, LogPosition};
+use crate::consensus::replication::progress::SendMode;
+use crate::consensus::role::{Leader, RoleState};
+use crate::consensus::{Cluster, quorum};
+use crate::limits;
+use crate::model::{ChangeError, ChangeRecord, Member, MemberChange, MemberRole, Membership};
+use crate::types::{Blob, DirectoryId, LogIndex, LogLevel, Now, ServerId};
+
+impl Cluster {
+    /// On the leader, proposes a change to the membership entry at index `base`. Returns the index of the new entry, or
+    /// `None` if the membership is already as requested. Every server must support feature level 7.
+    ///
+    /// # Errors
+    /// Returns why the change was not proposed.
+    pub fn change_members(
+        &mut self,
+        now: Now,
+        base: LogIndex,
+        change: &MemberChange,
+        author: &str,
+    ) -> Result<Option<LogIndex>, ChangeError> {
+        self.advance_clock(now);
+        let (index, active) = self.changeable()?;
+        let Some((mut next, summary)) = plan::apply(active, &self.config, change).map_err(ChangeError::Rejected)?
+        else {
+            return Ok(None);
+        };
+        if base != index {
+            return Err(ChangeError::Outdated);
+        }
+        self.check_servers(active, &next, change)?;
+        if let MemberChange::Admit { id, directory } = *change
+            && !self.prepare_admission(id, directory)
+        {
+            return Err(ChangeError::Busy);
+        }
+        next.change = Some(ChangeRecord { author: author.to_owned(), summary });
+        self.propose_members(next).map(Some).ok_or(ChangeError::Busy)
+    }
+
+    /// On the leader, returns the change that needs no operator, if one is due: to drop the members that are leaving, to
+    /// admit a new data directory, or to promote as many learners as make the number of voters odd.
+    #[must_use]
+    pub fn due_change(&self) -> Option<MemberChange> {
+        let (_, active) = self.changeable().ok().filter(|(_, active)| active.is_dynamic())?;
+        let with_role = |role| active.members.iter().filter(move |member| member.role == role).map(|member| member.id);
+        let leaving: Vec<_> = with_role(MemberRole::Leaving).collect();
+        if !leaving.is_empty() {
+            return Some(MemberChange::Remove(leaving));
+        }
+        if let Some((id, directory)) = self.due_admission() {
+            return Some(MemberChange::Admit { id, directory });
+        }
+        let mut ready: Vec<_> =
+            with_role(MemberRole::Learner).filter(|&id| self.is_live(id) && self.is_caught_up(id)).collect();
+        if (active.voters().count() + ready.len()).is_multiple_of(2) {
+            ready.pop();
+        }
+        (!ready.is_empty()).then_some(MemberChange::Promote(ready))
+    }
+
+    fn leader_state(&self) -> Option<&Leader> {
+        match &self.role {
+            RoleState::Leader(leader) => Some(leader),
+            _ => None,
+        }
+    }
+
+    /// Returns the active membership and its index if this server may propose a change to it now.
+    fn changeable(&self) -> Result<(LogIndex, &Membership), ChangeError> {
+        let leader = self.leader_state().ok_or(ChangeError::NotLeader)?;
+        let is_ready = self.roster.is_settled() && self.commit >= leader.term_start;
+        self.membership().filter(|_| is_ready && self.is_voter() && self.can_propose()).ok_or(ChangeError::Busy)
+    }
+
+    /// Checks a change against the state of the servers.
+    fn check_servers(&self, active: &Membership, next: &Membership, change: &MemberChange) -> Result<(), ChangeError> {
+        match *change {
+            MemberChange::Join { id, .. } if self.is_live(id) => {
+                return Err(ChangeError::Rejected(format!("a running member already has the id {id}")));
+            }
+            MemberChange::Admit { id, directory } if self.due_admission() != Some((id, directory)) => {
+                return Err(ChangeError::CatchingUp(id));
+            }
+            _ => {}
+        }
+        if ids(active.voters()) == ids(next.voters()) {
+            return Ok(());
+        }
+        for voter in next.voters().filter(|voter| !self.roster.has_vote(voter.id)) {
+            if !self.is_linked(voter.id) {
+                return Err(ChangeError::Rejected(format!("{} is not connected to the leader", voter.id)));
+            }
+            if !self.is_live(voter.id) || !self.is_caught_up(voter.id) {
+                return Err(ChangeError::CatchingUp(voter.id));
+            }
+        }
+        let down = ids(next.voters().filter(|voter| !self.is_live(voter.id)));
+        let voters = ids(next.voters());
+        let needed = quorum::majority(voters.len());
+        if voters.len() - down.len() < needed {
+            return Err(ChangeError::Rejected(format!(
+                "the cluster would lose its quorum: it would need {needed} of {}, but the leader has no contact with {}",
+                list(&voters),
+                list(&down)
+            )));
+        }
+        Ok(())
+    }
+
+    /// Returns whether a member responds to this leader, with the listed data directory.
+    fn is_live(&self, server: ServerId) -> bool {
+        let progress = self.leader_state().and_then(|leader| leader.progress.get(&server));
+        let responds = progress.is_some_and(|progress| {
+            self.now.tick.since(progress.last_response_at) <= self.config.timing.failure_timeout && !progress.lost_data
+        });
+        let has_link = self.is_link_member(server) && self.peer(server).is_some_and(PeerState::has_working_link);
+        server == self.me || (responds && has_link)
+    }
+
+    /// Returns whether a follower has nearly the whole log. That includes the active membership entry, without which it
+    /// would not grant votes.
+    fn is_caught_up(&self, server: ServerId) -> bool {
+        let Some(leader) = self.leader_state() else {
+            return false;
+        };
+        let required = if self.roster.is_dynamic() { self.roster.latest_index() } else { LogIndex(0) };
+        leader.progress.get(&server).is_some_and(|progress| {
+            progress.mode == SendMode::Replicate
+                && progress.durable.0.saturating_add(limits::CAUGHT_UP_ENTRIES) >= self.log.last().index.0
+                && progress.durable >= leader.term_start.max(required)
+        })
+    }
+
+    fn propose_members(&mut self, membership: Membership) -> Option<LogIndex> {
+        let payload = Blob::new(&encode_membership(&membership));
+        let index = self.propose(self.now, EntryKind::Members, payload)?;
+        self.roster.push(LogPosition { term: self.hard_state.term, index }, membership);
+        self.follow_roster();
+        Some(index)
+    }
+
+    // --- Admission --------------------------------------------------------------------------------
+
+    /// Returns a member that has caught up with a new data directory.
+    fn due_admission(&self) -> Option<(ServerId, DirectoryId)> {
+        self.leader_state()?.progress.keys().find_map(|&server| {
+            let directory = self.link_directory(server)?;
+            let is_new = self.member(server)?.directory != directory && !self.roster.is_obsolete(directory);
+            (is_new && self.is_caught_up(server)).then_some((server, directory))
+        })
+    }
+
+    /// Returns whether this leader may admit the directory. If the server voted for it, it seeks re-election instead.
+    fn prepare_admission(&mut self, server: ServerId, directory: DirectoryId) -> bool {
+        if self.leader_state().is_some_and(|leader| !leader.votes.contains(&server)) {
+            return true;
+        }
+        if self.reelected_for != Some(directory) {
+            self.reelected_for = Some(directory);
+            let text = format!(
+                "{} is seeking re-election before admitting {server}, which voted for it with its old \
+                         data directory",
+                self.me
+            );
+            self.log_event(LogLevel::Info, text);
+            self.become_candidate(true);
+        }
+        false
+    }
+
+    /// On the leader of a cluster whose servers have never changed, admits a server that has caught up. The entry keeps
+    /// the format that earlier releases read. Other clusters use [`due_change`](Cluster::due_change).
+    pub(in crate::consensus) fn check_admission(&mut self) {
+        let Some((_, active)) = self.changeable().ok().filter(|(_, active)| !active.is_dynamic()) else {
+            return;
+        };
+        let Some((server, directory)) = self.due_admission() else {
+            return;
+        };
+        let mut next = active.clone();
+        next.members.iter_mut().filter(|member| member.id == server).for_each(|member| member.directory = directory);
+        if self.prepare_admission(server, directory)
+            && let Some(index) = self.propose_members(next)
+        {
+            let text =
+                format!("{server} has caught up with its new data directory: admission proposed at index {index}");
+            self.log_event(LogLevel::Info, text);
+        }
+    }
+}
+
+fn ids<'a>(members: impl Iterator<Item = &'a Member>) -> Vec<ServerId> {
+    members.map(|member| member.id).collect()
+}
