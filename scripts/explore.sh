@@ -7,9 +7,10 @@
 #
 #   --depth N      Number of steps from each initial state [default: 20]
 #   --election E   Check only this election mode
-#   --root NAME    Start only from this initial state: gathered, settled, committed, divergent or figure8
+#   --root NAME    Start only from this initial state: gathered, settled, committed, divergent, figure8,
+#                  onevoter, growing or shrinking
 #   --bounds LIST  Maximum count of each event, such as crashes=2,timeouts=1. The other events are resets, timers,
-#                  proposals, stops and heartbeats. Unlisted events never occur. [default: the bounds of `cargo test`]
+#                  proposals, stops, changes and heartbeats. Unlisted events never occur. [default: the bounds of `cargo test`]
 #   --states N     Stop a search after N states [default: 40000000, which needs about 6 GB]
 #   --seconds N    Stop a search after N seconds [default: no limit]
 #

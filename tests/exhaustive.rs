@@ -1,12 +1,12 @@
 //! Bounded model checking of the real `Cluster` with three servers. A breadth-first search explores every order of
-//! frame deliveries, syncs, timeouts, link failures and crashes up to a given depth, for both election modes. These
+//! frame deliveries, syncs, timeouts, link failures, crashes and membership changes up to a given depth, for both election modes. These
 //! invariants are checked after every step:
 //!
 //! - figure 3 of the Raft paper (Ongaro and Ousterhout, 2014): election safety, leader append-only, log matching,
 //!   leader completeness, state machine safety;
 //! - a vote is durable before it is granted, a leader's own vote before it leads, and both survive a crash;
 //! - a follower's received and durable indexes are true, and durable entries survive a crash;
-//! - committed entries are durable on a majority, and no server logs an error or panics.
+//! - committed entries are durable on a majority of the voters, for a membership entry of both the old and the new ones, and no server logs an error or panics.
 //!
 //! The simulator explores a few event orders over long runs, whereas this test explores all event orders, but only for
 //! a few steps. To reach interesting states, searches start from several prepared states (see `roots`). `Bounds` limits
@@ -19,7 +19,7 @@
 //! - Pings and repeated empty appends are omitted. Messages sent while a server waits for a timeout are lost.
 //! - Only the latest heartbeat and token per direction can arrive: at most once, at any later time.
 //! - A leader's disk reads complete immediately. A crash keeps an arbitrary prefix of the unsynced records.
-//! - Membership never changes, and no bound in `limits` is reached.
+//! - No server joins or loses its disk, and no bound in `limits` is reached.
 //!
 //! `scripts/explore.sh` searches deeper.
 //!
@@ -43,6 +43,8 @@
 //! The exact numbers change with the code. The tests below check that each `Sabotage` is detected, including log
 //! positions forged in both the pre-vote and the vote.
 
+#[path = "exhaustive/membership.rs"]
+mod membership;
 #[path = "exhaustive/model.rs"]
 mod model;
 #[path = "exhaustive/roots.rs"]
@@ -72,7 +74,7 @@ struct Search {
 }
 
 const ZERO_BOUNDS: Bounds =
-    Bounds { crashes: 0, resets: 0, timeouts: 0, timers: 0, proposals: 0, stops: 0, heartbeats: 0 };
+    Bounds { crashes: 0, resets: 0, timeouts: 0, timers: 0, proposals: 0, stops: 0, changes: 0, heartbeats: 0 };
 
 /// The depths are chosen so that each election mode takes a few seconds.
 const SEARCHES: &[Search] = &[
@@ -87,6 +89,10 @@ const SEARCHES: &[Search] = &[
     Search { root: Root::Committed, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 16 },
     Search { root: Root::Divergent, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 12 },
     Search { root: Root::Figure8, bounds: Bounds { resets: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 14 },
+    Search { root: Root::Settled, bounds: Bounds { changes: 2, crashes: 1, ..ZERO_BOUNDS }, depth: 10 },
+    Search { root: Root::OneVoter, bounds: Bounds { changes: 2, crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 10 },
+    Search { root: Root::Growing, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 12 },
+    Search { root: Root::Shrinking, bounds: Bounds { changes: 1, crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 11 },
 ];
 
 fn env_text(name: &str) -> Option<String> {
@@ -243,6 +249,9 @@ fn deeper() {
             }
         }
     }
-    assert!(roots > 0, "unknown root: expected gathered, settled, committed, divergent or figure8");
+    assert!(
+        roots > 0,
+        "unknown root: expected gathered, settled, committed, divergent, figure8, onevoter, growing or shrinking"
+    );
     assert!(traces.is_empty(), "{} searches found a violation", traces.len());
 }

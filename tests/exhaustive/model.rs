@@ -10,9 +10,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use syncnet::config::Config;
-use syncnet::consensus::message::{AppendResult, ClusterMessage, Datagram, Entry};
+use syncnet::consensus::message::{AppendResult, ClusterMessage, Datagram, Entry, EntryKind};
 use syncnet::types::{LogIndex, Term};
 
+use super::membership::{CHANGES, change, required_voters};
 use super::server::{Disk, Input, SERVERS, Server, StepOutput, id};
 use super::state::{
     Action, Bounds, DIRECTIONS, Facts, History, PAIRS, Sabotage, State, Step, StepCoverage, direction_index, forge,
@@ -62,8 +63,8 @@ impl Model {
     }
 
     /// Returns the initial state: all servers are down, with the membership entry on disk.
-    pub fn initial_state(&mut self) -> State {
-        let disk = Disk::formed(&self.config);
+    pub fn initial_state(&mut self, disk: fn(&Config) -> Disk) -> State {
+        let disk = disk(&self.config);
         let servers = [0, 1, 2].map(|at| self.put_server(Server::new(at, disk.clone())));
         let committed = self.logs.get(self.facts[servers[0] as usize].log).iter();
         let committed = committed.map(|&entry| (entry, Term(1))).collect();
@@ -155,6 +156,9 @@ impl Model {
             if facts.leads.is_some() && used.proposals < bounds.proposals {
                 actions.push(Action::Propose(server));
             }
+            if facts.leads.is_some() && used.changes < bounds.changes {
+                actions.extend((0..CHANGES).map(|number| Action::Change(server, number)));
+            }
             if facts.leads.is_some() && used.stops < bounds.stops {
                 actions.push(Action::Stop(server));
             }
@@ -202,6 +206,10 @@ impl Model {
             Action::Stop(at) => {
                 used.stops += 1;
                 self.step(&mut next, at.into(), (4, 0, 0), Input::Stop, &mut coverage)?
+            }
+            Action::Change(at, number) => {
+                used.changes += 1;
+                self.step(&mut next, at.into(), (11, number, 0), Input::Change(number), &mut coverage)?
             }
             Action::Crash(at, keep) => {
                 used.crashes += 1;
@@ -454,6 +462,7 @@ impl Model {
         let history = Rc::clone(self.histories.get(state.history));
         let mut changed: Option<History> = None;
         let log = self.logs.get(facts.log);
+        let is_membership = |entry: &u32| self.entries.get(*entry).kind == EntryKind::Members;
         if let Some(term) = facts.leads {
             match history.leaders.iter().find(|&&(known, ..)| known == term) {
                 Some(&(_, other, boot)) if (other, boot) != (at, facts.boot) => {
@@ -463,6 +472,7 @@ impl Model {
                 None => {
                     changed.get_or_insert_with(|| (*history).clone()).leaders.push((term, at, facts.boot));
                     coverage.elected = true;
+                    coverage.elected_during_change = log[facts.commit..].iter().any(is_membership);
                     coverage.elected_after_commit = history.committed.len() > 2;
                 }
             }
@@ -481,13 +491,15 @@ impl Model {
                 }
                 Some(_) => {}
                 None => {
-                    let holds = |at: &usize| self.facts_of(state, *at).disk.get(index) == Some(&entry);
-                    if (0..SERVERS).filter(holds).count() <= SERVERS / 2 {
+                    let holds = |at: &&usize| self.facts_of(state, **at).disk.get(index) == Some(&entry);
+                    let required = required_voters(log[..=index].iter().map(|&entry| &**self.entries.get(entry)));
+                    if required.iter().any(|voters| voters.iter().filter(holds).count() <= voters.len() / 2) {
                         return Err(format!("{me} committed entry {}, which is not durable on a majority", index + 1));
                     }
                     let changed = changed.get_or_insert_with(|| (*history).clone());
                     changed.committed.push((entry, facts.term));
                     coverage.committed = true;
+                    coverage.changed |= is_membership(&entry);
                 }
             }
         }
@@ -534,6 +546,7 @@ impl Model {
                 let message = queue.first().map(|&first| self.messages.get(first));
                 format!("{}: {message:?}", between(direction))
             }
+            Action::Change(at, number) => format!("{} is asked for {:?}", id(at.into()), change(number)),
             Action::Heartbeat(direction) => format!("heartbeat from {}", between(direction)),
             Action::Token(direction) => format!("token from {}", between(direction)),
             Action::DetectReset(direction) => format!("link from {} is detected as broken", between(direction)),

@@ -5,10 +5,13 @@ use std::path::Path;
 
 use syncnet::config::{Config, Election, parse};
 use syncnet::consensus::message::{AppendResult, ClusterMessage};
+use syncnet::model::MemberChange;
 use syncnet::types::LogIndex;
 
+use super::membership::{CHANGES, change};
 use super::model::Model;
-use super::state::{Action, Bounds, DIRECTIONS, PAIRS, State};
+use super::server::{Disk, id};
+use super::state::{Action, Bounds, DIRECTIONS, PAIRS, State, direction_index};
 
 /// A start state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,6 +29,13 @@ pub enum Root {
     /// reelected. `s1` has synced the old entry from `s3`, so a majority has that entry, and the response from `s1` is
     /// in flight. No entry from the new term has reached a majority.
     Figure8,
+    /// `s3` is the only voter and the established leader. `s1` and `s2` are learners that have caught up.
+    OneVoter,
+    /// Continues from `OneVoter`: `s3` has proposed to promote the others. Only `s1` has received and synced the entry.
+    Growing,
+    /// Continues from `Settled`: `s3` has proposed to remove itself and `s2`. All three have synced the entry, and the
+    /// responses are in flight.
+    Shrinking,
 }
 
 /// Returns a parsed configuration for three servers.
@@ -125,6 +135,18 @@ impl Script<'_> {
         }
     }
 
+    /// Asks `s3` for a membership change.
+    fn change(&mut self, wanted: &MemberChange) {
+        let number = (0..CHANGES).find(|&number| change(number).as_ref() == Some(wanted)).expect("a listed change");
+        self.must_apply(Action::Change(2, number));
+    }
+
+    /// Delivers the frames of `s3` to a server, which syncs them.
+    fn replicate_to(&mut self, at: usize) {
+        while self.try_apply(Action::Deliver(direction_index(2, at) as u8)) {}
+        self.must_apply(Action::Persist(at as u8));
+    }
+
     /// Gets server `at` elected with the vote of server `with`.
     fn elect(&mut self, at: usize, with: usize) {
         for _ in 0..10 {
@@ -156,9 +178,11 @@ pub fn build(model: &mut Model, root: Root) -> State {
         timers: many,
         proposals: many,
         stops: 0,
+        changes: many,
         heartbeats: many,
     };
-    let state = model.initial_state();
+    let has_one_voter = matches!(root, Root::OneVoter | Root::Growing);
+    let state = model.initial_state(if has_one_voter { Disk::with_one_voter } else { Disk::formed });
     let mut script = Script { model, state };
     for at in 0..3 {
         script.must_apply(Action::Start(at));
@@ -174,6 +198,16 @@ pub fn build(model: &mut Model, root: Root) -> State {
     } else {
         script.settle(&[0, 1, 2], true, |_, _| false);
         assert_eq!(script.leader(), Some(2), "the highest ring position leads first");
+    }
+    if root == Root::Growing {
+        script.change(&MemberChange::Promote(vec![id(0), id(1)]));
+        script.replicate_to(0);
+    }
+    if root == Root::Shrinking {
+        script.change(&MemberChange::Remove(vec![id(1), id(2)]));
+        script.must_apply(Action::Persist(2));
+        script.replicate_to(0);
+        script.replicate_to(1);
     }
     if root == Root::Committed {
         script.cut(1, 2);

@@ -58,6 +58,8 @@ pub struct Report {
     pub rejected_votes: u64,
     pub mismatches: u64,
     pub transfers: u64,
+    pub changes: u64,
+    pub elected_during_change: u64,
 }
 
 impl Report {
@@ -70,13 +72,16 @@ impl Report {
         self.rejected_votes += u64::from(coverage.rejected_vote);
         self.mismatches += u64::from(coverage.mismatch);
         self.transfers += u64::from(coverage.transferred);
+        self.changes += u64::from(coverage.changed);
+        self.elected_during_change += u64::from(coverage.elected_during_change);
     }
 
     /// Formats the coverage counters.
     pub fn format_coverage(&self) -> String {
         format!(
             "leaders elected {}, after a commit {}; entries committed {}, logs truncated {}, unsynced records lost {}, \
-             votes rejected {}, log mismatches {}, leadership transfers {}",
+             votes rejected {}, log mismatches {}, leadership transfers {}, membership changes {}, \
+             leaders elected during one {}",
             self.elected,
             self.elected_after_commit,
             self.committed,
@@ -84,7 +89,9 @@ impl Report {
             self.lost,
             self.rejected_votes,
             self.mismatches,
-            self.transfers
+            self.transfers,
+            self.changes,
+            self.elected_during_change
         )
     }
 
@@ -100,6 +107,8 @@ impl Report {
         self.rejected_votes += other.rejected_votes;
         self.mismatches += other.mismatches;
         self.transfers += other.transfers;
+        self.changes += other.changes;
+        self.elected_during_change += other.elected_during_change;
     }
 }
 

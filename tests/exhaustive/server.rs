@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use syncnet::config::Config;
 use syncnet::consensus::chain::chain;
-use syncnet::consensus::members::encode_members;
+use syncnet::consensus::members::{encode_members, encode_membership};
 use syncnet::consensus::message::{
     AppendResult, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind, HardState, LogPosition,
     Record, Recovered,
@@ -15,6 +15,8 @@ use syncnet::consensus::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use syncnet::types::{
     AppendId, Blob, Boot, ClusterId, DirectoryId, LogIndex, LogLevel, Now, RingPosition, ServerId, Span, Term, Tick,
 };
+
+use super::membership;
 
 /// The number of servers in the model.
 pub const SERVERS: usize = 3;
@@ -35,12 +37,16 @@ impl Disk {
         let member = |at: usize| ClusterMember { id: id(at), ring: RingPosition(at as u16), directory: directory(at) };
         let members =
             ClusterMembers { cluster: ClusterId(77), members: (0..config.servers.len()).map(member).collect() };
-        let entry = Entry {
-            index: LogIndex(1),
-            term: Term(1),
-            kind: EntryKind::Members,
-            payload: Blob::new(&encode_members(&members)),
-        };
+        Disk::with_members(&encode_members(&members))
+    }
+
+    /// Returns the disk of a member of a cluster with one voter and two learners.
+    pub fn with_one_voter(config: &Config) -> Disk {
+        Disk::with_members(&encode_membership(&membership::one_voter(config)))
+    }
+
+    fn with_members(payload: &[u8]) -> Disk {
+        let entry = Entry { index: LogIndex(1), term: Term(1), kind: EntryKind::Members, payload: Blob::new(payload) };
         let check = chain(0, entry.term, entry.index, entry.kind, &entry.payload);
         Disk { state: HardState { term: Term(1), vote: None, commit: LogIndex(1) }, log: vec![(entry, check)] }
     }
@@ -78,7 +84,7 @@ impl Disk {
             last: self.log.last().map_or(LogPosition::default(), |(entry, _)| position(entry)),
             last_chain: self.log.last().map_or(0, |&(_, chain)| chain),
             terms,
-            members: self.log.first().map(|(entry, _)| entry.clone()).into_iter().collect(),
+            members: self.entries().into_iter().filter(|entry| entry.kind == EntryKind::Members).collect(),
             ..Default::default()
         }
     }
@@ -147,6 +153,8 @@ pub enum Input<'a> {
     Propose,
     /// A graceful stop. A leader transfers leadership.
     Stop,
+    /// A leader is asked for the membership change with this number.
+    Change(u8),
     LinkUp {
         other: usize,
         boot: Boot,
@@ -240,6 +248,13 @@ impl Server {
                         let text = format!("{} {} {}", id(self.at), self.boot, self.log.len());
                         let payload = Blob::new(text.as_bytes());
                         if cluster.propose(now, EntryKind::Command, payload).is_none() {
+                            return Ok(None);
+                        }
+                    }
+                    Input::Change(number) => {
+                        let change = membership::change(number).or_else(|| cluster.due_change());
+                        let base = cluster.membership().map_or(LogIndex(0), |(index, _)| index);
+                        if !matches!(change.map(|it| cluster.change_members(now, base, &it, "")), Some(Ok(Some(_)))) {
                             return Ok(None);
                         }
                     }
@@ -373,6 +388,8 @@ impl Server {
                         }
                         step_output.became_candidate |= text.contains(" is campaigning for term ");
                     }
+                    // A removed server keeps running, which must be harmless.
+                    ClusterOutput::ServersChanged | ClusterOutput::Removed(_) => {}
                     ClusterOutput::Misconfigured(text) => return Err(text),
                 }
             }

@@ -29,6 +29,8 @@ pub struct Bounds {
     pub timers: u8,
     pub proposals: u8,
     pub stops: u8,
+    /// The number of membership changes.
+    pub changes: u8,
     /// The number of heartbeats delivered.
     pub heartbeats: u8,
 }
@@ -47,6 +49,7 @@ impl Bounds {
                 "timers" => &mut bounds.timers,
                 "proposals" => &mut bounds.proposals,
                 "stops" => &mut bounds.stops,
+                "changes" => &mut bounds.changes,
                 "heartbeats" => &mut bounds.heartbeats,
                 _ => return Err(bad()),
             };
@@ -64,6 +67,8 @@ pub enum Action {
     Timer(u8),
     Propose(u8),
     Stop(u8),
+    /// A leader is asked for the change with the given number (see `membership::change`).
+    Change(u8, u8),
     /// A process crashes, and the given number of its unsynced records survive.
     Crash(u8, u8),
     Start(u8),
@@ -127,7 +132,7 @@ impl State {
             self.history,
             bits(&self.links) << 8 | bits(&self.believed_up),
             u32::from_le_bytes([used.crashes, used.resets, used.timeouts, used.timers]),
-            u32::from_le_bytes([used.proposals, used.stops, used.heartbeats, 0]),
+            u32::from_le_bytes([used.proposals, used.stops, used.heartbeats, used.changes]),
         ];
         let (mut one, mut two) = (0x9E37_79B9_7F4A_7C15_u64, 0xD1B5_4A32_D192_ED03_u64);
         for &word in words.chain(&rest) {
@@ -150,6 +155,10 @@ pub struct StepCoverage {
     pub rejected_vote: bool,
     pub mismatch: bool,
     pub transferred: bool,
+    /// A membership entry was committed.
+    pub changed: bool,
+    /// A leader was elected while its log had a membership entry that it did not know to be committed.
+    pub elected_during_change: bool,
 }
 
 /// The history needed by the invariants.
