@@ -12,7 +12,6 @@ use syncnet::cli::args::accounts::AdminCommand;
 use syncnet::cli::args::bench::Bench;
 use syncnet::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
 use syncnet::cli::args::{Parsed, UsageError};
-use syncnet::cli::benchmark;
 use syncnet::cli::commands::render::{Style, sanitize};
 use syncnet::cli::commands::time::{LocalClock, now_ms, rfc3339};
 use syncnet::cli::commands::{accounts, stdout_is_closed, tail};
@@ -20,6 +19,7 @@ use syncnet::cli::setup;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
 use syncnet::cli::status::{demo, ready};
+use syncnet::cli::{backup, benchmark};
 use syncnet::client::settings::{Environment, ExplicitSettings};
 use syncnet::client::target::{Operator, Target};
 use syncnet::model::KeySecret;
@@ -51,6 +51,7 @@ fn main() -> ExitCode {
             return finish_setup(setup::cert(config.as_deref(), out.as_deref(), *json));
         }
         Command::Setup(command) => return finish_setup(setup::run(command)),
+        Command::Backup(command) => return ExitCode::from(backup::run(command, &args, config.as_deref())),
         Command::Demo => return run_demo(),
         Command::Ready { server_id } => {
             return match ready::check(config.as_deref(), server_id.as_deref(), args.timeout) {
@@ -96,6 +97,7 @@ fn main() -> ExitCode {
         | Command::Dump { .. }
         | Command::Cert { .. }
         | Command::Setup(_)
+        | Command::Backup(_)
         | Command::Demo
         | Command::Ready { .. } => ExitCode::SUCCESS,
     }

@@ -245,6 +245,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("client::api", &["client", "client::core", "chat::admission"]),
     ("cli", &[]),
     ("cli::args", &["client::settings"]),
+    ("cli::backup", &["cli::args", "cli::commands", "client", "storage::backup"]),
     ("cli::commands", &["cli::args", "client", "client::core", "chat"]),
     ("cli::setup", &["cli::args", "server::startup::check", "server::workers::certificates"]),
     ("cli::status", &["cli::args", "cli::commands", "client", "protocol", "protocol::wire"]),

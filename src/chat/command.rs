@@ -308,6 +308,9 @@ pub enum ServerCommand {
     Touch { server: ServerId, sessions: Vec<SessionId> },
     /// Advances read markers, at most `limits::READ_MARKERS_PER_COMMAND`.
     Seen { marks: Vec<(AccountId, RoomId, Seq)> },
+    /// Records that a backup up to `index` has succeeded. Ignored unless `index` is later than that of the last backup.
+    /// Requires feature level 7.
+    BackedUp { index: LogIndex },
 }
 
 /// A command that only the leader submits.
@@ -358,7 +361,9 @@ impl<'a> Command<'a> {
             }
             Command::Mentioning(mentioning) => Some(&mentioning.0.head),
             Command::Open(_)
-            | Command::Server(ServerCommand::Touch { .. } | ServerCommand::Seen { .. })
+            | Command::Server(
+                ServerCommand::Touch { .. } | ServerCommand::Seen { .. } | ServerCommand::BackedUp { .. },
+            )
             | Command::Leader(_)
             | Command::Account(_) => None,
         }

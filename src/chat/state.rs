@@ -87,6 +87,16 @@ pub struct State {
     pub(super) stored_outcomes: usize,
     pub(super) names: Names,
     pub(super) idempotency_keys: IdempotencyKeys,
+    pub(super) last_backup: LastBackup,
+}
+
+/// The latest successful backup. Both fields are 0 if there has been none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct LastBackup {
+    /// The last entry in the backup.
+    pub index: LogIndex,
+    /// When the success was recorded, as Unix time in milliseconds.
+    pub time_ms: u64,
 }
 
 impl Default for State {
@@ -128,6 +138,7 @@ impl State {
             stored_outcomes: 0,
             names: Names::default(),
             idempotency_keys: IdempotencyKeys::default(),
+            last_backup: LastBackup::default(),
         }
     }
 
@@ -283,6 +294,10 @@ impl State {
 
     pub(crate) fn notification_settings(&self) -> &NotificationTable {
         &self.notification_settings
+    }
+
+    pub(crate) fn last_backup(&self) -> LastBackup {
+        self.last_backup
     }
 
     pub(crate) fn rooms(&self) -> &Rooms {

@@ -31,6 +31,7 @@ pub use http::HttpTrust;
 pub use local::LocalConfig;
 pub(crate) use public::parse_host;
 pub use public::{PublicAddresses, PublicUrl};
+pub(crate) use quantity::duration as parse_duration;
 use quantity::format_duration;
 pub use schema::{ParsedConfig, parse};
 pub(crate) use schema::{decode_utf8, edit_distance, toml_error};

@@ -440,6 +440,11 @@ impl Cluster {
         self.log.get(index)
     }
 
+    /// Returns the chain checksum up to and including a recent entry, if it is known.
+    pub(crate) fn chain_at(&self, index: LogIndex) -> Option<u32> {
+        self.log.chain_at(index)
+    }
+
     #[must_use]
     pub fn term(&self) -> Term {
         self.hard_state.term

@@ -1,6 +1,6 @@
 //! Requests from a client to a server.
 
-use super::{AccountRequest, KeySecret, Search, SequencedOperation};
+use super::{AccountRequest, BackupRequest, KeySecret, Search, SequencedOperation};
 use crate::types::{Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A client request. If the request has an `id`, the response carries the same `id`.
@@ -64,6 +64,8 @@ pub enum Request {
     /// Requests the caller's notification settings, and the escalation of `room`. The response is
     /// `NotificationSettings`.
     NotificationSettings { id: u64, room: Option<RoomId> },
+    /// Copies a part of the log. The connection must have proved the cluster secret. The response is `Backup`.
+    Backup { id: u64, request: BackupRequest },
 }
 
 /// Where a subscription starts.

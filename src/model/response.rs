@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AccountResponse, AuthMode, ClusterHistory, ErrorCode, Hits, InboxPage, NotificationSettings, OpenAlert, Privacy,
-    RoomEvent, RoomRole, ServerHealth,
+    AccountResponse, AuthMode, BackupResponse, ClusterHistory, ErrorCode, Hits, InboxPage, NotificationSettings,
+    OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
 };
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -151,6 +151,11 @@ pub enum Response {
     NotificationSettings {
         id: u64,
         settings: NotificationSettings,
+    },
+    /// The response to `Backup`.
+    Backup {
+        id: u64,
+        response: Box<BackupResponse>,
     },
     /// Something that the client watches may have changed. To keep watching, it must repeat its request.
     Changed(Watched),

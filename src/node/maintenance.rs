@@ -11,10 +11,16 @@ use crate::storage::log::CORRUPTION_PREFIX;
 use crate::storage::log::ReadRequest;
 use crate::storage::log::disk::Space;
 use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetentionStatus};
-use crate::types::{Blob, LogIndex, ServerId, Span, Tick};
+use crate::types::{Blob, ConnId, LogIndex, ServerId, Span, Tick};
 
 /// How long to wait before retrying a failed read. Other servers may have supplied the missing entries by then.
 const READ_RETRY_INTERVAL: Span = Span::from_ms(100);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum ChunkRecipient {
+    Follower(ServerId),
+    Backup(ConnId),
+}
 
 /// The state of log maintenance.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -30,8 +36,8 @@ pub(super) struct MaintenanceState {
     is_checkpointing: bool,
     /// The trim index most recently sent to the worker. Entries up to this index may be removed.
     requested_trim: LogIndex,
-    /// Checkpoint chunk reads in flight. Maps each read's token to the follower that needs the chunk.
-    chunk_reads: BTreeMap<u64, ServerId>,
+    /// Checkpoint chunk reads in flight. Maps each read's token to the recipient of the chunk.
+    chunk_reads: BTreeMap<u64, ChunkRecipient>,
     /// The last token in `chunk_reads`.
     last_chunk_token: u64,
     /// Failed reads for cursors, to be retried.
@@ -113,25 +119,29 @@ impl Node {
         }
     }
 
-    /// Tells the consensus module the first entry that this server can send to other servers. Entries that are no
-    /// longer on disk are excluded.
+    fn update_first_offered_entry(&mut self) {
+        self.cluster.trim_before(self.now, self.first_offered_entry());
+    }
+
+    /// Returns the first entry that this server can send to other servers and to backups. Entries that are no longer on
+    /// disk are excluded.
     ///
     /// The entries covered by the oldest checkpoint are also excluded once retention hides all of them, even if their
     /// segment still exists. Other servers may have removed them, so they could not be repaired. As long as the
     /// checkpoint covers visible entries, it cannot replace them, because a server that received it would lack those
     /// entries.
-    fn update_first_offered_entry(&mut self) {
+    pub(super) fn first_offered_entry(&self) -> LogIndex {
         let trimmed = self.state.trimmed();
         let oldest = self.holdings.marks.first().map(|mark| mark.index);
         let unneeded = oldest.filter(|&oldest| oldest <= trimmed).unwrap_or(LogIndex(0));
-        self.cluster.trim_before(self.now, self.holdings.first.max(unneeded.next()));
+        self.holdings.first.max(unneeded.next())
     }
 
-    /// Reads a chunk of a local checkpoint for a follower.
-    pub(super) fn read_checkpoint_chunk(&mut self, follower: ServerId, id: Option<CheckpointId>, offset: u64) {
+    /// Reads a chunk of a local checkpoint.
+    pub(super) fn read_checkpoint_chunk(&mut self, recipient: ChunkRecipient, id: Option<CheckpointId>, offset: u64) {
         self.maintenance.last_chunk_token += 1;
         let token = self.maintenance.last_chunk_token;
-        self.maintenance.chunk_reads.insert(token, follower);
+        self.maintenance.chunk_reads.insert(token, recipient);
         self.effects.push_back(Effect::Keep(MaintenanceJob::Read { token, id, offset }));
     }
 
@@ -166,11 +176,11 @@ impl Node {
             }
             MaintenanceReport::Stored { id, next } => self.cluster.checkpoint_stored(now, id, next),
             MaintenanceReport::Installed { id, members, state } => self.install_checkpoint(id, members, *state),
-            MaintenanceReport::Piece { token, piece } => {
-                if let Some(follower) = self.maintenance.chunk_reads.remove(&token) {
-                    self.cluster.checkpoint_read(now, follower, piece);
-                }
-            }
+            MaintenanceReport::Piece { token, piece } => match self.maintenance.chunk_reads.remove(&token) {
+                Some(ChunkRecipient::Follower(follower)) => self.cluster.checkpoint_read(now, follower, piece),
+                Some(ChunkRecipient::Backup(conn)) => self.on_backup_chunk(conn, piece),
+                None => {}
+            },
             MaintenanceReport::Holdings(holdings) => {
                 self.maintenance.on_holdings_changed(&self.holdings, &holdings);
                 self.holdings = holdings;
@@ -224,6 +234,7 @@ impl Node {
                 self.cluster.entries_read(now, follower, purpose, from, Vec::new());
             }
             PendingRead::Apply => self.apply_progress.on_entries_read(now.tick, Vec::new()),
+            PendingRead::Backup(conn) => self.on_backup_entries(conn, &[]),
             PendingRead::Search(conn) => self.search_failed(conn),
             PendingRead::Inbox(conn, key) => self.on_inbox_read(conn, key, None),
             // Stop retrying once no subscriber is waiting, because the entries may stay unreadable forever.

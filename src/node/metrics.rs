@@ -130,6 +130,8 @@ impl Node {
         if let Some(Space { free, .. }) = self.maintenance.disk_space() {
             metrics.gauge("syncnet_disk_free_bytes", "Free space on the data disk.", free);
         }
+        let help = "Unix time of the cluster's last successful backup, or 0 if there has been none.";
+        metrics.gauge("syncnet_backup_last_success_timestamp_seconds", help, self.state.last_backup().time_ms / 1000);
         let help = "Fill level of the tables that evict old entries when full, from 0 to 1.";
         metrics.labeled("gauge", "syncnet_cache_used_ratio", help, "of", self.state.cache_usage().map(ratio));
         let help = "1 if an alert was posted in the last hour that the full table of open alerts does not list.";

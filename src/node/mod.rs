@@ -16,6 +16,7 @@
 //! - `accounts`, `rooms`, `search`, `alerts`, `inbox`: requests on these topics.
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - `maintenance`: checkpoints and corruption.
+//! - `backup`: copying the log to a client.
 //! - `history`, `health`: cluster history, and problems to report to operators.
 //! - `presence`: who is connected.
 //! - `proposer`: what the leader adds.
@@ -26,6 +27,7 @@ mod alerts;
 mod apply;
 mod auth_mode;
 mod availability;
+mod backup;
 mod commands;
 mod confusables;
 mod connections;
@@ -96,6 +98,8 @@ enum PendingRead {
     Search(ConnId),
     /// The event of an inbox item, for the client of this connection.
     Inbox(ConnId, inbox::EventKey),
+    /// Entries for the backup that the client of this connection makes.
+    Backup(ConnId),
 }
 
 /// One server of the cluster, without its sockets, files and clocks.
@@ -114,6 +118,7 @@ pub struct Node {
     fanout: fanout::Fanout,
     proposer: proposer::Proposer,
     maintenance: maintenance::MaintenanceState,
+    backups: backup::Backups,
     /// The retained log range and checkpoints.
     holdings: RetentionStatus,
     apply_progress: apply::ApplyProgress,
@@ -201,6 +206,7 @@ impl Node {
             fanout: fanout::Fanout::default(),
             proposer: proposer::Proposer::default(),
             maintenance: maintenance::MaintenanceState::default(),
+            backups: backup::Backups::default(),
             holdings: RetentionStatus::default(),
             apply_progress: apply::ApplyProgress::default(),
             queries: requests::PendingQueries::default(),
@@ -321,6 +327,7 @@ impl Node {
             proposer_deadline,
             stuck,
             self.maintenance.deadline(),
+            self.backups.deadline(),
             self.queries.deadline(),
             self.pending_auth.deadline(),
             notice,
@@ -455,6 +462,7 @@ impl Node {
             self.effects.push_back(Effect::Index(std::mem::take(&mut iteration.refs)));
         }
         self.issue_maintenance_jobs();
+        self.issue_backup_reads();
         self.effects.append(&mut iteration.deferred);
         let has_waiting_inboxes = self.continue_inboxes();
         while let Some((&conn, _)) = self.acks.first_key_value() {
@@ -497,7 +505,9 @@ impl Node {
             ClusterOutput::ReadDone { token, index } => self.on_read_index(token, index),
             ClusterOutput::LeaderChanged => self.leader_changed(),
             ClusterOutput::Event { level, text } => self.effects.push_back(Effect::Event(LogEvent { level, text })),
-            ClusterOutput::ReadCheckpoint { follower, id, offset } => self.read_checkpoint_chunk(follower, id, offset),
+            ClusterOutput::ReadCheckpoint { follower, id, offset } => {
+                self.read_checkpoint_chunk(maintenance::ChunkRecipient::Follower(follower), id, offset)
+            }
             ClusterOutput::StoreCheckpoint { id, offset, bytes } => self.store_checkpoint_chunk(id, offset, bytes),
             ClusterOutput::Renounce(text) => self.effects.push_back(Effect::Renounce(text)),
             ClusterOutput::ServersChanged => self.refresh_config(),
@@ -562,6 +572,9 @@ impl Node {
             }
             (PendingRead::Items(token, channel, from), ReadResponse::Items { start, before, items, .. }) => {
                 self.on_events_read((token, channel, from), (start, before), &items)
+            }
+            (PendingRead::Backup(conn), ReadResponse::Entries { entries, .. }) => {
+                self.on_backup_entries(conn, &entries)
             }
             (PendingRead::Search(conn), ReadResponse::Found { found, next, .. }) => {
                 self.on_search_results(conn, &found, next)

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::feature_levels::ACCOUNTS_LEVEL;
 use crate::chat::State;
-use crate::chat::command::{Command, LeaderCommand, Settings, Stamp};
+use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
 use crate::config::{Config, Retention};
 use crate::consensus::Cluster;
 use crate::consensus::message::EntryKind;
@@ -107,7 +107,11 @@ impl Proposer {
     pub fn enqueue_forwarded(&mut self, command: Blob, level: FeatureLevel) {
         let metadata = match command::decode(&command) {
             Ok(Command::Act(operation)) if operation.act.level() > level => return,
-            Ok(Command::Mentioning(_)) if level < FeatureLevel::NOTIFICATIONS => return,
+            Ok(Command::Mentioning(_) | Command::Server(ServerCommand::BackedUp { .. }))
+                if level < FeatureLevel::NOTIFICATIONS =>
+            {
+                return;
+            }
             Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,
             Ok(Command::Leader(_)) | Err(_) => return,
             Ok(command) => CommandMetadata::of(&command),

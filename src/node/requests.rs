@@ -55,6 +55,9 @@ pub(super) enum FreshQuery {
     /// checked again.
     Open(Box<OpenCommand>),
     Identify(KeyId),
+    BackupHead {
+        id: u64,
+    },
     Account(Box<DeferredRequest>),
     Alerts {
         id: u64,
@@ -194,6 +197,7 @@ impl Node {
                 Err(code) => self.reject(conn, id, code),
             },
             Request::HandOver { id, to } => self.transfer_leadership(conn, id, to),
+            Request::Backup { id, request } => self.handle_backup_request(conn, id, request),
             Request::Identify { key } => self.identify(conn, &key),
             Request::Account { id, once, ask: request } => self.receive_account_request(conn, id, once, *request),
             Request::Alerts { id, after, watch } => {
@@ -308,6 +312,7 @@ impl Node {
         self.access.streams.forget(conn);
         self.pending_auth.forget(conn);
         self.watchers.forget(conn);
+        self.backups.forget(conn);
         self.queries.cancel_confirmed(|(owner, _)| *owner == conn);
     }
 
@@ -571,7 +576,7 @@ impl Node {
         self.start_fresh_query(conn, FreshQuery::Account(Box::new(request)));
     }
 
-    fn start_fresh_query(&mut self, conn: ConnId, query: FreshQuery) {
+    pub(super) fn start_fresh_query(&mut self, conn: ConnId, query: FreshQuery) {
         let user = self.user_of(conn);
         // If the quorum has been missing for a long time, waiting would only delay the response.
         if self.is_quorum_lost() || !self.queries.slots.admits(user) {
@@ -650,6 +655,7 @@ impl Node {
             FreshQuery::Alerts { id, after, watch } => self.list_alerts(conn, id, after, (watch, fresh)),
             FreshQuery::Inbox { id, from, watch } => self.read_inbox(conn, id, from, (watch, fresh)),
             FreshQuery::NotificationSettings { id, room } => self.send_notification_settings(conn, id, room),
+            FreshQuery::BackupHead { id } => self.send_backup_head(conn, id, fresh),
             FreshQuery::Identify(key) => {
                 let is_http_codec = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));
                 let codec = self.connections.get(conn).map(|connection| connection.codec);

@@ -1,7 +1,6 @@
 //! Persistence: the append-only [`log`], the [`maintenance`] worker that checkpoints, indexes and trims it, and the
 //! format of a [`backup`].
 
-#[allow(dead_code, unused_imports)]
 pub mod backup;
 pub mod log;
 pub mod maintenance;

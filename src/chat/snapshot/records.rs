@@ -13,7 +13,7 @@ use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
 use super::super::shares::{Entry, Owner};
-use super::super::state::State;
+use super::super::state::{LastBackup, State};
 use super::super::versions::{Slot, Tenure, Version};
 use super::{SnapshotError, chunks};
 use crate::limits;
@@ -51,6 +51,7 @@ enum Record {
     TopicSeed(u64),
     NotificationLevel(AccountId, RoomId, NotificationLevel),
     Escalation(RoomId, EscalationPolicy),
+    LastBackup(LogIndex, u64),
 }
 
 impl Records {
@@ -59,6 +60,7 @@ impl Records {
             table.map(move |(key, value)| record(key, value))
         }
         let settings = &state.notification_settings;
+        let backup = state.last_backup;
         let creators = state.reminders.creators.iter().map(|(message, creator)| (*message, *creator));
         let records = each(state.accounts.grants.iter(), Record::Grant)
             .chain(each(state.accounts.owners.iter(), Record::AccountOwner))
@@ -78,6 +80,7 @@ impl Records {
             .chain(state.rooms.renamed.iter().map(|(room, index)| Record::Renamed(*room, *index)))
             .chain(each(state.rooms.private.contested.iter().cloned(), Record::ContestedName))
             .chain(state.alerts.overflow_ms.map(Record::AlertOverflow))
+            .chain((backup.index > LogIndex(0)).then_some(Record::LastBackup(backup.index, backup.time_ms)))
             .chain(each(state.alerts.key_versions.iter(), Record::KeyVersion))
             .chain(state.inbox.all().map(|(audience, id, entry)| Record::InboxItem(audience, id, entry)))
             .chain(Some(state.inbox.topic_seed).filter(|seed| *seed != 0).map(Record::TopicSeed))
@@ -158,6 +161,8 @@ impl Record {
                     .then(|| state.alerts.insert(id, *alert))
             }
             Record::AlertOverflow(time_ms) => state.alerts.overflow_ms.replace(time_ms).is_none().then_some(()),
+            Record::LastBackup(index, time_ms) => (state.last_backup.index < index && index < state.applied)
+                .then(|| state.last_backup = LastBackup { index, time_ms }),
             Record::KeyVersion(key, entry) => {
                 state.alerts.key_versions.insert_evicting(key, entry, limits::KEY_VERSIONS_MAX);
                 Some(())

@@ -4,7 +4,7 @@ use super::super::accounts::Principal;
 use super::super::authorization::{Permission, authorize};
 use super::super::command::{LeaderCommand, OpenCommand, ServerCommand};
 use super::super::shares::Quota;
-use super::{EventLocations, Reply, State};
+use super::{EventLocations, LastBackup, Reply, State};
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, Name};
 use crate::types::{LogIndex, SessionId};
@@ -17,6 +17,12 @@ impl State {
                 for session in sessions {
                     self.touch_session(*session);
                     self.sessions.shrink(*session);
+                }
+                Reply::None
+            }
+            ServerCommand::BackedUp { index } => {
+                if self.has_notifications() && self.last_backup.index < *index && *index < self.applied {
+                    self.last_backup = LastBackup { index: *index, time_ms: self.clock.time_ms };
                 }
                 Reply::None
             }

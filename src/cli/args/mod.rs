@@ -2,6 +2,7 @@
 //! disagree. The typed arguments of each program are in its own submodule.
 
 pub mod accounts;
+pub mod backup;
 pub mod bench;
 mod completions;
 pub mod setup;
@@ -105,6 +106,10 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &syncnetctl::LOG,
         &syncnetctl::VERIFY,
         &syncnetctl::DUMP,
+        &backup::BACKUP,
+        &backup::CREATE,
+        &backup::VERIFY,
+        &backup::PRUNE,
         &accounts::USER,
         &accounts::USER_ADD,
         &accounts::USER_PASSWORD,

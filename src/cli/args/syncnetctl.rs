@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use super::accounts::{self, AdminCommand, CONFIG};
+use super::backup::{self, BackupCommand};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
 use super::setup::{self, SERVER_ID, SetupCommand};
@@ -24,6 +25,7 @@ pub static MAIN: Table = Table {
         "demo",
         "user|invite|token|ban|audit [OPTIONS]",
         "log verify|dump [OPTIONS] DIR",
+        "backup create|verify|prune [OPTIONS] DIR",
         "init --out DIR [OPTIONS] HOST...",
         "install [OPTIONS] DIR",
         "secret FILE",
@@ -45,6 +47,7 @@ pub static MAIN: Table = Table {
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),
         ("log", "Inspect a server's data directory"),
+        ("backup", "Create, verify or prune a backup"),
         ("init", "Create the configuration, secret and certificates of a closed TLS cluster"),
         ("install", "Install a server's files on this machine and start it"),
         ("secret", "Create a cluster secret"),
@@ -268,6 +271,8 @@ pub enum Command {
         /// Print JSON.
         json: bool,
     },
+    /// Create, verify or prune a backup.
+    Backup(BackupCommand),
     /// Run a benchmark.
     Bench(Bench),
     /// Create or install the files of a cluster.
@@ -293,8 +298,9 @@ pub enum StatusFormat {
 }
 
 const TIMEOUT_DEFAULT: Span = Span::from_ms(3_000);
-/// `user add` is the first command after an installation, when the servers may still be forming the cluster.
-const USER_ADD_TIMEOUT_DEFAULT: Span = Span::from_ms(30_000);
+/// `user add` is the first command after an installation, when the servers may still be forming the cluster. A scheduled
+/// backup should outlast a restart.
+const LONG_TIMEOUT_DEFAULT: Span = Span::from_ms(30_000);
 const INTERVAL_DEFAULT: Span = Span::from_ms(5_000);
 
 /// Parses the arguments that follow the program name.
@@ -323,6 +329,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         "log" if table == &MAIN => Some(&LOG),
         "verify" if table == &LOG => Some(&VERIFY),
         "dump" if table == &LOG => Some(&DUMP),
+        "backup" if table == &MAIN => Some(&backup::BACKUP),
+        _ if table == &backup::BACKUP => backup::table(word),
         "cert" if table == &MAIN => Some(&CERT),
         "bench" if table == &MAIN => Some(&bench::BENCH),
         "publish" if table == &bench::BENCH => Some(&bench::PUBLISH),
@@ -340,6 +348,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     };
     let admin = accounts::parse_admin(table, &mut matches)?;
     let setup = setup::parse(table, &mut matches)?;
+    let backup = backup::parse(table, &mut matches)?;
     let mut rest = std::mem::take(&mut matches.positional).into_iter();
     let positive = |long, default| match table.seconds(&matches, long)? {
         Some(Span(0)) => Err(table.usage_error(format!("--{long} must be greater than 0"))),
@@ -351,6 +360,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         Command::Admin { admin, json, config }
     } else if let Some(setup) = setup {
         Command::Setup(setup)
+    } else if let Some(backup) = backup {
+        Command::Backup(backup)
     } else if table == &STATUS {
         let form = match (matches.flag("json"), matches.flag("simple")) {
             (true, true) => return Err(table.usage_error("--json and --simple are mutually exclusive")),
@@ -404,7 +415,11 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         servers: table.servers(&matches)?,
         timeout: positive(
             "timeout",
-            if table == &accounts::USER_ADD { USER_ADD_TIMEOUT_DEFAULT } else { TIMEOUT_DEFAULT },
+            if table == &accounts::USER_ADD || table == &backup::CREATE {
+                LONG_TIMEOUT_DEFAULT
+            } else {
+                TIMEOUT_DEFAULT
+            },
         )?,
         tls: table.tls(&matches)?,
         command,
@@ -479,6 +494,14 @@ mod tests {
             ("log dump --from x data", 2),
             ("log dump --from 2 --to 1 data", 2),
             ("verify data", 2),
+            ("backup", 2),
+            ("backup make dir", 2),
+            ("backup create", 2),
+            ("backup create dir more", 2),
+            ("backup create --every 10 dir", 2),
+            ("backup create --every 10ms dir", 2),
+            ("backup verify --keep 1d dir", 2),
+            ("backup prune --keep forever dir", 2),
         ] {
             assert_eq!(run(line).map_err(|error| error.code), Err(code), "{line}");
         }

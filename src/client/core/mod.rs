@@ -362,7 +362,7 @@ impl ClientCore {
                 self.emit(Event::Notifications(NotificationEvent::Unreached { room, users }));
             }
             // The core never sends the requests that produce these responses.
-            Response::Usage { .. } | Response::Past { .. } | Response::Done { .. } => {}
+            Response::Usage { .. } | Response::Backup { .. } | Response::Past { .. } | Response::Done { .. } => {}
         }
     }
 

@@ -30,6 +30,7 @@ const TRANSFER_LEADERSHIP: u8 = 19;
 const ALERTS: u8 = 20;
 const INBOX: u8 = 21;
 const NOTIFICATION_SETTINGS: u8 = 22;
+const BACKUP: u8 = 26;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,6 +88,7 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Alerts { id, after, watch } => out.field(ALERTS).field((id, after, watch)),
             Request::Inbox { id, from, watch } => out.field(INBOX).field((id, start_fields(*from), watch)),
             Request::NotificationSettings { id, room } => out.field(NOTIFICATION_SETTINGS).field((id, room)),
+            Request::Backup { id, request } => out.field(BACKUP).field((id, request)),
             Request::Identify { key } => out.field(IDENTIFY).field(key),
             Request::Account { id, once, ask: request } => {
                 out.version = RECORDS_VERSION;
@@ -163,6 +165,7 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
             Request::NotificationSettings { id: fields.field()?, room: fields.field()? }
         }
+        BACKUP if version >= RECORDS_VERSION => Request::Backup { id: fields.field()?, request: fields.field()? },
         IDENTIFY => Request::Identify { key: fields.field()? },
         ACCOUNT if version >= RECORDS_VERSION => Request::Account {
             id: fields.field()?,

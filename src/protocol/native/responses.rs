@@ -42,6 +42,7 @@ const INBOX: u8 = 24;
 const NOTIFICATION_SETTINGS: u8 = 25;
 const CHANGED: u8 = 26;
 const UNREACHED: u8 = 27;
+const BACKUP: u8 = 31;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,6 +144,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             }
             Response::Past { id, past } => out.field((CLUSTER_HISTORY, id, past)),
             Response::Done { id } => out.field((DONE, id)),
+            Response::Backup { id, response } => out.field((BACKUP, id, response)),
             Response::Alerts { id, alerts, more, fresh } => {
                 out.field((ALERTS, id, more, fresh)).records(alerts, write_value)
             }
@@ -286,6 +288,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         }
         CLUSTER_HISTORY if version >= RECORDS_VERSION => Response::Past { id: fields.field()?, past: fields.field()? },
         DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
+        BACKUP if version >= RECORDS_VERSION => Response::Backup { id: fields.field()?, response: fields.field()? },
         ALERTS if version >= RECORDS_VERSION => {
             let (id, more, fresh) = fields.field()?;
             Response::Alerts { id, alerts: fields.records(FieldReader::field)?, more, fresh }

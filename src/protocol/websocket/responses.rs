@@ -309,7 +309,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         }
         Response::Changed(watched) => WebSocketResponse::Changed { watched: *watched },
         Response::Unreached { room, users } => WebSocketResponse::Unreached { room: *room, users },
-        Response::End { .. } | Response::Usage { .. } | Response::Redirect { .. } => return,
+        Response::End { .. } | Response::Usage { .. } | Response::Backup { .. } | Response::Redirect { .. } => return,
     };
     frame(&message, out);
 }

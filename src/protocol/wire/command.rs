@@ -47,6 +47,7 @@ const SEEN: u16 = 43;
 const REMIND: u16 = 44;
 const ESCALATE: u16 = 45;
 const MENTIONING: u16 = 46;
+const BACKED_UP: u16 = 47;
 const ACCOUNT: u16 = 64;
 
 /// Encodes a command.
@@ -81,6 +82,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::Skip { head, code }) => write_command(SKIP, (head, code), out),
         Command::Server(ServerCommand::Touch { server, sessions }) => write_command(TOUCH, (server, sessions), out),
         Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
+        Command::Server(ServerCommand::BackedUp { index }) => write_command(BACKED_UP, index, out),
         Command::Leader(command) => match command {
             LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
             LeaderCommand::Escalate { room, alert, seq, user, text } => {
@@ -186,6 +188,7 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
         RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
+        BACKED_UP => Command::Server(ServerCommand::BackedUp { index: read_body(body, "backed up")? }),
         REMIND => {
             let (room, seq, user, text): (_, _, &str, &str) = read_body(body, "remind")?;
             Command::Leader(LeaderCommand::Remind { room, seq, user: user.into(), text: text.into() })
@@ -502,6 +505,7 @@ mod tests {
                 amendment: Amendment::Reaction("+".into(), true),
             }),
             Command::Server(ServerCommand::Seen { marks: vec![(AccountId(5), RoomId(300), Seq(7))] }),
+            Command::Server(ServerCommand::BackedUp { index: LogIndex(300) }),
             Command::Leader(LeaderCommand::Remind {
                 room: RoomId(300),
                 seq: Seq(7),
@@ -588,6 +592,7 @@ mod tests {
             "0d00010015000000fb2c010705fc7011010003416e6efb2c0107000174",
             "0d00010016000000fb2c010705fc7011010003416e6efb2c010702012b01",
             "2b000100060000000105fb2c0107",
+            "2f00010003000000fb2c01",
             "2c0001000a000000fb2c010703416e6e0174",
             "0d00010011000000fb2c010705fc7011010003416e6e010706",
             "1500010011000000fb2c010705fc7011010003416e6e010102",

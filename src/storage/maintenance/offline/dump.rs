@@ -312,6 +312,7 @@ fn command(command: &Command) -> Fields {
             let sessions = sessions.iter().map(|session| Fields::new().number("session", session.0));
             of("touch").text("server", server.as_str()).with("sessions", FieldValue::Rows(sessions.collect()))
         }
+        Command::Server(ServerCommand::BackedUp { index }) => of("backed_up").number("until", index.0),
         Command::Server(ServerCommand::Seen { marks }) => {
             let mark = |(member, room, seq): &(AccountId, RoomId, Seq)| {
                 Fields::new().number("account", member.0).number("room", room.0).number("seq", seq.0)

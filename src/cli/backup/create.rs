@@ -1,0 +1,190 @@
+//! `syncnetctl backup create`: connects to the servers in turn until the backup is complete and the cluster knows it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::Receiver;
+
+use super::{Failure, Meter};
+use crate::cli::commands::{EXIT_AUTH, EXIT_REJECTED, EXIT_UNREACHABLE, EXIT_USAGE};
+use crate::client::operator_channel::{ChannelError, OperatorChannel};
+use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
+use crate::client::target::{ChannelTarget, Operator};
+use crate::config::find_config;
+use crate::limits;
+use crate::model::{BackupRequest, BackupResponse, ErrorCode, Request, Response};
+use crate::storage::backup::{CopyError, Created, Run, Source, WriteLock};
+use crate::types::LogIndex;
+
+/// How often, and at what interval, a server is asked whether it has applied the record of a backup.
+const RECORD_POLLS: (u32, Duration) = (50, Duration::from_millis(20));
+
+/// The inputs of a run.
+pub(super) struct Job<'a> {
+    pub directory: &'a Path,
+    pub config: Option<&'a Path>,
+    /// The values of `--server`.
+    pub servers: &'a [String],
+    /// How long to keep trying without progress.
+    pub timeout: Duration,
+    /// Holds a message once a signal has arrived.
+    pub stop: &'a Receiver<()>,
+}
+
+impl Job<'_> {
+    /// Updates the backup. The second result says whether the cluster has recorded the success.
+    pub fn run(&self) -> Result<(Created, Result<(), Failure>), Failure> {
+        // Each run reads the files again, so that `--every` follows a change of the secret.
+        let mut servers = Servers::load(self).map_err(|error| Failure { code: EXIT_USAGE, text: error.0 })?;
+        let failure = |error| Failure::of(self.directory, &error);
+        let lock = WriteLock::for_create(self.directory).map_err(failure)?;
+        let mut run = Run::begin(lock.disk.clone()).map_err(failure)?;
+        let mut meter = Meter::new("copying");
+        let created = servers.try_each(|connection| {
+            let before = run.position();
+            match run.copy(connection, &mut |done, total| meter.show(done, total)) {
+                Ok(created) => Ok(created),
+                Err(CopyError::Source(text)) => Err(Attempt::Retry { text, progressed: run.position() > before }),
+                Err(CopyError::Backup(error)) => Err(Attempt::Abort(failure(error))),
+            }
+        })?;
+        Ok((created, servers.try_each(|connection| connection.record(created.head.index))))
+    }
+
+    pub fn is_stopped(&self) -> bool {
+        !self.stop.is_empty()
+    }
+}
+
+/// How an attempt at one server has failed.
+enum Attempt {
+    Retry { text: String, progressed: bool },
+    Abort(Failure),
+}
+
+/// The servers to try, and what is needed to connect to them.
+struct Servers<'a> {
+    job: &'a Job<'a>,
+    target: ChannelTarget,
+    /// The next server to try comes first.
+    addresses: Vec<String>,
+}
+
+impl<'a> Servers<'a> {
+    fn load(job: &'a Job<'a>) -> Result<Servers<'a>, SettingsError> {
+        let given = ExplicitSettings { servers: job.servers.to_vec(), ..ExplicitSettings::default() };
+        // The configuration decides which cluster is meant, even if the user has logged in to another one.
+        let operator = Operator::resolve(&given, &Environment::from_process(), Some(&find_config(job.config)))?;
+        let target = operator.channel_target()?;
+        Ok(Servers { job, addresses: target.addresses.clone(), target })
+    }
+
+    /// Runs `attempt` at one server after the other, until it succeeds or has made no progress for too long.
+    fn try_each<T>(
+        &mut self,
+        mut attempt: impl FnMut(&mut Connection<'_>) -> Result<T, Attempt>,
+    ) -> Result<T, Failure> {
+        let mut deadline = Instant::now() + self.job.timeout;
+        // The latest error of each server since the last progress, and its cause if the server could not be used at all.
+        let mut errors: BTreeMap<String, (String, Option<ChannelError>)> = BTreeMap::new();
+        while let Some(address) = self.addresses.first().cloned() {
+            let error = match self.connect(&address).map(|mut connection| attempt(&mut connection)) {
+                Ok(Ok(result)) => return Ok(result),
+                Ok(Err(Attempt::Abort(failure))) => return Err(failure),
+                Ok(Err(Attempt::Retry { text, progressed })) => {
+                    if progressed {
+                        errors.clear();
+                        deadline = Instant::now() + self.job.timeout;
+                    }
+                    (text, None)
+                }
+                Err(error) => (error.to_string(), Some(error)),
+            };
+            if self.job.is_stopped() {
+                return Err(Failure { code: EXIT_REJECTED, text: "interrupted".to_owned() });
+            }
+            errors.insert(address, error);
+            let is_permanent =
+                |(_, cause): &(_, Option<ChannelError>)| cause.as_ref().is_some_and(|it| it.is_permanent());
+            let has_tried_all = self.addresses.iter().all(|address| errors.contains_key(address));
+            // Repeating a wrong secret would get this network throttled.
+            self.addresses.rotate_left(1);
+            self.addresses.retain(|address| !errors.get(address).is_some_and(is_permanent));
+            if has_tried_all && Instant::now() >= deadline {
+                break;
+            }
+            if has_tried_all && !self.addresses.is_empty() {
+                std::thread::sleep(Duration::from_micros(limits::BACKUP_RETRY_DELAY.0));
+            }
+        }
+        let is_wrong_secret = errors.values().any(|(_, cause)| *cause == Some(ChannelError::WrongSecret));
+        let causes: Vec<String> = errors.iter().map(|(address, (text, _))| format!("{address}: {text}")).collect();
+        Err(Failure {
+            code: if is_wrong_secret { EXIT_AUTH } else { EXIT_UNREACHABLE },
+            text: format!("no server could complete the request: {}", causes.join("; ")),
+        })
+    }
+
+    /// Connects to a server, and learns the other members from it.
+    fn connect(&mut self, address: &str) -> Result<Connection<'a>, ChannelError> {
+        let timeout = self.job.timeout.min(Duration::from_micros(limits::BACKUP_RESPONSE_TIMEOUT.0));
+        let channel = self.target.connect(address, timeout)?;
+        if let Some(Response::Welcome { servers, .. }) = channel.welcome() {
+            for server in servers {
+                if !self.addresses.contains(&server.address) {
+                    self.addresses.push(server.address.clone());
+                }
+            }
+        }
+        Ok(Connection { job: self.job, channel, last_id: 0 })
+    }
+}
+
+struct Connection<'a> {
+    job: &'a Job<'a>,
+    channel: OperatorChannel,
+    last_id: u64,
+}
+
+impl Connection<'_> {
+    /// Sends a request and returns the response. An error has a code if the server has rejected the request.
+    fn call(&mut self, request: BackupRequest) -> Result<BackupResponse, (Option<ErrorCode>, String)> {
+        if self.job.is_stopped() {
+            return Err((None, "interrupted".to_owned()));
+        }
+        self.last_id += 1;
+        let lost = |error: ChannelError| (None, error.to_string());
+        self.channel.send(&Request::Backup { id: self.last_id, request }).map_err(lost)?;
+        loop {
+            match self.channel.receive().map_err(lost)? {
+                Response::Backup { id, response } if id == self.last_id => return Ok(*response),
+                Response::Refused { code, text, .. } => return Err((Some(code), text)),
+                // A server also sends notifications, for example when the members change.
+                _ => {}
+            }
+        }
+    }
+
+    /// Has the cluster record that the backup up to `index` has succeeded.
+    fn record(&mut self, index: LogIndex) -> Result<(), Attempt> {
+        let failed = |(code, text)| match code {
+            Some(ErrorCode::NotYet) => Attempt::Abort(Failure { code: EXIT_REJECTED, text }),
+            _ => Attempt::Retry { text, progressed: false },
+        };
+        self.call(BackupRequest::Record { index }).map_err(failed)?;
+        for _ in 0..RECORD_POLLS.0 {
+            match self.call(BackupRequest::Head).map_err(failed)? {
+                BackupResponse::Head { recorded, .. } if recorded >= index => return Ok(()),
+                _ => std::thread::sleep(RECORD_POLLS.1),
+            }
+        }
+        Err(failed((None, "the record was not committed".to_owned())))
+    }
+}
+
+impl Source for Connection<'_> {
+    fn request(&mut self, request: BackupRequest) -> Result<BackupResponse, String> {
+        self.call(request).map_err(|(_, text)| text)
+    }
+}

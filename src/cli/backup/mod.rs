@@ -1,0 +1,240 @@
+//! `syncnetctl backup`. This file runs the commands and prints their results, and `create` talks to the servers.
+
+mod create;
+
+use std::io::{self, IsTerminal, Write};
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, RecvTimeoutError};
+use serde_json::{Value, json};
+
+use super::args::backup::{BackupAction, BackupCommand};
+use super::args::syncnetctl::Args;
+use super::commands::render::sanitize;
+use super::commands::time::{format_utc, now_ms, rfc3339};
+use super::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, interrupts};
+use crate::limits;
+use crate::storage::backup::{self, Backup, BackupError, Created, Pruned, WriteLock};
+use crate::types::Span;
+use create::Job;
+
+/// Exit code of `verify` if it cannot tell whether the backup is intact.
+const EXIT_UNREADABLE: u8 = 3;
+/// Interval at which the progress line is redrawn.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Why a command failed.
+#[derive(Debug)]
+struct Failure {
+    code: u8,
+    text: String,
+}
+
+impl Failure {
+    fn of(directory: &Path, error: &BackupError) -> Failure {
+        Failure { code: EXIT_REJECTED, text: format!("{}: {error}", directory.display()) }
+    }
+}
+
+/// Runs a backup command and returns the exit code. `config` is the value of `--config`.
+#[must_use]
+pub fn run(command: &BackupCommand, args: &Args, config: Option<&Path>) -> u8 {
+    let result = match command.action {
+        BackupAction::Create { every } => match interrupts(|| ()) {
+            Ok(stop) => {
+                let timeout = Duration::from_micros(args.timeout.0);
+                let job = Job { directory: &command.directory, config, servers: &args.servers, timeout, stop: &stop };
+                every.map_or_else(|| create_once(command, &job), |every| repeat(command, &job, every, &stop))
+            }
+            Err(error) => Err(Failure { code: EXIT_REJECTED, text: format!("cannot install signal handler: {error}") }),
+        },
+        BackupAction::Verify => verify(command),
+        BackupAction::Prune { keep } => prune(command, keep),
+    };
+    result.map_or_else(|failure| report(&failure), |()| EXIT_OK)
+}
+
+fn create_once(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
+    let (Created { head, start, superseded, entries, bytes }, recorded) = job.run()?;
+    if let Some(end) = superseded {
+        warn(&format!(
+            "retention has removed the entries after {end}, where the backup ended, so it continues from a new base at \
+             entry {start}; back up more often to avoid such gaps"
+        ));
+    }
+    if let Err(failure) = &recorded {
+        warn(&format!("the backup is complete, but the cluster's metric does not show it: {}", failure.text));
+    }
+    let text = format!(
+        "backed up to entry {} as of {}: added {} ({})",
+        head.index,
+        format_utc(head.time_ms),
+        count(entries, "entry", "entries"),
+        format_bytes(bytes)
+    );
+    let fields = json!({
+        "cluster": format!("{:016x}", head.cluster.0), "index": head.index, "time": rfc3339(head.time_ms),
+        "base": start, "new_base": superseded.is_some(), "added_entries": entries, "added_bytes": bytes,
+        "recorded": recorded.is_ok(),
+    });
+    print(command, &text, &fields)
+}
+
+/// Creates backups until a signal arrives.
+fn repeat(command: &BackupCommand, job: &Job<'_>, every: Span, stop: &Receiver<()>) -> Result<(), Failure> {
+    let mut is_first = true;
+    loop {
+        let started = Instant::now();
+        let delay = match create_once(command, job) {
+            Ok(()) => every,
+            Err(_) if job.is_stopped() => return Ok(()),
+            // A wrong command line must not look like a running service.
+            Err(failure) if is_first && failure.code == EXIT_USAGE => return Err(failure),
+            Err(failure) => {
+                report(&failure);
+                every.min(limits::BACKUP_REPEAT_DELAY_MAX)
+            }
+        };
+        is_first = false;
+        let left = Duration::from_micros(delay.0).saturating_sub(started.elapsed());
+        if stop.recv_timeout(left) != Err(RecvTimeoutError::Timeout) {
+            return Ok(());
+        }
+    }
+}
+
+fn verify(command: &BackupCommand) -> Result<(), Failure> {
+    let checked = Backup::open(&command.directory).map(|backup| {
+        let mut meter = Meter::new("verifying");
+        (backup::verify(&backup, &mut |done, total| meter.show(done, total)), backup)
+    });
+    let problems = match checked {
+        Ok((problems, backup)) if problems.is_empty() => return print_intact(command, &backup),
+        Ok((problems, _)) => problems,
+        Err(problem) => vec![problem],
+    };
+    let (mut lines, mut files) = (Vec::new(), Vec::new());
+    for problem in &problems {
+        let BackupError::Corrupt { file, problem } = problem else {
+            report(&Failure::of(&command.directory, problem));
+            continue;
+        };
+        lines.push(format!("{}: {}", command.directory.join(file).display(), sanitize(problem)));
+        files.push(json!({"file": file, "problem": problem}));
+    }
+    if files.is_empty() {
+        return Err(Failure { code: EXIT_UNREADABLE, text: "cannot verify the backup".to_owned() });
+    }
+    print(command, &lines.join("\n"), &json!({"intact": false, "problems": files}))?;
+    let text = "the backup is corrupt; replace these files with copies, or back up to a new directory".to_owned();
+    Err(Failure { code: EXIT_REJECTED, text })
+}
+
+fn print_intact(command: &BackupCommand, backup: &Backup) -> Result<(), Failure> {
+    let (head, start, superseded) = (backup.end(), backup.start(), backup.generations() as u64 - 1);
+    let mut text = format!(
+        "intact: backup up to entry {} as of {} ({})",
+        head.index,
+        format_utc(head.time_ms),
+        format_bytes(backup.bytes())
+    );
+    if start.0 > 0 {
+        text += &format!("; its message history starts after entry {start}");
+    }
+    if superseded > 0 {
+        text += &format!("; it also has {}", count(superseded, "superseded generation", "superseded generations"));
+    }
+    let fields = json!({
+        "intact": true, "problems": [], "cluster": format!("{:016x}", head.cluster.0), "index": head.index,
+        "time": rfc3339(head.time_ms), "base": start, "bytes": backup.bytes(), "generations": backup.generations(),
+        "messages_posted": head.messages,
+    });
+    print(command, &text, &fields)
+}
+
+fn prune(command: &BackupCommand, keep: Option<Span>) -> Result<(), Failure> {
+    let keep_from_ms = keep.map(|keep| now_ms().saturating_sub(keep.as_ms()));
+    let pruned = WriteLock::for_prune(&command.directory).and_then(|lock| {
+        let mut meter = Meter::new("pruning");
+        backup::prune(lock.disk.clone(), keep_from_ms, &mut |done, total| meter.show(done, total))
+    });
+    let Pruned { start, entries, messages, until_ms, generations, bytes } =
+        pruned.map_err(|error| Failure::of(&command.directory, &error))?;
+    let mut dropped = Vec::new();
+    if entries > 0 {
+        let (messages, until) = (count(messages, "message", "messages"), format_utc(until_ms));
+        dropped.push(format!("the history up to entry {start} ({messages}, until {until})"));
+    }
+    if generations > 0 {
+        dropped.push(count(generations as u64, "superseded generation", "superseded generations"));
+    }
+    let dropped = if dropped.is_empty() { "no history".to_owned() } else { dropped.join(" and ") };
+    let fields = json!({
+        "base": start, "dropped_entries": entries, "dropped_messages": messages, "dropped_generations": generations,
+        "dropped_until": (entries > 0).then(|| rfc3339(until_ms)), "freed_bytes": bytes,
+    });
+    print(command, &format!("dropped {dropped}; freed {}", format_bytes(bytes)), &fields)
+}
+
+/// A progress line on a terminal. Dropping it erases the line.
+struct Meter {
+    activity: &'static str,
+    /// When the line may be drawn next, or `None` if stderr is not a terminal.
+    due: Option<Instant>,
+}
+
+impl Meter {
+    fn new(activity: &'static str) -> Meter {
+        let is_terminal = io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
+        Meter { activity, due: is_terminal.then(Instant::now) }
+    }
+
+    fn show(&mut self, done: u64, total: u64) {
+        if self.due.is_some_and(|due| due <= Instant::now()) {
+            self.due = Some(Instant::now() + PROGRESS_INTERVAL);
+            let percent = u128::from(done) * 100 / u128::from(total.max(1));
+            let _ = write!(io::stderr(), "\r{}: {done} of {total} entries ({percent}%)\x1b[K", self.activity);
+        }
+    }
+}
+
+impl Drop for Meter {
+    fn drop(&mut self) {
+        if self.due.is_some() {
+            let _ = write!(io::stderr(), "\r\x1b[K");
+        }
+    }
+}
+
+fn count(number: u64, singular: &str, plural: &str) -> String {
+    format!("{number} {}", if number == 1 { singular } else { plural })
+}
+
+fn format_bytes(bytes: u64) -> String {
+    let unit = [("GiB", 1u64 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)].into_iter().find(|(_, size)| bytes >= *size);
+    unit.map_or_else(
+        || count(bytes, "byte", "bytes"),
+        |(name, size)| format!("{:.1} {name}", bytes as f64 / size as f64),
+    )
+}
+
+fn print(command: &BackupCommand, text: &str, fields: &Value) -> Result<(), Failure> {
+    let written = if command.json { writeln!(io::stdout(), "{fields}") } else { writeln!(io::stdout(), "{text}") };
+    match written {
+        Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+            Err(Failure { code: EXIT_REJECTED, text: format!("cannot write to stdout: {error}") })
+        }
+        _ => Ok(()),
+    }
+}
+
+fn warn(text: &str) {
+    let _ = writeln!(io::stderr(), "syncnetctl: warning: {}", sanitize(text));
+}
+
+/// Prints a failure and returns its exit code.
+fn report(failure: &Failure) -> u8 {
+    let _ = writeln!(io::stderr(), "syncnetctl: {}", sanitize(&failure.text));
+    failure.code
+}
