@@ -245,6 +245,36 @@ mod tests {
     }
 
     #[test]
+    fn dynamic_membership_encoding_is_stable() {
+        let mut membership = fixed_membership(&members());
+        let address = |host: &str, http_port, public: Option<&str>| MemberAddress {
+            host: host.to_owned(),
+            client_port: 1,
+            http_port,
+            heartbeat_port: 3,
+            peer_port: 4,
+            public_client_address: public.map(str::to_owned),
+            public_http_address: None,
+        };
+        membership.members[0].address = Some(address("x", Some(2), None));
+        membership.members[1].address = Some(address("y", None, Some("p")));
+        membership.members[1].role = MemberRole::Replica;
+        membership.retired = vec![DirectoryId(7)];
+        membership.change = Some(ChangeRecord { author: "A".to_owned(), summary: "S".to_owned() });
+        let rest = [
+            0, 1, 0, b'x', 1, 0, 2, 0, 3, 0, 4, 0, 0, 0, 0, 0, // a
+            2, 1, 0, b'y', 1, 0, 0, 0, 3, 0, 4, 0, 1, 0, b'p', 0, 0, // bc
+            1, 0, 7, 0, 0, 0, 0, 0, 0, 0, 1, 0, b'A', 1, 0, b'S', // retired, author, summary
+        ];
+        let golden = [&[2, 0], &encode_members(&members())[2..], &rest].concat();
+        assert_eq!(encode_membership(&membership), golden);
+        assert_eq!(decode_membership(&golden), Some(membership.clone()));
+        assert!((0..golden.len()).all(|end| decode_membership(&golden[..end]).is_none()));
+        membership.members[0].role = MemberRole::Leaving;
+        assert_eq!(decode_membership(&encode_membership(&membership)), None, "no voter");
+    }
+
+    #[test]
     fn rejects_malformed_membership_entries() {
         let bytes = encode_members(&members());
         for end in 0..bytes.len() {

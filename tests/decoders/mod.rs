@@ -15,7 +15,7 @@ use syncnet::client::invitation::Invitation;
 use syncnet::client::settings::{Environment, Settings};
 use syncnet::config;
 use syncnet::config::Secret;
-use syncnet::consensus::members::{decode_members, encode_members};
+use syncnet::consensus::members::{decode_membership, encode_membership};
 use syncnet::limits;
 use syncnet::model::{AuthMode, ErrorCode, Response};
 use syncnet::protocol::native::{RequestFrame, ResponseFrame};
@@ -291,10 +291,10 @@ pub fn payloads(bytes: &[u8]) -> bool {
 
 /// Decodes the membership entry.
 pub fn members(bytes: &[u8]) -> bool {
-    let Some(members) = decode_members(bytes) else {
+    let Some(members) = decode_membership(bytes) else {
         return false;
     };
-    assert_eq!(encode_members(&members), bytes, "the membership encoding must be canonical");
+    assert_eq!(encode_membership(&members), bytes, "the membership encoding must be canonical");
     true
 }
 

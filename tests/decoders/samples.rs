@@ -7,7 +7,7 @@ use syncnet::chat::command::{
     AccountCommand, Actor, Change, Command, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash,
     ServerCommand, Settings, Stamp,
 };
-use syncnet::consensus::members::encode_members;
+use syncnet::consensus::members::{encode_members, encode_membership, restored_membership};
 use syncnet::consensus::message::{
     AppendResult, CheckpointId, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind,
     GroupHeartbeat, HardState, Heartbeat, HeartbeatFlags, LogPosition, PreVoteRejection, RingToken, SenderIdentity,
@@ -68,7 +68,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         "datagram" => datagrams(),
         "record" => vec![records()],
         "payload" => payloads(),
-        "members" => vec![encode_members(&members())],
+        "members" => vec![encode_members(&members()), dynamic_members()],
         "portable_checkpoint" => vec![portable_checkpoint(FeatureLevel::RELEASED), portable_checkpoint(FeatureLevel::HARDENED)],
         "checkpoint_file" => vec![checkpoint_file()],
         "index_file" => vec![index_file()],
@@ -341,6 +341,13 @@ fn handshakes() -> Vec<Vec<u8>> {
     ];
     let encode = |handshake| body(|out| peer::encode_handshake(handshake, out));
     handshakes.iter().map(encode).collect()
+}
+
+fn dynamic_members() -> Vec<u8> {
+    let config = syncnet::config::parse(CONFIGURATION, std::path::Path::new("sample.toml")).unwrap().config;
+    let mut membership = restored_membership(ClusterId(1), &config.servers[0], DirectoryId(1));
+    membership.retired.push(DirectoryId(2));
+    encode_membership(&membership)
 }
 
 fn members() -> ClusterMembers {

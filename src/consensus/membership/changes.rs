@@ -38,6 +38,12 @@ impl Cluster {
     ) -> Result<Option<LogIndex>, ChangeError> {
         self.advance_clock(now);
         let (index, active) = self.changeable()?;
+        if let MemberChange::Join { id, directory, .. } = *change
+            && self.is_live(id)
+            && !self.is_member(id, directory)
+        {
+            return Err(ChangeError::Rejected(format!("a running member already has the id {id}")));
+        }
         let Some((mut next, summary)) = plan::apply(active, &self.config, change).map_err(ChangeError::Rejected)?
         else {
             return Ok(None);
@@ -92,14 +98,10 @@ impl Cluster {
 
     /// Checks a change against the state of the servers.
     fn check_servers(&self, active: &Membership, next: &Membership, change: &MemberChange) -> Result<(), ChangeError> {
-        match *change {
-            MemberChange::Join { id, .. } if self.is_live(id) => {
-                return Err(ChangeError::Rejected(format!("a running member already has the id {id}")));
-            }
-            MemberChange::Admit { id, directory } if self.due_admission() != Some((id, directory)) => {
-                return Err(ChangeError::CatchingUp(id));
-            }
-            _ => {}
+        if let MemberChange::Admit { id, directory } = *change
+            && self.due_admission() != Some((id, directory))
+        {
+            return Err(ChangeError::CatchingUp(id));
         }
         if ids(active.voters()) == ids(next.voters()) {
             return Ok(());

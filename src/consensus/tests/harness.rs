@@ -9,6 +9,7 @@ use super::disk::{Checkpoint, Disk, config};
 use crate::config::{Config, Election, LeaderMode};
 use crate::consensus::message::{CheckpointId, ClusterMessage, Datagram, Entry, EntryKind, Hole, Record};
 use crate::consensus::{Cluster, ReadPurpose, ReplicaIdentity, ReplicaRole};
+use crate::model::Membership;
 use crate::types::{AppendId, Blob, Boot, DirectoryId, LogIndex, LogLevel, Now, ServerId, Span, Term, Tick};
 use crate::util::rng::Rng;
 
@@ -45,6 +46,31 @@ pub struct Server {
     pub installed: u64,
     /// The last index applied by the state machine.
     pub(super) applied: LogIndex,
+    /// For a server that joins, its own configuration and the membership that it was told.
+    pub joined: Option<(Arc<Config>, (LogIndex, Membership))>,
+}
+
+impl Server {
+    pub fn new(n: u64) -> Server {
+        Server {
+            cluster: None,
+            directory: DirectoryId(100 + n),
+            boot: Boot(0),
+            disk: Disk::default(),
+            unsynced: VecDeque::new(),
+            next_append: AppendId(1),
+            hung_until: Tick(0),
+            stalled_until: Tick(0),
+            commit_seen: LogIndex(0),
+            reads: BTreeMap::new(),
+            reads_done: 0,
+            replaced: false,
+            quarantine_reason: None,
+            installed: 0,
+            applied: LogIndex(0),
+            joined: None,
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -136,25 +162,8 @@ pub(super) fn pair(a: ServerId, b: ServerId) -> (ServerId, ServerId) {
 impl World {
     pub fn new(config: Config, seed: u64) -> World {
         let config = Arc::new(config);
-        let server = |n: u64| Server {
-            cluster: None,
-            directory: DirectoryId(100 + n),
-            boot: Boot(0),
-            disk: Disk::default(),
-            unsynced: VecDeque::new(),
-            next_append: AppendId(1),
-            hung_until: Tick(0),
-            stalled_until: Tick(0),
-            commit_seen: LogIndex(0),
-            reads: BTreeMap::new(),
-            reads_done: 0,
-            replaced: false,
-            quarantine_reason: None,
-            installed: 0,
-            applied: LogIndex(0),
-        };
         World {
-            servers: (1..).zip(&config.servers).map(|(n, s)| (s.id, server(n))).collect(),
+            servers: (1..).zip(&config.servers).map(|(n, s)| (s.id, Server::new(n))).collect(),
             config,
             now: Tick::from_ms(1000),
             rng: Rng::new(seed),
@@ -219,7 +228,8 @@ impl World {
         node.quarantine_reason = None;
         let recovered = node.disk.recovered();
         let identity = ReplicaIdentity { server, directory: node.directory, boot: node.boot, replaced: node.replaced };
-        node.cluster = Some(Cluster::new(config, identity, recovered, now, seed)?);
+        let (own_config, joined) = node.joined.clone().unzip();
+        node.cluster = Some(Cluster::start(own_config.unwrap_or(config), identity, recovered, joined, now, seed)?);
         self.drain(server);
         for other in self.ids() {
             self.connect(server, other);

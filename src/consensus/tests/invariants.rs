@@ -5,8 +5,14 @@ use std::collections::BTreeSet;
 use super::harness::{World, id};
 use crate::config::{Election, LeaderMode};
 use crate::consensus::ReplicaRole;
-use crate::consensus::message::Hole;
+use crate::consensus::members::decode_membership;
+use crate::consensus::message::{Entry, EntryKind, Hole};
 use crate::types::{LogIndex, LogLevel, ServerId, Tick};
+
+fn voters(entry: &Entry) -> Option<Vec<ServerId>> {
+    let membership = Some(entry).filter(|entry| entry.kind == EntryKind::Members)?;
+    Some(decode_membership(&membership.payload)?.voters().map(|voter| voter.id).collect())
+}
 
 impl World {
     /// Starts all servers and runs until the one with the highest ring position has been leader for a while.
@@ -46,13 +52,13 @@ impl World {
                     )
                 }
                 None => {
-                    let held = self
-                        .servers
-                        .iter()
-                        .filter(|&(&other, node)| node.disk.holds(&entry) || self.victim == Some(other))
-                        .count();
-                    let needed = if index.0 == 1 { 1 } else { self.servers.len() / 2 + 1 };
-                    assert!(held >= needed, "entry {index} is committed but is on only {held} disks");
+                    let holds = |id: &&ServerId| self.servers[id].disk.holds(&entry) || self.victim == Some(**id);
+                    let before = self.committed.range(..index).rev().find_map(|(_, entry)| voters(entry));
+                    for voters in before.into_iter().chain(voters(&entry)) {
+                        let held = voters.iter().filter(holds).count();
+                        let needed = if index.0 == 1 { 1 } else { voters.len() / 2 + 1 };
+                        assert!(held >= needed, "entry {index} is committed but is on only {held} of {voters:?}");
+                    }
                     self.committed.insert(index, entry);
                 }
             }

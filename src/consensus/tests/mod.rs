@@ -2,6 +2,7 @@
 
 mod admission;
 mod arbitrary;
+mod changes;
 mod disk;
 mod harness;
 mod invariants;

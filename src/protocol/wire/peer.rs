@@ -203,6 +203,7 @@ mod tests {
             (ClusterMessage::Committed { group, at }, "0010000209"),
             (ClusterMessage::LogLost { group, term, acknowledged: LogIndex(9) }, "0011000209"),
             (ClusterMessage::TransferChosen { group, term }, "00120002"),
+            (ClusterMessage::Removed { directory: crate::types::DirectoryId(7) }, "001307"),
         ];
         for (message, golden) in messages {
             let mut out = Vec::new();
