@@ -339,6 +339,9 @@ pub enum LeaderCommand<'a> {
     /// Posts a message to the users of a room's escalation policy. `alert` and `seq` are the first and the latest message
     /// of the alert, and `user` is its author. Requires feature level 7.
     Escalate { room: RoomId, alert: Seq, seq: Seq, user: Cow<'a, str>, text: Cow<'a, str> },
+    /// Posts the change that the membership entry at `entry` made to the audit log, unless it is already there.
+    /// `members` are the servers in that entry. Requires feature level 7.
+    AuditMembers { entry: LogIndex, members: Vec<ServerId>, author: Cow<'a, str>, text: Cow<'a, str> },
 }
 
 impl<'a> Command<'a> {
@@ -383,9 +386,9 @@ impl<'a> Command<'a> {
             Command::Leader(LeaderCommand::Remind { user, text, .. }) => {
                 (none.0, none.1, user, EventKind::Message(format!("nobody sees to this yet: {text}").into()))
             }
-            Command::Leader(LeaderCommand::Escalate { user, text, .. }) => {
-                (none.0, none.1, user, EventKind::Message(text.as_ref().into()))
-            }
+            Command::Leader(
+                LeaderCommand::Escalate { user, text, .. } | LeaderCommand::AuditMembers { author: user, text, .. },
+            ) => (none.0, none.1, user, EventKind::Message(text.as_ref().into())),
             // An account command produces a message in the audit log and a leave event in any other room.
             Command::Account(command) if seq != Seq(0) => {
                 (none.0, none.1, &command.author, EventKind::Message(command.audit_text().into()))

@@ -15,6 +15,7 @@ mod alerts;
 mod amendments;
 mod commands;
 mod inbox;
+mod members;
 mod notifications;
 mod operations;
 mod posts;
@@ -24,6 +25,8 @@ mod tokens;
 mod upgrade;
 
 use std::sync::Arc;
+
+pub(super) use members::MemberAudit;
 
 use super::accounts::Accounts;
 use super::alerts::Alerts;
@@ -69,6 +72,7 @@ pub struct State {
     pub(super) auth: AuthMode,
     pub(super) accounts: Accounts,
     pub(super) bans: Bans,
+    pub(super) member_audit: MemberAudit,
     pub(super) rooms: Rooms,
     /// Deleted messages.
     pub(super) deleted: Deletions,
@@ -123,6 +127,7 @@ impl State {
             auth: AuthMode::Open,
             accounts: Accounts::default(),
             bans: Bans::default(),
+            member_audit: MemberAudit::default(),
             rooms,
             deleted: Deletions::default(),
             edited: SharedTable::default(),

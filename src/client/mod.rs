@@ -7,6 +7,7 @@ pub mod invitation;
 pub mod key;
 pub mod link;
 mod local_cluster;
+pub mod members;
 pub mod operator_channel;
 mod remembered;
 mod resolver;

@@ -1,8 +1,9 @@
-//! What a server reports about its links, its certificate and its data directory.
+//! What a server reports about its links, its certificate, its data directory and the voters.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::MembershipStatus;
 use crate::limits;
 use crate::types::ServerId;
 
@@ -21,6 +22,7 @@ pub struct ServerHealth {
     pub certificate: Option<CertificateStatus>,
     /// Whether the server's data files were deleted or replaced while it ran, and it does not vote again yet.
     pub has_lost_data: bool,
+    pub membership: MembershipStatus,
 }
 
 impl ServerHealth {

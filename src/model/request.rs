@@ -1,7 +1,7 @@
 //! Requests from a client to a server.
 
-use super::{AccountRequest, BackupRequest, KeySecret, Search, SequencedOperation};
-use crate::types::{Lamport, Position, RoomId, Seq, ServerId, SessionId};
+use super::{AccountRequest, BackupRequest, KeySecret, MemberChange, Search, SequencedOperation};
+use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A client request. If the request has an `id`, the response carries the same `id`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -49,6 +49,11 @@ pub enum Request {
     Past { id: u64, since_ms: u64 },
     /// Requests a leadership transfer from this server to `to`. The response is `Done` once the transfer has started.
     HandOver { id: u64, to: ServerId },
+    /// Lists the members of the cluster. The response is `Members`.
+    Members { id: u64 },
+    /// Changes the membership whose entry has the index `base`, which is ignored for a join. The response is
+    /// `MembersChanged`, and is sent once the change is committed.
+    ChangeMembers { id: u64, base: LogIndex, change: Box<MemberChange> },
     /// Authenticates the connection with `key`, without opening a session. The response is another `Welcome`, which
     /// includes the cluster details that the key is allowed to see.
     Identify { key: KeySecret },

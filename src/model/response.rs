@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AccountResponse, AuthMode, BackupResponse, ClusterHistory, ErrorCode, Hits, InboxPage, NotificationSettings,
-    OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
+    AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ErrorCode, Hits, InboxPage, MemberList,
+    NotificationSettings, OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
 };
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -131,6 +131,15 @@ pub enum Response {
     Past {
         id: u64,
         past: ClusterHistory,
+    },
+    Members {
+        id: u64,
+        list: Box<MemberList>,
+    },
+    /// The response to `ChangeMembers`: the members after the change, or why it may not have been made.
+    MembersChanged {
+        id: u64,
+        result: Result<Box<MemberList>, ChangeError>,
     },
     /// The request has been carried out or started.
     Done {

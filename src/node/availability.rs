@@ -8,10 +8,11 @@ use super::{APPLY_STALL_TIMEOUT, LogLevel, Node};
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
-use crate::model::{ErrorCode, Response};
+use crate::model::{ErrorCode, Membership, Response};
 use crate::types::{ConnId, LogIndex, Span, Tick};
 
 const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
+const EMPTY: &str = "this server has not received the cluster's data yet: use another server, or retry later";
 const STALE: &str =
     "this server has had no quorum for longer than read_without_quorum allows: use another server, or retry later";
 
@@ -44,6 +45,16 @@ impl Node {
         (self.state.applied() < recovered || is_refilling) && !self.state.accounts().is_unused() && !self.is_stuck()
     }
 
+    /// Returns whether this server is new or has lost its data, and has yet to catch up. Its state then says nothing about
+    /// the cluster, unlike that of a server that is merely behind.
+    fn lacks_data(&self) -> bool {
+        let is_admitted = |(index, membership): (LogIndex, &Membership)| {
+            let own = membership.member(self.me);
+            self.state.applied() >= index && own.is_some_and(|own| own.directory == self.cluster.sender().directory)
+        };
+        !self.apply_progress.is_caught_up() && !self.cluster.membership().is_some_and(is_admitted)
+    }
+
     fn is_stuck(&self) -> bool {
         self.halted.is_some()
             || self.apply_progress.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLY_STALL_TIMEOUT)
@@ -69,14 +80,15 @@ impl Node {
         cut_off_ms >= limit.as_ms()
     }
 
-    /// Rejects a read if this server is replaying its log or has been without a quorum for too long. Returns true if
-    /// the read was rejected.
+    /// Rejects a read if this server lacks the data, is replaying its log or has been without a quorum for too long.
+    /// Returns true if the read was rejected.
     pub(super) fn reject_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
         // Proxy sessions are exempt, because they look up rooms only to post messages.
         let is_client = self.connections.get(conn).is_some_and(|connection| connection.codec.is_some());
         let text = match is_client {
             true if self.is_replaying() => REPLAYING,
             true if self.is_stale() => STALE,
+            true if self.lacks_data() => EMPTY,
             _ => return false,
         };
         self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text: text.to_string() });

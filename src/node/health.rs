@@ -71,6 +71,7 @@ impl Node {
                 ..certificate
             }),
             has_lost_data: self.health.is_recovering,
+            membership: self.membership_status(),
         }
     }
 

@@ -143,6 +143,7 @@ impl Node {
         metrics.counter("syncnet_items_delivered_total", help, self.fanout.delivered());
         metrics.labeled("counter", "syncnet_refusals_total", "Rejected requests.", "reason", &counters.rejected);
         self.write_health_metrics(metrics);
+        self.write_member_metrics(metrics);
         self.access.rejections.write_metrics(metrics);
     }
 

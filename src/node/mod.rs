@@ -13,7 +13,7 @@
 //! - `connections`: per-client state.
 //! - `requests`, `commands`: client requests.
 //! - `identity`: authentication and authorization.
-//! - `accounts`, `rooms`, `search`, `alerts`, `inbox`: requests on these topics.
+//! - `accounts`, `rooms`, `search`, `alerts`, `inbox`, `members`: requests on these topics.
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - `maintenance`: checkpoints and corruption.
 //! - `backup`: copying the log to a client.
@@ -41,6 +41,7 @@ mod identity;
 mod inbox;
 mod interface;
 mod maintenance;
+mod members;
 mod mentions;
 mod metrics;
 mod presence;
@@ -163,6 +164,7 @@ pub struct Node {
     counters: metrics::NodeCounters,
     history: history::HistoryRecorder,
     health: health::HealthMonitor,
+    members: members::MemberRequests,
     presence: presence::Presence,
     access: identity::AccessControl,
     watchers: watchers::Watchers,
@@ -237,6 +239,7 @@ impl Node {
             counters: metrics::NodeCounters::default(),
             history: history::HistoryRecorder::default(),
             health: health::HealthMonitor::default(),
+            members: members::MemberRequests::default(),
             presence: presence::Presence::default(),
             access: identity::AccessControl { contact, ..Default::default() },
             watchers: watchers::Watchers::default(),
@@ -259,6 +262,7 @@ impl Node {
                 self.peer_levels.insert(server, FeatureLevel(version));
                 self.cluster.link_up(now, server, directory, boot);
                 self.send_full_presence(server);
+                self.on_member_link_changed(server);
                 self.announce_auth(server, version);
                 if self.announced.0 == Some(server) {
                     // Commands forwarded over the old link may have been lost.
@@ -267,6 +271,7 @@ impl Node {
             }
             Input::LinkDown { server } => {
                 self.forget_presence(server);
+                self.on_member_link_changed(server);
                 self.cluster.link_down(now, server);
             }
             Input::Heard(server) => self.cluster.link_activity(now, server),
@@ -411,6 +416,10 @@ impl Node {
                 self.cluster.link_activity(now, from);
                 self.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
             }
+            PeerMessage::ChangeMembers { token, base, change, author } => {
+                self.on_member_change((from, token), base, &change, &author)
+            }
+            PeerMessage::MembersChanged { token, result } => self.on_member_change_result(from, token, result),
             PeerMessage::Heartbeat(heartbeat) => self.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.on_presence(from, is_all, here, &gone),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
@@ -439,6 +448,7 @@ impl Node {
         loop {
             self.route_commands();
             let mut quiet = !self.run_proposer();
+            quiet &= !self.advance_membership();
             while let Some(output) = self.cluster.poll() {
                 quiet = false;
                 self.on_cluster_output(output, &mut records, &mut iteration);
@@ -612,6 +622,7 @@ impl Node {
 
     fn leader_changed(&mut self) {
         self.counters.leader_changes += 1;
+        self.on_member_leader_changed();
         if self.cluster.role() != ReplicaRole::Leader {
             self.proposer.close();
         }

@@ -194,14 +194,25 @@ impl Proposer {
                 due.push(Command::Leader(LeaderCommand::Raise { level: supported }));
             }
             for command in due {
-                stamper.stamp(now, Lamport(0));
-                let payload = entry::payload(&stamper.stamp, &command::encode(&command));
-                let index = cluster.propose(now, EntryKind::Command, payload);
-                stamper.proposed = index.unwrap_or(stamper.proposed);
+                stamper.propose(now, cluster, &command);
                 proposed_any = true;
             }
         }
         proposed_any
+    }
+
+    /// Proposes a leader-only command unless an earlier one is not applied yet. Returns whether it was proposed.
+    pub fn propose_alone(
+        &mut self,
+        now: Now,
+        cluster: &mut Cluster,
+        state: &State,
+        command: LeaderCommand<'_>,
+    ) -> bool {
+        let stamper = self.stamper.as_mut().filter(|stamper| state.applied() >= stamper.proposed);
+        let Some(stamper) = stamper.filter(|_| cluster.can_propose()) else { return false };
+        stamper.propose(now, cluster, &Command::Leader(command));
+        true
     }
 
     /// Returns when the next leader-only command is due.
@@ -223,6 +234,13 @@ impl OpenEntry {
 }
 
 impl Stamper {
+    /// Proposes a leader-only command in an entry of its own.
+    fn propose(&mut self, now: Now, cluster: &mut Cluster, command: &Command<'_>) {
+        self.stamp(now, Lamport(0));
+        let payload = entry::payload(&self.stamp, &command::encode(command));
+        self.proposed = cluster.propose(now, EntryKind::Command, payload).unwrap_or(self.proposed);
+    }
+
     fn advance_age(&mut self, now: Tick) {
         let step = now.since(self.aged_at).min(limits::AGE_STEP_MAX);
         // Carry fractions of a millisecond over to the next call.

@@ -18,8 +18,8 @@ use crate::config::{Routing, ServerConfig};
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AuthMode, ErrorCode, KeySecret, Name, Request, Response, Role, RoomInfo, ServerAddress, StartAt,
-    StatusRow, StopAt,
+    AccountRequest, AuthMode, ErrorCode, KeySecret, MemberChange, Name, Request, Response, Role, RoomInfo,
+    ServerAddress, StartAt, StatusRow, StopAt,
 };
 use crate::protocol::Codec;
 use crate::protocol::wire::{auth, command};
@@ -59,6 +59,11 @@ pub(super) enum FreshQuery {
         id: u64,
     },
     Account(Box<DeferredRequest>),
+    ChangeMembers {
+        id: u64,
+        base: LogIndex,
+        change: Box<MemberChange>,
+    },
     Alerts {
         id: u64,
         after: (RoomId, Seq),
@@ -198,6 +203,8 @@ impl Node {
             },
             Request::HandOver { id, to } => self.transfer_leadership(conn, id, to),
             Request::Backup { id, request } => self.handle_backup_request(conn, id, request),
+            Request::Members { id } => self.list_members(conn, id),
+            Request::ChangeMembers { id, base, change } => self.request_member_change(conn, id, base, change),
             Request::Identify { key } => self.identify(conn, &key),
             Request::Account { id, once, ask: request } => self.receive_account_request(conn, id, once, *request),
             Request::Alerts { id, after, watch } => {
@@ -313,6 +320,7 @@ impl Node {
         self.pending_auth.forget(conn);
         self.watchers.forget(conn);
         self.backups.forget(conn);
+        self.members.forget(conn);
         self.queries.cancel_confirmed(|(owner, _)| *owner == conn);
     }
 
@@ -652,6 +660,9 @@ impl Node {
                 Err(code) => self.reject_session(conn, code),
             },
             FreshQuery::Account(deferred) => self.resume_account_request(*deferred, fresh),
+            FreshQuery::ChangeMembers { id, base, change } => {
+                self.forward_member_change((conn, id), base, change, fresh)
+            }
             FreshQuery::Alerts { id, after, watch } => self.list_alerts(conn, id, after, (watch, fresh)),
             FreshQuery::Inbox { id, from, watch } => self.read_inbox(conn, id, from, (watch, fresh)),
             FreshQuery::NotificationSettings { id, room } => self.send_notification_settings(conn, id, room),

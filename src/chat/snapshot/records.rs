@@ -13,7 +13,7 @@ use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
 use super::super::shares::{Entry, Owner};
-use super::super::state::{LastBackup, State};
+use super::super::state::{LastBackup, MemberAudit, State};
 use super::super::versions::{Slot, Tenure, Version};
 use super::{SnapshotError, chunks};
 use crate::limits;
@@ -52,6 +52,7 @@ enum Record {
     NotificationLevel(AccountId, RoomId, NotificationLevel),
     Escalation(RoomId, EscalationPolicy),
     LastBackup(LogIndex, u64),
+    MemberAudit(MemberAudit),
 }
 
 impl Records {
@@ -85,7 +86,8 @@ impl Records {
             .chain(state.inbox.all().map(|(audience, id, entry)| Record::InboxItem(audience, id, entry)))
             .chain(Some(state.inbox.topic_seed).filter(|seed| *seed != 0).map(Record::TopicSeed))
             .chain(settings.all_levels().map(|(account, room, level)| Record::NotificationLevel(account, room, level)))
-            .chain(settings.escalations.iter().map(|(room, policy)| Record::Escalation(*room, policy.clone())));
+            .chain(settings.escalations.iter().map(|(room, policy)| Record::Escalation(*room, policy.clone())))
+            .chain((state.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(state.member_audit.clone())));
         // An alert can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
         chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
@@ -170,6 +172,8 @@ impl Record {
             Record::InboxItem(audience, id, entry) => {
                 (id <= state.clock.lamport).then(|| state.inbox.add(audience, id, entry))
             }
+            Record::MemberAudit(audit) => (audit.is_valid(state.applied) && state.member_audit.audited == LogIndex(0))
+                .then(|| state.member_audit = audit),
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;

@@ -255,7 +255,7 @@ impl State {
     }
 
     /// Appends a message to the audit log room, creating the room on first use.
-    fn append_audit_entry(&mut self, index: LogIndex, events: &mut EventLocations) {
+    pub(super) fn append_audit_entry(&mut self, index: LogIndex, events: &mut EventLocations) {
         let id = *self.accounts.audit_room.get_or_insert(RoomId(index.0));
         if self.rooms.get(id).is_none() {
             self.rooms.add(id, &Name::from(AUDIT_ROOM));

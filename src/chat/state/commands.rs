@@ -57,6 +57,7 @@ impl State {
             LeaderCommand::Trim { index: until } => self.trim(index, *until),
             LeaderCommand::Raise { level } => self.raise_level(*level),
             LeaderCommand::Admit { auth } => self.auth = *auth,
+            LeaderCommand::AuditMembers { entry, members, .. } => self.audit_members(*entry, members, events),
             LeaderCommand::Remind { room, seq, user, text } => self.remind((*room, *seq), user, text, events),
             LeaderCommand::Escalate { room, alert, .. } => self.escalate((*room, *alert), command, events),
         }

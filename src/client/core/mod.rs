@@ -363,6 +363,7 @@ impl ClientCore {
             }
             // The core never sends the requests that produce these responses.
             Response::Usage { .. } | Response::Backup { .. } | Response::Past { .. } | Response::Done { .. } => {}
+            Response::Members { .. } | Response::MembersChanged { .. } => {}
         }
     }
 

@@ -10,7 +10,9 @@ use crate::chat::authorization::Permission;
 use crate::config::LeaderMode;
 use crate::consensus::{PeerStatus, ReplicaRole};
 use crate::limits;
-use crate::model::{ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, Response, Sample, ServerActivity};
+use crate::model::{
+    ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, MemberRole, Response, Sample, ServerActivity,
+};
 use crate::types::{AppendId, ConnId, LogIndex, Now, RingPosition, ServerId, Span, Tick};
 
 /// How often peer status is polled while the leader stays the same.
@@ -28,6 +30,8 @@ struct ClusterView {
     leader: Option<ServerId>,
     commit: LogIndex,
     peers: Vec<PeerStatus>,
+    /// The members that do not count toward the quorum.
+    non_voters: Vec<ServerId>,
     /// Whether the previous leader has just transferred leadership.
     was_transferred: bool,
     /// The ring position of each server.
@@ -78,6 +82,7 @@ struct RecordedEvent {
 #[derive(Clone, Debug)]
 enum ClusterEventKind {
     Started,
+    Removed,
     Down {
         /// Whether the server announced its shutdown.
         was_stopped: bool,
@@ -126,8 +131,11 @@ impl HistoryRecorder {
             self.push(now, view.me, ClusterEventKind::Started);
         }
         self.polled_at = Some(now.tick);
-        let reachable = 1 + view.peers.iter().filter(|peer| peer.is_here).count() as i64;
-        let spare_servers = reachable - (view.peers.len() as i64 + 1) / 2 - 1;
+        self.forget_removed(now, view);
+        let servers = view.peers.iter().map(|peer| (peer.server, peer.is_here)).chain([(view.me, true)]);
+        let voters = servers.filter(|(server, _)| !view.non_voters.contains(server));
+        let reachable = voters.clone().filter(|(_, is_here)| *is_here).count() as i64;
+        let spare_servers = reachable - voters.count() as i64 / 2 - 1;
         for peer in &view.peers {
             self.observe_peer(now, view, peer, spare_servers);
         }
@@ -148,6 +156,16 @@ impl HistoryRecorder {
                 peer.server,
                 if observed.unreachable_since.is_some() { otherwise } else { leads(peer.server, otherwise) },
             );
+        }
+    }
+
+    /// Drops the activity of servers that are no longer members, and records their removal.
+    fn forget_removed(&mut self, now: Now, view: &ClusterView) {
+        let is_member = |server: ServerId| server == view.me || view.peers.iter().any(|peer| peer.server == server);
+        let removed: Vec<_> = self.servers.extract_if(.., |server, _| !is_member(*server)).collect();
+        for (server, _) in removed {
+            self.changes.retain(|change| change.server != server);
+            self.push(now, server, ClusterEventKind::Removed);
         }
     }
 
@@ -314,13 +332,18 @@ impl Node {
         if !self.history.is_due(self.now.tick, leader) {
             return;
         }
-        let is_learner = self.cluster.role() == ReplicaRole::Learner;
+        let non_voters: Vec<_> =
+            self.roles().filter(|(_, role)| *role != MemberRole::Voter).map(|(id, _)| id).collect();
+        // A voter that is a learner has lost its data. Other members have caught up once they serve clients.
+        let has_caught_up = non_voters.contains(&self.me) && self.apply_progress.is_caught_up();
+        let is_learner = self.cluster.role() == ReplicaRole::Learner && !has_caught_up;
         let view = ClusterView {
             me: self.me,
             own_activity: if is_learner { ServerActivity::CatchesUp } else { ServerActivity::Follows },
             leader,
             commit: self.cluster.commit(),
-            peers: self.cluster.peer_statuses().collect(),
+            peers: self.cluster.peer_statuses().filter(|peer| self.config.server(peer.server).is_some()).collect(),
+            non_voters,
             was_transferred: self.cluster.had_recent_transfer(),
             ring: self.config.servers.iter().map(|server| (server.id, server.ring)).collect(),
         };
@@ -362,6 +385,9 @@ impl Node {
         }
         let text = match self.cluster.leader() {
             Some(leader) if leader != self.me => format!("this server is not the leader; send the request to {leader}"),
+            _ if self.roles().any(|(id, role)| id == to && role != MemberRole::Voter) => {
+                format!("cannot transfer leadership to {to}, which is not a voter")
+            }
             _ if self.now.tick.since(self.history.leader_changed_at) < limits::TRANSFER_COOLDOWN => {
                 format!(
                     "the leader has just changed; try again in {} seconds",
@@ -393,6 +419,7 @@ impl std::fmt::Display for ClusterEventKind {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             ClusterEventKind::Started => f.write_str("Started. Earlier history is not available."),
+            ClusterEventKind::Removed => f.write_str("Was removed from the cluster."),
             ClusterEventKind::Down { was_stopped, was_leader, successor, spare_servers } => {
                 f.write_str(if *was_stopped { "Shut down. " } else { "Became unreachable. " })?;
                 match successor {

@@ -50,6 +50,7 @@ impl ObservedCluster {
             leader: self.leader.map(id),
             commit: LogIndex(self.commit),
             peers: vec![peer_status(0), peer_status(1)],
+            non_voters: Vec::new(),
             was_transferred: self.was_transferred,
             ring: (1..=3).map(|n| (id(n), RingPosition(n))).collect(),
         };

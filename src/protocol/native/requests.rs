@@ -30,6 +30,8 @@ const TRANSFER_LEADERSHIP: u8 = 19;
 const ALERTS: u8 = 20;
 const INBOX: u8 = 21;
 const NOTIFICATION_SETTINGS: u8 = 22;
+const MEMBERS: u8 = 23;
+const CHANGE_MEMBERS: u8 = 24;
 const BACKUP: u8 = 26;
 
 /// A decoded client frame.
@@ -85,6 +87,8 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Usage { id } => out.field(USAGE).field(id),
             Request::Past { id, since_ms } => out.field(CLUSTER_HISTORY).field((id, since_ms)),
             Request::HandOver { id, to } => out.field(TRANSFER_LEADERSHIP).field((id, to)),
+            Request::Members { id } => out.field(MEMBERS).field(id),
+            Request::ChangeMembers { id, base, change } => out.field(CHANGE_MEMBERS).field((id, base, change)),
             Request::Alerts { id, after, watch } => out.field(ALERTS).field((id, after, watch)),
             Request::Inbox { id, from, watch } => out.field(INBOX).field((id, start_fields(*from), watch)),
             Request::NotificationSettings { id, room } => out.field(NOTIFICATION_SETTINGS).field((id, room)),
@@ -155,6 +159,11 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         }
         TRANSFER_LEADERSHIP if version >= RECORDS_VERSION => {
             Request::HandOver { id: fields.field()?, to: fields.field()? }
+        }
+        MEMBERS if version >= RECORDS_VERSION => Request::Members { id: fields.field()? },
+        CHANGE_MEMBERS if version >= RECORDS_VERSION => {
+            let (id, base, change) = fields.field()?;
+            Request::ChangeMembers { id, base, change }
         }
         ALERTS if version >= RECORDS_VERSION => {
             Request::Alerts { id: fields.field()?, after: fields.field()?, watch: fields.field()? }

@@ -42,6 +42,8 @@ const INBOX: u8 = 24;
 const NOTIFICATION_SETTINGS: u8 = 25;
 const CHANGED: u8 = 26;
 const UNREACHED: u8 = 27;
+const MEMBERS: u8 = 28;
+const MEMBERS_CHANGED: u8 = 29;
 const BACKUP: u8 = 31;
 
 /// A decoded server frame.
@@ -143,6 +145,8 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 if version >= RECORDS_VERSION { out.field(usage.is_unoptimized) } else { out }
             }
             Response::Past { id, past } => out.field((CLUSTER_HISTORY, id, past)),
+            Response::Members { id, list } => out.field((MEMBERS, id, list)),
+            Response::MembersChanged { id, result } => out.field((MEMBERS_CHANGED, id, result)),
             Response::Done { id } => out.field((DONE, id)),
             Response::Backup { id, response } => out.field((BACKUP, id, response)),
             Response::Alerts { id, alerts, more, fresh } => {
@@ -287,6 +291,11 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             Response::Usage { id, usage: Usage { is_unoptimized, ..usage } }
         }
         CLUSTER_HISTORY if version >= RECORDS_VERSION => Response::Past { id: fields.field()?, past: fields.field()? },
+        MEMBERS if version >= RECORDS_VERSION => Response::Members { id: fields.field()?, list: fields.field()? },
+        MEMBERS_CHANGED if version >= RECORDS_VERSION => {
+            let (id, result) = fields.field()?;
+            Response::MembersChanged { id, result }
+        }
         DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
         BACKUP if version >= RECORDS_VERSION => Response::Backup { id: fields.field()?, response: fields.field()? },
         ALERTS if version >= RECORDS_VERSION => {

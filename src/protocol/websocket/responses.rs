@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use crate::model::{
-    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, EventKind, Hit, InboxPage, Notice,
-    NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent, RoomInfo, RoomRole, Watched,
+    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, EventKind, Hit, InboxPage, MemberRole,
+    Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent, RoomInfo, RoomRole, Watched,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
@@ -94,6 +94,9 @@ enum WebSocketResponse<'a> {
         /// Missing links and problems of the certificate, as text.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         warnings: Vec<String>,
+        /// Empty while the configured servers are the members, and all vote.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        members: Vec<MemberJson>,
     },
     Past {
         id: u64,
@@ -142,6 +145,12 @@ enum WebSocketResponse<'a> {
         room: RoomId,
         users: &'a [String],
     },
+}
+
+#[derive(Serialize)]
+struct MemberJson {
+    id: ServerId,
+    role: MemberRole,
 }
 
 #[derive(Serialize)]
@@ -284,8 +293,10 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             commit: row.commit,
             uptime: row.uptime_ms,
             warnings: row.health.warnings(),
+            members: row.health.membership.roles.iter().map(|&(id, role)| MemberJson { id, role }).collect(),
         },
         Response::Past { id, past } => WebSocketResponse::Past { id: *id, past },
+        Response::Members { .. } | Response::MembersChanged { .. } => return,
         Response::Done { id } => WebSocketResponse::Done { id: *id },
         Response::Pong { id } => WebSocketResponse::Pong { id: *id },
         Response::Account { id, told: message } => {

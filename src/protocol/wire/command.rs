@@ -40,6 +40,7 @@ const RELEASE: u16 = 33;
 const EXPIRE: u16 = 34;
 const FORGET_KEYS: u16 = 35;
 const SETTINGS: u16 = 36;
+const AUDIT_MEMBERS: u16 = 39;
 const TRIM: u16 = 40;
 const RAISE: u16 = 41;
 const ADMIT: u16 = 42;
@@ -87,6 +88,9 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
             LeaderCommand::Escalate { room, alert, seq, user, text } => {
                 write_command(ESCALATE, (room, alert, seq, user, text), out)
+            }
+            LeaderCommand::AuditMembers { entry, members, author, text } => {
+                write_command(AUDIT_MEMBERS, (entry, members, author, text), out)
             }
             LeaderCommand::Release { session, user } => write_command(RELEASE, (session, user), out),
             LeaderCommand::Expire { session } => write_command(EXPIRE, session, out),
@@ -196,6 +200,10 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         ESCALATE => {
             let (room, alert, seq, user, text): (_, _, _, &str, &str) = read_body(body, "escalate")?;
             Command::Leader(LeaderCommand::Escalate { room, alert, seq, user: user.into(), text: text.into() })
+        }
+        AUDIT_MEMBERS => {
+            let (entry, members, author, text): (_, _, &str, &str) = read_body(body, "audit members")?;
+            Command::Leader(LeaderCommand::AuditMembers { entry, members, author: author.into(), text: text.into() })
         }
         MENTIONING => {
             let (mentions, operation): (_, &[u8]) = read_body(body, "mentioning")?;
@@ -536,6 +544,12 @@ mod tests {
                 user: "Ann".into(),
                 text: "t".into(),
             }),
+            Command::Leader(LeaderCommand::AuditMembers {
+                entry: LogIndex(9),
+                members: vec![ServerId::new("a").unwrap()],
+                author: "Ann".into(),
+                text: "t".into(),
+            }),
             Command::Mentioning(
                 (
                     SequencedOperation { head: head(), user: "Ann".into(), act: Operation::Close },
@@ -600,6 +614,7 @@ mod tests {
             "140001001a000000fb2c010705fc701101000103416e6e017400000000016b030009",
             "1400010024000000fb2c010705fc701101000103416e6e017400000000016b03010101020103040506010708",
             "2d0001000900000001020303416e6e0174",
+            "270001000a0000000901016103416e6e0174",
             "2e0001001a00000001050116080001000e000000fb2c010705fc7011010003416e6e",
         ];
         assert_eq!(golden.len(), samples().len());

@@ -9,8 +9,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::{Error, append, decode, encode, frame};
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
-use crate::model::AuthMode;
-use crate::types::{Blob, BlobBuilder, GroupId, Term};
+use crate::model::{AuthMode, ChangeError, MemberChange, MemberList};
+use crate::types::{Blob, BlobBuilder, GroupId, LogIndex, Term};
 
 /// The lowest and highest supported peer protocol versions. The lowest is the version of the first release. The highest
 /// is also the highest feature level that this build supports, so it must be raised when a command kind is added.
@@ -98,6 +98,10 @@ pub enum PeerMessage {
     },
     /// The `auth` setting of the sender. Sent once on every link of version 6 or later.
     ConfiguredAuth(AuthMode),
+    /// A membership change that the sender has authorized, for the leader. Requires feature level 7.
+    ChangeMembers { token: u64, base: LogIndex, change: Box<MemberChange>, author: String },
+    /// The result of the `ChangeMembers` with the same token.
+    MembersChanged { token: u64, result: Result<Box<MemberList>, ChangeError> },
 }
 
 /// Deserializes blobs into a single shared allocation.
@@ -130,6 +134,8 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             PeerMessage::Forward { .. }
             | PeerMessage::ForwardRefused { .. }
             | PeerMessage::Heartbeat(_)
+            | PeerMessage::ChangeMembers { .. }
+            | PeerMessage::MembersChanged { .. }
             | PeerMessage::ConfiguredAuth(_)
             | PeerMessage::Presence { .. } => false,
         };
@@ -156,7 +162,7 @@ mod tests {
     use crate::consensus::message::{
         AppendResult, CheckpointId, Entry, EntryKind, GroupHeartbeat, HeartbeatFlags, LogPosition,
     };
-    use crate::types::{ClusterId, LogIndex, ServerId};
+    use crate::types::{ClusterId, ServerId};
 
     #[test]
     fn golden_bytes() {

@@ -330,6 +330,9 @@ fn command(command: &Command) -> Fields {
                 .number("name_release_ms", settings.name_release_ms),
             LeaderCommand::Trim { index } => of("trim").number("trimmed", index.0),
             LeaderCommand::Raise { level } => of("raise").number("level", level.0.into()),
+            LeaderCommand::AuditMembers { entry, author, text, .. } => {
+                of("audit-members").number("of", entry.0).text("user", &**author).text("text", &**text)
+            }
             LeaderCommand::Remind { room, seq, user, text } => {
                 of("remind").number("room", room.0).number("of", seq.0).text("user", &**user).text("text", &**text)
             }

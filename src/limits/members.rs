@@ -1,0 +1,12 @@
+//! Limits for membership requests.
+
+use crate::types::tick::Span;
+
+/// Maximum server ids that the state remembers, at 24 bytes each. Removing a server again is an error only after this
+/// many others have been members.
+pub(crate) const KNOWN_MEMBERS_MAX: usize = 64;
+/// Delay before a client repeats a membership change that the leader could not start yet. Most causes end with the next
+/// commit or election.
+pub(crate) const MEMBER_CHANGE_RETRY_DELAY: Span = Span::from_ms(50);
+/// How long a joining server repeats its request on one connection. It covers an election and another server's join.
+pub(crate) const JOIN_RETRY_SPAN: Span = Span::from_ms(5_000);
