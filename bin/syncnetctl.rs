@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use syncnet::chat::authorization::AUDIT_ROOM;
 use syncnet::cli::args::accounts::AdminCommand;
 use syncnet::cli::args::bench::Bench;
+use syncnet::cli::args::member::MemberCommand;
 use syncnet::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, parse_invocation};
 use syncnet::cli::args::{Parsed, UsageError};
 use syncnet::cli::commands::render::{Style, sanitize};
@@ -18,7 +19,7 @@ use syncnet::cli::commands::{accounts, stdout_is_closed, tail};
 use syncnet::cli::setup;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
-use syncnet::cli::status::{demo, ready};
+use syncnet::cli::status::{demo, members, ready};
 use syncnet::cli::{backup, benchmark};
 use syncnet::client::settings::{Environment, ExplicitSettings};
 use syncnet::client::target::{Operator, Target};
@@ -60,7 +61,11 @@ fn main() -> ExitCode {
             };
         }
         Command::Bench(bench) => return run_benchmark(bench, &given, args.timeout),
-        Command::Status { .. } | Command::Watch { .. } | Command::Lead { .. } | Command::Admin { .. } => {}
+        Command::Status { .. }
+        | Command::Watch { .. }
+        | Command::Lead { .. }
+        | Command::Member(_)
+        | Command::Admin { .. } => {}
     }
     let is_check = args.command == Command::Status { form: StatusFormat::Check };
     let found = Operator::resolve(&given, &Environment::from_process(), config.as_deref());
@@ -88,6 +93,7 @@ fn main() -> ExitCode {
         Command::Status { form: output_format } => status(&args, &client, output_format, &warnings),
         Command::Watch { interval } => watch(&args, client, interval),
         Command::Lead { server } => lead(&args, &client, server),
+        Command::Member(ref command) => member(&args, &client, command),
         Command::Admin { admin, json, .. } => {
             administer(&operator, trust, admin, json, Duration::from_micros(args.timeout.0))
         }
@@ -271,6 +277,14 @@ fn lead(args: &Args, (servers, client): &(Vec<String>, StatusClient), server: Se
         Ok(()) => exit_code(print(&format!("{server} is the leader\n")), 0),
         Err(error @ QueryError::Refused(_)) => fail(&format!("syncnetctl: {error}"), 1),
         Err(error) => fail(&format!("syncnetctl: no response from the leader: {error}"), 3),
+    }
+}
+
+fn member(args: &Args, (servers, client): &(Vec<String>, StatusClient), command: &MemberCommand) -> ExitCode {
+    let mut progress = |text: &str| eprintln_quietly(&sanitize(&format!("syncnetctl: {text}")));
+    match members::run(command, servers, args.timeout, client, &mut progress) {
+        Ok(text) => exit_code(print(&text), 0),
+        Err(error) => fail(&sanitize(&format!("syncnetctl: {error}")), error.exit_code()),
     }
 }
 

@@ -17,21 +17,38 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No server is accepting messages
-          description: A majority of the servers must be running and connected to each other. Run `syncnetctl status` to see which are.
+          description: A majority of the voters must be running and connected to each other. Run `syncnetctl status` to see which are.
       - alert: SyncNetServerDown
         expr: up{job="syncnet"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is not responding"
-          description: The cluster tolerates fewer failures until this server is back.
+          description: If it is a voter, the cluster tolerates fewer failures until it is back. If it was removed, delete it from the scrape targets.
       - alert: SyncNetNotReady
         expr: syncnet_ready{job="syncnet"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is running but cannot serve clients"
-          description: The server is repairing its data or cannot reach the other servers. Check its log.
+          description: The server is catching up, repairing its data or cannot reach the other servers. Check its log.
+      - alert: SyncNetNoSpareVoter
+        # The leader's count of the voters includes those that are down or not scraped. One or two voters never have a spare.
+        expr: >-
+          max(syncnet_voters_connected{job="syncnet"} and on (instance) syncnet_leader == 1)
+          <= floor(max(syncnet_members{job="syncnet", role="voter"} > 2 and on (instance) syncnet_leader == 1) / 2) + 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Only {{ $value }} voters are connected, so the next failure ends the quorum"
+          description: Replicas and learners do not count. Run `syncnetctl member list`, and restart or replace the missing voters.
+      - alert: SyncNetLearnerWaiting
+        expr: max(syncnet_members{job="syncnet", role="learner"} and on (instance) syncnet_leader == 1) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: A server joined over an hour ago and still does not vote
+          description: It adds no fault tolerance. `syncnetctl member list` shows what it waits for.
       - alert: SyncNetLinkMissing
         expr: max by (servers) (syncnet_link_missing{job="syncnet"}) > 0
         for: 1m

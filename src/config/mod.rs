@@ -334,7 +334,7 @@ pub fn data_dir(config: &Path, given: Option<&Path>, id: ServerId) -> PathBuf {
 /// A byte range in the file and an error message.
 type Invalid = (Range<usize>, String);
 
-fn join_host_port(host: &str, port: u16) -> String {
+pub(crate) fn join_host_port(host: &str, port: u16) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 

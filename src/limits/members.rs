@@ -10,3 +10,8 @@ pub(crate) const KNOWN_MEMBERS_MAX: usize = 64;
 pub(crate) const MEMBER_CHANGE_RETRY_DELAY: Span = Span::from_ms(50);
 /// How long a joining server repeats its request on one connection. It covers an election and another server's join.
 pub(crate) const JOIN_RETRY_SPAN: Span = Span::from_ms(5_000);
+/// How long `syncnetctl member` waits while a change makes no progress, unless `--timeout` is longer. It covers several
+/// elections. The time that a server takes to catch up does not count.
+pub(crate) const MEMBER_CHANGE_PATIENCE: Span = Span::from_ms(10_000);
+/// Minimum interval between the progress lines of `syncnetctl member`.
+pub(crate) const MEMBER_PROGRESS_INTERVAL: Span = Span::from_ms(1_000);

@@ -51,6 +51,11 @@ pub struct MembershipStatus {
 }
 
 impl MembershipStatus {
+    /// Returns a key that is greatest for the server that knows the newest membership.
+    pub(crate) fn recency(&self) -> (bool, LogIndex) {
+        (!self.roles.is_empty(), self.index)
+    }
+
     /// Returns the role of a member, or `None` if it is not listed.
     #[must_use]
     pub fn role(&self, id: ServerId) -> Option<MemberRole> {

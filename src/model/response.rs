@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ErrorCode, Hits, InboxPage, MemberList,
-    NotificationSettings, OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
+    MemberRole, NotificationSettings, OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
 };
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -286,6 +286,16 @@ pub struct StatusRow {
     pub health: Box<ServerHealth>,
     /// The public address of the cluster's web UI. Empty if it has none, or if the server is too old to report it.
     pub web_url: Box<str>,
+}
+
+impl StatusRow {
+    /// Returns the name of the role for users, which tells a replica from a server that has yet to get its vote.
+    pub(crate) fn role_name(&self) -> &'static str {
+        match self.health.membership.role(self.id) {
+            Some(role @ MemberRole::Replica) => role.name(),
+            _ => self.role.name(),
+        }
+    }
 }
 
 /// A server's Raft role.

@@ -24,8 +24,6 @@ use crate::model::{
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ConnId, FeatureLevel, LogIndex, ServerId, Term};
 
-/// The level that introduced membership changes.
-const MEMBERSHIP_LEVEL: FeatureLevel = FeatureLevel(7);
 /// The author in the audit log of a change that the leader made by itself. It is not a valid user name.
 const AUTOMATIC_AUTHOR: &str = "the leader";
 
@@ -143,9 +141,9 @@ impl Node {
     fn leader_for_member_change(&self, conn: ConnId, fresh: bool) -> Result<ServerId, ChangeError> {
         let is_linked = |leader: &ServerId| *leader == self.me || self.cluster.links().any(|link| link == *leader);
         let leader = self.cluster.leader().filter(|leader| fresh && is_linked(leader)).ok_or(ChangeError::NotLeader)?;
-        let lacks_level = self.state.level() < MEMBERSHIP_LEVEL;
-        if lacks_level && !self.servers_below(MEMBERSHIP_LEVEL).is_empty() {
-            return Err(ChangeError::Rejected(self.upgrade_needed_message(MEMBERSHIP_LEVEL)));
+        let lacks_level = self.state.level() < FeatureLevel::MEMBERSHIP;
+        if lacks_level && !self.servers_below(FeatureLevel::MEMBERSHIP).is_empty() {
+            return Err(ChangeError::Rejected(self.upgrade_needed_message(FeatureLevel::MEMBERSHIP)));
         }
         if lacks_level || self.members.forwarded.contains_key(&conn) { Err(ChangeError::Busy) } else { Ok(leader) }
     }
@@ -179,7 +177,7 @@ impl Node {
         if self.cluster.role() != ReplicaRole::Leader {
             return Err(ChangeError::NotLeader);
         }
-        let is_ready = self.state.level() >= MEMBERSHIP_LEVEL && self.unaudited_membership().is_none();
+        let is_ready = self.state.level() >= FeatureLevel::MEMBERSHIP && self.unaudited_membership().is_none();
         self.cluster.membership().filter(|_| is_ready).map(|(index, _)| index).ok_or(ChangeError::Busy)
     }
 
@@ -192,7 +190,7 @@ impl Node {
     /// anything was proposed.
     pub(super) fn advance_membership(&mut self) -> bool {
         self.finish_proposed_change();
-        if self.cluster.role() != ReplicaRole::Leader || self.state.level() < MEMBERSHIP_LEVEL {
+        if self.cluster.role() != ReplicaRole::Leader || self.state.level() < FeatureLevel::MEMBERSHIP {
             return false;
         }
         if let Some(audit) = self.unaudited_membership().and_then(audit_command) {
@@ -312,8 +310,12 @@ impl Node {
         let roles = [MemberRole::Voter, MemberRole::Learner, MemberRole::Replica, MemberRole::Leaving];
         let help = "Members of the cluster, as far as this server knows.";
         metrics.labeled("gauge", "syncnet_members", help, "role", roles.map(|role| (role.name(), count(role))));
-        let is_voter = self.cluster.role() != ReplicaRole::Learner;
-        metrics.gauge("syncnet_voter", "1 if this server counts toward the quorum.", u8::from(is_voter));
+        let connected = self.roles().filter(|&(id, role)| role == MemberRole::Voter && self.lag_of(id).is_some());
+        metrics.gauge(
+            "syncnet_voters_connected",
+            "Voters that this server hears from, including itself.",
+            connected.count(),
+        );
     }
 }
 

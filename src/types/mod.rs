@@ -141,6 +141,8 @@ impl FeatureLevel {
     pub const HARDENED: FeatureLevel = FeatureLevel(6);
     /// Starting at this level, the state has the open alerts and the inboxes.
     pub const NOTIFICATIONS: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, the members can change.
+    pub(crate) const MEMBERSHIP: FeatureLevel = FeatureLevel(7);
 }
 
 impl Lamport {

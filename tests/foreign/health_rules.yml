@@ -1,4 +1,4 @@
-# Unit tests for the rules about links, lost data and certificates, for `promtool test rules`. Time starts at 0.
+# Unit tests for the rules about links, lost data, certificates and members, for `promtool test rules`. Time starts at 0.
 rule_files: [../../conf/alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -40,3 +40,26 @@ tests:
           - {labels: '{alertname="SyncNetCertificateInvalid", instance="c"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateInvalid", instance="d"}', value: 1}
           - {labels: '{alertname="SyncNetCertificateMismatch", instance="b"}', value: 1}
+  - interval: 1m
+    input_series:
+      # Five voters, of which one and then another fail. A learner joins. b is not the leader, and its view is ignored.
+      - {series: 'syncnet_leader{job="syncnet", instance="a"}', values: 1x90}
+      - {series: 'syncnet_members{job="syncnet", instance="a", role="voter"}', values: 5x90}
+      - {series: 'syncnet_members{job="syncnet", instance="a", role="learner"}', values: 0x20 1x70}
+      - {series: 'syncnet_voters_connected{job="syncnet", instance="a"}', values: 4x20 3x70}
+      - {series: 'syncnet_leader{job="syncnet", instance="b"}', values: 0x90}
+      - {series: 'syncnet_members{job="syncnet", instance="b", role="voter"}', values: 7x90}
+      - {series: 'syncnet_members{job="syncnet", instance="b", role="learner"}', values: 1x90}
+      - {series: 'syncnet_voters_connected{job="syncnet", instance="b"}', values: 5x90}
+    promql_expr_test:
+      - expr: &members count by (alertname) (ALERTS{alertstate="firing", alertname=~"SyncNet(NoSpare|Learner).*"})
+        eval_time: 15m
+        exp_samples: []
+      - expr: *members
+        eval_time: 70m
+        exp_samples: [{labels: '{alertname="SyncNetNoSpareVoter"}', value: 1}]
+      - expr: *members
+        eval_time: 85m
+        exp_samples:
+          - {labels: '{alertname="SyncNetNoSpareVoter"}', value: 1}
+          - {labels: '{alertname="SyncNetLearnerWaiting"}', value: 1}

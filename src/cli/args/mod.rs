@@ -5,6 +5,7 @@ pub mod accounts;
 pub mod backup;
 pub mod bench;
 mod completions;
+pub mod member;
 pub mod setup;
 pub mod syncnet;
 pub mod syncnetctl;
@@ -102,6 +103,8 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &syncnetctl::READY,
         &syncnetctl::WATCH,
         &syncnetctl::LEAD,
+        &member::MEMBER,
+        &member::SET_ADDRESS,
         &syncnetctl::DEMO,
         &syncnetctl::LOG,
         &syncnetctl::VERIFY,

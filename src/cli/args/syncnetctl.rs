@@ -7,6 +7,7 @@ use super::accounts::{self, AdminCommand, CONFIG};
 use super::backup::{self, BackupCommand};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
+use super::member::{self, MemberCommand};
 use super::setup::{self, SERVER_ID, SetupCommand};
 use super::{Opt, Parsed, Table, UsageError};
 use crate::tls::trust::TlsMode;
@@ -22,6 +23,7 @@ pub static MAIN: Table = Table {
         "ready [OPTIONS]",
         "watch [OPTIONS]",
         "lead [OPTIONS] SERVER",
+        "member list|remove|replace|promote|set-address [OPTIONS]",
         "demo",
         "user|invite|token|ban|audit [OPTIONS]",
         "log verify|dump [OPTIONS] DIR",
@@ -40,6 +42,7 @@ pub static MAIN: Table = Table {
         ("ready", "Check whether the server on this machine can serve clients"),
         ("watch", "Show cluster status and refresh it periodically"),
         ("lead", "Transfer leadership to another server"),
+        ("member", "List and change the servers of the cluster"),
         ("demo", "Run a temporary local cluster"),
         ("user", "Manage user accounts"),
         ("invite", "Manage invitations for new accounts"),
@@ -233,6 +236,8 @@ pub enum Command {
         /// The new leader.
         server: ServerId,
     },
+    /// List or change the members.
+    Member(MemberCommand),
     /// Run a temporary local cluster.
     Demo,
     /// Check a data directory for corruption.
@@ -325,6 +330,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         "ready" if table == &MAIN => Some(&READY),
         "watch" if table == &MAIN => Some(&WATCH),
         "lead" if table == &MAIN => Some(&LEAD),
+        "member" if table == &MAIN => Some(&member::MEMBER),
+        "set-address" if table == &member::MEMBER => Some(&member::SET_ADDRESS),
         "demo" if table == &MAIN => Some(&DEMO),
         "log" if table == &MAIN => Some(&LOG),
         "verify" if table == &LOG => Some(&VERIFY),
@@ -349,6 +356,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     let admin = accounts::parse_admin(table, &mut matches)?;
     let setup = setup::parse(table, &mut matches)?;
     let backup = backup::parse(table, &mut matches)?;
+    let member = member::parse(table, &mut matches)?;
     let mut rest = std::mem::take(&mut matches.positional).into_iter();
     let positive = |long, default| match table.seconds(&matches, long)? {
         Some(Span(0)) => Err(table.usage_error(format!("--{long} must be greater than 0"))),
@@ -362,6 +370,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         Command::Setup(setup)
     } else if let Some(backup) = backup {
         Command::Backup(backup)
+    } else if let Some(member) = member {
+        Command::Member(member)
     } else if table == &STATUS {
         let form = match (matches.flag("json"), matches.flag("simple")) {
             (true, true) => return Err(table.usage_error("--json and --simple are mutually exclusive")),

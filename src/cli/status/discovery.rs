@@ -1,6 +1,6 @@
 //! Finds the servers of a cluster and queries them in parallel: first the given addresses, and then those that the
-//! first response advertises. Behind port mapping, the advertised addresses may not work from here, so a server is
-//! remembered at the first address in that order at which it responded.
+//! response with the newest membership advertises. Behind port mapping, the advertised addresses may not work from here,
+//! so a server is remembered at the first address in that order at which it responded.
 
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -101,10 +101,11 @@ impl Discovery<'_> {
             match result {
                 Ok(Progress::Resolved(sockets)) => self.query(at, &sockets),
                 Ok(Progress::Responded(endpoint, response)) => {
-                    if self.responses.is_empty() {
+                    let (is_first, known) = (self.responses.is_empty(), self.targets.len());
+                    self.record(at, endpoint, *response);
+                    if is_first || self.targets.len() > known {
                         deadline = Instant::now() + wait;
                     }
-                    self.record(at, endpoint, *response);
                 }
                 Err(error) => self.targets[at].errors.push(error),
             }
@@ -124,26 +125,45 @@ impl Discovery<'_> {
 
     fn record(&mut self, at: usize, endpoint: Endpoint, response: StatusResponse) {
         self.targets[at].has_responded = true;
-        match self.responses.first() {
-            Some((.., first)) if first.cluster != response.cluster => return,
-            Some(_) => {}
-            None => {
+        match self.newest() {
+            Some(newest) if newest.cluster != response.cluster => return,
+            Some(newest) if recency(newest) >= recency(&response) => {}
+            _ => {
+                let discovered = self.targets.iter().filter(|target| !target.is_given).count();
                 let others = response.servers.iter().filter(|server| server.id != response.row.id);
-                others.take(limits::SERVERS_MAX).for_each(|server| self.add(&server.address, false));
+                let others = others.take(limits::CLIENT_SERVERS_MAX.saturating_sub(discovered));
+                others.for_each(|server| self.add(&server.address, false));
             }
         }
         self.responses.push((at, endpoint, response));
+    }
+
+    /// Returns the first of the responses with the newest membership.
+    fn newest(&self) -> Option<&StatusResponse> {
+        self.responses.iter().rev().map(|(.., response)| response).max_by_key(|response| recency(response))
+    }
+
+    /// Returns whether the members have changed and none has this address, which may be that of a removed server.
+    fn is_obsolete(&self, address: &str) -> bool {
+        self.newest().is_some_and(|newest| {
+            !newest.row.health.membership.roles.is_empty() && newest.servers.iter().all(|it| it.address != address)
+        })
     }
 
     fn response_of(&self, id: ServerId) -> Option<&(usize, Endpoint, StatusResponse)> {
         self.responses.iter().filter(|(.., response)| response.row.id == id).min_by_key(|(at, ..)| *at)
     }
 
-    /// Returns whether the outcome at a target matters. An advertised address does not once its server has responded.
+    /// Returns whether the outcome at a target matters. An advertised address does not once its server has responded,
+    /// nor does an obsolete one once all have.
     fn is_needed(&self, target: &Target) -> bool {
-        let mut servers = self.responses.iter().take(1).flat_map(|(.., first)| &first.servers);
-        target.is_given
-            || servers.any(|server| server.address == target.address && self.response_of(server.id).is_none())
+        let servers = self.newest().into_iter().flat_map(|newest| &newest.servers);
+        let mut silent = servers.filter(|server| self.response_of(server.id).is_none());
+        if target.is_given {
+            !self.is_obsolete(&target.address) || silent.next().is_some()
+        } else {
+            silent.any(|server| server.address == target.address)
+        }
     }
 
     fn failures(&self) -> Vec<(String, QueryError)> {
@@ -163,8 +183,8 @@ impl Discovery<'_> {
     }
 
     fn finish(self) -> Survey {
-        let failures = self.failures();
-        let Some((.., first)) = self.responses.first() else {
+        let mut failures = self.failures();
+        let Some(newest) = self.newest() else {
             let rows = self.targets.iter().map(|target| ServerRow::unknown(&target.address));
             return Survey { cluster: None, rows: rows.collect(), failures };
         };
@@ -173,8 +193,16 @@ impl Discovery<'_> {
             let Some((_, endpoint, response)) = self.response_of(server.id) else { return known };
             ServerRow { answer: Some(response.row.clone()), reached_at: Some(endpoint.clone()), ..known }
         };
-        let mut rows: Vec<ServerRow> = first.servers.iter().map(row).collect();
+        let mut rows: Vec<ServerRow> = newest.servers.iter().map(row).collect();
         rows.sort_by_key(|row| row.ring);
-        Survey { cluster: Some(first.cluster.clone()), rows, failures }
+        // The address may also be that of a running member behind port mapping.
+        if !rows.iter().any(|row| is_unreachable(&rows, row)) {
+            failures.retain(|(address, error)| error.is_from_a_server() || !self.is_obsolete(address));
+        }
+        Survey { cluster: Some(newest.cluster.clone()), rows, failures }
     }
+}
+
+fn recency(response: &StatusResponse) -> impl Ord {
+    response.row.health.membership.recency()
 }

@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::query::Endpoint;
-use crate::model::{Role, ServerAddress, StatusRow, describe_missing_link};
+use super::voters::{self, is_voter, role_of};
+use crate::model::{MemberRole, Role, ServerAddress, StatusRow, describe_missing_link};
 use crate::types::ServerId;
 
 /// The maximum number of log entries that a server may lag behind the leader and still count as caught up.
@@ -147,7 +148,7 @@ pub fn evaluate(rows: &[ServerRow]) -> Verdict {
     let is_critical = certificates.any(|certificate| certificate.validity.is_rejected());
     let (health, mut reasons) = match majority_leader(rows, &online) {
         Ok(leader) => (if is_critical { Health::Critical } else { Health::Degraded }, faults(rows, &online, leader)),
-        Err(reason) => (Health::NoQuorum, vec![reason]),
+        Err(reason) => (Health::NoQuorum, [reason].into_iter().chain(voters::lost_majority(rows)).collect()),
     };
     reasons.extend(reported_faults(rows));
     if reasons.is_empty() {
@@ -168,15 +169,17 @@ fn is_offline(rows: &[ServerRow], id: &str) -> bool {
 
 /// Returns the leader of a majority, or the reason why there is none.
 fn majority_leader(rows: &[ServerRow], online: &[&StatusRow]) -> Result<ServerId, String> {
-    let majority = rows.len() / 2 + 1;
-    let unreachable = rows.iter().filter(|row| is_unreachable(rows, row)).count();
-    if online.len() + unreachable < majority {
-        let (n, all) = (online.len() + unreachable, rows.len());
-        return Err(format!("Only {n} of {all} servers online, {majority} are needed"));
+    let voters = || rows.iter().filter(|row| is_voter(rows, &row.name));
+    let (all, majority) = (voters().count(), voters::majority(voters().count()));
+    let unreachable = voters().filter(|row| is_unreachable(rows, row)).count();
+    let running = voters().filter(|row| row.answer.is_some()).count() + unreachable;
+    if running < majority {
+        let servers = if all < rows.len() { "voters" } else { "servers" };
+        return Err(format!("Only {running} of {all} {servers} online, {majority} are needed"));
     }
     let mut followers: BTreeMap<ServerId, usize> = BTreeMap::new();
-    for leader in online.iter().filter_map(|row| row.leader) {
-        *followers.entry(leader).or_default() += 1;
+    for (id, leader) in online.iter().filter_map(|row| Some((row.id, row.leader?))) {
+        *followers.entry(leader).or_default() += usize::from(is_voter(rows, id.as_str()));
     }
     // A leader steps down without a majority, so a server that serves clients vouches for the unreachable ones.
     let is_serving = |leader: ServerId| online.iter().any(|row| row.serves && row.leader == Some(leader));
@@ -261,7 +264,14 @@ fn faults(rows: &[ServerRow], online: &[&StatusRow], leader: ServerId) -> Vec<St
         }
     }
     fault(names(&|row| row.repairing), "is repairing", "are repairing");
-    fault(names(&|row| row.role == Role::Learner), "doesn't vote", "don't vote");
+    fault(names(&|row| row.role == Role::Learner && is_voter(rows, row.id.as_str())), "doesn't vote", "don't vote");
+    let with_role = |role| names(&|row| role_of(rows, row.id.as_str()) == role);
+    fault(
+        with_role(MemberRole::Learner),
+        "is a learner and does not vote yet (see `syncnetctl member list`)",
+        "are learners and do not vote yet (see `syncnetctl member list`)",
+    );
+    fault(with_role(MemberRole::Leaving), "is being removed", "are being removed");
     faults.extend(auth_disagreement(online));
     faults.extend(online.iter().any(|row| row.has_untracked_alerts).then(|| UNTRACKED_ALERTS.to_string()));
     faults

@@ -1,11 +1,13 @@
-//! Cluster status: queries all servers in parallel, evaluates their health and formats the result. Also the local demo
-//! cluster.
+//! Cluster status: queries all servers in parallel, evaluates their health and formats the result. Also membership
+//! commands, which use the same queries, and the local demo cluster.
 
 pub mod demo;
 mod discovery;
 mod failures;
 pub mod health;
+pub mod members;
 pub mod query;
 pub mod ready;
 pub mod report;
+mod voters;
 mod watchdog;

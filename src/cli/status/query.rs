@@ -104,7 +104,7 @@ impl Endpoint {
     }
 }
 
-const REQUEST_ID: u64 = 1;
+pub(super) const REQUEST_ID: u64 = 1;
 /// The lowest feature level at which servers record a history of cluster events.
 const HISTORY_LEVEL: FeatureLevel = FeatureLevel(5);
 /// How often to poll for the completion of a leadership transfer.
@@ -218,7 +218,7 @@ pub fn transfer_leadership(
 }
 
 /// Sends one request and returns the first response that `pick` accepts.
-fn round_trip<T>(
+pub(super) fn round_trip<T>(
     endpoint: &Endpoint,
     timeout: Span,
     client: &StatusClient,
@@ -251,8 +251,11 @@ fn round_trip<T>(
             match response.map_err(|e| QueryError::NotOurs(e.to_string()))? {
                 ResponseFrame::Welcome(chosen, welcome) => {
                     version = chosen;
-                    let requires_auth =
-                        matches!(welcome, Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. });
+                    let requires_auth = matches!(request, Request::ChangeMembers { .. })
+                        || matches!(
+                            welcome,
+                            Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. }
+                        );
                     if requires_auth && is_unauthenticated && !client.key.is_none() {
                         is_unauthenticated = false;
                         let mut retry = Vec::new();

@@ -2,11 +2,12 @@
 
 use serde::Serialize;
 
-use super::health::{ServerRow, Verdict, is_unreachable, missing_links, reported_faults};
+use super::health::{Health, ServerRow, Verdict, is_unreachable, missing_links, reported_faults};
 use super::query::Survey;
+use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
-use crate::model::{CertificateValidity, ClusterEvent, Role, StatusRow};
+use crate::model::{CertificateValidity, ClusterEvent, MemberRole, Role, StatusRow};
 use crate::types::{FeatureLevel, ServerId};
 
 /// Number of events shown below the table, chosen to fit a 24-line screen.
@@ -77,12 +78,28 @@ impl ClusterReport {
             0 => {}
             unreachable => text += &format!(", {unreachable} unreachable from here"),
         }
+        let roles = voters::roles(rows);
+        if roles.iter().any(|(_, role)| *role != MemberRole::Voter) {
+            text += &format!("\nMembers: {}", voters::describe_voters(roles.iter().copied()));
+        }
         text += &format!("\n{}\n", sanitize(&self.verdict.to_string()));
+        if let Some(advice) = self.outage_advice() {
+            text += &format!("If the offline servers are lost for good, {advice}\n");
+        }
         if let Some(upgrade) = self.upgrade() {
             text += &upgrade;
             text.push('\n');
         }
         text
+    }
+
+    /// Returns the way back from an outage that offline servers cause, unless the verdict already has it.
+    fn outage_advice(&self) -> Option<String> {
+        let rows = &self.survey.rows;
+        let is_outage = self.verdict.health == Health::NoQuorum && voters::lost_majority(rows).is_none();
+        let voting = || rows.iter().filter(|row| voters::is_voter(rows, &row.name));
+        let running = voting().filter(|row| self.survey.state_of(row) != "offline").count();
+        voters::restore_advice(rows).filter(|_| is_outage && running < voters::majority(voting().count()))
     }
 
     /// Describes the progress of a rolling upgrade: why the cluster's feature level is below the highest level that any
@@ -116,7 +133,7 @@ impl ClusterReport {
     pub fn simple(&self) -> String {
         let line = |row: &ServerRow| match &row.answer {
             None => format!("{} {}\n", sanitize(&row.name), self.survey.state_of(row)),
-            Some(response) => format!("{} online {}\n", sanitize(&row.name), response.role.name()),
+            Some(response) => format!("{} online {}\n", sanitize(&row.name), response.role_name()),
         };
         self.survey.rows.iter().map(line).collect()
     }
@@ -150,7 +167,7 @@ impl ClusterReport {
         let report = JsonReport {
             cluster: self.survey.cluster.as_deref(),
             health: self.verdict.health.name(),
-            servers: self.survey.rows.iter().map(|row| JsonRow::new(row, self.survey.state_of(row))).collect(),
+            servers: self.survey.rows.iter().map(|row| JsonRow::new(&self.survey, row)).collect(),
             warnings: reported_faults(&self.survey.rows),
             missing_links: missing_links(&self.survey.rows).into_iter().collect(),
         };
@@ -176,6 +193,7 @@ impl ClusterReport {
                 lines.push(format!("server {} restarted ({since} ago)", row.name));
             }
         }
+        lines.extend(self.member_changes(previous));
         let old = previous.map(ClusterReport::leader);
         let new = self.leader();
         if old.as_ref() != Some(&new) {
@@ -192,6 +210,17 @@ impl ClusterReport {
             lines.push(format!("upgrade {}", upgrade.as_deref().unwrap_or("finished")));
         }
         lines
+    }
+
+    /// Returns one line per member that was removed or whose role has changed. A new voter needs none.
+    fn member_changes(&self, previous: Option<&ClusterReport>) -> Vec<String> {
+        let (new, is_known) =
+            (voters::roles(&self.survey.rows), |report: &&ClusterReport| report.survey.cluster.is_some());
+        let old = previous.filter(is_known).map_or(&[][..], |report| &report.survey.rows);
+        let changed = new.iter().filter(|(id, role)| voters::role_of(old, id.as_str()) != *role);
+        let removed = old.iter().filter(|row| !new.is_empty() && new.iter().all(|(id, _)| id.as_str() != row.name));
+        let changed = changed.map(|(id, role)| format!("member {id} {}", role.name()));
+        changed.chain(removed.map(|row| format!("member {} removed", sanitize(&row.name)))).collect()
     }
 
     /// Returns the server that claims leadership or leads while unreachable from here, preferring the highest term.
@@ -269,6 +298,9 @@ struct JsonRow<'a> {
     address: &'a str,
     feature_level: Option<u16>,
     supported_level: Option<u16>,
+    /// Omitted until the membership changes for the first time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    member_role: Option<MemberRole>,
     /// The address at which the server responded, if it is not `address`.
     #[serde(skip_serializing_if = "Option::is_none")]
     reached_at: Option<&'a str>,
@@ -285,13 +317,13 @@ struct JsonCertificate<'a> {
 }
 
 impl<'a> JsonRow<'a> {
-    fn new(row: &'a ServerRow, status: &'static str) -> JsonRow<'a> {
+    fn new(survey: &Survey, row: &'a ServerRow) -> JsonRow<'a> {
         let response = row.answer.as_ref();
         let number = |get: fn(&StatusRow) -> u64| response.map(get);
         JsonRow {
             id: &row.name,
-            status,
-            role: response.map(|row| row.role.name()),
+            status: survey.state_of(row),
+            role: response.map(StatusRow::role_name),
             leader: response.and_then(|row| row.leader).map(|leader| leader.to_string()),
             term: number(|row| row.term),
             ring_position: row.ring,
@@ -306,6 +338,7 @@ impl<'a> JsonRow<'a> {
             address: &row.address,
             feature_level: response.map(|row| row.level.0),
             supported_level: response.map(|row| row.supports.0),
+            member_role: (!voters::roles(&survey.rows).is_empty()).then(|| voters::role_of(&survey.rows, &row.name)),
             reached_at: row.reached_at.as_ref().map(|at| at.address.as_str()).filter(|at| *at != row.address),
             certificate: response.and_then(|row| row.health.certificate.as_ref()).map(|certificate| JsonCertificate {
                 validity: certificate.validity,

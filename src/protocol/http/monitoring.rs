@@ -28,7 +28,7 @@ pub fn health(row: &StatusRow) -> String {
         "status": if reason.is_none() { "ok" } else { "unavailable" },
         "trouble": reason,
         "server": row.id,
-        "role": row.role.name(),
+        "role": row.role_name(),
         "leader": row.leader,
         "term": row.term,
         "commit": row.commit,

@@ -1,0 +1,114 @@
+//! Formats the output of `syncnetctl member`. Does no I/O.
+
+use serde::Serialize;
+
+use super::super::voters::describe_voters;
+use crate::cli::args::member::RequestedChange;
+use crate::cli::commands::render::{columns, sanitize};
+use crate::config::join_host_port;
+use crate::limits;
+use crate::model::{Member, MemberAddress, MemberList, MemberRole, MemberState};
+use crate::types::ServerId;
+
+pub(super) fn names(ids: impl Iterator<Item = ServerId>) -> String {
+    ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ")
+}
+
+pub(super) fn entries_behind(lag: u64) -> String {
+    format!("{lag} {} behind", if lag == 1 { "entry" } else { "entries" })
+}
+
+fn rows(list: &MemberList) -> impl Iterator<Item = (&Member, &MemberState)> {
+    list.membership.members.iter().filter_map(|member| Some((member, list.state(member.id)?)))
+}
+
+fn client_address(address: &MemberAddress) -> String {
+    sanitize(&join_host_port(&address.host, address.client_port))
+}
+
+fn is_caught_up(state: &MemberState) -> bool {
+    state.lag.is_some_and(|lag| lag <= limits::CAUGHT_UP_ENTRIES)
+}
+
+/// Explains what a member is doing or waiting for.
+fn note(list: &MemberList, member: &Member, state: &MemberState) -> Option<String> {
+    let voters = list.membership.voters().count();
+    let ready = rows(list).filter(|(member, state)| member.role == MemberRole::Learner && is_caught_up(state)).count();
+    Some(match member.role {
+        _ if state.lag.is_none() => "not reachable".to_string(),
+        MemberRole::Leaving => "is being removed".to_string(),
+        _ if list.leader == Some(member.id) => "leader".to_string(),
+        _ if !is_caught_up(state) => "catching up".to_string(),
+        MemberRole::Learner if list.leader.is_none() => "waits for a leader".to_string(),
+        MemberRole::Learner if ready == 1 && voters % 2 == 1 => {
+            format!("waits for a second learner: {} voters tolerate no more failures than {voters}", voters + 1)
+        }
+        MemberRole::Learner => "is about to be promoted".to_string(),
+        _ => return None,
+    })
+}
+
+pub(super) fn table(list: &MemberList) -> String {
+    let mut cells = vec![["Server", "Role", "Address", "Lag", "Note"].map(str::to_string)];
+    cells.extend(rows(list).map(|(member, state)| {
+        let lag = state.lag.map_or("-".to_string(), |lag| lag.to_string());
+        let note = note(list, member, state).unwrap_or_default();
+        [member.id.to_string(), member.role.name().to_string(), client_address(&state.address), lag, note]
+    }));
+    let mut text = format!("{}\n\n{}\n", columns(&cells).0.join("\n"), summary(list));
+    if list.leader.is_none() {
+        text += "No leader is known, so this list may be out of date.\n";
+    }
+    text
+}
+
+fn summary(list: &MemberList) -> String {
+    describe_voters(list.membership.members.iter().map(|member| (member.id, member.role)))
+}
+
+/// Describes a change that is complete.
+pub(super) fn result(change: &RequestedChange, list: &MemberList, is_changed: bool) -> String {
+    let (is, was) = if is_changed { ("is now", "was") } else { ("is already", "was already") };
+    let (staying, going) = change.ids();
+    let staying = staying.iter().map(|&id| match (change, list.state(id)) {
+        (RequestedChange::SetAddress(..), Some(state)) => format!("{id} {is} at {}\n", client_address(&state.address)),
+        _ => format!("{id} {is} a voter\n"),
+    });
+    let going = going.iter().map(|id| format!("{id} {was} removed, and can be switched off\n"));
+    staying.chain(going).collect::<String>() + &summary(list) + "\n"
+}
+
+#[derive(Serialize)]
+struct JsonList<'a> {
+    /// Whether the command changed anything. Omitted for `list`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changed: Option<bool>,
+    index: u64,
+    leader: Option<ServerId>,
+    members: Vec<JsonMember<'a>>,
+}
+
+#[derive(Serialize)]
+struct JsonMember<'a> {
+    id: ServerId,
+    role: MemberRole,
+    ring_position: u16,
+    #[serde(flatten)]
+    address: &'a MemberAddress,
+    lag: Option<u64>,
+    note: Option<String>,
+}
+
+pub(super) fn json(list: &MemberList, changed: Option<bool>) -> String {
+    let members = rows(list).map(|(member, state)| JsonMember {
+        id: member.id,
+        role: member.role,
+        ring_position: member.ring.0,
+        address: &state.address,
+        lag: state.lag,
+        note: note(list, member, state),
+    });
+    let list = JsonList { changed, index: list.index.0, leader: list.leader, members: members.collect() };
+    // Serializing strings and numbers cannot fail.
+    serde_json::to_string(&list).unwrap_or_default() + "\n"
+}
