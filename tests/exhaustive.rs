@@ -89,8 +89,8 @@ const SEARCHES: &[Search] = &[
     Search { root: Root::Committed, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 16 },
     Search { root: Root::Divergent, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 12 },
     Search { root: Root::Figure8, bounds: Bounds { resets: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 14 },
-    Search { root: Root::Settled, bounds: Bounds { changes: 2, crashes: 1, ..ZERO_BOUNDS }, depth: 10 },
-    Search { root: Root::OneVoter, bounds: Bounds { changes: 2, crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 10 },
+    Search { root: Root::Settled, bounds: Bounds { changes: 2, crashes: 1, ..ZERO_BOUNDS }, depth: 12 },
+    Search { root: Root::OneVoter, bounds: Bounds { changes: 2, crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 9 },
     Search { root: Root::Growing, bounds: Bounds { crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 12 },
     Search { root: Root::Shrinking, bounds: Bounds { changes: 1, crashes: 1, timeouts: 1, ..ZERO_BOUNDS }, depth: 11 },
 ];
@@ -151,6 +151,8 @@ fn assert_invariants_hold(election: Election) {
         ("votes rejected", all.rejected_votes, 160),
         ("log mismatches", all.mismatches, 80_000),
         ("leadership transfers", all.transfers, 2_700),
+        ("membership changes", all.changes, 15_000),
+        ("leaders elected during a change", all.elected_during_change, 3_500),
     ];
     for (what, times, minimum) in coverage {
         assert!(times >= minimum, "{what}: {times} is below the coverage minimum");

@@ -31,7 +31,7 @@ pub enum Root {
     Figure8,
     /// `s3` is the only voter and the established leader. `s1` and `s2` are learners that have caught up.
     OneVoter,
-    /// Continues from `OneVoter`: `s3` has proposed to promote the others. Only `s1` has received and synced the entry.
+    /// Continues from `OneVoter`: `s3` has proposed to promote the others. `s3` and `s1` have synced the entry.
     Growing,
     /// Continues from `Settled`: `s3` has proposed to remove itself and `s2`. All three have synced the entry, and the
     /// responses are in flight.
@@ -201,6 +201,7 @@ pub fn build(model: &mut Model, root: Root) -> State {
     }
     if root == Root::Growing {
         script.change(&MemberChange::Promote(vec![id(0), id(1)]));
+        script.must_apply(Action::Persist(2));
         script.replicate_to(0);
     }
     if root == Root::Shrinking {
