@@ -9,18 +9,18 @@ use std::process::ExitCode;
 
 use syncnet::cli::args::{Parsed, syncnetd};
 use syncnet::cli::setup::{self, SetupError};
-use syncnet::config::{self, Config};
+use syncnet::config::{self, Config, JoinOptions};
 use syncnet::server::ServerError;
 use syncnet::server::event_loop::{ExitReason, Server};
-use syncnet::server::startup;
 use syncnet::server::workers::certificates;
 use syncnet::server::workers::logging::Logging;
+use syncnet::server::{membership, startup};
 use syncnet::types::ServerId;
 use syncnet::util::build;
 
 fn main() -> ExitCode {
     commit::register();
-    let args = match syncnetd::parse(std::env::args_os().skip(1)) {
+    let (args, join) = match syncnetd::parse_with_join(std::env::args_os().skip(1), |name| std::env::var_os(name)) {
         Ok(Parsed::Run(args)) => args,
         Ok(Parsed::Print(text)) => {
             return exit_code(print(&text));
@@ -30,7 +30,7 @@ fn main() -> ExitCode {
             return ExitCode::from(usage_error.code);
         }
     };
-    exit_code(run(&args))
+    exit_code(run(&args, join.as_ref()))
 }
 
 fn exit_code(result: Result<(), ServerError>) -> ExitCode {
@@ -49,7 +49,7 @@ fn print_error(text: &str) {
     let _ = writeln!(std::io::stderr(), "syncnetd: {text}");
 }
 
-fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
+fn run(args: &syncnetd::Args, join: Option<&JoinOptions>) -> Result<(), ServerError> {
     if args.init {
         let instructions = setup::ensure_configuration().map_err(|error| match error {
             SetupError::Invalid(text) => ServerError::Misconfigured(text),
@@ -67,14 +67,26 @@ fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
         )));
     }
     let config = config::load(&path).map_err(|error| ServerError::Misconfigured(error.to_string()))?;
-    let me = config::find_own_server(&config, args.server_id.as_deref());
+    if join.is_some() && config.secrets.is_empty() {
+        return Err(ServerError::Misconfigured(format!(
+            "{}: --join requires the cluster's secret: copy it from a member, and set secret_file in [cluster]",
+            path.display()
+        )));
+    }
+    let me = match &config.servers[..] {
+        // A file that was written for this joiner needs no --server-id.
+        [only] if join.is_some() && args.server_id.is_none() => Ok(only.id),
+        _ => config::find_own_server(&config, args.server_id.as_deref()),
+    };
     if args.check_config {
         let warnings = config.warnings().into_iter().chain(certificates::warnings(&config, me.as_ref().ok().copied())?);
         let text = summarize(&config, warnings);
         let identity = match me {
             Ok(me) => {
                 startup::check(&config, me)?;
-                format!("this server: {me}")
+                let data = config::data_dir(&path, args.data_dir.as_deref(), me);
+                let differences = membership::compare_with_data(&config, me, &data, join.is_some());
+                differences.iter().map(|line| format!("  {line}\n")).collect::<String>() + &format!("this server: {me}")
             }
             Err(text) if args.server_id.is_some() => return Err(ServerError::Misconfigured(text)),
             // The file is valid, but starting on this machine would require --server-id.
@@ -89,7 +101,7 @@ fn run(args: &syncnetd::Args) -> Result<(), ServerError> {
         let file = args.log_file.as_deref().unwrap_or(Path::new("standard error"));
         ServerError::Taken(format!("cannot write the log to {}: {error}", file.display()))
     })?;
-    let result = serve(config, me, &path, &data, logging.clone());
+    let result = serve(config, me, (&path, &data), join, logging.clone());
     if let (Err(failure), true) = (&result, args.log_file.is_some()) {
         log::error!("{failure}");
     }
@@ -108,13 +120,26 @@ fn print(text: &str) -> Result<(), ServerError> {
     }
 }
 
-fn serve(mut config: Config, me: ServerId, path: &Path, data: &Path, logging: Logging) -> Result<(), ServerError> {
+fn serve(
+    mut config: Config,
+    me: ServerId,
+    (path, data): (&Path, &Path),
+    join: Option<&JoinOptions>,
+    logging: Logging,
+) -> Result<(), ServerError> {
     let version = build::version();
     config.warnings().iter().for_each(|warning| log::warn!("{warning}"));
     log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
     let mut quarantine_reason = None;
     loop {
-        let start = Server::start(config.clone(), me, (path, data), quarantine_reason.as_deref(), logging.clone())?;
+        let start = Server::start_or_join(
+            config.clone(),
+            me,
+            (path, data),
+            join,
+            quarantine_reason.as_deref(),
+            logging.clone(),
+        )?;
         let Some(server) = start else { break };
         // Does nothing when not running under systemd.
         let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);

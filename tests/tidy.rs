@@ -234,6 +234,9 @@ const LAYERS: &[(&str, &[&str])] = &[
             "protocol::wire",
             "client::core::proxy_session",
             "client::core::proxy_pool",
+            // A joining server is the client of a member.
+            "client::members",
+            "client::operator_channel",
             "storage::maintenance",
             "storage::log",
             "consensus",

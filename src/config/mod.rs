@@ -65,6 +65,16 @@ pub struct Config {
     pub servers: Vec<ServerConfig>,
 }
 
+/// How a server joins an existing cluster. These are options of `syncnetd`, not keys of the file, which servers share.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct JoinOptions {
+    /// The client addresses of members, as `host:port`. Never empty.
+    pub addresses: Vec<String>,
+    /// Whether the server stays a non-voting replica.
+    pub is_replica: bool,
+}
+
 /// A cluster secret or token. Its `Debug` output is redacted.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Secret(pub Vec<u8>);

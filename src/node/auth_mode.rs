@@ -7,7 +7,7 @@ use super::feature_levels::ACCOUNTS_LEVEL;
 use super::{Effect, LogLevel, Node};
 use crate::model::AuthMode;
 use crate::protocol::wire::peer::{ANNOUNCES_AUTH, PeerMessage};
-use crate::types::ServerId;
+use crate::types::{LogIndex, ServerId};
 
 /// What this server knows about the `auth` settings in the cluster.
 #[derive(Clone, Debug, Default)]
@@ -17,6 +17,8 @@ pub(super) struct AuthPolicy {
     peers: BTreeMap<ServerId, AuthMode>,
     /// The effective mode that open connections were last checked against; `None` before the first check.
     enforced: Option<AuthMode>,
+    /// The cluster's mode as known at startup. It applies until this server serves clients and has reached the index.
+    at_startup: Option<(AuthMode, LogIndex)>,
 }
 
 impl Node {
@@ -31,7 +33,21 @@ impl Node {
         let predates_accounts = self.state.level() < ACCOUNTS_LEVEL
             && self.apply_progress.is_caught_up()
             && self.peer_levels.values().any(|level| *level < ACCOUNTS_LEVEL);
-        if predates_accounts { AuthMode::Open } else { self.state.auth().max(self.strictest_configured()) }
+        if predates_accounts {
+            AuthMode::Open
+        } else {
+            self.state.auth().max(self.strictest_configured()).max(self.auth_at_startup())
+        }
+    }
+
+    /// Enforces at least `auth` until this server has caught up, including the entry at `index`. Before that, its state
+    /// shows only how open the cluster once was, and its file may not mention `auth` at all.
+    pub(crate) fn require_auth_until_caught_up(&mut self, auth: AuthMode, index: LogIndex) {
+        self.access.mode.at_startup = Some((auth, index));
+    }
+
+    fn auth_at_startup(&self) -> AuthMode {
+        self.access.mode.at_startup.map_or(AuthMode::Open, |(auth, _)| auth)
     }
 
     fn strictest_configured(&self) -> AuthMode {
@@ -68,6 +84,9 @@ impl Node {
 
     /// Logs any change of the effective mode. If the mode became stricter, rechecks the open connections.
     pub(super) fn enforce_auth(&mut self) {
+        if self.access.mode.at_startup.is_some_and(|(_, index)| self.state.applied() >= index) && self.is_serving() {
+            self.access.mode.at_startup = None;
+        }
         let auth = self.auth();
         let before = self.access.mode.enforced.replace(auth).unwrap_or(self.config.chat.auth);
         if auth == before {

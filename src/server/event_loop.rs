@@ -8,7 +8,6 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crossbeam_channel::Receiver;
 use mio::{Events, Poll, Token};
 
 use super::clients::{Clients, LocalRequest, SendBudget};
@@ -16,14 +15,16 @@ use super::clock::Clock;
 use super::listener::{Accepted, Listeners};
 use super::local_clients::LocalClients;
 use super::loop_stats::LoopStats;
+use super::membership::MembershipRecorder;
 use super::peers::Peers;
+use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
 use super::signals::{SignalAction, Signals};
+use super::startup::http_access;
 use super::timers::Timers;
 use super::warnings::WarningLimiter;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
-use super::workers::resolve::{LinkFlags, ResolvedHost};
 use super::workers::secrets::{ReloadedSecrets, SecretReloader};
 use super::workers::storage::{StorageResult, StorageWorkers};
 use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey};
@@ -37,7 +38,7 @@ use crate::protocol::wire::auth::key_id;
 use crate::protocol::{ClientProtocol, http, native};
 use crate::storage::log::data_directory::DataDir;
 use crate::storage::log::data_loss::DataLoss;
-use crate::types::{AppendId, ConnId, LogLevel, Now, ServerId, Tick, Usage};
+use crate::types::{AppendId, ConnId, LogLevel, Now, Tick, Usage};
 use crate::util::machine;
 
 /// The poll token of the native client listener. Connections get tokens above [`LAST_FIXED_TOKEN`].
@@ -108,9 +109,8 @@ pub struct Server {
     signals: Signals,
     secrets: SecretReloader,
     logging: Logging,
-    resolved: Option<Receiver<ResolvedHost>>,
-    link_flags: LinkFlags,
-    ports: Vec<(ServerId, u16, u16)>,
+    addresses: AddressBook,
+    membership: MembershipRecorder,
     /// Holds the data directory lock while the server runs.
     data: DataDir,
     scratch: Vec<u8>,
@@ -149,9 +149,8 @@ pub(super) struct ServerParts {
     pub(super) signals: Signals,
     pub(super) secrets: SecretReloader,
     pub(super) logging: Logging,
-    pub(super) resolved: Option<Receiver<ResolvedHost>>,
-    pub(super) link_flags: LinkFlags,
-    pub(super) ports: Vec<(ServerId, u16, u16)>,
+    pub(super) addresses: AddressBook,
+    pub(super) membership: MembershipRecorder,
     pub(super) data: DataDir,
 }
 
@@ -193,9 +192,8 @@ impl Server {
             signals: parts.signals,
             secrets: parts.secrets,
             logging: parts.logging,
-            resolved: parts.resolved,
-            link_flags: parts.link_flags,
-            ports: parts.ports,
+            addresses: parts.addresses,
+            membership: parts.membership,
             data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
             loop_stats: LoopStats::new(),
@@ -217,7 +215,7 @@ impl Server {
         match DataLoss::root_cause(error.into_iter().chain(last_error)) {
             Some(loss) if DataLoss::of(&loss.to_string()).is_some() => {
                 let text = format!("{loss} (in {})", self.data.path().display());
-                if self.ports.len() > 1 && self.stage == ShutdownStage::Running {
+                if self.membership.has_other_voters() && self.stage == ShutdownStage::Running {
                     log::error!("{text}; this server has stopped acknowledging");
                     return Ok(ExitReason::Renounced(text));
                 }
@@ -231,9 +229,10 @@ impl Server {
 
     fn run_loop(&mut self) -> Result<(), ServerError> {
         let mut events = Events::with_capacity(limits::EVENTS_PER_ITERATION);
-        self.peers.dial_all(context!(self));
         self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
+        // The node first reports the members, if they differ from the file.
         self.settle()?;
+        self.peers.dial_all(context!(self));
         while self.run_iteration(&mut events)? {}
         Ok(())
     }
@@ -261,6 +260,7 @@ impl Server {
             self.clients.read(&mut self.node, &mut self.scratch, context!(self, sender));
         }
         self.settle()?;
+        self.membership.observe(&self.node);
         Ok(keep_running && self.quarantine_reason.is_none() && !self.is_done())
     }
 
@@ -366,9 +366,12 @@ impl Server {
             match input {
                 Input::LinkUp { server, directory, boot, .. } => {
                     self.datagrams.confirm_boot(server, directory, boot);
-                    self.link_flags.set(server, true);
+                    self.addresses.set_linked(server, true);
                 }
-                Input::LinkDown { server } => self.link_flags.set(server, false),
+                Input::LinkDown { server } => {
+                    self.datagrams.on_link_down(server);
+                    self.addresses.set_linked(server, false);
+                }
                 _ => {}
             }
             self.node.step(self.now, input);
@@ -458,8 +461,8 @@ impl Server {
         while let Some(reloaded) = self.secrets.next_result() {
             self.apply_secrets(reloaded);
         }
-        while let Some((server, addresses)) = self.resolved.as_ref().and_then(|resolved| resolved.try_recv().ok()) {
-            self.update_addresses(server, &addresses);
+        if self.addresses.collect_lookups() {
+            self.update_addresses();
         }
         Ok(())
     }
@@ -474,20 +477,9 @@ impl Server {
         self.node.step(self.now, Input::Secrets(secrets));
     }
 
-    fn update_addresses(&mut self, server: ServerId, addresses: &[std::net::SocketAddr]) {
-        let Some(&(_, peer_port, heartbeat_port)) = self.ports.iter().find(|(id, ..)| *id == server) else {
-            return;
-        };
-        let with = |port| -> Vec<std::net::SocketAddr> {
-            let ips = addresses.iter().map(std::net::SocketAddr::ip);
-            ips.map(|ip| (ip, port).into()).collect()
-        };
-        if let Some(address) = addresses.first() {
-            log::info!("resolved the host of {server} to {}", address.ip());
-        }
-        self.datagrams.set_address(server, &with(heartbeat_port));
-        self.peers.set_addresses(server, with(peer_port));
-        self.peers.redial(server, context!(self));
+    fn update_addresses(&mut self) {
+        self.datagrams.set_servers(&self.addresses.heartbeat_targets());
+        self.peers.set_servers(self.addresses.peers(), context!(self));
     }
 
     fn on_timer(&mut self, timer: TimerKey) {
@@ -654,7 +646,9 @@ impl Server {
             Effect::Config(config) => self.on_config(&config),
             Effect::Removed(text) => {
                 log::info!("{text}");
-                self.node.step(self.now, Input::Stop);
+                if self.stage == ShutdownStage::Running {
+                    self.stop();
+                }
             }
             Effect::Misconfigured(text) => return Err(ServerError::Misconfigured(text)),
         }
@@ -663,7 +657,14 @@ impl Server {
 
     /// Applies a change of the effective configuration.
     fn on_config(&mut self, config: &crate::config::Config) {
-        log::debug!("the cluster has {} servers", config.servers.len());
+        if let Err(error) = self.addresses.set_members(&config.servers) {
+            log::error!("cannot spawn resolver thread: {error}; members with new host names are not dialed");
+        }
+        self.update_addresses();
+        let (tokens, client_tls) = (self.access.tokens.clone(), self.access.client_tls.clone());
+        self.access =
+            Arc::new(http::HttpAccess { tokens, client_tls, ..http_access(config, self.addresses.unadvertised()) });
+        self.reconfigure_http();
     }
 
     /// Handles pending signals. Returns false to exit immediately.

@@ -24,6 +24,8 @@ pub struct Signals {
     source: Source,
     /// Whether signals may be pending.
     ready: bool,
+    /// Whether SIGHUP arrived before the event loop started.
+    is_reopen_pending: bool,
 }
 
 impl Signals {
@@ -35,12 +37,21 @@ impl Signals {
         let mut source = Source::new([SIGTERM, SIGINT, SIGHUP])?;
         registry.register(&mut source, token, Interest::READABLE)?;
         // A signal may have arrived before registration.
-        Ok(Signals { source, ready: true })
+        Ok(Signals { source, ready: true, is_reopen_pending: false })
     }
 
     /// Records a readiness event.
     pub fn set_ready(&mut self) {
         self.ready = true;
+    }
+
+    /// Returns whether a stop signal has arrived, for waits before the event loop runs. Other signals are kept for it.
+    pub(super) fn is_stop_requested(&mut self) -> bool {
+        self.ready = true;
+        let actions = self.take();
+        self.is_reopen_pending = actions.contains(&SignalAction::Reopen);
+        self.ready = true;
+        actions.contains(&SignalAction::Stop)
     }
 
     /// Returns the actions requested since the last call.
@@ -51,6 +62,7 @@ impl Signals {
         self.source
             .pending()
             .map(|signal| if signal == SIGHUP { SignalAction::Reopen } else { SignalAction::Stop })
+            .chain(std::mem::take(&mut self.is_reopen_pending).then_some(SignalAction::Reopen))
             .collect()
     }
 }

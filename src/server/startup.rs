@@ -1,9 +1,10 @@
 //! Server startup: opens the sockets, data directory and log, and creates the node. Everything that can block or fail
 //! happens here, before the event loop runs, and each error is classified by its cause.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,21 +17,26 @@ use super::clock::Clock;
 use super::event_loop::{
     CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER,
 };
+use super::joining::{Admission, Joining};
 use super::listener::{Listener, Listeners, connections_max};
 use super::local_clients::LocalClients;
 use super::loopback::add_loopback;
+use super::membership::{MembershipRecorder, has_other_voters};
+use super::peers::Peers;
+use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
-use super::peers::{PeerAddress, Peers};
-use super::signals::{SignalAction, Signals};
+use super::signals::Signals;
 use super::workers::certificates::Certificates;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
-use super::workers::resolve::{HostWatcher, resolve, resolve_all, resolve_within};
+use super::workers::resolve::{resolve, resolve_all, resolve_within};
 use super::workers::secrets::SecretReloader;
 use super::workers::storage::StorageWorkers;
 use crate::client::core::proxy_pool::ProxyPool;
-use crate::config::{Config, ServerConfig};
+use crate::config::{Config, JoinOptions, ServerConfig};
+use crate::consensus::members::decode_membership;
 use crate::limits;
+use crate::model::Membership;
 use crate::node::{Node, Setup};
 use crate::protocol::http;
 use crate::storage::log::CORRUPTION_PREFIX;
@@ -39,10 +45,11 @@ use crate::storage::log::data_loss::DataLoss;
 use crate::storage::log::disk::{RealDisk, has_unreadable, is_full};
 use crate::storage::log::recovery::{LogOptions, OpenError};
 use crate::storage::log::threads::spawn;
+use crate::storage::maintenance::last_membership::find_membership;
 use crate::storage::maintenance::open::OpenedData;
 use crate::storage::maintenance::thread as keeper_thread;
 use crate::tls::trust::TlsMode;
-use crate::types::{GroupId, ServerId};
+use crate::types::{GroupId, LogIndex, ServerId};
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. If
@@ -54,7 +61,23 @@ impl Server {
     pub fn start(
         config: Config,
         me: ServerId,
+        paths: (&Path, &Path),
+        quarantine_reason: Option<&str>,
+        logging: Logging,
+    ) -> Result<Option<Server>, ServerError> {
+        Server::start_or_join(config, me, paths, None, quarantine_reason, logging)
+    }
+
+    /// Like [`Server::start`]. With `join`, the server never forms a cluster, and asks to be added to one unless its data
+    /// directory is a member already. Also returns `None` if that directory has been removed from the cluster.
+    ///
+    /// # Errors
+    /// Returns the reason why the server cannot start or join.
+    pub fn start_or_join(
+        config: Config,
+        me: ServerId,
         (path, data): (&Path, &Path),
+        join: Option<&JoinOptions>,
         quarantine_reason: Option<&str>,
         logging: Logging,
     ) -> Result<Option<Server>, ServerError> {
@@ -77,7 +100,7 @@ impl Server {
         if loss.is_some() {
             std::thread::sleep(Duration::from_micros(limits::DATA_LOSS_RESTART_DELAY.0));
         }
-        let hosts = ResolvedHosts::lookup(&config, own);
+        let hosts = ResolvedHosts::lookup(&config, own).with_join(join);
         hosts.check_reachable(own)?;
         let certificates = Certificates::load_for(&config.tls, own.certificate_hosts())?;
 
@@ -90,17 +113,23 @@ impl Server {
         }
         let datagrams = open_heartbeat_socket(&config, &route(&config, own, listen, &hosts), registry)?;
 
-        let Some((dir, opened)) = open_data_when_space_allows(&config, me, data, quarantine_reason, &mut signals)?
-        else {
+        let data = DataLocation { config: &config, me, path: data, has_join: join.is_some() };
+        let Some((dir, opened)) = open_data_when_space_allows(&data, quarantine_reason, &mut signals)? else {
             return Ok(None);
         };
         log_recovery(&opened.report);
+        let (peer_listener, logged) = (&mut listeners.peer, logged_membership(&opened));
+        let joining = Joining { config: &config, own, dir: &dir, peer_listener, signals: &mut signals };
+        let Some(admission) = joining.decide(logged.as_ref(), join)? else { return Ok(None) };
+        let membership =
+            MembershipRecorder::spawn((&config, me), dir.path().into(), admission.last.as_ref(), join.is_some())
+                .map_err(system_error("cannot spawn membership thread"))?;
 
         let seed = getrandom::u64().map_err(system_error("cannot generate random bytes"))?;
         let (directory, boot, replaced) = (dir.directory, dir.boot, dir.replaced);
         let (recovered, state) = (opened.recovered, opened.state);
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
-        let mut node = Node::new(setup, clock.now()).map_err(ServerError::Misconfigured)?;
+        let mut node = create_node(setup, admission, &clock)?;
         if loss.is_some() {
             node.record_data_loss();
         }
@@ -113,10 +142,9 @@ impl Server {
         let secrets = SecretReloader::new(path, notify.clone());
         let hashing =
             HashWorker::spawn(move || notify()).map_err(system_error("cannot spawn password hashing thread"))?;
-        let watcher = hosts.names(&config, me);
-        let link_flags = watcher.link_flags();
-        let resolved = watcher.watch(&waker).map_err(system_error("cannot spawn resolver thread"))?;
-        let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, hosts.peers(&config, own));
+        let addresses = AddressBook::new(&config, own, hosts.by_host(&config), waker)
+            .map_err(system_error("cannot spawn resolver thread"))?;
+        let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, addresses.peers());
         log_addresses(&config, own, &listeners)?;
         log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
         Ok(Some(Server::new(ServerParts {
@@ -129,18 +157,28 @@ impl Server {
             local_clients: LocalClients::load(&config.local),
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),
             proxy_sessions: proxy_sessions(seed)?,
-            access: Arc::new(http_access(&config)),
+            access: Arc::new(http_access(&config, addresses.unadvertised())),
             peers,
             datagrams,
             signals,
             secrets,
             logging,
-            resolved,
-            link_flags,
-            ports: config.servers.iter().map(|s| (s.id, s.peer_port, s.heartbeat_port)).collect(),
+            addresses,
+            membership,
             data: dir,
         })))
     }
+}
+
+fn create_node(setup: Setup, admission: Admission, clock: &Clock) -> Result<Node, ServerError> {
+    let setup = Setup { replaced: setup.replaced || admission.has_lost_log, ..setup };
+    let node = match admission.joined {
+        Some(joined) => Node::joining(setup, joined, clock.now()),
+        None => Node::new(setup, clock.now()),
+    };
+    let mut node = node.map_err(ServerError::Misconfigured)?;
+    node.require_auth_until_caught_up(admission.auth, admission.last.map_or(LogIndex(0), |last| last.index));
+    Ok(node)
 }
 
 /// Returns the callback with which worker threads wake the event loop.
@@ -203,14 +241,20 @@ fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> 
     Ok(())
 }
 
-fn http_access(config: &Config) -> http::HttpAccess {
+/// Returns the HTTP settings of a configuration. The names and origins of the `unadvertised` servers are allowed too.
+pub(super) fn http_access<'a>(
+    config: &'a Config,
+    unadvertised: impl Iterator<Item = &'a ServerConfig> + Clone,
+) -> http::HttpAccess {
     let servers = || config.servers.iter();
-    let hosts = servers().flat_map(|server| server.public.hosts().chain([&*server.host]));
+    let allowed = servers().chain(unadvertised);
+    let hosts = allowed.clone().flat_map(|server| server.public.hosts().chain([&*server.host]));
+    let origins = allowed.flat_map(|it| [it.public_http_address(), it.http_port.map(|port| it.address(port))]);
+    let origins: Vec<_> = origins.flatten().collect();
     let public: Vec<_> = servers().filter_map(|server| Some((server.id, server.public_http_address()?))).collect();
-    let internal: Vec<_> = servers().filter_map(|server| Some(server.address(server.http_port?))).collect();
     let names = http::AllowedHosts::new(
         hosts.chain(config.http.names.iter().map(String::as_str)),
-        public.iter().map(|(_, address)| address).chain(&internal).map(String::as_str),
+        origins.iter().map(String::as_str),
     );
     http::HttpAccess {
         names: names.with_public_url(config.http.public_url.as_ref()),
@@ -226,18 +270,39 @@ fn http_access(config: &Config) -> http::HttpAccess {
     }
 }
 
+/// A server's data directory, and what tells whether other servers have copies of it.
+struct DataLocation<'a> {
+    config: &'a Config,
+    me: ServerId,
+    path: &'a Path,
+    has_join: bool,
+}
+
+impl DataLocation<'_> {
+    /// Returns whether no other voter has the data. The file decides only if the directory has no readable membership.
+    fn is_alone(&self, logged: Option<Membership>) -> bool {
+        match logged.or_else(|| find_membership(self.path)) {
+            Some(membership) => !has_other_voters(&membership, self.me),
+            None => self.config.servers.len() == 1 && !self.has_join,
+        }
+    }
+}
+
+/// Returns the last membership in the log, which may not be committed.
+fn logged_membership(opened: &OpenedData<RealDisk>) -> Option<Membership> {
+    decode_membership(&opened.recovered.members.last()?.payload)
+}
+
 /// Calls [`open_data`], retrying while the disk is full. Returns `None` if a stop signal arrives in the meantime.
 fn open_data_when_space_allows(
-    config: &Config,
-    me: ServerId,
-    data: &Path,
+    data: &DataLocation<'_>,
     renounced: Option<&str>,
     signals: &mut Signals,
 ) -> Result<Option<(DataDir, OpenedData<RealDisk>)>, ServerError> {
     let mut renounced = renounced.map(ToOwned::to_owned);
     let mut is_told = false;
     loop {
-        match open_data(config, me, data, &mut renounced) {
+        match open_data(data, &mut renounced) {
             Err(ServerError::Full(what)) => {
                 // Wait instead of exiting, since a restart would fail in the same way.
                 if !std::mem::replace(&mut is_told, true) {
@@ -247,7 +312,7 @@ fn open_data_when_space_allows(
             opened => return opened.map(Some),
         }
         std::thread::sleep(Duration::from_micros(limits::DISK_FULL_RETRY_DELAY.0));
-        if signals.take().contains(&SignalAction::Stop) {
+        if signals.is_stop_requested() {
             return Ok(None);
         }
     }
@@ -263,12 +328,10 @@ fn proxy_sessions(seed: u64) -> Result<ProxyPool, ServerError> {
 /// Opens the data directory and its contents. If the data cannot be trusted and the cluster has other servers to
 /// recover from, the data is quarantined and the server starts with an empty directory.
 fn open_data(
-    config: &Config,
-    me: ServerId,
-    data: &Path,
+    location: &DataLocation<'_>,
     why: &mut Option<String>,
 ) -> Result<(DataDir, OpenedData<RealDisk>), ServerError> {
-    let is_alone = config.servers.len() == 1;
+    let DataLocation { config, me, path: data, .. } = *location;
     loop {
         if let Some(reason) = why.clone() {
             let place = DataDir::quarantine(data, me, &reason).map_err(directory_error)?;
@@ -285,7 +348,7 @@ fn open_data(
         };
         let mut dir = match opened {
             Ok(dir) => dir,
-            Err(error @ (DirError::Damaged { .. } | DirError::Unreadable { .. })) if !is_alone => {
+            Err(error @ (DirError::Damaged { .. } | DirError::Unreadable { .. })) if !location.is_alone(None) => {
                 *why = Some(error.to_string());
                 continue;
             }
@@ -297,12 +360,12 @@ fn open_data(
             reached: dir.log_end,
             checkpoint: None,
         };
-        match open_log(&dir, &options, is_alone) {
+        match open_log(&dir, &options, location) {
             Ok(mut opened) => {
                 opened.notes.iter().for_each(|note| log::error!("{note}"));
                 for (file, offset, text) in &opened.report.damaged {
                     let text = format!("{CORRUPTION_PREFIX} {file} at offset {offset}: {text}");
-                    if is_alone {
+                    if location.is_alone(logged_membership(&opened)) {
                         // There is no other server to repair from.
                         let text = format!("{text} (in {})", data.display());
                         return Err(corruption_error(&dir.disk(), file, text));
@@ -313,7 +376,7 @@ fn open_data(
                 opened.log.require_file(IDENTITY).map_err(system_error("cannot open the identity file"))?;
                 return Ok((dir, opened));
             }
-            Err(error @ OpenError::Untrusted { .. }) if !is_alone => *why = Some(error.to_string()),
+            Err(error @ OpenError::Untrusted { .. }) if !location.is_alone(None) => *why = Some(error.to_string()),
             Err(error) => return Err(open_error(&dir.disk(), data, &error)),
         }
     }
@@ -321,11 +384,15 @@ fn open_data(
 
 /// Opens the log and its related files. If this finds corruption that would cause a lot of data to be discarded, it
 /// tries once more, because a temporary disk outage can look like corruption.
-fn open_log(dir: &DataDir, options: &LogOptions, is_alone: bool) -> Result<OpenedData<RealDisk>, OpenError> {
+fn open_log(
+    dir: &DataDir,
+    options: &LogOptions,
+    location: &DataLocation<'_>,
+) -> Result<OpenedData<RealDisk>, OpenError> {
     let open = || OpenedData::open(dir.disk(), dir.directory, options.clone());
     let first = open();
     let is_final = match &first {
-        Ok(opened) => !is_alone || opened.report.damaged.is_empty(),
+        Ok(opened) => opened.report.damaged.is_empty() || !location.is_alone(logged_membership(opened)),
         Err(error) => !matches!(error, OpenError::Untrusted { .. }),
     };
     if is_final {
@@ -348,6 +415,8 @@ struct ResolvedHosts {
     /// Why this server's host does not resolve.
     own_error: Option<io::Error>,
     known: Vec<(ServerId, Vec<IpAddr>)>,
+    /// Whether this server is to join a cluster on another machine, although its own host is a loopback address.
+    joins_remote: bool,
 }
 
 impl ResolvedHosts {
@@ -364,7 +433,7 @@ impl ResolvedHosts {
             _ => resolve_within(limits::RESOLVE_STARTUP_WAIT, rest, |host| resolve(host, 0)),
         };
         found.extend(own_addresses.map(|addresses| (own.id, addresses)));
-        let mut hosts = ResolvedHosts { own: Vec::new(), own_error: None, known: Vec::new() };
+        let mut hosts = ResolvedHosts { own: Vec::new(), own_error: None, known: Vec::new(), joins_remote: false };
         for (id, found) in found {
             match found.map(|addresses| addresses.iter().map(SocketAddr::ip).collect()) {
                 Ok(ips) if id == own.id => hosts.own = ips,
@@ -377,6 +446,14 @@ impl ResolvedHosts {
             }
         }
         hosts
+    }
+
+    /// Also considers the servers to join, which the file need not list.
+    fn with_join(self, join: Option<&JoinOptions>) -> ResolvedHosts {
+        let is_local = !self.own.is_empty() && self.own.iter().all(IpAddr::is_loopback);
+        let addresses = join.filter(|_| is_local).into_iter().flat_map(|join| &join.addresses);
+        let mut resolved = addresses.filter_map(|address| address.to_socket_addrs().ok()).flatten();
+        ResolvedHosts { joins_remote: resolved.any(|address| !address.ip().is_loopback()), ..self }
     }
 
     /// Returns the address on which this server binds its ports.
@@ -396,7 +473,7 @@ impl ResolvedHosts {
     /// Returns whether any other server is known to be on another machine.
     fn has_remote_server(&self) -> bool {
         let mut ips = self.known.iter().flat_map(|(_, ips)| ips);
-        ips.any(|ip| !ip.is_loopback())
+        self.joins_remote || ips.any(|ip| !ip.is_loopback())
     }
 
     /// Checks that the other servers can reach this server. A common pitfall is that many systems resolve their own
@@ -422,23 +499,9 @@ impl ResolvedHosts {
         known.flat_map(|(_, ips)| ips).copied()
     }
 
-    /// Returns the host names of the other servers with their current addresses, for periodic re-resolution.
-    fn names(&self, config: &Config, me: ServerId) -> HostWatcher {
-        HostWatcher::of(config.servers.iter().filter(|server| server.id != me).map(|server| {
-            let known = self.addresses_of(server.id).map(|ip| SocketAddr::new(ip, 0)).collect();
-            (server.id, server.host.clone(), known)
-        }))
-    }
-
-    fn peers(&self, config: &Config, own: &ServerConfig) -> Vec<PeerAddress> {
-        let others = config.servers.iter().filter(|server| server.id != own.id);
-        let addresses = |server: &ServerConfig| {
-            let ips = self.addresses_of(server.id);
-            ips.map(|ip| SocketAddr::new(ip, server.peer_port)).collect()
-        };
-        others
-            .map(|server| PeerAddress { id: server.id, addresses: addresses(server), dials: own.ring < server.ring })
-            .collect()
+    /// Returns the addresses of the other servers by host.
+    fn by_host(&self, config: &Config) -> BTreeMap<String, Vec<IpAddr>> {
+        self.known.iter().filter_map(|(id, ips)| Some((config.server(*id)?.host.clone(), ips.clone()))).collect()
     }
 }
 

@@ -3,7 +3,9 @@
 use std::net::IpAddr;
 use std::path::PathBuf;
 
+use super::syncnetd::{JOIN, REPLICA, join_options};
 use super::{Matches, Opt, Table, UsageError};
+use crate::config::JoinOptions;
 
 pub(super) const SERVER_ID: Opt =
     Opt::value("server-id", "ID", "This machine's server [default: found by host name or address]");
@@ -31,8 +33,13 @@ pub static INIT: Table = Table {
 pub static INSTALL: Table = Table {
     name: "syncnetctl install",
     summary: "Copy a server's files to /etc/syncnet, and enable and start the service",
-    usage: &["[--server-id ID] [--root DIR] DIR"],
-    options: &[&[SERVER_ID, Opt::value("root", "DIR", "Install below this directory instead of /, and start nothing")]],
+    usage: &["[OPTIONS] DIR"],
+    options: &[&[
+        SERVER_ID,
+        JOIN,
+        REPLICA,
+        Opt::value("root", "DIR", "Install below this directory instead of /, and start nothing"),
+    ]],
     subcommands: &[],
     notes: "DIR contains cluster.toml and the files that it names. Existing files are never replaced.\n\
             Exit codes: 0 success, 1 failure, 2 usage error.",
@@ -101,6 +108,8 @@ pub struct InstallOptions {
     pub server_id: Option<String>,
     /// The directory that replaces `/`.
     pub root: Option<PathBuf>,
+    /// The cluster that the server joins, instead of forming one.
+    pub join: Option<JoinOptions>,
 }
 
 /// Returns the table of a setup command.
@@ -126,6 +135,7 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Setup
             directory: path("DIR is missing; specify the directory that contains cluster.toml")?,
             server_id: matches.last("server-id").map(|id| table.text("server-id", id)).transpose()?,
             root: matches.last("root").map(PathBuf::from),
+            join: join_options(table, matches, |_| None)?,
         })
     } else if table == &SECRET {
         SetupCommand::Secret(path("FILE is missing; specify where to store the secret")?)

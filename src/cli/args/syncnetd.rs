@@ -4,7 +4,14 @@ use log::LevelFilter;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::{Opt, Parsed, Table, UsageError};
+use super::{Matches, Opt, Parsed, Table, UsageError};
+use crate::client::settings::server_address;
+use crate::config::JoinOptions;
+use crate::limits;
+
+pub(super) const JOIN: Opt =
+    Opt::value("join", "HOST[:PORT]", "Join the cluster of the member at this client address (repeatable)");
+pub(super) const REPLICA: Opt = Opt::flag("replica", "With --join: serve clients, but do not vote");
 
 /// The options of `syncnetd`.
 pub static TABLE: Table = Table {
@@ -23,14 +30,17 @@ pub static TABLE: Table = Table {
             "This server's ID in the configuration [default: matched by hostname or address]",
         ),
         Opt::value("data-dir", "DIR", "Data directory [default: data/ID; /var/lib/syncnet/ID with the system config]"),
+        JOIN,
+        REPLICA,
         Opt::flag("init", "If there is no configuration, create one for a single closed server in ./conf"),
         Opt::flag("check-config", "Validate the configuration and exit"),
         Opt::value("log-level", "LEVEL", "Log level: error, warn, info, debug or trace [default: info]"),
         Opt::value("log-file", "FILE", "Write the log to FILE [default: stderr]"),
     ]],
     subcommands: &[],
-    notes: "Exit codes: 0 clean shutdown, 2 usage or configuration error, 3 address or directory in use or not\n\
-            accessible, 5 data failed verification, 6 disk failure.",
+    notes: "Environment: SYNCNETD_JOIN (like --join; comma- or space-separated), SYNCNETD_REPLICA (true or false).\n\
+            Exit codes: 0 clean shutdown or removal, 2 usage or configuration error or rejected join, 3 address or\n\
+            directory in use or not accessible, 5 data failed verification, 6 disk failure.",
     misuse: 2,
 };
 
@@ -53,11 +63,25 @@ pub struct Args {
     pub log_file: Option<PathBuf>,
 }
 
-/// Parses the arguments that follow the program name.
+/// Parses the arguments that follow the program name, and ignores the options for joining.
 ///
 /// # Errors
 /// Returns a usage error if they are invalid.
 pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
+    Ok(match parse_with_join(args, |_| None)? {
+        Parsed::Print(text) => Parsed::Print(text),
+        Parsed::Run((args, _)) => Parsed::Run(args),
+    })
+}
+
+/// Like [`parse`], and also returns the options for joining. `variable` looks up an environment variable.
+///
+/// # Errors
+/// Returns a usage error if the arguments or the variables are invalid.
+pub fn parse_with_join(
+    args: impl IntoIterator<Item = OsString>,
+    variable: impl Fn(&str) -> Option<OsString>,
+) -> Result<Parsed<(Args, Option<JoinOptions>)>, UsageError> {
     let (table, line) = TABLE.scan(args, |_, _| None)?;
     let matches = match line {
         Parsed::Print(text) => return Ok(Parsed::Print(text)),
@@ -93,8 +117,40 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
     if args.init && (args.config.is_some() || args.check_config) {
         return Err(table.usage_error("--init cannot be combined with --config or --check-config"));
     }
+    let join = join_options(table, &matches, variable)?;
+    if args.init && join.is_some() {
+        return Err(table.usage_error("--init creates a new cluster, so it cannot be combined with --join"));
+    }
     table.reject_extra(matches.positional.into_iter())?;
-    Ok(Parsed::Run(args))
+    Ok(Parsed::Run((args, join)))
+}
+
+/// Parses `--join` and `--replica`, or else their environment variables. An empty variable counts as unset.
+pub(super) fn join_options(
+    table: &Table,
+    matches: &Matches,
+    variable: impl Fn(&str) -> Option<OsString>,
+) -> Result<Option<JoinOptions>, UsageError> {
+    // `docker run --env-file` keeps quotes and carriage returns.
+    let variable = |name| variable(name).unwrap_or_default().to_string_lossy().trim().replace(['"', '\''], "");
+    let given = matches.all("join").map(|value| table.text("join", value)).collect::<Result<Vec<_>, _>>()?;
+    let (source, list) =
+        if given.is_empty() { ("SYNCNETD_JOIN", variable("SYNCNETD_JOIN")) } else { ("--join", given.join(",")) };
+    let address = |text| server_address(text).map_err(|error| table.usage_error(format!("{source} {error}")));
+    let addresses = list.split([',', ' ']).filter(|text| !text.is_empty()).map(address);
+    let addresses = addresses.collect::<Result<Vec<_>, _>>()?;
+    let is_replica = match variable("SYNCNETD_REPLICA").to_lowercase().as_str() {
+        "" | "0" | "false" | "no" | "off" => matches.flag("replica"),
+        "1" | "true" | "yes" | "on" => true,
+        other => return Err(table.usage_error(format!("SYNCNETD_REPLICA {other:?} must be true or false"))),
+    };
+    match addresses.len() {
+        0 if !given.is_empty() => Err(table.usage_error("--join needs the client address of a member")),
+        0 if is_replica => Err(table.usage_error("--replica (or SYNCNETD_REPLICA) requires --join")),
+        0 => Ok(None),
+        1..=limits::CLIENT_SERVERS_MAX => Ok(Some(JoinOptions { addresses, is_replica })),
+        _ => Err(table.usage_error(format!("{source} has more than {} addresses", limits::CLIENT_SERVERS_MAX))),
+    }
 }
 
 #[cfg(test)]
@@ -128,6 +184,10 @@ mod tests {
             ("--confg x", "did you mean --config?"),
             ("-x", "-x"),
             ("--init --config c.toml", "--init cannot"),
+            ("--init --join a", "--init creates"),
+            ("--replica", "requires --join"),
+            ("--join=", "--join needs"),
+            ("--join http://a:8010/", "omit the scheme"),
             ("--log-level loud", "\"loud\""),
             ("--config", "--config FILE"),
             ("server1", "\"server1\""),
@@ -138,6 +198,26 @@ mod tests {
             assert!(error.text.ends_with("see syncnetd --help"), "{error}");
             assert_eq!(error.code, 2);
         }
+    }
+
+    #[test]
+    fn join_options_come_from_flags_or_else_from_the_environment() {
+        let join = |line: &str, list: &str, replica: &str| {
+            let variable = |name: &str| Some(if name == "SYNCNETD_JOIN" { list.into() } else { replica.into() });
+            match parse_with_join(line.split_whitespace().map(OsString::from), variable) {
+                Ok(Parsed::Run((_, join))) => Ok(join.map(|join| (join.addresses.join(" "), join.is_replica))),
+                other => Err(format!("{other:?}")),
+            }
+        };
+        assert_eq!(join("", "", ""), Ok(None));
+        assert_eq!(
+            join("--join a,b:1, --join ::1 --replica", "c", ""),
+            Ok(Some(("a:8000 b:1 [::1]:8000".into(), true)))
+        );
+        assert_eq!(join("", "\"c:1, d\"\r", "True"), Ok(Some(("c:1 d:8000".into(), true))));
+        assert_eq!(join("", "c:1", "0"), Ok(Some(("c:1".into(), false))));
+        assert!(join("", "c:x", "").unwrap_err().contains("SYNCNETD_JOIN"));
+        assert!(join("", "c", "maybe").unwrap_err().contains("true or false"));
     }
 
     #[test]

@@ -11,7 +11,7 @@ use std::process::Command;
 use super::files::{self, PRIVATE, PUBLIC, failed};
 use super::{CONFIG_FILE, Report, SetupError};
 use crate::cli::args::setup::InstallOptions;
-use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
+use crate::config::{self, Config, JoinOptions, ParsedConfig, SYSTEM_CONFIG};
 use crate::server::startup::check;
 use crate::server::workers::certificates;
 use crate::tls::issue::AUTHORITY_KEY;
@@ -44,6 +44,10 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
     }
     let config = config::load(&source)?;
     let me = identify(&config, options.server_id.as_deref())?;
+    if options.join.is_some() && config.secrets.is_empty() {
+        let text = format!("{}: --join requires the cluster's secret; set secret_file in [cluster]", source.display());
+        return Err(SetupError::Invalid(text));
+    }
     let mut warnings = config.warnings();
     warnings.extend(certificates::warnings(&config, Some(me)).map_err(|error| SetupError::Invalid(error.to_string()))?);
     let owner = service_user(root)?;
@@ -51,7 +55,7 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
     let directory = root.join(DIRECTORY);
     let mut items = server_files(&options.directory, &directory)?;
     items.iter().try_for_each(check_unchanged)?;
-    items.extend(server_id_file(&root.join(DEFAULTS), &config, me)?);
+    items.extend(server_id_file(&root.join(DEFAULTS), &config, me, options.join.as_ref())?);
     create_public_directory(&directory).map_err(failed("create", &directory))?;
     let is_changed = items.iter().any(|item| !files::exists(&item.target));
     for item in &items {
@@ -60,7 +64,7 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
 
     let mut text = format!("Installed {me} of cluster \"{}\" in {}\n", config.name, directory.display());
     if options.root.is_none() {
-        text += &start(me, is_changed)?;
+        text += &start(me, options.join.as_ref(), is_changed)?;
     }
     if directory.join(AUTHORITY_KEY).exists() {
         warnings.push(format!("a server does not need {}; move it elsewhere", directory.join(AUTHORITY_KEY).display()));
@@ -138,10 +142,24 @@ fn check_unchanged(item: &Item) -> Result<(), SetupError> {
     }
 }
 
+/// Returns the arguments that make `syncnetd` join a cluster, each after a space.
+fn join_arguments(join: Option<&JoinOptions>) -> String {
+    let Some(join) = join else { return String::new() };
+    format!(" --join={}{}", join.addresses.join(","), if join.is_replica { " --replica" } else { "" })
+}
+
 /// Returns the file that tells the service which server it is, unless the operator already has one. The server could
 /// find that out itself, but not if it starts before the machine has its address.
-fn server_id_file(path: &Path, config: &Config, me: ServerId) -> Result<Option<Item>, SetupError> {
-    let line = format!("SYNCNETD_OPTIONS=--server-id={me}");
+fn server_id_file(
+    path: &Path,
+    config: &Config,
+    me: ServerId,
+    join: Option<&JoinOptions>,
+) -> Result<Option<Item>, SetupError> {
+    let line = match join_arguments(join) {
+        arguments if arguments.is_empty() => format!("SYNCNETD_OPTIONS=--server-id={me}"),
+        arguments => format!("SYNCNETD_OPTIONS=\"--server-id={me}{arguments}\""),
+    };
     if !files::exists(path) {
         return Ok(Some(Item { target: path.to_path_buf(), content: format!("{line}\n").into_bytes(), mode: PUBLIC }));
     }
@@ -149,6 +167,11 @@ fn server_id_file(path: &Path, config: &Config, me: ServerId) -> Result<Option<I
     let settings = text.lines().filter(|line| line.trim_start().starts_with("SYNCNETD_OPTIONS"));
     let mut words = settings.flat_map(|line| line.split([' ', '=', '"', '\''])).filter(|word| !word.is_empty());
     let given = words.find(|word| *word == "--server-id").and_then(|_| words.next());
+    let is_set = |argument| text.lines().any(|line| !line.trim_start().starts_with('#') && line.contains(argument));
+    if !join_arguments(join).split_whitespace().all(is_set) {
+        let text = format!("{} does not join the cluster, so nothing was installed; set {line}", path.display());
+        return Err(SetupError::Failed(text));
+    }
     if config::find_own_server(config, given) == Ok(me) {
         return Ok(None);
     }
@@ -182,13 +205,14 @@ fn create_public_directory(path: &Path) -> io::Result<()> {
 }
 
 /// Enables and starts the service, and restarts it if its files have changed. Without systemd, returns the commands that start the server.
-fn start(me: ServerId, is_changed: bool) -> Result<String, SetupError> {
+fn start(me: ServerId, join: Option<&JoinOptions>, is_changed: bool) -> Result<String, SetupError> {
     // This is the test that sd_booted(3) documents.
     if !Path::new("/run/systemd/system").is_dir() {
         return Ok(format!(
             "systemd is not running. Start the server with these commands, or from your init system:\n  \
              sudo install -d -o {USER} -g {USER} -m 700 /var/lib/syncnet\n  \
-             sudo -u {USER} syncnetd --config {SYSTEM_CONFIG} --server-id {me}\n"
+             sudo -u {USER} syncnetd --config {SYSTEM_CONFIG} --server-id {me}{}\n",
+            join_arguments(join)
         ));
     }
     for action in ["enable", if is_changed { "restart" } else { "start" }] {
@@ -201,6 +225,11 @@ fn start(me: ServerId, is_changed: bool) -> Result<String, SetupError> {
             "the files are installed, but `systemctl {action} syncnetd` failed ({cause}); see `journalctl -u \
              syncnetd`, and then run this command again"
         )));
+    }
+    if join.is_some() {
+        return Ok(
+            "syncnetd has joined, and starts at boot. Follow its progress with: sudo syncnetctl member list\n".into()
+        );
     }
     Ok("syncnetd is running, and starts at boot. A new cluster forms once all its servers have started; check with: \
         sudo syncnetctl status\n"

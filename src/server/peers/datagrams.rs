@@ -12,7 +12,7 @@ use mio::net::UdpSocket;
 use mio::{Interest, Registry, Token};
 use socket2::{Domain, Protocol, Socket, Type};
 
-use super::handshake::check_same_cluster;
+use super::handshake::{check_same_cluster, follow_files};
 use super::replay::ReplayWindow;
 use crate::config::Secret;
 use crate::consensus::message::{Datagram, SenderIdentity};
@@ -46,6 +46,8 @@ pub enum ReceivedDatagram {
 pub struct HeartbeatSocket {
     socket: UdpSocket,
     route: DatagramRoute,
+    /// Further unicast targets, for servers that may be at either of two addresses.
+    alternatives: Vec<(ServerId, SocketAddr)>,
     /// Whether the socket may have datagrams to read.
     pub ready: bool,
     filter: DatagramFilter,
@@ -89,6 +91,7 @@ impl HeartbeatSocket {
         Ok(HeartbeatSocket {
             socket,
             route,
+            alternatives: Vec::new(),
             ready: true,
             filter: DatagramFilter { secrets, servers, windows: BTreeMap::new() },
             sequence: 0,
@@ -102,6 +105,26 @@ impl HeartbeatSocket {
             && let Some(address) = reachable(own, addresses)
         {
             targets.insert(server, address);
+        }
+    }
+
+    /// Replaces the other servers. Each element has the addresses of one host, and a server may have several hosts.
+    pub(in crate::server) fn set_servers(&mut self, hosts: &[(ServerId, Vec<SocketAddr>)]) {
+        self.filter.servers = hosts.iter().map(|(server, _)| *server).collect();
+        let DatagramRoute::Unicast(own, targets) = &mut self.route else { return };
+        targets.clear();
+        self.alternatives.clear();
+        for (server, address) in hosts.iter().filter_map(|(server, all)| Some((*server, reachable(own, all)?))) {
+            if *targets.entry(server).or_insert(address) != address {
+                self.alternatives.push((server, address));
+            }
+        }
+    }
+
+    /// Forgets a server that is not a member once its link has closed.
+    pub(in crate::server) fn on_link_down(&mut self, server: ServerId) {
+        if !self.filter.servers.contains(&server) {
+            self.filter.windows.remove(&server);
         }
     }
 
@@ -136,7 +159,10 @@ impl HeartbeatSocket {
                     warn_on_send_error(&mut self.warnings, sent, "the multicast group", now);
                 }
                 DatagramRoute::Unicast(_, targets) => {
-                    for (server, address) in targets.iter().filter(|(server, _)| to.is_none_or(|to| to == **server)) {
+                    let alternatives = self.alternatives.iter().map(|(server, address)| (server, address));
+                    for (server, address) in
+                        targets.iter().chain(alternatives).filter(|(server, _)| to.is_none_or(|to| to == **server))
+                    {
                         let sent = self.socket.send_to(bytes, *address);
                         warn_on_send_error(&mut self.warnings, sent, server.as_str(), now);
                     }
@@ -219,7 +245,12 @@ impl DatagramFilter {
             return Ok(None);
         }
         if !self.servers.contains(&server) {
-            return Err(format!("{server} is not a configured server"));
+            // A server that has just joined or left is not a mistake.
+            return if follow_files(ours, &sender) {
+                Err(format!("{server} is not a configured server"))
+            } else {
+                Ok(None)
+            };
         }
         check_same_cluster(ours, &sender)?;
         let known = self.windows.get(&server).map(|window| window.of);
@@ -340,6 +371,8 @@ mod tests {
         assert!(filter.admit(b"hello", &ours).is_err());
         assert!(filter.admit(&sealed(sender(2, 1), 1, None), &ours).is_err());
         assert!(filter.admit(&sealed(sender(4, 1), 1, Some(&secret)), &ours).is_err());
+        let joiner = SenderIdentity { members: crate::consensus::members::ANY_SERVERS, ..sender(4, 1) };
+        assert_eq!(filter.admit(&sealed(joiner, 1, Some(&secret)), &ours), Ok(None), "not known as a member yet");
         let other = SenderIdentity { members: 8, ..sender(2, 1) };
         assert!(filter.admit(&sealed(other, 1, Some(&secret)), &ours).is_err());
         assert_eq!(filter.admit(&sealed(ours, 1, Some(&secret)), &ours), Ok(None), "our own datagram, looped back");

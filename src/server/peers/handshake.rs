@@ -19,6 +19,7 @@
 //! During secret rotation a server holds two secrets. Two servers can connect if they have at least one in common.
 
 use crate::config::Secret;
+use crate::consensus::members::ANY_SERVERS;
 use crate::consensus::message::SenderIdentity;
 use crate::protocol::wire::auth::{LinkSide, link_proof, verify_link};
 use crate::protocol::wire::encryption::{LinkCipher, NoiseOffers, accept};
@@ -38,7 +39,7 @@ pub struct HandshakeParams<'a> {
     pub secrets: &'a [Secret],
     /// This server's identity.
     pub sender: SenderIdentity,
-    /// The servers that are allowed to connect.
+    /// The servers that are allowed to connect while both sides take the servers from their files.
     pub servers: &'a [ServerId],
 }
 
@@ -247,7 +248,7 @@ impl PeerHandshake {
         if sender.server == ours {
             return Err(reject(format!("another process uses the same id as this server ({ours})")));
         }
-        if !identity.servers.contains(&sender.server) {
+        if follow_files(&identity.sender, &sender) && !identity.servers.contains(&sender.server) {
             return Err(reject(format!("{} is not listed in the configuration of {ours}", sender.server)));
         }
         if let Some(dialed) = self.dialed
@@ -260,7 +261,13 @@ impl PeerHandshake {
     }
 }
 
-/// Checks that two servers belong to the same cluster and agree on its members.
+/// Returns whether both servers take the list of servers from their files. Otherwise one of them may have missed a
+/// membership change, which it can only learn from the other.
+pub(super) fn follow_files(ours: &SenderIdentity, theirs: &SenderIdentity) -> bool {
+    ours.members != ANY_SERVERS && theirs.members != ANY_SERVERS
+}
+
+/// Checks that two servers belong to the same cluster and, if both follow their files, that these list the same servers.
 ///
 /// # Errors
 /// Returns a description of the mismatch.
@@ -273,9 +280,10 @@ pub fn check_same_cluster(ours: &SenderIdentity, theirs: &SenderIdentity) -> Res
             ours.cluster.0, theirs.cluster.0
         ));
     }
-    if ours.members != theirs.members {
+    if follow_files(ours, theirs) && ours.members != theirs.members {
         return Err(format!(
-            "{us} and {them} have different sets of servers: their configurations must list the same servers"
+            "{us} and {them} have different sets of servers: their configurations must list the same servers, \
+             unless a new server is started with --join"
         ));
     }
     Ok(())
@@ -533,6 +541,20 @@ mod tests {
         assert!(run_handshake(&a, &b).unwrap_err().text.contains("another cluster"));
         b.sender.cluster = ClusterId(0);
         assert!(run_handshake(&a, &b).is_ok(), "a server that does not know the cluster id yet may connect");
+    }
+
+    #[test]
+    fn an_unknown_server_needs_only_the_secret_and_the_cluster_id_once_either_side_follows_the_log() {
+        for (ours, theirs) in [(ANY_SERVERS, 9), (9, ANY_SERVERS), (ANY_SERVERS, ANY_SERVERS)] {
+            let (mut a, mut b) = (TestPeer::new(7), TestPeer::new(2));
+            (a.sender.members, b.sender.members, b.sender.cluster) = (theirs, ours, ClusterId(5));
+            for (cluster, is_accepted) in [(6, false), (0, true), (5, true)] {
+                a.sender.cluster = ClusterId(cluster);
+                assert_eq!(run_handshake(&a, &b).is_ok(), is_accepted, "{ours} {theirs} {cluster}");
+            }
+            a.secrets = secrets(&[8]);
+            assert_eq!(is_encrypted(&a, &b), Err(NOT_AUTHENTIC.to_owned()));
+        }
     }
 
     #[test]

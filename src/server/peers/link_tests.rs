@@ -10,6 +10,7 @@ use mio::{Events, Poll, Token};
 
 use super::{PeerAddress, Peers};
 use crate::config::{Secret, Timing};
+use crate::consensus::members::ANY_SERVERS;
 use crate::consensus::message::{ClusterMessage, SenderIdentity};
 use crate::limits;
 use crate::node::Input;
@@ -20,6 +21,7 @@ use crate::server::listener::{Accepted, Listener};
 use crate::server::timers::Timers;
 use crate::server::{ConnIdAllocator, LoopContext, TimerKey};
 use crate::types::{Blob, Boot, ClusterId, ConnId, DirectoryId, GroupId, ServerId, Span, Term};
+use crate::util::rng::Rng;
 
 /// A generous timeout that no passing test reaches.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -279,4 +281,63 @@ fn rejects_a_server_with_a_different_secret() {
     a.with(|peers, context| peers.dial_all(context));
     run_until(&mut [&mut a, &mut b], |sides| sides[0].timers.is_set(TimerKey::Dial(id(2))));
     assert!(a.inputs.is_empty() && b.inputs.is_empty());
+}
+
+fn dynamic(n: u64) -> TestServer {
+    let mut server = TestServer::new(SenderIdentity { members: ANY_SERVERS, ..sender(n) }, id(0), None, b"secret");
+    server.with(|peers, context| peers.set_servers(Vec::new(), context));
+    server
+}
+
+impl TestServer {
+    fn list(&mut self, other: &TestServer, dials: bool) {
+        let other = PeerAddress { id: other.sender.server, addresses: vec![other.listener.address().unwrap()], dials };
+        self.with(|peers, context| peers.set_servers(vec![other], context));
+    }
+}
+
+#[test]
+fn exactly_one_link_comes_up_if_both_servers_dial_at_once() {
+    for seed in 0..30 {
+        let (mut a, mut b, mut rng) = (dynamic(1), dynamic(2), Rng::new(seed));
+        a.list(&b, seed % 2 == 0);
+        b.list(&a, seed % 2 == 1);
+        let end = Instant::now() + TIMEOUT;
+        while [&a, &b].iter().any(|side| side.ups() == 0 || side.peers.links.len() > 1) {
+            assert!(Instant::now() < end, "seed {seed}");
+            if rng.chance(50) { a.run_once() } else { b.run_once() }
+        }
+        let ping = PeerMessage::Cluster(ClusterMessage::Ping);
+        a.with(|peers, context| peers.send(id(2), &ping, context));
+        run_until(&mut [&mut a, &mut b], |sides| sides[1].inputs.contains(&Input::Peer(id(1), ping.clone())));
+        assert_eq!([a.ups(), a.downs(), b.ups(), b.downs()], [1, 0, 1, 0], "seed {seed}");
+    }
+}
+
+#[test]
+fn a_removed_server_keeps_its_link_but_is_not_dialed_again() {
+    let (mut a, mut b) = (dynamic(1), dynamic(2));
+    a.list(&b, false);
+    run_until(&mut [&mut a, &mut b], |sides| sides.iter().all(|side| side.ups() == 1));
+    a.with(|peers, context| peers.set_servers(Vec::new(), context));
+    let ping = PeerMessage::Cluster(ClusterMessage::Ping);
+    a.with(|peers, context| peers.send(id(2), &ping, context));
+    run_until(&mut [&mut a, &mut b], |sides| sides[1].inputs.contains(&Input::Peer(id(1), ping.clone())));
+    drop(b);
+    run_until(&mut [&mut a], |sides| sides[0].downs() == 1);
+    assert!(a.peers.peers.is_empty() && !a.timers.is_set(TimerKey::Dial(id(2))));
+}
+
+#[test]
+fn links_from_unknown_servers_are_bounded() {
+    let (mut a, mut others) = (dynamic(1), Vec::new());
+    for n in 0..=limits::UNLISTED_LINKS_MAX as u64 {
+        let mut other = dynamic(10 + n);
+        other.list(&a, true);
+        run_until(&mut [&mut a, &mut other], |sides| {
+            sides[1].ups() == 1 || sides[1].timers.is_set(TimerKey::Dial(id(1)))
+        });
+        others.push(other);
+    }
+    assert_eq!(a.ups(), limits::UNLISTED_LINKS_MAX);
 }

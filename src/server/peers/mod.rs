@@ -1,16 +1,21 @@
-//! Links to the other servers. Each pair of servers shares one TCP connection, dialed by the server with the lower ring
-//! position. An unreachable server is redialed with exponential backoff, starting at one heartbeat interval. It is also
-//! redialed as soon as a datagram from it arrives. A broken link is reported to the node immediately, so a killed
-//! process is detected by its connection reset rather than by a timeout.
+//! Links to the other servers. Each pair of servers shares one TCP connection. An unreachable server is redialed with
+//! exponential backoff, starting at one heartbeat interval. It is also redialed as soon as a datagram from it arrives. A
+//! broken link is reported to the node immediately, so a killed process is detected by its connection reset rather than
+//! by a timeout.
+//!
+//! While the files list the servers, the one with the lower ring position dials, as in earlier releases. Once the log
+//! lists them, both dial, because either may not know the other yet.
 
+pub(super) mod addresses;
 pub mod datagrams;
 pub mod handshake;
 pub mod link;
 #[cfg(test)]
 mod link_tests;
+mod peer;
 pub mod replay;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::net::SocketAddr;
 
 use mio::net::TcpStream;
@@ -20,39 +25,18 @@ use socket2::SockRef;
 use super::clients::connection::{ReadStatus, SendStatus};
 use super::peers::handshake::{EstablishedLink, HandshakeParams, PeerHandshake};
 use super::peers::link::{LinkState, PeerLink};
+use super::peers::peer::Peer;
 use super::ready_list::ReadyList;
 use super::warnings::WarningLimiter;
 use super::{LoopContext, TimerKey};
 use crate::config::{Secret, Timing};
+use crate::consensus::members::ANY_SERVERS;
 use crate::consensus::message::SenderIdentity;
 use crate::limits;
 use crate::node::Input;
 use crate::protocol::wire::frame::{Split, split};
 use crate::protocol::wire::peer::{Handshake, PeerMessage, VERSIONS, decode_message, encode_handshake, encode_message};
 use crate::types::{ConnId, ServerId, Span, Tick};
-
-/// Maximum number of distinct dial errors remembered per server, so that each is logged only once.
-const LOGGED_ERRORS_MAX: usize = 16;
-
-/// The connection state for another server.
-#[derive(Debug)]
-struct Peer {
-    addresses: Vec<SocketAddr>,
-    /// Index of the address to dial next.
-    next: usize,
-    /// Whether this server initiates the link.
-    dials: bool,
-    /// The established link.
-    up: Option<ConnId>,
-    /// The outgoing link that is being established.
-    pending: Option<ConnId>,
-    /// The delay before redialing after the next failure.
-    backoff: Span,
-    /// When the server was last dialed.
-    last_dial: Tick,
-    /// Dial errors that have already been logged. Different addresses may fail for different reasons.
-    logged_errors: BTreeSet<String>,
-}
 
 /// How to reach another server.
 #[derive(Clone, Debug)]
@@ -61,7 +45,7 @@ pub struct PeerAddress {
     pub id: ServerId,
     /// The socket addresses of its peer port.
     pub addresses: Vec<SocketAddr>,
-    /// Whether this server initiates the link.
+    /// Whether this server is the first to dial.
     pub dials: bool,
 }
 
@@ -85,15 +69,10 @@ impl Peers {
     #[must_use]
     pub fn new(cluster_name: &str, secrets: Vec<Secret>, timing: Timing, others: Vec<PeerAddress>) -> Peers {
         let ids = others.iter().map(|other| other.id).collect();
-        let peer = |other: PeerAddress| Peer {
-            addresses: other.addresses,
-            next: 0,
-            dials: other.dials,
-            up: None,
-            pending: None,
-            backoff: timing.heartbeat_interval,
-            last_dial: Tick(0),
-            logged_errors: BTreeSet::new(),
+        let peer = |other: PeerAddress| {
+            let mut peer = Peer::default();
+            (peer.addresses, peer.dials, peer.is_listed) = (other.addresses, other.dials, true);
+            peer
         };
         Peers {
             cluster_name: cluster_name.to_owned(),
@@ -131,19 +110,65 @@ impl Peers {
         self.links.values().all(PeerLink::is_flushed)
     }
 
+    /// Replaces the other members, and dials those that are new or have moved. Established links stay up, also to a
+    /// removed server, which learns of its removal over that link.
+    pub(super) fn set_servers(&mut self, others: Vec<PeerAddress>, context: &mut LoopContext<'_>) {
+        self.ids = others.iter().map(|other| other.id).collect();
+        let unlisted: Vec<_> = self.peers.keys().copied().filter(|server| !self.ids.contains(server)).collect();
+        for server in unlisted {
+            self.abandon_dial(server, context);
+            self.peers.entry(server).and_modify(|peer| (peer.is_listed, peer.addresses) = (false, Vec::new()));
+        }
+        self.peers.retain(|_, peer| peer.is_listed || peer.up.is_some());
+        for PeerAddress { id, addresses, dials } in others {
+            let peer = self.peers.entry(id).or_default();
+            (peer.is_listed, peer.dials) = (true, dials);
+            if peer.addresses != addresses {
+                (peer.addresses, peer.next) = (addresses, 0);
+                peer.forget_failures();
+                self.redial(id, context);
+            }
+        }
+    }
+
     /// Dials every peer whose link this server is responsible for initiating.
     pub fn dial_all(&mut self, context: &mut LoopContext<'_>) {
         for id in self.ids.clone() {
-            self.dial(id, context);
+            self.dial_or_wait(id, context);
         }
+    }
+
+    /// Returns whether this server dials a peer whenever it has no link to it.
+    fn always_dials(&self, server: ServerId, context: &LoopContext<'_>) -> bool {
+        context.sender.members == ANY_SERVERS || self.peers.get(&server).is_some_and(|peer| peer.dials)
+    }
+
+    /// Dials a server now, or gives it time to dial first.
+    fn dial_or_wait(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
+        if self.always_dials(server, context) {
+            self.dial(server, context);
+        } else if !context.timers.is_set(TimerKey::Dial(server)) {
+            self.schedule_dial(server, context);
+        }
+    }
+
+    fn schedule_dial(&self, server: ServerId, context: &mut LoopContext<'_>) {
+        let Some(peer) = self.peers.get(&server).filter(|peer| peer.is_listed && peer.up.is_none()) else { return };
+        let delay =
+            if self.always_dials(server, context) { peer.backoff(&self.timing) } else { self.timing.connect_timeout };
+        context.timers.set(TimerKey::Dial(server), context.now.tick.after(delay));
     }
 
     /// Dials a server unless a link already exists or is being established.
     pub fn dial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
+        // A server without any link dials out of turn. It may have been removed, in which case no other server dials it.
+        if !self.always_dials(server, context) && self.peers.values().any(|peer| peer.up.is_some()) {
+            return self.schedule_dial(server, context);
+        }
         let Some(peer) = self.peers.get_mut(&server) else {
             return;
         };
-        if !peer.dials || peer.up.is_some() || peer.pending.is_some() || peer.addresses.is_empty() {
+        if peer.up.is_some() || peer.pending.is_some() || peer.addresses.is_empty() {
             return;
         }
         let Some(&address) = peer.addresses.get(peer.next % peer.addresses.len()) else {
@@ -172,35 +197,34 @@ impl Peers {
 
     /// Dials a server whose addresses have changed. Abandons an attempt to connect to a former address, which could
     /// otherwise take until `connect_timeout`.
-    pub(super) fn redial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
+    fn redial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
         let Some(peer) = self.peers.get(&server) else { return };
-        let pending = peer.pending.and_then(|id| self.links.get(&id));
-        if let Some(link) = pending.filter(|link| !peer.addresses.contains(&link.address)) {
-            self.drop_link(link.id, &format!("{} is no longer its address", link.address.ip()), context);
+        if peer.pending.and_then(|id| self.links.get(&id)).is_some_and(|link| !peer.addresses.contains(&link.address)) {
+            self.abandon_dial(server, context);
         }
-        self.dial(server, context);
+        self.dial_or_wait(server, context);
+    }
+
+    /// Closes the outgoing link to a server that is being established, if any, without counting that as a failure.
+    fn abandon_dial(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
+        context.timers.cancel(TimerKey::Dial(server));
+        if let Some(id) = self.peers.get_mut(&server).and_then(|peer| peer.pending.take()) {
+            self.remove_link(id, context);
+        }
     }
 
     /// Dials a server after receiving a datagram from it. Dials at most twice per heartbeat interval.
     pub fn on_datagram(&mut self, server: ServerId, context: &mut LoopContext<'_>) {
         let Some(peer) = self.peers.get(&server) else { return };
         if context.now.tick.since(peer.last_dial).times(2) >= self.timing.heartbeat_interval {
-            self.dial(server, context);
+            self.dial_or_wait(server, context);
         }
     }
 
     fn dial_failed(&mut self, server: ServerId, reason: &str, context: &mut LoopContext<'_>) {
-        let Some(peer) = self.peers.get_mut(&server) else {
-            return;
-        };
-        context.timers.set(TimerKey::Dial(server), context.now.tick.after(peer.backoff));
-        peer.backoff = peer.backoff.times(2).min(limits::DIAL_BACKOFF_MAX.max(self.timing.heartbeat_interval));
-        if !peer.logged_errors.contains(reason) {
+        self.schedule_dial(server, context);
+        if self.peers.get_mut(&server).is_some_and(|peer| peer.record_failure(reason)) {
             log::info!("cannot connect to {server}: {reason}");
-            if peer.logged_errors.len() >= LOGGED_ERRORS_MAX {
-                peer.logged_errors.clear();
-            }
-            peer.logged_errors.insert(reason.to_owned());
         }
     }
 
@@ -219,8 +243,6 @@ impl Peers {
         if self.links.values().filter(unfinished).count() < limits::HANDSHAKES_MAX {
             return;
         }
-        let has_hello =
-            |link: &PeerLink| matches!(&link.phase, LinkState::Shaking(_, handshake) if handshake.theirs().is_some());
         let victim = self.links.values().filter(unfinished).map(|link| (has_hello(link), link.id)).min();
         if let Some((_, id)) = victim {
             self.warnings.warn(context.now.tick, "too many unfinished handshakes on the peer port");
@@ -360,6 +382,9 @@ impl Peers {
                     let mut result = handshake.receive(&identity, body, &mut response).map_err(|r| (r.text, r.tell));
                     let theirs = handshake.theirs();
                     link.input.consume(consumed);
+                    if theirs.is_some_and(|theirs| self.loses_to_own_dial(id, theirs.server, context.sender.server)) {
+                        return Err("both servers dialed at once".to_owned());
+                    }
                     // Check for a conflicting link before replying. Otherwise the peer could consider the link
                     // established even though this side rejects it.
                     if let (Ok(_), Some(theirs)) = (&result, theirs)
@@ -385,9 +410,22 @@ impl Peers {
         }
     }
 
-    /// Checks whether a new link may replace the existing link to the same server. Fails if the new link comes from an
-    /// earlier boot of that server, or if two processes appear to be using the same server id.
+    /// Decides between two links that two servers are establishing to each other. The server with the lower id closes the
+    /// incoming one if its own dial has been answered. Otherwise the incoming one completes first, and that dial is
+    /// abandoned before the other side can have completed it. Either way, only one link comes up.
+    fn loses_to_own_dial(&self, id: ConnId, server: ServerId, me: ServerId) -> bool {
+        let own = self.peers.get(&server).and_then(|peer| peer.pending).filter(|own| *own != id && me < server);
+        own.and_then(|own| self.links.get(&own)).is_some_and(has_hello)
+    }
+
+    /// Checks whether a new link may be added, or may replace the existing link to the same server. Fails if there are
+    /// too many unknown servers, if the new link comes from an earlier boot of that server, or if two processes appear
+    /// to be using the same server id.
     fn may_replace(&self, theirs: &SenderIdentity, now: Tick) -> Result<(), String> {
+        let unlisted = self.peers.values().filter(|peer| !peer.is_listed).count();
+        if !self.peers.contains_key(&theirs.server) && unlisted >= limits::UNLISTED_LINKS_MAX {
+            return Err("too many servers that are not members are connected".to_owned());
+        }
         let old = self.peers.get(&theirs.server).and_then(|peer| peer.up).and_then(|up| self.links.get(&up));
         let Some(PeerLink { phase: LinkState::Up { directory, boot, .. }, heard, .. }) = old else {
             return Ok(());
@@ -414,27 +452,22 @@ impl Peers {
         established: EstablishedLink,
         context: &mut LoopContext<'_>,
     ) -> Result<(), String> {
-        let EstablishedLink { sender: SenderIdentity { server, directory, boot, .. }, version, seal: cipher } =
-            established;
-        let Some(peer) = self.peers.get_mut(&server) else {
-            return Ok(());
-        };
+        let EstablishedLink { sender, version, seal: cipher } = established;
+        let SenderIdentity { server, directory, boot, .. } = sender;
+        let peer = self.peers.entry(server).or_default();
         let old = peer.up.replace(id);
-        if peer.pending == Some(id) {
-            peer.pending = None;
+        peer.pending.take_if(|pending| *pending == id);
+        peer.forget_failures();
+        if !peer.is_listed && sender.cluster.0 == 0 {
+            let text = format!("{server} has no data and is not known as a member: to add it, start it with --join");
+            self.warnings.warn(context.now.tick, &text);
         }
-        peer.backoff = self.timing.heartbeat_interval;
-        peer.logged_errors.clear();
-        context.timers.cancel(TimerKey::Dial(server));
-        if let Some(old) = old
-            && let Some(mut old) = self.links.remove(&old)
-        {
-            let _ = context.registry.deregister(&mut old.stream);
-            context.timers.cancel(TimerKey::Silence(old.id));
+        self.abandon_dial(server, context);
+        if old.and_then(|old| self.remove_link(old, context)).is_some() {
             log::info!("replacing the link to {server} with a newer one");
             self.inputs.push_back(Input::LinkDown { server });
         }
-        if let Some(link) = self.links.get_mut(&id) {
+        if let Some((link, peer)) = self.links.get_mut(&id).zip(self.peers.get_mut(&server)) {
             link.phase = LinkState::Up { server, directory, boot };
             link.heard = context.now.tick;
             log::info!("link to {server} established at {}", link.address);
@@ -529,11 +562,16 @@ impl Peers {
         }
     }
 
-    fn drop_link(&mut self, id: ConnId, reason: &str, context: &mut LoopContext<'_>) {
-        let Some(mut link) = self.links.remove(&id) else { return };
+    fn remove_link(&mut self, id: ConnId, context: &mut LoopContext<'_>) -> Option<PeerLink> {
+        let mut link = self.links.remove(&id)?;
         let _ = context.registry.deregister(&mut link.stream);
         context.timers.cancel(TimerKey::Shake(id));
         context.timers.cancel(TimerKey::Silence(id));
+        Some(link)
+    }
+
+    fn drop_link(&mut self, id: ConnId, reason: &str, context: &mut LoopContext<'_>) {
+        let Some(link) = self.remove_link(id, context) else { return };
         if let Some(server) = link.dialed() {
             if let Some(peer) = self.peers.get_mut(&server) {
                 peer.pending = None;
@@ -543,15 +581,19 @@ impl Peers {
             log::info!("link to {server} lost: {reason}");
             if let Some(peer) = self.peers.get_mut(&server) {
                 peer.up = None;
-                if peer.dials {
-                    context.timers.set(TimerKey::Dial(server), context.now.tick.after(peer.backoff));
-                }
             }
+            self.peers.retain(|_, peer| peer.is_listed || peer.up.is_some());
+            self.schedule_dial(server, context);
             self.inputs.push_back(Input::LinkDown { server });
         } else if !matches!(link.phase, LinkState::Closing) {
             log::debug!("closed connection from {} on the peer port: {reason}", link.address);
         }
     }
+}
+
+/// Returns whether a link is in its handshake and has received a valid hello.
+fn has_hello(link: &PeerLink) -> bool {
+    matches!(&link.phase, LinkState::Shaking(_, handshake) if handshake.theirs().is_some())
 }
 
 fn identity<'a>(

@@ -80,19 +80,27 @@ pub(crate) fn resolve_within(
 /// A server id and the new addresses of its host. The port in each address is 0.
 pub type ResolvedHost = (ServerId, Vec<SocketAddr>);
 
-/// Tells a [`HostWatcher`] to which servers the event loop has a link.
+/// Tells a [`HostWatcher`] to which servers the event loop has a link, and whether the watcher is still needed.
 #[derive(Clone, Debug)]
-pub(crate) struct LinkFlags(Arc<BTreeMap<ServerId, AtomicBool>>);
+pub(crate) struct LinkFlags {
+    linked: Arc<BTreeMap<ServerId, AtomicBool>>,
+    is_stopped: Arc<AtomicBool>,
+}
 
 impl LinkFlags {
+    /// Makes the watcher's thread exit after its current round.
+    pub(crate) fn stop_watching(&self) {
+        self.is_stopped.store(true, Ordering::Relaxed);
+    }
+
     pub(crate) fn set(&self, server: ServerId, is_linked: bool) {
-        if let Some(flag) = self.0.get(&server) {
+        if let Some(flag) = self.linked.get(&server) {
             flag.store(is_linked, Ordering::Relaxed);
         }
     }
 
     fn get(&self, server: ServerId) -> bool {
-        self.0.get(&server).is_some_and(|flag| flag.load(Ordering::Relaxed))
+        self.linked.get(&server).is_some_and(|flag| flag.load(Ordering::Relaxed))
     }
 }
 
@@ -125,8 +133,8 @@ impl HostWatcher {
             (id, WatchedHost { name, addresses, resolved_in: 0, pending: 0, was_linked: false })
         };
         let hosts: BTreeMap<_, _> = hosts.filter(|(_, host, _)| host.parse::<IpAddr>().is_err()).map(watch).collect();
-        let links = LinkFlags(Arc::new(hosts.keys().map(|&id| (id, AtomicBool::new(false))).collect()));
-        HostWatcher { hosts, links }
+        let linked = Arc::new(hosts.keys().map(|&id| (id, AtomicBool::new(false))).collect());
+        HostWatcher { hosts, links: LinkFlags { linked, is_stopped: Arc::default() } }
     }
 
     pub(crate) fn link_flags(&self) -> LinkFlags {
@@ -175,10 +183,11 @@ impl HostWatcher {
         Ok(Some(receiver))
     }
 
-    /// Runs until the event loop is dropped.
+    /// Runs until it is stopped or the event loop is dropped.
     fn run(mut self, changes: &Sender<ResolvedHost>, waker: &Weak<Waker>) {
         let (sender, results) = bounded(limits::SERVERS_MAX);
-        for round in (0..).take_while(|_| waker.strong_count() > 0) {
+        let is_stopped = Arc::clone(&self.links.is_stopped);
+        for round in (0..).take_while(|_| waker.strong_count() > 0 && !is_stopped.load(Ordering::Relaxed)) {
             let end = Instant::now() + Duration::from_micros(limits::RESOLVE_INTERVAL.0);
             for (id, name) in self.begin_round(round) {
                 let sender = sender.clone();
