@@ -342,6 +342,9 @@ pub enum LeaderCommand<'a> {
     /// Posts the change that the membership entry at `entry` made to the audit log, unless it is already there.
     /// `members` are the servers in that entry. Requires feature level 7.
     AuditMembers { entry: LogIndex, members: Vec<ServerId>, author: Cow<'a, str>, text: Cow<'a, str> },
+    /// Ends a restore: closes all sessions, makes new room, session and account ids continue at `first_id`, and writes
+    /// `text` to the audit log as `user`. Only `syncnetctl restore` writes it. Raises the feature level to 7.
+    Restored { first_id: u64, revokes_credentials: bool, user: Cow<'a, str>, text: Cow<'a, str> },
 }
 
 impl<'a> Command<'a> {
@@ -387,7 +390,9 @@ impl<'a> Command<'a> {
                 (none.0, none.1, user, EventKind::Message(format!("nobody sees to this yet: {text}").into()))
             }
             Command::Leader(
-                LeaderCommand::Escalate { user, text, .. } | LeaderCommand::AuditMembers { author: user, text, .. },
+                LeaderCommand::Escalate { user, text, .. }
+                | LeaderCommand::AuditMembers { author: user, text, .. }
+                | LeaderCommand::Restored { user, text, .. },
             ) => (none.0, none.1, user, EventKind::Message(text.as_ref().into())),
             // An account command produces a message in the audit log and a leave event in any other room.
             Command::Account(command) if seq != Seq(0) => {

@@ -45,6 +45,11 @@ impl Digest {
         self.number(until.0);
     }
 
+    /// Adds the effects of a restore that no reply or event reveals.
+    pub(super) fn restored(&mut self, first_id: u64, revokes_credentials: bool) {
+        self.pair(first_id, u64::from(revokes_credentials));
+    }
+
     fn reply(&mut self, reply: &Reply) {
         match reply {
             Reply::None => self.number(0),

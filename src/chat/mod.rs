@@ -29,6 +29,7 @@ mod private_names;
 pub mod read_markers;
 pub mod recent;
 pub mod reminders;
+mod restores;
 mod room;
 pub mod rooms;
 pub mod sessions;

@@ -12,7 +12,7 @@ use crate::util::ordered_table::OrderedTable;
 /// A room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Room {
-    /// The index of the entry that created the room.
+    /// Derived from the index of the entry that created the room.
     pub id: RoomId,
     pub name: Name,
     /// Empty if no topic is set.

@@ -13,7 +13,7 @@ use crate::util::small_list::{SmallList, SmallQueue};
 /// A client session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Session {
-    /// The index of the entry that opened the session.
+    /// Derived from the index of the entry that opened the session.
     pub id: SessionId,
     /// The session's user name. If `named` is false, this is the name that the session held last.
     pub name: Name,

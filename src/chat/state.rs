@@ -20,6 +20,7 @@ mod notifications;
 mod operations;
 mod posts;
 mod reports;
+mod restore;
 mod rooms;
 mod tokens;
 mod upgrade;
@@ -44,6 +45,7 @@ use super::notification_settings::NotificationTable;
 use super::read_markers::ReadMarkers;
 use super::recent::RecentMessages;
 use super::reminders::Reminders;
+use super::restores::Restores;
 use super::rooms::{Room, Rooms};
 use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
@@ -73,6 +75,7 @@ pub struct State {
     pub(super) accounts: Accounts,
     pub(super) bans: Bans,
     pub(super) member_audit: MemberAudit,
+    pub(super) restores: Restores,
     pub(super) rooms: Rooms,
     /// Deleted messages.
     pub(super) deleted: Deletions,
@@ -128,6 +131,7 @@ impl State {
             accounts: Accounts::default(),
             bans: Bans::default(),
             member_audit: MemberAudit::default(),
+            restores: Restores::default(),
             rooms,
             deleted: Deletions::default(),
             edited: SharedTable::default(),

@@ -5,6 +5,7 @@ mod alerts;
 mod identities;
 mod outsiders;
 mod random;
+mod restore;
 mod rooms;
 mod shares;
 mod snapshot;

@@ -9,6 +9,7 @@ mod health;
 mod joining;
 mod members;
 mod requests;
+mod restore;
 mod users;
 mod webhooks;
 
@@ -21,6 +22,7 @@ pub(crate) use health::*;
 pub(crate) use joining::*;
 pub(crate) use members::*;
 pub(crate) use requests::*;
+pub(crate) use restore::*;
 pub use users::*;
 pub(crate) use webhooks::*;
 

@@ -294,8 +294,7 @@ impl Node {
             self.apply_progress.rooms_changed = index;
         }
         match operation {
-            // A room's id is the index of the entry that created it.
-            Operation::Gather { people: users, .. } => self.invite(RoomId(index.0), users),
+            Operation::Gather { people: users, .. } => self.invite(RoomId(self.state.id_at(index)), users),
             Operation::Place { room, person: principal, standing } => {
                 self.apply_progress.access_changes.rooms.insert(*room);
                 if *standing > Some(RoomRole::Banned) {

@@ -66,7 +66,7 @@ number!(
     GroupId(u32)
 );
 number!(
-    /// Identifies an account by the log index of the entry that created it.
+    /// Identifies an account by the log index of the entry that created it, plus an offset after a restore.
     AccountId(u64)
 );
 number!(
@@ -102,11 +102,12 @@ number!(
     RingPosition(u16)
 );
 number!(
-    /// Identifies a client session by the log index of the entry that opened it.
+    /// Identifies a client session by the log index of the entry that opened it, plus an offset after a restore.
     SessionId(u64)
 );
 number!(
-    /// Identifies a room by the log index of the entry that created it. The lobby is [`RoomId::LOBBY`].
+    /// Identifies a room by the log index of the entry that created it, plus an offset after a restore. The lobby is
+    /// [`RoomId::LOBBY`].
     RoomId(u64)
 );
 number!(

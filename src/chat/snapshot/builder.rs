@@ -181,6 +181,11 @@ impl SnapshotBuilder {
                 Ok(())
             }
             SnapshotRow::Gone(_) => Err(SnapshotError::Order("message count of deleted rooms")),
+            SnapshotRow::Restores(restores) if !self.state.is_restored() && restores.is_valid(self.state.applied) => {
+                self.state.restores = restores;
+                Ok(())
+            }
+            SnapshotRow::Restores(_) => Err(SnapshotError::Order("restores")),
             SnapshotRow::Auth(auth) if auth > self.state.auth => {
                 self.state.auth = auth;
                 Ok(())
@@ -390,7 +395,7 @@ impl SnapshotBuilder {
             return Err(SnapshotError::Order("accounts"));
         }
         let password = account.password.as_ref().map_or(0, |hash| hash.0.len());
-        if account.id.0 > self.state.applied.0 || password > limits::PASSWORD_HASH_BYTES_MAX {
+        if account.id.0 > self.state.restores.id_at(self.state.applied) || password > limits::PASSWORD_HASH_BYTES_MAX {
             return Err(SnapshotError::Contradiction(
                 "account id exceeds the applied index, or password hash is too long",
             ));
@@ -423,7 +428,7 @@ impl SnapshotBuilder {
             return Err(SnapshotError::Bounds("rooms"));
         }
         let applied = self.state.applied;
-        if id == RoomId(0) || (id.0 > applied.0 && id != RoomId::LOBBY) {
+        if id == RoomId(0) || (id.0 > self.state.restores.id_at(applied) && id != RoomId::LOBBY) {
             return Err(SnapshotError::Contradiction("room id is zero or exceeds the applied index"));
         }
         if rooms.after(id.previous()).next().is_some() {
@@ -486,7 +491,7 @@ impl SnapshotBuilder {
             return Err(SnapshotError::Order("sessions"));
         }
         // A session's operations come after the entry that opened it, which bounds how many it can have.
-        let entries = state.applied.0.checked_sub(session.id.0);
+        let entries = state.id_at(state.applied).checked_sub(session.id.0);
         if entries.is_none_or(|entries| session.last.0 > commands_max(entries))
             || session.last_active_ms > state.clock.age_ms
         {

@@ -22,6 +22,7 @@ use super::command::{KeyId, SecretHash, Settings, Stamp};
 use super::dedup::PostedMessage;
 use super::recent::RecentMessage;
 use super::reminders::Reminder;
+use super::restores::Restores;
 use super::sessions::Session;
 use super::state::State;
 use crate::limits;
@@ -50,7 +51,7 @@ pub enum SnapshotRow {
     },
     /// A room. These rows are ordered by room id. The users present in the room are stored in later `Members` rows.
     Room {
-        /// The index of the entry that created the room.
+        /// Derived from the index of the entry that created the room.
         id: RoomId,
         name: Name,
         topic: Arc<str>,
@@ -61,7 +62,7 @@ pub enum SnapshotRow {
     },
     /// A session, directly followed by its `Outcomes` rows. Sessions are ordered by id.
     Session {
-        /// The index of the entry that opened the session.
+        /// Derived from the index of the entry that opened the session.
         id: SessionId,
         /// The session's user name.
         name: Name,
@@ -136,6 +137,8 @@ pub enum SnapshotRow {
     /// Entries of the tables that were added in feature level 6. From that level on, these rows also replace the
     /// `Recent`, `Deleted` and `Edited` rows.
     Records(Records),
+    /// The offsets that restores have added to ids. Omitted if the cluster was never restored.
+    Restores(Restores),
 }
 
 /// The serializable form of an outcome.
@@ -157,7 +160,7 @@ impl SnapshotRow {
         match self {
             SnapshotRow::Head { .. } => 0,
             SnapshotRow::Level(_) => 1,
-            SnapshotRow::Auth(_) | SnapshotRow::Gone(_) => 2,
+            SnapshotRow::Auth(_) | SnapshotRow::Gone(_) | SnapshotRow::Restores(_) => 2,
             SnapshotRow::Account(_) => 3,
             SnapshotRow::Key(..) => 4,
             SnapshotRow::Invitation(..) | SnapshotRow::Ban(..) => 5,
@@ -231,6 +234,7 @@ impl State {
         let users = auth
             .into_iter()
             .chain(deleted_room_messages)
+            .chain(self.is_restored().then(|| SnapshotRow::Restores(self.restores.clone())))
             .chain(accounts)
             .chain(account_keys)
             .chain(invitations)

@@ -112,7 +112,7 @@ impl State {
         match &command.change {
             Change::Register { name, password, rank, key, invitation } => {
                 let account = Account {
-                    id: AccountId(index.0),
+                    id: AccountId(self.id_at(index)),
                     name: Name::new(&name.shown, &name.folded),
                     rank: *rank,
                     is_suspended: false,
@@ -174,7 +174,7 @@ impl State {
         }
     }
 
-    fn set_password(&mut self, account: AccountId, hash: &Option<PasswordHash>) -> Result<bool, ErrorCode> {
+    pub(super) fn set_password(&mut self, account: AccountId, hash: &Option<PasswordHash>) -> Result<bool, ErrorCode> {
         let account = self.accounts.get_mut(account).ok_or(ErrorCode::NoSuchAccount)?;
         // Every hash has its own salt, so an identical hash means that this is a retry.
         let is_new = account.password != *hash;
@@ -256,7 +256,7 @@ impl State {
 
     /// Appends a message to the audit log room, creating the room on first use.
     pub(super) fn append_audit_entry(&mut self, index: LogIndex, events: &mut EventLocations) {
-        let id = *self.accounts.audit_room.get_or_insert(RoomId(index.0));
+        let id = *self.accounts.audit_room.get_or_insert(RoomId(self.restores.id_at(index)));
         if self.rooms.get(id).is_none() {
             self.rooms.add(id, &Name::from(AUDIT_ROOM));
         }

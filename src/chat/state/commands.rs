@@ -60,6 +60,9 @@ impl State {
             LeaderCommand::AuditMembers { entry, members, .. } => self.audit_members(*entry, members, events),
             LeaderCommand::Remind { room, seq, user, text } => self.remind((*room, *seq), user, text, events),
             LeaderCommand::Escalate { room, alert, .. } => self.escalate((*room, *alert), command, events),
+            LeaderCommand::Restored { first_id, revokes_credentials, .. } => {
+                self.restore(index, *first_id, *revokes_credentials, events)
+            }
         }
         Reply::None
     }
@@ -100,7 +103,7 @@ impl State {
             return Err(ErrorCode::NameTaken);
         }
         self.accounts.mark_used(key, self.clock.time_ms);
-        let id = SessionId(index.0);
+        let id = SessionId(self.id_at(index));
         self.sessions.add(id, name, (*key, *secret), *origin, self.clock.age_ms);
         if self.is_hardened() {
             self.sessions.owners.charge(id, owner);
@@ -170,6 +173,18 @@ impl State {
                 events.push(room.next_event(false));
             }
         }
+    }
+
+    /// Closes a session without leave events, for commands whose log entry does not contain the session's name.
+    pub(super) fn drop_session(&mut self, id: SessionId) {
+        let Some(session) = self.sessions.get(id) else { return };
+        for room in session.rooms() {
+            if let Some(room) = self.rooms.get_mut(*room) {
+                room.exit(&session.name.folded);
+            }
+        }
+        self.release_name(id);
+        self.remove_session(id);
     }
 
     /// Removes a session and its stored outcomes.

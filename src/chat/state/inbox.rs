@@ -69,10 +69,10 @@ impl State {
             InboxReason::Mention | InboxReason::Alert | InboxReason::Invitation => level != NotificationLevel::Muted,
             InboxReason::Direct | InboxReason::Message => level == NotificationLevel::All,
         };
-        // An account's id is the index of the entry that created it.
+        // Ids grow with the log index, so an account sees only the items that were added after it was created.
         is_wanted
             && item.author != Some(account)
-            && index.0 > account.0
+            && self.id_at(*index) > account.0
             && *index > self.trimmed
             && !self.is_deleted(room.id, item.quotes)
             && is_readable(room)

@@ -119,13 +119,13 @@ impl State {
             Operation::SetEscalation { room, after_ms, users } => {
                 self.set_escalation(id, *room, (*after_ms, users), events)
             }
-            Operation::Create { room, or_find } => self.create(id, RoomId(index.0), room, *or_find, events),
+            Operation::Create { room, or_find } => self.create(id, RoomId(self.id_at(index)), room, *or_find, events),
             Operation::Join { room } => self.join(id, room, events),
             Operation::Leave { room } => self.leave(id, *room, events),
             Operation::Topic { room, text } => self.set_topic(id, *room, text, events),
             Operation::Rename { name } => self.rename(id, name, events),
             Operation::Gather { name, people: members } => {
-                self.create_private_room(id, RoomId(index.0), name.as_ref(), members, events)
+                self.create_private_room(id, RoomId(self.id_at(index)), name.as_ref(), members, events)
             }
             Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
             Operation::Change { room, change } => self.change_room(id, *room, change, events),

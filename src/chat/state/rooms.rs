@@ -46,8 +46,8 @@ impl State {
         if !Quota::ROOMS.allows(origin, own, self.rooms.count_from(origin), self.rooms.len()) {
             return Err(ErrorCode::TooManyOwnRooms);
         }
-        // A room's id is the index of the entry that created it. Entry 1 is never a command, so no new room can get the
-        // lobby's id, but check anyway.
+        // A room's id is at least the index of the entry that created it. Entry 1 is never a command, so no new room can
+        // get the lobby's id, but check anyway.
         if self.rooms.get(id).is_some() {
             return Err(ErrorCode::RoomExists);
         }
@@ -140,7 +140,7 @@ impl State {
         let name = room.name.folded.clone();
         let public = self.rooms.find(Some(member), &name).filter(|other| other.privacy() == Privacy::Everybody);
         let Some(public) = public.filter(|_| self.is_hardened()) else { return };
-        let named_at = |room: RoomId| self.rooms.renamed.get(&room).map_or(room.0, |index| index.0);
+        let named_at = |room: RoomId| self.rooms.renamed.get(&room).map_or(room.0, |index| self.id_at(*index));
         // Renames before feature level 6 were not recorded, so also check whether the inviter uses the plain name.
         let was_first = named_at(id) < named_at(public.id) || !room.is_numbered_for(inviter);
         // Posts in a renamed room do not count, because the member may have posted them under its old name.

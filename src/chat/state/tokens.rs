@@ -7,7 +7,7 @@ use super::super::shares::{Entry, Owner};
 use super::{EventLocations, State};
 use crate::limits;
 use crate::model::{ErrorCode, TokenScope};
-use crate::types::{AccountId, RoomId};
+use crate::types::{AccountId, LogIndex, RoomId};
 
 impl State {
     /// Adds a key to an account. Returns whether the change should be written to the audit log.
@@ -82,6 +82,11 @@ impl State {
         for (room, seq) in own.map(|(message, _)| *message).collect::<Vec<_>>() {
             self.reminders.cancel(room, seq);
         }
+        self.revoke_keys(account, events)
+    }
+
+    /// Revokes all keys of an account, including logged-out keys.
+    pub(super) fn revoke_keys(&mut self, account: AccountId, events: &mut EventLocations) -> Result<(), ErrorCode> {
         for key in self.accounts.former_keys.keys_of(Owner::Account(account)) {
             if let Some(kind @ FormerKey::LoggedOut) = self.accounts.former_keys.get_mut(&key) {
                 *kind = FormerKey::RevokedLogin;
@@ -103,15 +108,8 @@ impl State {
             self.accounts.former_keys.insert_evicting(*key, entry, limits::REVOKED_KEYS_MAX);
         }
         let aliases = self.sessions.all().filter(|session| keys.contains(&session.key));
-        for session in aliases.cloned().collect::<Vec<_>>() {
-            // No leave event is emitted, because the log entry contains the account's name but not this session's name.
-            for room in session.rooms() {
-                if let Some(room) = self.rooms.get_mut(*room) {
-                    room.exit(&session.name.folded);
-                }
-            }
-            self.release_name(session.id);
-            self.remove_session(session.id);
+        for id in aliases.map(|session| session.id).collect::<Vec<_>>() {
+            self.drop_session(id);
         }
     }
 
@@ -123,7 +121,7 @@ impl State {
             None => false,
             Some(&Entry { owner: Owner::Account(account), rank, .. }) if self.accounts.get(account).is_some() => {
                 // Ignore rooms created after the key was removed, so that the response does not reveal them.
-                self.rooms.private_meanings(account, folded).any(|room| room.0 <= rank)
+                self.rooms.private_meanings(account, folded).any(|room| room.0 <= self.id_at(LogIndex(rank)))
             }
             Some(_) => self.rooms.named(folded).is_none(),
         }

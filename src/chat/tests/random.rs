@@ -43,6 +43,7 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
     match rng.below(60) {
         // Most runs upgrade to feature level 6 or 7 at some point, but some never do.
         48 if rng.chance(30) => Command::Leader(LeaderCommand::Raise { level: FeatureLevel(rng.between(6, 7) as u16) }),
+        48 if rng.chance(15) => super::restore::restored(rng.draw() >> rng.below(64), rng.chance(30)),
         52..=54 if state.has_notifications() => {
             let members = [1, 2, 3].map(|n| rng.chance(50).then(|| (n, rng.chance(60), rng.below(5))));
             let group = super::alerts::group(&members.into_iter().flatten().collect::<Vec<_>>(), rng.chance(20).into());

@@ -165,8 +165,8 @@ fn corrupt_names(rng: &mut Rng, names: &mut Vec<Name>) {
 
 fn corrupt_row(rng: &mut Rng, row: &mut SnapshotRow) {
     match row {
-        // Records are opaque to this test. The decoder tests corrupt their bytes instead.
-        SnapshotRow::Records(_) => {}
+        // These rows are opaque to this test. The decoder tests corrupt their bytes instead.
+        SnapshotRow::Records(_) | SnapshotRow::Restores(_) => {}
         SnapshotRow::Level(level) => level.0 = rng.draw() as u16,
         SnapshotRow::Origins(origins) => origins[0].1 = Origin(rng.below(3)),
         SnapshotRow::Makers(room_origins) => room_origins[0].1 = Origin(rng.below(3)),

@@ -40,6 +40,7 @@ const RELEASE: u16 = 33;
 const EXPIRE: u16 = 34;
 const FORGET_KEYS: u16 = 35;
 const SETTINGS: u16 = 36;
+const RESTORED: u16 = 38;
 const AUDIT_MEMBERS: u16 = 39;
 const TRIM: u16 = 40;
 const RAISE: u16 = 41;
@@ -91,6 +92,9 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             }
             LeaderCommand::AuditMembers { entry, members, author, text } => {
                 write_command(AUDIT_MEMBERS, (entry, members, author, text), out)
+            }
+            LeaderCommand::Restored { first_id, revokes_credentials, user, text } => {
+                write_command(RESTORED, (first_id, revokes_credentials, user, text), out)
             }
             LeaderCommand::Release { session, user } => write_command(RELEASE, (session, user), out),
             LeaderCommand::Expire { session } => write_command(EXPIRE, session, out),
@@ -204,6 +208,11 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         AUDIT_MEMBERS => {
             let (entry, members, author, text): (_, _, &str, &str) = read_body(body, "audit members")?;
             Command::Leader(LeaderCommand::AuditMembers { entry, members, author: author.into(), text: text.into() })
+        }
+        RESTORED => {
+            let (first_id, revokes_credentials, user, text): (_, _, &str, &str) = read_body(body, "restored")?;
+            let (user, text) = (user.into(), text.into());
+            Command::Leader(LeaderCommand::Restored { first_id, revokes_credentials, user, text })
         }
         MENTIONING => {
             let (mentions, operation): (_, &[u8]) = read_body(body, "mentioning")?;
@@ -447,6 +456,12 @@ mod tests {
                 name_release_ms: 60_000,
             })),
             Command::Leader(LeaderCommand::Trim { index: LogIndex(300) }),
+            Command::Leader(LeaderCommand::Restored {
+                first_id: 300,
+                revokes_credentials: true,
+                user: "Ann".into(),
+                text: "t".into(),
+            }),
             Command::Leader(LeaderCommand::Raise { level: FeatureLevel(4) }),
             Command::Act(SequencedOperation {
                 head: head(),
@@ -586,6 +601,7 @@ mod tests {
             "2300010000000000",
             "2400010008000000fc005c2605fb60ea",
             "2800010003000000fb2c01",
+            "260001000a000000fb2c010103416e6e0174",
             "290001000100000004",
             "090001001d000000fb2c010705fc701101000103416e6e0174000154016c03612c62016b05",
             "110001002b00000003416e6e03616e6e0101010101010101010101010101010102020202020202020202020202020202030105",

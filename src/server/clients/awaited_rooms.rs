@@ -35,8 +35,7 @@ impl AwaitedRooms {
 
     /// Removes and returns the connections that wait for a room that was created since the last call.
     pub fn take_woken(&mut self, state: &State) -> Vec<ConnId> {
-        // A room's id is the index of the entry that created it.
-        let checked = std::mem::replace(&mut self.checked, RoomId(state.applied().0));
+        let checked = std::mem::replace(&mut self.checked, RoomId(state.id_at(state.applied())));
         let mut woken = Vec::new();
         if self.by_name.is_empty() {
             return woken;

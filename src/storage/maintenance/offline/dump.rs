@@ -328,6 +328,11 @@ fn command(command: &Command) -> Fields {
             LeaderCommand::Settings(settings) => of("settings")
                 .number("session_expiry_ms", settings.session_expiry_ms)
                 .number("name_release_ms", settings.name_release_ms),
+            LeaderCommand::Restored { first_id, revokes_credentials, user, text } => of("restored")
+                .number("first_id", *first_id)
+                .with("revokes_credentials", FieldValue::Flag(*revokes_credentials))
+                .text("user", &**user)
+                .text("text", &**text),
             LeaderCommand::Trim { index } => of("trim").number("trimmed", index.0),
             LeaderCommand::Raise { level } => of("raise").number("level", level.0.into()),
             LeaderCommand::AuditMembers { entry, author, text, .. } => {

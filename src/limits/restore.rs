@@ -1,0 +1,8 @@
+//! Limits for restoring a cluster.
+
+/// Maximum restores that the state remembers, at 16 bytes each. Forgetting one only affects how ids from before the next
+/// restore compare with log indexes, which can hide old inbox items.
+pub(crate) const RESTORES_MAX: usize = 256;
+/// Maximum amount by which a restore shifts ids. Ids must stay below 2^53 to be exact in JavaScript. A restore uses the
+/// Unix time in microseconds, which reaches this value in the year 2112.
+pub(crate) const ID_OFFSET_MAX: u64 = 1 << 52;
