@@ -171,10 +171,7 @@ fn run_search(context: Context, words: &[String], count: u64) -> u8 {
 /// Resolves the start and end of `tail` in the local time zone.
 fn time_range(from: TailStart, until: Option<&str>) -> Result<(tail::StartPosition, Option<u64>), String> {
     let (clock, now) = (LocalClock::local(), jiff::Timestamp::now());
-    let time = |text: &str, after| {
-        let time = clock.parse_time(text, now, after);
-        time.ok_or_else(|| format!("invalid time {text:?}; use 02:10, 2026-12-20T02:10, or 10m for ten minutes ago"))
-    };
+    let time = |text: &str, after| clock.parse_option(text, now, after);
     let begin = match from {
         TailStart::After(seq) => tail::StartPosition::After(seq),
         TailStart::Last(count) => tail::StartPosition::Last(count),

@@ -209,6 +209,18 @@ const LAYERS: &[(&str, &[&str])] = &[
         "storage::backup",
         &["consensus::message", "consensus::chain", "chat", "protocol::wire", "storage::log", "storage::maintenance"],
     ),
+    (
+        "storage::restore",
+        &[
+            "consensus::message",
+            "consensus::members",
+            "chat",
+            "protocol::wire",
+            "storage::backup",
+            "storage::log",
+            "storage::maintenance",
+        ],
+    ),
     // The node may use the maintenance worker's message types, but not the worker itself.
     (
         "node",
@@ -250,7 +262,16 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("cli::args", &["client::settings"]),
     ("cli::backup", &["cli::args", "cli::commands", "client", "storage::backup"]),
     ("cli::commands", &["cli::args", "client", "client::core", "chat"]),
-    ("cli::setup", &["cli::args", "server::startup::check", "server::workers::certificates"]),
+    (
+        "cli::setup",
+        &[
+            "cli::args",
+            "server::startup::check",
+            "server::workers::certificates",
+            "cli::commands::time",
+            "storage::restore",
+        ],
+    ),
     ("cli::status", &["cli::args", "cli::commands", "client", "protocol", "protocol::wire"]),
     (
         "cli::benchmark",

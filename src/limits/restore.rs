@@ -6,3 +6,8 @@ pub(crate) const RESTORES_MAX: usize = 256;
 /// Maximum amount by which a restore shifts ids. Ids must stay below 2^53 to be exact in JavaScript. A restore uses the
 /// Unix time in microseconds, which reaches this value in the year 2112.
 pub(crate) const ID_OFFSET_MAX: u64 = 1 << 52;
+/// Minimum step of ids and Lamport times if a restore cannot derive them from the clock. It covers 12 hours of lost
+/// history at 100,000 commands per second.
+pub(crate) const RESTORE_STEP_MIN: u64 = 1 << 32;
+/// Bytes of log that a restore writes per byte of checkpoint, so that a large state does not dominate its duration.
+pub(crate) const IMPORT_LOG_BYTES_PER_CHECKPOINT_BYTE: u64 = 4;

@@ -4,3 +4,4 @@
 pub mod backup;
 pub mod log;
 pub mod maintenance;
+pub(crate) mod restore;

@@ -6,6 +6,7 @@ pub mod backup;
 pub mod bench;
 mod completions;
 pub mod member;
+pub mod restore;
 pub mod setup;
 pub mod syncnet;
 pub mod syncnetctl;
@@ -123,6 +124,7 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &accounts::KEYS,
         &accounts::KEYS_LIST,
         &accounts::AUDIT,
+        &restore::RESTORE,
         &setup::INIT,
         &setup::INSTALL,
         &setup::SECRET,

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::path::PathBuf;
 
+use super::restore::{self, RESTORE, RestoreOptions};
 use super::syncnetd::{JOIN, REPLICA, join_options};
 use super::{Matches, Opt, Table, UsageError};
 use crate::config::JoinOptions;
@@ -67,6 +68,8 @@ pub enum SetupCommand {
     Install(InstallOptions),
     /// Create a cluster secret in this file.
     Secret(PathBuf),
+    /// Create a cluster from a backup or a data directory.
+    Restore(RestoreOptions),
 }
 
 /// Describes a new cluster.
@@ -118,6 +121,7 @@ pub(super) fn table(word: &str) -> Option<&'static Table> {
         "init" => Some(&INIT),
         "install" => Some(&INSTALL),
         "secret" => Some(&SECRET),
+        "restore" => Some(&RESTORE),
         _ => None,
     }
 }
@@ -139,6 +143,8 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Setup
         })
     } else if table == &SECRET {
         SetupCommand::Secret(path("FILE is missing; specify where to store the secret")?)
+    } else if table == &RESTORE {
+        SetupCommand::Restore(restore::parse(matches)?)
     } else {
         return Ok(None);
     }))

@@ -55,7 +55,9 @@ impl LocalClock {
         if let Some(ago) = Span::parse(text) {
             return ms(now)?.checked_sub(ago.as_ms());
         }
-        if let Ok(at) = text.parse::<Timestamp>() {
+        // `format_utc` names the zone.
+        let with_offset = text.strip_suffix(" UTC").map(|time| format!("{time}Z"));
+        if let Ok(at) = with_offset.as_deref().unwrap_or(text).parse::<Timestamp>() {
             return ms(at);
         }
         let local = |at: DateTime| self.zone.to_timestamp(at).ok();
@@ -74,6 +76,15 @@ impl LocalClock {
             }?);
         }
         None
+    }
+
+    /// Like [`LocalClock::parse_time`], for the value of an option.
+    ///
+    /// # Errors
+    /// Returns a message with the accepted forms.
+    pub fn parse_option(&self, text: &str, now: Timestamp, after: Option<u64>) -> Result<u64, String> {
+        let time = self.parse_time(text, now, after);
+        time.ok_or_else(|| format!("invalid time {text:?}; use 02:10, 2026-12-20T02:10, or 10m for ten minutes ago"))
     }
 }
 
@@ -173,6 +184,7 @@ mod tests {
             ("2026-12-01", None, "2026-11-30T23:00:00.000Z"),
             ("2026-12-01T08:30", None, "2026-12-01T07:30:00.000Z"),
             ("2026-12-01 08:30:15", None, "2026-12-01T07:30:15.000Z"),
+            ("2026-12-01 08:30:00 UTC", None, "2026-12-01T08:30:00.000Z"),
             ("2026-12-01T08:30:00Z", None, "2026-12-01T08:30:00.000Z"),
         ] {
             assert_eq!(parse(text, after).as_deref(), Some(expected), "{text} {after:?}");

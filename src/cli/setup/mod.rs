@@ -1,10 +1,11 @@
-//! Cluster setup: `syncnetctl init`, `install`, `secret` and `cert`. None of these commands contacts a server, and none
-//! replaces a secret, a key or a configuration.
+//! Cluster setup: `syncnetctl init`, `install`, `secret`, `cert` and `restore`. None of these commands contacts a server,
+//! and none replaces a secret, a key, a configuration or data.
 
 mod cert;
 mod files;
 mod init;
 mod install;
+mod restore;
 mod standalone;
 mod steps;
 mod template;
@@ -79,6 +80,7 @@ pub fn run(command: &SetupCommand) -> Result<Report, SetupError> {
     match command {
         SetupCommand::Init(options) => Ok(steps::report(&options.directory, &init(options)?)),
         SetupCommand::Install(options) => install::install(options),
+        SetupCommand::Restore(options) => restore::run(options),
         SetupCommand::Secret(path) => Ok(Report { text: ensure_secret(path)?, warnings: Vec::new() }),
     }
 }

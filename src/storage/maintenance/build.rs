@@ -123,7 +123,7 @@ impl Build {
                     worker.report(MaintenanceReport::Differs { index, live, made: replayed });
                     return Ok(Ok(true));
                 }
-                worker.write_checkpoint(replay)
+                worker.write_checkpoint(replay, false)
             }
         }
     }
@@ -176,7 +176,7 @@ impl<D: Disk> MaintenanceWorker<D> {
 
     /// Writes the index file for the oldest full segment that has none, provided that all its entries have been
     /// replayed. Returns whether a file was written.
-    fn index_segment(&mut self, replay: &mut Replay) -> io::Result<bool> {
+    pub(super) fn index_segment(&mut self, replay: &mut Replay) -> io::Result<bool> {
         let next = {
             let index = self.shared.read();
             // At startup, only segments without an index file are scanned for `Fill` records (repaired entries). Index
@@ -241,7 +241,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(Ok(true))
     }
 
-    fn write_checkpoint(&mut self, replay: &Replay) -> io::Result<Result<bool, String>> {
+    /// Writes a checkpoint of the replay. `begins` says that the log starts after it.
+    pub(super) fn write_checkpoint(&mut self, replay: &Replay, begins: bool) -> io::Result<Result<bool, String>> {
         let Some(members) = replay.members.clone() else {
             return Ok(Err("no membership entry found".to_owned()));
         };
@@ -260,7 +261,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             digest: head.digest,
             age_ms: replay.state.clock().age_ms,
             indexed: replay.indexed,
-            begins: false,
+            begins,
         };
         let id = self.checkpoints.finish(writer, &summary, &replay.pending)?;
         self.thin_checkpoints()?;

@@ -4,6 +4,7 @@
 
 mod identity;
 pub(crate) mod quarantine;
+pub(crate) mod unfinished;
 
 pub use identity::DirectoryIdentity;
 pub(crate) use identity::IDENTITY;
@@ -119,7 +120,9 @@ impl DataDir {
     ///
     /// After `Damaged` or `Unreadable`, the caller can recover with [`quarantine`](DataDir::quarantine).
     pub fn open(path: &Path, server: ServerId) -> Result<DataDir, DirError> {
-        let lock = create_and_lock(path)?;
+        // A restore by root also leaves a lock file that the server cannot open, so its error comes first.
+        let lock = create_and_lock(path);
+        let lock = unfinished::check_finished(path).and(lock)?;
         let disk = RealDisk::new(path);
         let identity = open_identity(&disk, path, server)?;
         Ok(DataDir {
@@ -223,14 +226,23 @@ fn take_lock(path: &Path) -> Result<File, DirError> {
 /// # Errors
 /// [`DirError::Io`] or [`DirError::NotPermitted`].
 pub fn is_in_use(path: &Path) -> Result<bool, DirError> {
+    match lock_for_reading(path) {
+        Err(DirError::Taken { .. }) => Ok(true),
+        lock => lock.map(|_| false),
+    }
+}
+
+/// Keeps servers out of a data directory until the returned file is closed. Returns `None` if the directory has no lock
+/// file. Does not write anything.
+pub(crate) fn lock_for_reading(path: &Path) -> Result<Option<File>, DirError> {
     let name = path.join(LOCK);
     let file = match File::open(&name) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         file => file.map_err(with_path(&name))?,
     };
     match flock(&file, FlockOperation::NonBlockingLockShared) {
-        Ok(()) => Ok(false),
-        Err(rustix::io::Errno::WOULDBLOCK) => Ok(true),
+        Ok(()) => Ok(Some(file)),
+        Err(rustix::io::Errno::WOULDBLOCK) => Err(DirError::Taken { path: path.to_path_buf() }),
         Err(error) => Err(with_path(&name)(error.into())),
     }
 }

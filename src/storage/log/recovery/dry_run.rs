@@ -5,6 +5,8 @@ use super::report::{OpenError, RecoveryReport, in_file, missing};
 use super::scan::{is_behind, scan, segments_of};
 use crate::consensus::message::LogPosition;
 use crate::storage::log::disk::Disk;
+use crate::storage::log::index::entries::SharedIndex;
+use crate::storage::log::reader::LogReader;
 use crate::storage::log::segment::{DIR_NAME, Segment};
 use crate::storage::log::{HardState, Recovered};
 use crate::types::{DirectoryId, GroupId, Lsn};
@@ -39,6 +41,16 @@ pub fn dry_run<D: Disk>(
     reached: Lsn,
     checkpoint: Option<LogPosition>,
 ) -> Result<DryRun, OpenError> {
+    open_read_only(disk, directory, reached, checkpoint).map(|(examined, _)| examined)
+}
+
+/// Like [`dry_run`], but also returns a reader for the entries that were found.
+pub(crate) fn open_read_only<D: Disk>(
+    disk: &D,
+    directory: DirectoryId,
+    reached: Lsn,
+    checkpoint: Option<LogPosition>,
+) -> Result<(DryRun, LogReader<D>), OpenError> {
     let segments = segments(disk)?;
     if segments.is_empty() {
         return Err(missing(Lsn(0)));
@@ -47,13 +59,16 @@ pub fn dry_run<D: Disk>(
     let skip_nothing = |_| Ok(Vec::new());
     let scanned = scan(disk, directory, &segments, &[GroupId::ROOT], reached, checkpoint, skip_nothing)?;
     let recovered = scanned.tails.iter().map(|(&group, tail)| (group, tail.recovered()));
-    Ok(DryRun {
+    let examined = DryRun {
         begin: segments[scanned.first].base,
         end: scanned.end,
         groups: recovered.collect(),
         report: scanned.report,
         behind: checkpoint.is_some_and(|at| is_behind(&scanned.tails, at)),
-    })
+    };
+    let mut index = scanned.index;
+    segments.iter().for_each(|&segment| index.put_segment(segment));
+    Ok((examined, LogReader::new(disk.clone(), directory, SharedIndex::new(index))))
 }
 
 impl DryRun {

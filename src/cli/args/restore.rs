@@ -1,0 +1,73 @@
+//! Command-line parsing for `syncnetctl restore`.
+
+use std::path::PathBuf;
+
+use super::setup::SERVER_ID;
+use super::{Matches, Opt, Table, UsageError};
+
+/// `syncnetctl restore`.
+pub static RESTORE: Table = Table {
+    name: "syncnetctl restore",
+    summary: "Create a new one-server cluster from a backup or from a stopped server's data directory",
+    usage: &["--from BACKUP|DATA_DIR --keep-credentials|--revoke-credentials [OPTIONS]"],
+    options: &[&[
+        Opt::value("from", "DIR", "The backup or data directory to read"),
+        Opt::flag("keep-credentials", "Keep all keys, tokens, passwords and invitations of the source"),
+        Opt::flag("revoke-credentials", "Revoke all keys, tokens, passwords and invitations"),
+        Opt::value("config", "FILE", "Configuration of the new server [default: as for syncnetd]"),
+        SERVER_ID,
+        Opt::value("data-dir", "DIR", "New, empty data directory [default: as for syncnetd]"),
+        Opt::value("until", "TIME", "Leave out everything after TIME, such as 02:10, 2026-12-20T02:10 or 10m"),
+        Opt::flag("json", "Print one JSON object"),
+    ]],
+    subcommands: &[],
+    notes: "Stop all servers of the old cluster first. The source is never modified.\n\
+            Exit codes: 0 success, 1 failure, 2 usage error.",
+    misuse: 2,
+};
+
+/// The arguments of `syncnetctl restore`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RestoreOptions {
+    /// The backup or data directory.
+    pub source: PathBuf,
+    /// Cluster configuration from `--config`.
+    pub config: Option<PathBuf>,
+    /// The server from `--server-id`.
+    pub server_id: Option<String>,
+    /// The new data directory from `--data-dir`.
+    pub data_dir: Option<PathBuf>,
+    /// The unparsed value of `--until`.
+    pub until: Option<String>,
+    /// Whether to revoke all credentials instead of keeping them.
+    pub revokes_credentials: bool,
+    /// Print JSON.
+    pub json: bool,
+}
+
+pub(super) fn parse(matches: &Matches) -> Result<RestoreOptions, UsageError> {
+    let text = |long| matches.last(long).map(|value| RESTORE.text(long, value)).transpose();
+    // An unset shell variable must not select the default.
+    let path = |long| match matches.last(long) {
+        Some(path) if path.is_empty() => Err(RESTORE.usage_error(format!("--{long} is empty"))),
+        path => Ok(path.map(PathBuf::from)),
+    };
+    let source = path("from")?
+        .ok_or_else(|| RESTORE.usage_error("--from is missing; specify a backup or a server's data directory"))?;
+    let revokes_credentials = match (matches.flag("keep-credentials"), matches.flag("revoke-credentials")) {
+        (true, true) => Err("--keep-credentials and --revoke-credentials are mutually exclusive"),
+        (false, false) => Err("a restore brings back credentials that were revoked later; specify --keep-credentials \
+                               to accept that, or --revoke-credentials to make everyone log in anew"),
+        (_, revokes) => Ok(revokes),
+    };
+    Ok(RestoreOptions {
+        source,
+        config: path("config")?,
+        server_id: text("server-id")?,
+        data_dir: path("data-dir")?,
+        until: text("until")?,
+        revokes_credentials: revokes_credentials.map_err(|text| RESTORE.usage_error(text))?,
+        json: matches.flag("json"),
+    })
+}

@@ -1,0 +1,208 @@
+//! `syncnetctl restore`: runs a restore, and tells the operator what it has undone and what to do next.
+
+use std::io::{IsTerminal, Write};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+
+use serde_json::json;
+
+use super::{Report, SetupError};
+use crate::cli::args::restore::RestoreOptions;
+use crate::cli::commands::time::{LocalClock, format_utc, now_ms, rfc3339};
+use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
+use crate::storage::restore::{self, Plan, RestoreError, Restored};
+use crate::util::shell::quote;
+
+pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
+    let clock = LocalClock::local();
+    let until_ms = options.until.as_ref().map(|text| clock.parse_option(text, jiff::Timestamp::now(), None));
+    let until_ms = until_ms.transpose().map_err(|text| SetupError::Invalid(format!("--until: {text}")))?;
+    let path = config::find_config(options.config.as_deref());
+    let ParsedConfig { config, secret_file, .. } = config::read(&path)?;
+    let id = config::find_own_server(&config, options.server_id.as_deref()).map_err(SetupError::Invalid)?;
+    let server = config.server(id).ok_or_else(|| SetupError::Invalid(format!("{id} is not in the configuration")))?;
+    let target = config::data_dir(&path, options.data_dir.as_deref(), id);
+    let plan = Plan {
+        source: &options.source,
+        target: &target,
+        server,
+        log: &config.log,
+        until_ms,
+        revokes_credentials: options.revokes_credentials,
+        owner: rustix::process::geteuid().is_root().then(|| owner(&target, secret_file.as_deref())).flatten(),
+        now_ms: now_ms(),
+        format_time: format_utc,
+    };
+    let restored = with_progress(|progress| restore::restore(&plan, progress));
+    let restored = restored.map_err(|error| SetupError::Failed(describe(&plan, &error)))?;
+
+    let mut warnings = warnings(&plan, &restored, &config);
+    if secret_file.is_none() {
+        warnings.push("no server can join until the configuration has a secret_file; see `syncnetctl secret`".into());
+    }
+    let steps = next_steps(&plan, &path, &config);
+    let text =
+        if options.json { to_json(&plan, &restored, &steps, &warnings) } else { to_text(&plan, &restored, &steps) };
+    Ok(Report { text, warnings })
+}
+
+/// Returns the user and group that root restores for: the first owner other than root of the data directory, of the
+/// cluster secret, which the server has to read, and of the directory in which the data directory will be created.
+fn owner(target: &Path, secret: Option<&Path>) -> Option<(u32, u32)> {
+    let target = std::path::absolute(target).ok()?;
+    let parent = target.ancestors().skip(1).find(|parent| parent.exists());
+    let files = [Some(&*target), secret, parent].into_iter().flatten().filter_map(|path| path.metadata().ok());
+    files.map(|file| (file.uid(), file.gid())).find(|(user, _)| *user != 0)
+}
+
+/// Runs `job`, and shows its progress if standard error is a terminal.
+fn with_progress<T>(job: impl FnOnce(&mut dyn FnMut(u64, u64)) -> T) -> T {
+    let (is_terminal, mut shown) = (std::io::stderr().is_terminal(), None);
+    let result = job(&mut |done, total| {
+        let percent = done * 100 / total.max(1);
+        if is_terminal && shown.replace(percent) != Some(percent) {
+            let _ = write!(std::io::stderr(), "\rRestoring: {percent}%");
+        }
+    });
+    if shown.is_some() {
+        let _ = write!(std::io::stderr(), "\r\x1b[K");
+    }
+    result
+}
+
+fn describe(plan: &Plan<'_>, error: &RestoreError) -> String {
+    let source = plan.source.display();
+    match error {
+        RestoreError::Source { problem, usable_until_ms: None } => format!("cannot restore from {source}: {problem}"),
+        RestoreError::Source { problem, usable_until_ms: Some(until_ms) } => format!(
+            "cannot restore from {source}: {problem}; use another source, or restore the part before that with \
+             --until {}",
+            rfc3339(*until_ms)
+        ),
+        RestoreError::TooEarly(first_ms) => {
+            format!("cannot restore from {source}: its oldest state is from {}, after --until", rfc3339(*first_ms))
+        }
+        RestoreError::Target(error) => format!("cannot restore into {}: {error}", plan.target.display()),
+    }
+}
+
+fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String> {
+    let time = format_utc(restored.time_ms);
+    let mut warnings = vec![
+        "all servers of the old cluster must be stopped and stay stopped; they cannot reach the new cluster, but \
+         clients could still use them"
+            .to_owned(),
+        format!(
+            "suspensions, bans, removals from rooms and deletions after {time} are undone; repeat them{}",
+            if plan.revokes_credentials { "" } else { ", and revoke again any key, token or password that had leaked" }
+        ),
+        match restored.is_from_backup {
+            true => "messages that were posted after the backup are lost".to_owned(),
+            false => "messages that only other servers held may be lost, even if they were acknowledged".to_owned(),
+        },
+    ];
+    let cut_problem = restored.end.as_ref().and_then(|end| end.problem.as_ref());
+    let problems = restored.problems.iter().chain(cut_problem);
+    warnings
+        .extend(problems.map(|problem| format!("a part of the source that was not restored is corrupt: {problem}")));
+    if let Some(first_ms) = restored.history_from_ms {
+        warnings.push(format!("the source has no message history from before {}", format_utc(first_ms)));
+    }
+    if restored.auth > config.chat.auth {
+        let (kept, file) = (restored.auth.name(), config.chat.auth.name());
+        warnings.push(format!("the cluster keeps auth = \"{kept}\", although the configuration has \"{file}\""));
+    }
+    if plan.revokes_credentials && !config.http.tokens.is_empty() {
+        warnings.push("the cluster secret and the tokens in the configuration's files are not revoked".to_owned());
+    }
+    warnings
+}
+
+/// Returns the operator's next steps, each with its commands.
+fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<(&'static str, Vec<String>)> {
+    let (id, file) = (plan.server.id, quote(path));
+    let is_service = path == Path::new(SYSTEM_CONFIG) && plan.target == config::data_dir(path, None, id);
+    let start = match is_service {
+        true => "sudo systemctl start syncnetd".to_owned(),
+        false => format!("syncnetd --config {file} --server-id {id} --data-dir {}", quote(plan.target)),
+    };
+    let member = quote(plan.server.address(plan.server.client_port));
+    let join = |id: &str| format!("syncnetd --config {file} --server-id {id} --join {member}");
+    let others = config.servers.iter().filter(|server| server.id != id);
+    let mut joins: Vec<String> = others.map(|server| join(server.id.as_str())).collect();
+    if joins.is_empty() {
+        joins.push(join("NEW_ID"));
+    }
+    let mut steps = vec![
+        ("Start this server", vec![start]),
+        ("Add the other servers, each on its own machine with an empty data directory", joins),
+    ];
+    if plan.revokes_credentials {
+        let command = format!("syncnetctl user password NAME --config {file}");
+        steps.push(("Give each user a new password, starting with an administrator", vec![command]));
+    }
+    steps.push(("Back up the new cluster", vec![format!("syncnetctl backup create NEW_DIR --config {file}")]));
+    steps
+}
+
+fn to_text(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)]) -> String {
+    let Restored { last, messages, accounts, .. } = restored;
+    let mut text = format!(
+        "Restored {} into {}, as a new cluster with the server {}.\n\
+         State: {} (entry {}, term {}); messages: {messages}; accounts: {accounts}; credentials {}.\n",
+        plan.source.display(),
+        plan.target.display(),
+        plan.server.id,
+        format_utc(restored.time_ms),
+        last.index,
+        last.term,
+        if plan.revokes_credentials { "revoked" } else { "kept" }
+    );
+    match (cut(restored), &restored.end) {
+        ((0, _), Some(end)) if end.problem.is_none() => text += "Left out: nothing, because the source ends earlier.\n",
+        ((entries, messages), Some(end)) => {
+            let more = if end.problem.is_some() { ", and the unreadable rest" } else { "" };
+            let time = format_utc(end.time_ms.max(restored.time_ms));
+            text += &format!("Left out: everything up to {time}{more}; messages: {messages}; entries: {entries}.\n");
+        }
+        (_, None) => {}
+    }
+    if let Some((user, group)) = plan.owner {
+        text += &format!("The files belong to user {user} and group {group}.\n");
+    }
+    for (title, commands) in steps {
+        text += &format!("\n{title}:\n  {}\n", commands.join("\n  "));
+    }
+    text
+}
+
+fn to_json(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)], warnings: &[String]) -> String {
+    let (entries, messages) = cut(restored);
+    let left_out = restored.end.as_ref().map(|end| {
+        let time = rfc3339(end.time_ms.max(restored.time_ms));
+        json!({"entries": entries, "messages": messages, "time": time, "exact": end.problem.is_none()})
+    });
+    let object = json!({
+        "source": if restored.is_from_backup { "backup" } else { "data_dir" },
+        "data_dir": plan.target.to_string_lossy(),
+        "server": plan.server.id.as_str(),
+        "cluster_id": format!("{:016x}", restored.cluster.0),
+        "index": restored.last.index.0,
+        "term": restored.last.term.0,
+        "time": rfc3339(restored.time_ms),
+        "messages": restored.messages,
+        "accounts": restored.accounts,
+        "credentials": if plan.revokes_credentials { "revoked" } else { "kept" },
+        "left_out": left_out,
+        "warnings": warnings,
+        "next": steps.iter().flat_map(|(_, commands)| commands).collect::<Vec<_>>(),
+    });
+    format!("{object}\n")
+}
+
+/// Returns the numbers of entries and of messages that `--until` has left out.
+fn cut(restored: &Restored) -> (u64, u64) {
+    restored.end.as_ref().map_or((0, 0), |end| {
+        (end.index.0.saturating_sub(restored.last.index.0), end.messages.saturating_sub(restored.messages))
+    })
+}

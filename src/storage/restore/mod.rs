@@ -1,0 +1,221 @@
+//! Restores a backup or a data directory as a new cluster with one server.
+//!
+//! The entries are copied with their indexes and terms, so that replaying them gives the same state. Only the membership
+//! changes: the first one is replaced and has a new cluster id, which keeps the old servers out, and later ones become
+//! empty entries. The state machine skips both kinds. A final command ends the sessions and moves the ids.
+
+mod ids;
+mod source;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use source::SourceEnd;
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use super::log::data_directory::unfinished::UnfinishedDirectory;
+use super::log::disk::RealDisk;
+use super::maintenance::import::{Import, ImportError};
+use crate::chat::command::{Command, LeaderCommand, Stamp};
+use crate::config::{LogConfig, ServerConfig};
+use crate::consensus::members::{encode_membership, restored_membership};
+use crate::consensus::message::{Entry, EntryKind, LogPosition};
+use crate::model::AuthMode;
+use crate::protocol::wire::{command, entry};
+use crate::types::{Blob, ClusterId, LogIndex, Part};
+use source::Source;
+
+/// What to restore, and where.
+#[derive(Clone, Debug)]
+pub(crate) struct Plan<'a> {
+    pub source: &'a Path,
+    /// The new data directory.
+    pub target: &'a Path,
+    pub server: &'a ServerConfig,
+    pub log: &'a LogConfig,
+    /// Entries after this Unix time in milliseconds are left out.
+    pub until_ms: Option<u64>,
+    pub revokes_credentials: bool,
+    /// The user and group id for the new files, if they are not for the calling user.
+    pub owner: Option<(u32, u32)>,
+    pub now_ms: u64,
+    /// Formats a Unix time in milliseconds for the audit log.
+    pub format_time: fn(u64) -> String,
+}
+
+/// The result of a restore. The numbers describe the state before the final command.
+#[derive(Clone, Debug)]
+pub(crate) struct Restored {
+    pub cluster: ClusterId,
+    pub is_from_backup: bool,
+    /// The last entry of the source that was restored.
+    pub last: LogPosition,
+    /// The time of the last restored command, as Unix time in milliseconds.
+    pub time_ms: u64,
+    /// The number of messages ever posted, including those that retention has removed.
+    pub messages: u64,
+    pub accounts: usize,
+    pub auth: AuthMode,
+    /// Where the source ends. Set if the plan has a time limit.
+    pub end: Option<SourceEnd>,
+    /// If the source lacks history that retention had not removed, the time at which its history starts.
+    pub history_from_ms: Option<u64>,
+    /// Corruption in parts of the source that were not needed.
+    pub problems: Vec<String>,
+}
+
+/// Why a restore failed. The target is then as it was, or marked as unfinished.
+#[derive(Debug)]
+pub(crate) enum RestoreError {
+    /// The source cannot be used. `usable_until_ms` is a time limit with which the problem would not be reached.
+    Source {
+        problem: String,
+        usable_until_ms: Option<u64>,
+    },
+    /// The time limit precedes the oldest state in the source, which has this time.
+    TooEarly(u64),
+    Target(io::Error),
+}
+
+impl RestoreError {
+    fn source(problem: impl Into<String>) -> RestoreError {
+        RestoreError::Source { problem: problem.into(), usable_until_ms: None }
+    }
+}
+
+impl From<io::Error> for RestoreError {
+    fn from(error: io::Error) -> RestoreError {
+        RestoreError::Target(error)
+    }
+}
+
+/// Writes the new data directory. `progress` receives the number of entries that are copied, and their total number.
+pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64)) -> Result<Restored, RestoreError> {
+    let path = resolve(plan.target)?;
+    if plan.source.canonicalize().is_ok_and(|source| path.starts_with(source)) {
+        let text = "the directory is the source or inside it, and a restore never changes its source; choose another \
+                    directory, or move the source away first";
+        return Err(io::Error::other(text).into());
+    }
+    let target = UnfinishedDirectory::create(&path)?;
+    let mut source = Source::open(plan.source).map_err(RestoreError::source)?;
+    let end = plan.until_ms.map(|_| source.end());
+    let cluster = ClusterId(getrandom::u64().map_err(io::Error::other)?.max(1));
+    let members = Blob::new(&encode_membership(&restored_membership(cluster, plan.server, target.id)));
+
+    let mut base = source.start(plan.until_ms).map_err(RestoreError::source)?;
+    if let Some((head, _)) = &mut base {
+        head.members.payload = members.clone();
+    }
+    let mut import = Import::new(target.disk.clone(), target.id, plan.log, base)?;
+    let (first, first_ms) = (import.last().index, import.state().clock().time_ms);
+    if plan.until_ms.is_some_and(|until_ms| until_ms < first_ms) {
+        return Err(RestoreError::TooEarly(first_ms));
+    }
+    copy(&source, &mut import, members, plan.until_ms, progress)?;
+
+    let state = import.state();
+    let restored = Restored {
+        cluster,
+        is_from_backup: matches!(source, Source::Backup(_)),
+        last: import.last(),
+        time_ms: state.clock().time_ms,
+        messages: state.messages(),
+        accounts: state.accounts().count(),
+        // Going back in time must not open a cluster that was closed later.
+        auth: end.iter().map(|end| end.auth).fold(state.auth(), AuthMode::max),
+        end,
+        history_from_ms: (first > state.trimmed()).then_some(first_ms),
+        problems: source.into_problems(),
+    };
+    append_final_commands(&mut import, plan, &restored)?;
+    let log_end = import.finish()?;
+    target.finish(plan.server.id, log_end, plan.owner)?;
+    Ok(restored)
+}
+
+/// Returns the absolute path without symbolic links of a directory that may not exist yet.
+fn resolve(path: &Path) -> io::Result<PathBuf> {
+    let path = std::path::absolute(path)?;
+    match (path.canonicalize(), path.parent().zip(path.file_name())) {
+        (Err(error), Some((parent, name))) if error.kind() == io::ErrorKind::NotFound => {
+            Ok(resolve(parent)?.join(name))
+        }
+        (resolved, _) => resolved,
+    }
+}
+
+/// Copies the entries up to `until_ms`. `members` is the payload of the new membership.
+fn copy(
+    source: &Source,
+    import: &mut Import<RealDisk>,
+    members: Blob,
+    until_ms: Option<u64>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(), RestoreError> {
+    let (first, first_ms) = (import.last().index, import.state().clock().time_ms);
+    let mut digests = source.digests().into_iter().filter(|(index, _)| *index > first).peekable();
+    // A time limit ends the copy at the first later entry, so that entry has to be readable too.
+    let (mut usable_until_ms, mut time_ms) = (None, first_ms);
+    for entry in source.entries_after(first) {
+        let unusable = |problem| RestoreError::Source { problem, usable_until_ms };
+        let mut entry = entry.map_err(unusable)?;
+        let (index, before_ms) = (entry.index, time_ms);
+        match entry.kind {
+            EntryKind::Members if index == LogIndex(1) => entry.payload = members.clone(),
+            EntryKind::Members => (entry.kind, entry.payload) = (EntryKind::Noop, Blob::new(&[])),
+            EntryKind::Command => time_ms = entry::timestamps(&entry.payload, Part(0)).map_or(time_ms, |(_, ms)| ms),
+            EntryKind::Noop => {}
+        }
+        if until_ms.is_some_and(|until_ms| time_ms > until_ms) {
+            return if before_ms == 0 { Err(RestoreError::TooEarly(time_ms)) } else { Ok(()) };
+        }
+        match import.push(entry) {
+            Ok(()) => {}
+            Err(ImportError::Invalid(problem)) => return Err(unusable(problem)),
+            Err(ImportError::Io(error)) => return Err(error.into()),
+        }
+        if digests.next_if(|(at, _)| *at == index).is_some_and(|(_, digest)| digest != import.state().digest()) {
+            let problem = format!("replaying the log up to entry {index} does not give the state that the server had");
+            return Err(RestoreError::source(problem));
+        }
+        if time_ms > before_ms && before_ms > 0 {
+            usable_until_ms = Some(time_ms - 1);
+        }
+        progress(index.0 - first.0, source.last().0 - first.0);
+    }
+    if import.last().index <= LogIndex(1) {
+        return Err(RestoreError::source("the log is empty, so this server has none of the cluster's data"));
+    }
+    Ok(())
+}
+
+/// Appends the commands that end a restore, in a new term.
+fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restored: &Restored) -> io::Result<()> {
+    let (state, revokes_credentials) = (import.state(), plan.revokes_credentials);
+    let text = format!(
+        "restored the cluster to {} from a {}, and {} all credentials",
+        (plan.format_time)(restored.time_ms),
+        if restored.is_from_backup { "backup" } else { "data directory" },
+        if revokes_credentials { "revoked" } else { "kept" }
+    );
+    let first_id = ids::first_id(state.id_at(state.applied()), plan.now_ms);
+    let user = format!("operator of {}", plan.server.id);
+    let commands = [LeaderCommand::Restored { first_id, revokes_credentials, user: user.into(), text: text.into() }];
+    let close = (restored.auth != state.auth()).then_some(LeaderCommand::Admit { auth: restored.auth });
+
+    let clock = state.clock();
+    let lamport = ids::first_lamport(clock.lamport, plan.now_ms);
+    let mut stamp = Stamp { lamport, time_ms: clock.time_ms.max(plan.now_ms), ..clock };
+    for command in commands.into_iter().chain(close) {
+        let payload = entry::payload(&stamp, &command::encode(&Command::Leader(command)));
+        let (index, term) = (import.last().index.next(), restored.last.term.next());
+        import.push(Entry { index, term, kind: EntryKind::Command, payload }).map_err(|error| match error {
+            ImportError::Invalid(problem) => io::Error::other(problem),
+            ImportError::Io(error) => error,
+        })?;
+        stamp.lamport = stamp.lamport.next();
+    }
+    Ok(())
+}
