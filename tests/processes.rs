@@ -41,6 +41,8 @@ mod keys;
 mod local_clients;
 #[path = "processes/malformed_input.rs"]
 mod malformed_input;
+#[path = "processes/members.rs"]
+mod members;
 #[path = "processes/operator_channel.rs"]
 mod operator_channel;
 #[path = "processes/private_rooms.rs"]

@@ -148,6 +148,7 @@ impl Bench<'_> {
         for (label, request) in [
             ("ping", Request::Ping { id }),
             ("status", Request::Status { id }),
+            ("members", Request::Members { id }),
             ("cluster history", Request::Past { id, since_ms: 0 }),
             ("look up a room", Request::Lookup { id, name: "all".into(), fresh: true }),
             ("list rooms, one page", Request::Rooms { id, after: RoomId(0) }),

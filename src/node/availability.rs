@@ -8,7 +8,7 @@ use super::{APPLY_STALL_TIMEOUT, LogLevel, Node};
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
-use crate::model::{ErrorCode, Membership, Response};
+use crate::model::{ErrorCode, Response};
 use crate::types::{ConnId, LogIndex, Span, Tick};
 
 const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
@@ -48,11 +48,12 @@ impl Node {
     /// Returns whether this server is new or has lost its data, and has yet to catch up. Its state then says nothing about
     /// the cluster, unlike that of a server that is merely behind.
     fn lacks_data(&self) -> bool {
-        let is_admitted = |(index, membership): (LogIndex, &Membership)| {
-            let own = membership.member(self.me);
-            self.state.applied() >= index && own.is_some_and(|own| own.directory == self.cluster.sender().directory)
-        };
-        !self.apply_progress.is_caught_up() && !self.cluster.membership().is_some_and(is_admitted)
+        if self.apply_progress.is_caught_up() {
+            return false;
+        }
+        let Some((index, membership)) = self.cluster.membership() else { return self.state.applied() == LogIndex(0) };
+        let directory = membership.member(self.me).map(|own| own.directory);
+        self.state.applied() < index || directory != Some(self.cluster.sender().directory)
     }
 
     fn is_stuck(&self) -> bool {

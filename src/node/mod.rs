@@ -273,6 +273,7 @@ impl Node {
                 self.forget_presence(server);
                 self.on_member_link_changed(server);
                 self.cluster.link_down(now, server);
+                self.forget_removed_servers();
             }
             Input::Heard(server) => self.cluster.link_activity(now, server),
             Input::Peer(from, message) => self.on_peer_message(from, message),
@@ -520,7 +521,10 @@ impl Node {
             }
             ClusterOutput::StoreCheckpoint { id, offset, bytes } => self.store_checkpoint_chunk(id, offset, bytes),
             ClusterOutput::Renounce(text) => self.effects.push_back(Effect::Renounce(text)),
-            ClusterOutput::ServersChanged => self.refresh_config(),
+            ClusterOutput::ServersChanged => {
+                self.refresh_config();
+                self.forget_removed_servers();
+            }
             ClusterOutput::Removed(text) => self.effects.push_back(Effect::Removed(text)),
             ClusterOutput::Misconfigured(text) => self.effects.push_back(Effect::Misconfigured(text)),
         }

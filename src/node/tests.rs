@@ -3,6 +3,7 @@
 mod fairness;
 mod inbox;
 mod logins;
+mod members;
 
 mod access;
 

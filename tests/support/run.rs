@@ -154,6 +154,11 @@ impl Running {
         text(&self.stdout)
     }
 
+    /// Returns the complete lines written to standard error so far.
+    pub fn errors(&self) -> String {
+        text(&self.stderr)
+    }
+
     /// Returns the arrival time of each output line.
     pub fn times(&self) -> Vec<Instant> {
         self.stdout.lock().expect("an unpoisoned lock").iter().map(|(arrived, _)| *arrived).collect()

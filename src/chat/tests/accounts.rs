@@ -4,7 +4,7 @@ use super::*;
 use crate::chat::accounts::Account;
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::model::{AccountRole, AuthMode, Scope, TokenScope};
-use crate::types::{AccountId, Network, Origin};
+use crate::types::{AccountId, FeatureLevel, Network, Origin, ServerId};
 
 impl TestLog {
     pub(super) fn change(&mut self, by: Actor, name: &str, change: Change) -> (Result<(), ErrorCode>, usize) {
@@ -309,4 +309,22 @@ fn network_ban_lasts_until_lifted_or_expired() {
         let expected = if n < limits::BANS_MAX { Ok(()) } else { Err(ErrorCode::BansFull) };
         assert_eq!(log.change(Actor::Operator, "", Change::Ban { network, expires_ms: 0 }).0, expected);
     }
+}
+
+#[test]
+fn a_membership_entry_is_audited_once_and_its_ids_are_remembered() {
+    let mut log = TestLog::new();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::MEMBERSHIP }));
+    let id = |n: u64| ServerId::new(&format!("s{n}")).unwrap();
+    let mut audit = |entry, n| {
+        let (entry, members, author, text) = (LogIndex(entry), vec![id(0), id(n)], "ann".into(), "added".into());
+        log.apply(&Command::Leader(LeaderCommand::AuditMembers { entry, members, author, text })).items.len()
+    };
+    assert_eq!([audit(2, 1), audit(2, 1), audit(1, 1), audit(99, 1)], [1, 0, 0, 0]);
+    assert!((3..100).all(|n| audit(n, n) == 1));
+    let known = &log.state.member_audit().known;
+    assert_eq!(known.len(), limits::KNOWN_MEMBERS_MAX);
+    assert!(known.contains(&id(0)) && known.contains(&id(98)) && !known.contains(&id(3)), "{known:?}");
+    assert_eq!(log.state.room_named(None, AUDIT_ROOM).map(|room| room.seq), Some(Seq(98)));
+    assert_eq!(super::snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
 }

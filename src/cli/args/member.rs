@@ -48,8 +48,8 @@ pub(super) static SET_ADDRESS: Table = Table {
             Opt::value("http-port", "PORT", "Port for HTTP and the web UI, or none"),
             Opt::value("heartbeat-port", "PORT", "UDP port for heartbeats"),
             Opt::value("peer-port", "PORT", "Port for the other servers"),
-            Opt::value("public-client-address", "ADDR", "HOST[:PORT] that native clients connect to, or none"),
-            Opt::value("public-http-address", "ADDR", "HOST[:PORT] that HTTP clients connect to, or none"),
+            Opt::value("public-client", "ADDR", "HOST[:PORT] that native clients connect to, or none"),
+            Opt::value("public-http", "ADDR", "HOST[:PORT] that HTTP clients connect to, or none"),
         ],
         OPTIONS,
         COMMON,
@@ -162,8 +162,8 @@ fn parse_address(host: &str, matches: &Matches) -> Result<AddressUpdate, UsageEr
         },
         heartbeat_port: port("heartbeat-port")?,
         peer_port: port("peer-port")?,
-        public_client_address: public("public-client-address")?,
-        public_http_address: public("public-http-address")?,
+        public_client_address: public("public-client")?,
+        public_http_address: public("public-http")?,
     })
 }
 
@@ -202,7 +202,7 @@ mod tests {
             public_client_address: Some("a".into()),
             public_http_address: Some("b".into()),
         };
-        let line = "set-address a [FD00::1] --peer-port 5 --http-port None --public-http-address none";
+        let line = "set-address a [FD00::1] --peer-port 5 --http-port None --public-http none";
         let Ok(Some(RequestedChange::SetAddress(_, update))) = parse(line) else { panic!("{:?}", parse(line)) };
         let (host, http_port, public_http_address) = ("fd00::1".into(), None, None);
         assert_eq!(

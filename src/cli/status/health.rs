@@ -455,6 +455,63 @@ mod tests {
         expect(&rows, Health::Degraded, "server1 is offline");
     }
 
+    /// Returns `voters` voters, of which the last is the leader, followed by members with other roles.
+    fn cluster_with(voters: usize, others: &[MemberRole]) -> Vec<ServerRow> {
+        let roles = std::iter::repeat_n(MemberRole::Voter, voters).chain(others.iter().copied());
+        let roles: Vec<_> = (1..).map(id).zip(roles).collect();
+        let mut rows = cluster(roles.len());
+        for n in 1..=roles.len() {
+            change(&mut rows, n, |row| {
+                row.role = [Role::Follower, Role::Leader, Role::Learner][(n.cmp(&voters) as i8 + 1) as usize];
+                (row.leader, row.health.membership.roles) = (Some(id(voters)), roles.clone());
+            });
+        }
+        rows
+    }
+
+    #[test]
+    fn only_voters_count_toward_the_quorum() {
+        let healthy = || cluster_with(3, &[MemberRole::Replica; 3]);
+        expect(&healthy(), Health::Healthy, "All servers online with single leader");
+        let without = |offline: &[usize]| {
+            let mut rows = healthy();
+            offline.iter().for_each(|n| rows[n - 1].answer = None);
+            rows
+        };
+        expect(&without(&[1, 4, 5, 6]), Health::Degraded, "server1, server4, server5, server6 are offline");
+        expect(&without(&[1, 2]), Health::NoQuorum, "Only 1 of 3 voters online, 2 are needed");
+        let mut rows = healthy();
+        (1..=2).for_each(|n| change(&mut rows, n, |row| row.leader = None));
+        expect(&rows, Health::NoQuorum, "No majority agrees on a leader");
+    }
+
+    #[test]
+    fn learners_and_leaving_members_are_degraded() {
+        let reason =
+            "server2 is a learner and does not vote yet (see `syncnetctl member list`); server3 is being removed";
+        expect(&cluster_with(1, &[MemberRole::Learner, MemberRole::Leaving]), Health::Degraded, reason);
+    }
+
+    #[test]
+    fn a_lost_majority_names_the_log_with_the_highest_term_and_then_index() {
+        let mut rows = cluster(5);
+        for (n, last) in (1..).zip([(3, 70), (2, 90), (0, 0), (0, 0), (2, 80)]) {
+            change(&mut rows, n, |row| {
+                (row.health.membership.last_term, row.last_log) = last;
+                (row.leader, row.role) = (None, if last.1 == 0 { Role::Learner } else { Role::Follower });
+            });
+        }
+        expect(&rows, Health::NoQuorum, "No server knows a leader");
+        change(&mut rows, 5, |row| row.role = Role::Learner);
+        let reason = "No server knows a leader; the data of server3, server4, server5 is lost, so the quorum cannot \
+            return: stop all servers and run `syncnetctl restore --from DATA_DIR` on server1, which has the most recent \
+            log (term 3, index 70); see docs/recovery.md";
+        expect(&rows, Health::NoQuorum, reason);
+        // A cluster that is still forming has lost nothing.
+        (1..=2).for_each(|n| change(&mut rows, n, |row| row.last_log = 1));
+        expect(&rows, Health::NoQuorum, "No server knows a leader");
+    }
+
     #[test]
     fn names_and_exit_codes_are_stable() {
         let all = [Health::Healthy, Health::Degraded, Health::NoQuorum, Health::Unknown];

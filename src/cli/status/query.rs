@@ -410,7 +410,12 @@ mod tests {
     }
 
     fn status(cluster: &str, n: usize, servers: &[ServerAddress]) -> Vec<u8> {
-        let row = StatusRow {
+        status_at(cluster, n, servers, 0)
+    }
+
+    /// Encodes the status of a server whose membership entry has this index, or 0 if the members have never changed.
+    fn status_at(cluster: &str, n: usize, servers: &[ServerAddress], index: u64) -> Vec<u8> {
+        let mut row = StatusRow {
             id: id(n),
             role: Role::Follower,
             leader: None,
@@ -432,11 +437,19 @@ mod tests {
             health: Box::default(),
             web_url: Box::default(),
         };
-        let mut bytes = Vec::new();
+        let (mut bytes, version) = (Vec::new(), if index == 0 { 1 } else { 2 });
+        if index > 0 {
+            row.health.membership.index.0 = index;
+            row.health.membership.roles = servers.iter().map(|it| (it.id, crate::model::MemberRole::Voter)).collect();
+            let (cluster, server, servers, leader, auth) = (String::new(), id(n), Vec::new(), None, None);
+            let welcome =
+                Response::Welcome { cluster, server, servers, leader, quorum: true, message_bytes_max: 0, auth };
+            encode_response(version, &welcome, &mut bytes);
+        }
         let quorum = Response::Quorum { available: true, leader: None };
-        encode_response(1, &quorum, &mut bytes);
+        encode_response(version, &quorum, &mut bytes);
         let status = Response::Status { id: REQUEST_ID, row, servers: servers.to_vec(), cluster: cluster.to_string() };
-        encode_response(1, &status, &mut bytes);
+        encode_response(version, &status, &mut bytes);
         bytes
     }
 
@@ -450,6 +463,19 @@ mod tests {
         assert_eq!(survey.cluster.as_deref(), Some("x"));
         let rows: Vec<(&str, bool)> = survey.rows.iter().map(|row| (row.name.as_str(), row.answer.is_some())).collect();
         assert_eq!(rows, [("server1", true), ("server2", true), ("server3", false)]);
+    }
+
+    #[test]
+    fn the_newest_membership_decides_which_servers_are_listed() {
+        let ((one, a), (two, b), (three, c), removed) = (listener(), listener(), listener(), unused_address());
+        let all = addresses(&[&a, &b, &c, &removed]);
+        // The first server has missed the changes that removed it and added the third.
+        serve(one, status("x", 1, &all[..2]));
+        serve(two, status_at("x", 2, &all[1..3], 9));
+        serve(three, status_at("x", 3, &all[1..3], 9));
+        let survey = survey(&[a, removed], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
+        let rows: Vec<(&str, bool)> = survey.rows.iter().map(|row| (row.name.as_str(), row.answer.is_some())).collect();
+        assert_eq!((rows, survey.failures), (vec![("server2", true), ("server3", true)], vec![]));
     }
 
     #[test]

@@ -332,3 +332,61 @@ fn cluster_history_and_leadership_transfer_need_version_2() {
         );
     }
 }
+
+#[test]
+fn golden_bytes_of_membership_requests() {
+    use crate::model::{
+        ChangeError, Member, MemberAddress, MemberChange, MemberList, MemberRole, MemberState, Membership,
+    };
+    use crate::types::{ClusterId, DirectoryId, LogIndex, RingPosition};
+    let (id, ring, directory) = (server().id, RingPosition(1), DirectoryId(2));
+    let address = MemberAddress {
+        host: "h".into(),
+        client_port: 3,
+        http_port: Some(4),
+        heartbeat_port: 5,
+        peer_port: 6,
+        public_client_address: Some("c".into()),
+        public_http_address: None,
+    };
+    let change = |change: MemberChange| Request::ChangeMembers { id: 5, base: LogIndex(9), change: change.into() };
+    for (request, golden) in [
+        (Request::Members { id: 5 }, "1705"),
+        (
+            change(MemberChange::Join { id, ring, directory, address: address.clone(), is_replica: true }),
+            "180509 00 027331 01 02 0168 03 0104 05 06 010163 00 01",
+        ),
+        (change(MemberChange::Promote(vec![id])), "180509 01 01027331"),
+        (change(MemberChange::Remove(vec![id])), "180509 02 01027331"),
+        (change(MemberChange::Replace { old: id, new: id }), "180509 03 027331 027331"),
+        (
+            change(MemberChange::SetAddress { id, address: address.clone() }),
+            "180509 05 027331 0168 03 0104 05 06 010163 00",
+        ),
+    ] {
+        let mut out = Vec::new();
+        encode_request(&request, &mut out);
+        assert_eq!(hex::encode(&out[LENGTH_BYTES..]), golden.replace(' ', ""));
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]), Ok(RequestFrame::Ask(request)));
+    }
+    let members = vec![Member { id, ring, directory, role: MemberRole::Voter, address: None }];
+    let list = MemberList {
+        index: LogIndex(9),
+        membership: Membership { cluster: ClusterId(8), members, retired: vec![DirectoryId(7)], change: None },
+        states: vec![MemberState { id, address, lag: Some(10) }],
+        removed: vec![id],
+        leader: None,
+        level: FeatureLevel(7),
+    };
+    for (response, golden) in [
+        (
+            Response::Members { id: 5, list: list.into() },
+            "1c05 09 08 01 027331 01 02 00 00 0107 00 01 027331 0168 03 0104 05 06 010163 00 010a 01027331 00 07",
+        ),
+        (Response::MembersChanged { id: 5, result: Err(ChangeError::CatchingUp(id)) }, "1d05 01 03 027331"),
+    ] {
+        let body = body(2, &response);
+        assert_eq!(hex::encode(&body), golden.replace(' ', ""));
+        assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
+    }
+}
