@@ -65,7 +65,7 @@ fn even_count_warning(count: usize) -> Option<String> {
     count.is_multiple_of(2).then(|| {
         format!(
             "{count} servers tolerate no more failures than {}, because a majority must be online; use 3 or 5 hosts, \
-             and decide now: servers cannot be added later",
+             or add one later with `syncnetd --join`",
             count - 1
         )
     })
