@@ -21,6 +21,8 @@ mod contract;
 mod corruption;
 #[path = "processes/disk_full.rs"]
 mod disk_full;
+#[path = "processes/drills.rs"]
+mod drills;
 #[path = "processes/faults.rs"]
 mod faults;
 #[path = "processes/finding_servers.rs"]
@@ -53,6 +55,8 @@ mod readiness;
 mod rejections;
 #[path = "processes/remembered.rs"]
 mod remembered;
+#[path = "processes/restore.rs"]
+mod restore;
 #[path = "processes/setup.rs"]
 mod setup;
 #[path = "processes/subscribers.rs"]

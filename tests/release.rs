@@ -147,6 +147,38 @@ fn a_released_cluster_loads_without_loss() {
     assert_loads_without_loss("three", false);
 }
 
+/// Replaces the data directory of `server1` with one that is restored from `source`.
+fn restore_server1(cluster: &Cluster, source: &str) {
+    fs::rename(cluster.path(source), cluster.path("source")).expect("a writable directory");
+    let _ = fs::remove_dir_all(cluster.path("server1"));
+    let line = "restore --from source --config cluster.toml --data-dir server1 --keep-credentials";
+    run(cluster.command("syncnetctl", &line.split(' ').collect::<Vec<_>>()), "").code(0);
+    run(cluster.command("syncnetctl", &["log", "verify", "server1"]), "").code(0);
+}
+
+/// The start of the log in `alone` was trimmed.
+#[test]
+fn a_released_data_directory_restores_without_loss() {
+    for (name, source) in [("alone", "server1"), ("three", "server2")] {
+        let mut cluster = Cluster::configured(Options { single_server: true, ..Options::default() });
+        let archive = recorded(&format!("{name}.tar.gz"));
+        let unpack = Command::new("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status();
+        assert!(unpack.expect("tar").success());
+        restore_server1(&cluster, source);
+        cluster.launch_all();
+        cluster.await_leader("server1");
+        // A restore closes all sessions, so the rooms have no users.
+        let without_users = |line: &str| match line.strip_prefix("room ").and_then(|rest| rest.split_once(": ")) {
+            Some((room, rest)) => format!("room {room}:  |{}", rest.split_once('|').expect("a topic").1),
+            None => line.to_string(),
+        };
+        let expected = fs::read_to_string(recorded(&format!("{name}.txt"))).expect("a readable file");
+        let (expected, found) = (expected.lines().map(without_users), describe_contents(&cluster, "server1"));
+        assert_eq!(expected.clone().zip(found.lines()).find(|(expected, found)| expected != found), None, "{name}");
+        assert_eq!(expected.count(), found.lines().count(), "{name}");
+    }
+}
+
 #[test]
 fn released_clients_get_the_recorded_responses() {
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });

@@ -268,6 +268,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "cli::args",
             "server::startup::check",
             "server::workers::certificates",
+            "cli::commands::meter",
             "cli::commands::time",
             "storage::restore",
         ],

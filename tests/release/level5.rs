@@ -113,6 +113,13 @@ fn the_log_replays_to_the_checkpoints_of_the_release() {
 }
 
 #[test]
+fn a_restored_data_directory_keeps_accounts_tokens_and_private_rooms() {
+    let cluster = unpacked_with_tail();
+    crate::restore_server1(&cluster, "server1");
+    transcript::play(&fixture("data.txt"), &start(cluster, &current_build()));
+}
+
+#[test]
 fn a_data_directory_keeps_accounts_tokens_and_private_rooms() {
     let mut cluster = start(unpacked_with_tail(), &current_build());
     transcript::play(&fixture("data.txt"), &cluster);

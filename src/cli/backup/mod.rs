@@ -2,7 +2,7 @@
 
 mod create;
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::args::backup::{BackupAction, BackupCommand};
 use super::args::syncnetctl::Args;
+use super::commands::meter::Meter;
 use super::commands::render::sanitize;
 use super::commands::time::{format_utc, now_ms, rfc3339};
 use super::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, interrupts};
@@ -21,8 +22,6 @@ use create::Job;
 
 /// Exit code of `verify` if it cannot tell whether the backup is intact.
 const EXIT_UNREADABLE: u8 = 3;
-/// Interval at which the progress line is redrawn.
-const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Why a command failed.
 #[derive(Debug)]
@@ -175,36 +174,6 @@ fn prune(command: &BackupCommand, keep: Option<Span>) -> Result<(), Failure> {
         "dropped_until": (entries > 0).then(|| rfc3339(until_ms)), "freed_bytes": bytes,
     });
     print(command, &format!("dropped {dropped}; freed {}", format_bytes(bytes)), &fields)
-}
-
-/// A progress line on a terminal. Dropping it erases the line.
-struct Meter {
-    activity: &'static str,
-    /// When the line may be drawn next, or `None` if stderr is not a terminal.
-    due: Option<Instant>,
-}
-
-impl Meter {
-    fn new(activity: &'static str) -> Meter {
-        let is_terminal = io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
-        Meter { activity, due: is_terminal.then(Instant::now) }
-    }
-
-    fn show(&mut self, done: u64, total: u64) {
-        if self.due.is_some_and(|due| due <= Instant::now()) {
-            self.due = Some(Instant::now() + PROGRESS_INTERVAL);
-            let percent = u128::from(done) * 100 / u128::from(total.max(1));
-            let _ = write!(io::stderr(), "\r{}: {done} of {total} entries ({percent}%)\x1b[K", self.activity);
-        }
-    }
-}
-
-impl Drop for Meter {
-    fn drop(&mut self) {
-        if self.due.is_some() {
-            let _ = write!(io::stderr(), "\r\x1b[K");
-        }
-    }
 }
 
 fn count(number: u64, singular: &str, plural: &str) -> String {

@@ -6,6 +6,7 @@ pub mod chat;
 mod inbox;
 pub mod json;
 pub mod lines;
+pub(crate) mod meter;
 pub mod render;
 pub mod requester;
 pub mod search;

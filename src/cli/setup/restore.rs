@@ -1,24 +1,26 @@
 //! `syncnetctl restore`: runs a restore, and tells the operator what it has undone and what to do next.
 
-use std::io::{IsTerminal, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use serde_json::json;
 
-use super::{Report, SetupError};
+use super::{CONFIG_FILE, Report, SetupError};
 use crate::cli::args::restore::RestoreOptions;
+use crate::cli::commands::meter::Meter;
 use crate::cli::commands::time::{LocalClock, format_utc, now_ms, rfc3339};
 use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
 use crate::storage::restore::{self, Plan, RestoreError, Restored};
 use crate::util::shell::quote;
+
+const START_SERVICE: &str = "sudo systemctl start syncnetd";
 
 pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
     let clock = LocalClock::local();
     let until_ms = options.until.as_ref().map(|text| clock.parse_option(text, jiff::Timestamp::now(), None));
     let until_ms = until_ms.transpose().map_err(|text| SetupError::Invalid(format!("--until: {text}")))?;
     let path = config::find_config(options.config.as_deref());
-    let ParsedConfig { config, secret_file, .. } = config::read(&path)?;
+    let ParsedConfig { config, secret_file, token_file } = config::read(&path)?;
     let id = config::find_own_server(&config, options.server_id.as_deref()).map_err(SetupError::Invalid)?;
     let server = config.server(id).ok_or_else(|| SetupError::Invalid(format!("{id} is not in the configuration")))?;
     let target = config::data_dir(&path, options.data_dir.as_deref(), id);
@@ -33,12 +35,19 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
         now_ms: now_ms(),
         format_time: format_utc,
     };
-    let restored = with_progress(|progress| restore::restore(&plan, progress));
+    let mut meter = Meter::new("restoring");
+    let restored = restore::restore(&plan, &mut |done, total| meter.show(done, total));
     let restored = restored.map_err(|error| SetupError::Failed(describe(&plan, &error)))?;
 
     let mut warnings = warnings(&plan, &restored, &config);
     if secret_file.is_none() {
         warnings.push("no server can join until the configuration has a secret_file; see `syncnetctl secret`".into());
+    }
+    if plan.revokes_credentials {
+        let files = secret_file.iter().chain(&token_file);
+        warnings.extend(
+            files.map(|file| format!("the secrets in {} stay valid; replace them if they leaked", file.display())),
+        );
     }
     let steps = next_steps(&plan, &path, &config);
     let text =
@@ -47,27 +56,12 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
 }
 
 /// Returns the user and group that root restores for: the first owner other than root of the data directory, of the
-/// cluster secret, which the server has to read, and of the directory in which the data directory will be created.
+/// directory in which it will be created, and of the cluster secret, which the server has to read.
 fn owner(target: &Path, secret: Option<&Path>) -> Option<(u32, u32)> {
     let target = std::path::absolute(target).ok()?;
     let parent = target.ancestors().skip(1).find(|parent| parent.exists());
-    let files = [Some(&*target), secret, parent].into_iter().flatten().filter_map(|path| path.metadata().ok());
+    let files = [Some(&*target), parent, secret].into_iter().flatten().filter_map(|path| path.metadata().ok());
     files.map(|file| (file.uid(), file.gid())).find(|(user, _)| *user != 0)
-}
-
-/// Runs `job`, and shows its progress if standard error is a terminal.
-fn with_progress<T>(job: impl FnOnce(&mut dyn FnMut(u64, u64)) -> T) -> T {
-    let (is_terminal, mut shown) = (std::io::stderr().is_terminal(), None);
-    let result = job(&mut |done, total| {
-        let percent = done * 100 / total.max(1);
-        if is_terminal && shown.replace(percent) != Some(percent) {
-            let _ = write!(std::io::stderr(), "\rRestoring: {percent}%");
-        }
-    });
-    if shown.is_some() {
-        let _ = write!(std::io::stderr(), "\r\x1b[K");
-    }
-    result
 }
 
 fn describe(plan: &Plan<'_>, error: &RestoreError) -> String {
@@ -112,24 +106,35 @@ fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String
         let (kept, file) = (restored.auth.name(), config.chat.auth.name());
         warnings.push(format!("the cluster keeps auth = \"{kept}\", although the configuration has \"{file}\""));
     }
-    if plan.revokes_credentials && !config.http.tokens.is_empty() {
-        warnings.push("the cluster secret and the tokens in the configuration's files are not revoked".to_owned());
-    }
     warnings
 }
 
 /// Returns the operator's next steps, each with its commands.
 fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<(&'static str, Vec<String>)> {
     let (id, file) = (plan.server.id, quote(path));
-    let is_service = path == Path::new(SYSTEM_CONFIG) && plan.target == config::data_dir(path, None, id);
-    let start = match is_service {
-        true => "sudo systemctl start syncnetd".to_owned(),
-        false => format!("syncnetd --config {file} --server-id {id} --data-dir {}", quote(plan.target)),
+    let system = Path::new(SYSTEM_CONFIG);
+    let is_service = plan.target == config::data_dir(system, None, id);
+    let directory = quote(path.parent().filter(|parent| *parent != "").unwrap_or(Path::new(".")));
+    let run = |id: &str| match is_service && path != system && path.ends_with(CONFIG_FILE) {
+        true => format!("sudo syncnetctl install {directory} --server-id {id}"),
+        false => format!("syncnetd --config {file} --server-id {id}"),
     };
-    let member = quote(plan.server.address(plan.server.client_port));
-    let join = |id: &str| format!("syncnetd --config {file} --server-id {id} --join {member}");
+    let (member, is_installed) = (quote(plan.server.address(plan.server.client_port)), is_service && path == system);
+    let start = match (is_installed, is_service) {
+        (true, _) => START_SERVICE.to_owned(),
+        (false, true) => run(id.as_str()),
+        (false, false) => {
+            let user = plan.owner.map_or(String::new(), |(user, _)| format!("sudo -u '#{user}' "));
+            format!("{user}{} --data-dir {}", run(id.as_str()), quote(plan.target))
+        }
+    };
+    let join = |id: &str| match is_installed {
+        true => format!("echo SYNCNETD_JOIN={member} | sudo tee -a /etc/default/syncnetd && {START_SERVICE}"),
+        false => format!("{} --join {member}", run(id)),
+    };
     let others = config.servers.iter().filter(|server| server.id != id);
     let mut joins: Vec<String> = others.map(|server| join(server.id.as_str())).collect();
+    joins.dedup();
     if joins.is_empty() {
         joins.push(join("NEW_ID"));
     }
