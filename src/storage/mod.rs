@@ -1,5 +1,5 @@
-//! Persistence: the append-only [`log`], the [`maintenance`] worker that checkpoints, indexes and trims it, and the
-//! format of a [`backup`].
+//! Persistence: the append-only [`log`], the [`maintenance`] worker that checkpoints, indexes and trims it, the
+//! format of a [`backup`], and `restore`, which turns a backup or a data directory into a new cluster.
 
 pub mod backup;
 pub mod log;

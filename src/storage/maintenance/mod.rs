@@ -7,8 +7,8 @@
 //!
 //! Suggested reading order: `worker` (scheduling), `progress` (state kept between steps), `replay` (applying the log on
 //! top of a checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
-//! `retention`, `scrub`, `transfer`, `search_index` and [`thread`]. [`open`] opens a data directory, and [`offline`]
-//! supports the offline tools.
+//! `retention`, `scrub`, `transfer`, `search_index` and [`thread`]. [`open`] opens a data directory, `import` fills a new
+//! one, and [`offline`] supports the offline tools.
 //!
 //! Depends on `log`, `protocol::wire`, `chat` and the utility modules. From `consensus` it uses only the message types,
 //! the membership encoding and the chain checksum.
