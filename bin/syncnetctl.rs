@@ -15,7 +15,7 @@ use syncnet::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, pa
 use syncnet::cli::args::{Parsed, UsageError};
 use syncnet::cli::commands::render::{Style, sanitize};
 use syncnet::cli::commands::time::{LocalClock, now_ms, rfc3339};
-use syncnet::cli::commands::{accounts, stdout_is_closed, tail};
+use syncnet::cli::commands::{accounts, settings, stdout_is_closed, tail};
 use syncnet::cli::setup;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
@@ -65,6 +65,7 @@ fn main() -> ExitCode {
         | Command::Watch { .. }
         | Command::Lead { .. }
         | Command::Member(_)
+        | Command::Config(_)
         | Command::Admin { .. } => {}
     }
     let is_check = args.command == Command::Status { form: StatusFormat::Check };
@@ -80,15 +81,14 @@ fn main() -> ExitCode {
     let mut warnings = operator.target.warnings.clone();
     // Some clusters report their status to guests, so only an administration command fails without a key.
     let key = operator.key().unwrap_or_else(|error| {
-        warnings.extend(Some(error.0).filter(|_| !matches!(args.command, Command::Admin { .. })));
+        warnings.extend(Some(error.0).filter(|_| !matches!(args.command, Command::Admin { .. } | Command::Config(_))));
         None
     });
     if !is_check {
         warnings.drain(..).for_each(|warning| eprintln_quietly(&format!("syncnetctl: {warning}")));
     }
-    let settings = &operator.target.settings;
-    let client =
-        (settings.servers.clone(), StatusClient { trust: trust.clone(), key: KeySecret(key.unwrap_or_default()) });
+    let servers = operator.target.settings.servers.clone();
+    let client = (servers, StatusClient { trust: trust.clone(), key: KeySecret(key.unwrap_or_default()) });
     match args.command {
         Command::Status { form: output_format } => status(&args, &client, output_format, &warnings),
         Command::Watch { interval } => watch(&args, client, interval),
@@ -96,6 +96,12 @@ fn main() -> ExitCode {
         Command::Member(ref command) => member(&args, &client, command),
         Command::Admin { admin, json, .. } => {
             administer(&operator, trust, admin, json, Duration::from_micros(args.timeout.0))
+        }
+        Command::Config(command) => {
+            match settings::run(&operator, trust, command, Duration::from_micros(args.timeout.0)) {
+                Ok(report) => print_with_warnings(&report.text, &report.warnings),
+                Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
+            }
         }
         // Handled above.
         Command::Bench(_)
@@ -235,13 +241,15 @@ fn log_dump(directory: &Path, json: bool, range: &DumpRange) -> ExitCode {
     }
 }
 
+fn print_with_warnings(text: &str, warnings: &[String]) -> ExitCode {
+    let printed = print(text);
+    warnings.iter().for_each(|warning| eprintln_quietly(&format!("syncnetctl: warning: {warning}")));
+    exit_code(printed, 0)
+}
+
 fn finish_setup(result: Result<setup::Report, setup::SetupError>) -> ExitCode {
     match result {
-        Ok(report) => {
-            let printed = print(&report.text);
-            report.warnings.iter().for_each(|warning| eprintln_quietly(&format!("syncnetctl: warning: {warning}")));
-            exit_code(printed, 0)
-        }
+        Ok(report) => print_with_warnings(&report.text, &report.warnings),
         Err(error) => fail(&format!("syncnetctl: {error}"), error.code()),
     }
 }

@@ -147,9 +147,9 @@ fn serve(
             ExitReason::Stopped => break,
             ExitReason::Renounced(reason) => quarantine_reason = Some(reason),
         }
-        // Reload secrets and tokens before restarting. The copies in `config` may have been revoked since startup.
+        // Reload before restarting. The secrets and settings in `config` may have been replaced since startup.
         match config::load(path) {
-            Ok(current) => (config.secrets, config.http.tokens) = (current.secrets, current.http.tokens),
+            Ok(current) => config = config.reloaded(&current),
             Err(error) => {
                 log::error!("{error}; cluster tokens are disabled until the next reload");
                 config.http.tokens.clear();

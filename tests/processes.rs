@@ -57,6 +57,8 @@ mod rejections;
 mod remembered;
 #[path = "processes/restore.rs"]
 mod restore;
+#[path = "processes/settings.rs"]
+mod settings;
 #[path = "processes/setup.rs"]
 mod setup;
 #[path = "processes/subscribers.rs"]

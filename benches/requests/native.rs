@@ -296,6 +296,11 @@ impl Bench<'_> {
             ("ban", AdminRequest::Ban { network, expires_ms: 0 }),
             ("list bans", AdminRequest::Bans),
             ("unban", AdminRequest::Unban { network }),
+            ("list settings", AdminRequest::Settings { key: String::new() }),
+            (
+                "change a setting",
+                AdminRequest::Configure { key: "retention".into(), value: "forever".into(), force: false },
+            ),
         ] {
             self.request(label, conn, account(AccountRequest::Administer(request)));
         }

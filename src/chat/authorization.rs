@@ -53,7 +53,7 @@ pub enum Permission<'a> {
     Govern(RoomRef<'a>),
     /// Change the principal's own account.
     ManageOwnAccount,
-    /// Manage other users' accounts.
+    /// Manage other users' accounts, and the cluster's settings.
     Administer,
     /// Receive the whole log, with private rooms and password hashes, as a backup or as a new server. The node grants
     /// this only on the operator channel.

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::mentions::Mentions;
+use crate::config::{Setting, SettingSet};
 use crate::limits;
 use crate::model::{
     AccountRole, AuthMode, ErrorCode, EventKind, OperationHeader, RoomEvent, SequencedOperation, TokenScope,
@@ -97,7 +98,8 @@ pub struct OpenCommand {
     pub origin: Origin,
 }
 
-/// A change to accounts, keys, invitations or bans. It is idempotent, so a server retries it until it is applied.
+/// A change to accounts, keys, invitations, bans or settings. It is idempotent, so a server retries it until it is
+/// applied.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AccountCommand<'a> {
     /// A unique id that is used to detect retries of this command and to route the reply to the waiting client.
@@ -200,6 +202,8 @@ pub enum Change {
         account: AccountId,
         hash: Option<PasswordHash>,
     },
+    /// Records a cluster-wide setting. Requires feature level 7.
+    Configure(Setting),
 }
 
 /// A key to be added to an account.
@@ -276,6 +280,7 @@ impl AccountCommand<'_> {
             Change::Uninvite { code } => format!("ended the invitation {}", code.short()),
             Change::Ban { network, .. } => format!("banned {network}"),
             Change::Unban { network } => format!("let {network} in again"),
+            Change::Configure(setting) => format!("set {} to {setting}", setting.key()),
         }
     }
 
@@ -326,6 +331,8 @@ pub enum LeaderCommand<'a> {
     ForgetKeys,
     /// Updates the settings that the state machine depends on.
     Settings(Settings),
+    /// Records values for the cluster-wide settings that have none in the log yet. Requires feature level 7.
+    RecordSettings(SettingSet),
     /// Hides the events of all entries up to `index` on every server. `index` is capped at the entry before this
     /// command, and the trim point never moves back.
     Trim { index: LogIndex },
@@ -403,6 +410,7 @@ impl<'a> Command<'a> {
                 LeaderCommand::Expire { .. }
                 | LeaderCommand::ForgetKeys
                 | LeaderCommand::Settings(_)
+                | LeaderCommand::RecordSettings(_)
                 | LeaderCommand::Trim { .. }
                 | LeaderCommand::Raise { .. }
                 | LeaderCommand::Admit { .. },

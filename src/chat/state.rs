@@ -22,6 +22,7 @@ mod posts;
 mod reports;
 mod restore;
 mod rooms;
+mod settings;
 mod tokens;
 mod upgrade;
 
@@ -50,6 +51,7 @@ use super::rooms::{Room, Rooms};
 use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
 use super::versions::Versions;
+use crate::config::SettingSet;
 use crate::limits;
 use crate::model::{AuthMode, Name, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
@@ -70,6 +72,7 @@ pub struct State {
     /// The total number of messages in deleted rooms.
     pub(super) deleted_room_messages: u64,
     pub(super) settings: Settings,
+    pub(super) recorded: SettingSet,
     pub(super) level: FeatureLevel,
     pub(super) auth: AuthMode,
     pub(super) accounts: Accounts,
@@ -126,6 +129,7 @@ impl State {
             messages: 0,
             deleted_room_messages: 0,
             settings: Settings::default(),
+            recorded: SettingSet::default(),
             level: FeatureLevel::RELEASED,
             auth: AuthMode::Open,
             accounts: Accounts::default(),

@@ -7,6 +7,7 @@ mod outsiders;
 mod random;
 mod restore;
 mod rooms;
+mod settings;
 mod shares;
 mod snapshot;
 

@@ -2,12 +2,14 @@
 //! rest of the program sees only the validated [`Config`]. [`parse`] is pure, and [`load`] reads the files.
 
 mod http;
+mod keys;
 mod local;
 mod member;
 mod public;
 mod quantity;
 mod schema;
 mod secret;
+mod setting;
 mod this_machine;
 mod tls;
 
@@ -22,12 +24,14 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
 
 use crate::limits;
 use crate::model::AuthMode;
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub use http::HttpTrust;
+pub use keys::OmittedKeys;
 pub use local::LocalConfig;
 pub(crate) use public::parse_host;
 pub use public::{PublicAddresses, PublicUrl};
@@ -37,6 +41,7 @@ pub use schema::{ParsedConfig, parse};
 pub(crate) use schema::{decode_utf8, edit_distance, toml_error};
 pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
+pub use setting::{Setting, SettingSet};
 pub(crate) use this_machine::loopback_addresses;
 pub use this_machine::{find_own_server, own_server};
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
@@ -63,6 +68,8 @@ pub struct Config {
     pub local: LocalConfig,
     /// The servers, sorted by id.
     pub servers: Vec<ServerConfig>,
+    /// The keys that the file does not set. For some of them, the log then provides the value.
+    pub omitted: OmittedKeys,
 }
 
 /// How a server joins an existing cluster. These are options of `syncnetd`, not keys of the file, which servers share.
@@ -86,7 +93,7 @@ impl std::fmt::Debug for Secret {
 }
 
 /// How the cluster chooses which server becomes a candidate first in an election.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Election {
     /// The eligible server with the highest ring position.
     Highest,
@@ -95,7 +102,7 @@ pub enum Election {
 }
 
 /// Whether leadership moves back to the server with the highest ring position when that server is available.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum LeaderMode {
     /// The leader transfers leadership to a server with a higher ring position once that server has caught up.
     Preferred,
@@ -104,7 +111,7 @@ pub enum LeaderMode {
 }
 
 /// How a follower handles its clients' commands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Routing {
     /// Forwards them to the leader.
     Forward,
@@ -156,7 +163,7 @@ pub struct LogConfig {
 }
 
 /// How much of the log is retained.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Retention {
     Forever,
     /// Keep entries that are younger than this.

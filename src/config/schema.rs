@@ -12,8 +12,8 @@ use super::quantity::{self, Duration, Size, format_duration, format_size};
 use super::secret::SECRET_HINT;
 use super::tls::{RawTls, lockout};
 use super::{
-    ChatConfig, Config, ConfigError, Election, LeaderMode, LocalConfig, LogConfig, PublicAddresses, Retention, Routing,
-    ServerConfig, Timing, is_loopback,
+    ChatConfig, Config, ConfigError, Election, LeaderMode, LocalConfig, LogConfig, OmittedKeys, PublicAddresses,
+    Retention, Routing, ServerConfig, Timing, is_loopback,
 };
 use crate::limits;
 use crate::model::AuthMode;
@@ -169,7 +169,7 @@ impl Validator<'_> {
         let log = self.log(&raw.log)?;
         let resolve_path = |file| self.file.parent().unwrap_or(Path::new("")).join(file);
         let tls = raw.tls.validate(raw.chat.auth, resolve_path).or_else(|(at, text)| self.error(Some(at), text))?;
-        let config = Config {
+        let mut config = Config {
             name: name.into_inner(),
             secrets: Vec::new(),
             election: match election {
@@ -194,7 +194,9 @@ impl Validator<'_> {
             local: LocalConfig::validate(&local_addresses, listen_loopback, secret_file.is_some())
                 .or_else(|(at, text)| self.error(Some(at), text))?,
             servers: servers.into_iter().map(|(server, _)| server).collect(),
+            omitted: OmittedKeys::default(),
         };
+        config.omitted = OmittedKeys::find(self.text, &config);
         if let Some(text) = lockout(&config) {
             return self.error(None, text);
         }

@@ -37,7 +37,8 @@ fn shipped_file_matches_the_defaults() {
             8030 + n
         );
     }
-    assert_eq!(validate(SHIPPED), validate(&minimal));
+    let values = |text| Config { omitted: OmittedKeys::default(), ..validate(text).unwrap() };
+    assert_eq!(values(SHIPPED), values(&minimal));
     let config = validate(SHIPPED).unwrap();
     assert_eq!(config.timing.heartbeat_interval, Span::from_ms(100));
     assert_eq!(config.timing.election_timeout, Span::from_ms(500));

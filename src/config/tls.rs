@@ -42,7 +42,7 @@ impl PlainFrom {
 
 /// Returns the default for `plain`. Open clusters accept plaintext from anywhere, as they did before TLS support.
 /// Clusters that use credentials accept it only from loopback.
-fn plain_by_default(auth: AuthMode) -> PlainFrom {
+pub(super) fn plain_by_default(auth: AuthMode) -> PlainFrom {
     if auth == AuthMode::Open { PlainFrom::Anywhere } else { PlainFrom::Loopback }
 }
 

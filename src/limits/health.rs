@@ -21,3 +21,6 @@ pub(crate) const STATUS_ADDRESSES_PER_NAME_MAX: usize = 2 * super::SERVERS_MAX;
 /// Minimum time between the two reports that a server is running, after which it counts as unreachable instead of
 /// offline. The servers need a moment to tell each other that one of them has just died.
 pub(crate) const UNREACHABLE_CONFIRMATION_DELAY: Span = Span::from_ms(250);
+/// Maximum size of a key or a value in `syncnetctl config`, in bytes. The longest valid one has 25. A waiting request
+/// holds both, and the event loop parses them.
+pub(crate) const SETTING_TEXT_BYTES_MAX: usize = 64;

@@ -7,6 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 
+use super::SettingInfo;
 use crate::types::Network;
 
 /// The authentication mode: what clients without an account (guests) may do. Ordered from least to most strict.
@@ -181,13 +182,16 @@ impl AccountRequest {
             AccountRequest::Whoami
                 | AccountRequest::Keys { .. }
                 | AccountRequest::Administer(
-                    AdminRequest::Accounts { .. } | AdminRequest::Invitations | AdminRequest::Bans
+                    AdminRequest::Accounts { .. }
+                        | AdminRequest::Invitations
+                        | AdminRequest::Bans
+                        | AdminRequest::Settings { .. }
                 )
         )
     }
 }
 
-/// An administrator's request to manage accounts, invitations or bans.
+/// An administrator's request to manage accounts, invitations, bans or settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum AdminRequest {
     /// Lists the accounts whose case-folded name sorts after `after`. The response is `Accounts`.
@@ -226,6 +230,17 @@ pub enum AdminRequest {
     Unban {
         network: Network,
     },
+    /// Describes the cluster-wide setting `key`, or all of them if it is empty. The response is `Settings`.
+    Settings {
+        key: String,
+    },
+    /// Changes a cluster-wide setting. `value` is spelled as in the configuration file. Without `force`, a value is
+    /// rejected if it would delete history at once. Requires feature level 7.
+    Configure {
+        key: String,
+        value: String,
+        force: bool,
+    },
 }
 
 /// A change that an administrator makes to an account.
@@ -251,6 +266,7 @@ pub enum AccountResponse {
     Keys(Vec<KeyInfo>),
     Invitations(Vec<InvitationInfo>),
     Bans(Vec<BanInfo>),
+    Settings(Vec<SettingInfo>),
 }
 
 /// An account as shown to its owner and to administrators. For an operator, who has the cluster secret but no account,

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::MembershipStatus;
+use super::{ConfigIssue, ConfigIssueKind, MembershipStatus};
 use crate::limits;
 use crate::types::ServerId;
 
@@ -23,14 +23,18 @@ pub struct ServerHealth {
     /// Whether the server's data files were deleted or replaced while it ran, and it does not vote again yet.
     pub has_lost_data: bool,
     pub membership: MembershipStatus,
+    /// The keys of the configuration file that are not in force, or that differ between the servers.
+    pub config: Vec<ConfigIssue>,
 }
 
 impl ServerHealth {
-    /// Describes the missing links and the problems of the certificate.
+    /// Describes the missing links and the problems of the certificate and the configuration.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let certificate = self.certificate.iter().flat_map(CertificateStatus::problems);
         let links = self.missing_links.iter().map(describe_missing_link);
-        links.chain(certificate.map(|problem| format!("the certificate {problem}"))).collect()
+        let config = self.config.iter().filter(|issue| issue.kind != ConfigIssueKind::Note);
+        let problems = links.chain(certificate.map(|problem| format!("the certificate {problem}")));
+        problems.chain(config.map(|issue| issue.text.clone())).collect()
     }
 }
 

@@ -33,6 +33,7 @@ mod request;
 mod response;
 mod room;
 mod search;
+mod settings;
 
 pub use account::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
@@ -58,3 +59,4 @@ pub use request::{Request, StartAt, StopAt};
 pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow, Watched};
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub use search::{Hit, Hits, Search};
+pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};

@@ -173,6 +173,10 @@ pub enum Response {
         room: RoomId,
         users: Vec<String>,
     },
+    /// The maximum size of a message text, which `Welcome` has announced, has changed.
+    MessageLimit {
+        bytes: u32,
+    },
 }
 
 /// What a client can watch. The order of variants is part of the native protocol.
@@ -278,7 +282,8 @@ pub struct StatusRow {
     pub supports: FeatureLevel,
     /// Whether the server is ready to serve clients: it knows the leader and has applied the committed entries.
     pub serves: bool,
-    /// The `auth` setting in this server's configuration, or `None` if the server is too old to report it.
+    /// The `auth` setting in this server's configuration, or `None` if the log overrides the files or the server is too
+    /// old to report it.
     pub configured_auth: Option<AuthMode>,
     /// Whether an alert was recently posted that the full table of open alerts does not list.
     pub has_untracked_alerts: bool,

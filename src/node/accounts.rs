@@ -131,6 +131,11 @@ impl Node {
             AccountRequest::Administer(AdminRequest::Change {
                 change: AccountChange::PasswordAndRevoke(_), ..
             }) if self.authorize(conn, Permission::Administer).is_ok() => FeatureLevel::HARDENED,
+            AccountRequest::Administer(AdminRequest::Configure { .. })
+                if self.authorize(conn, Permission::Administer).is_ok() =>
+            {
+                FeatureLevel::SETTINGS
+            }
             _ => ACCOUNTS_LEVEL,
         };
         if self.state.level() < level {
@@ -154,11 +159,12 @@ impl Node {
                 self.authorize(conn, Permission::Administer).and(handlers::validate_request(&request))
             }
             AccountRequest::RemoveKey { .. }
-            | AccountRequest::Administer(AdminRequest::Change { .. } | AdminRequest::Uninvite { .. })
-                if handlers::is_deferrable(&request) =>
-            {
-                Ok(())
-            }
+            | AccountRequest::Administer(
+                AdminRequest::Change { .. }
+                | AdminRequest::Uninvite { .. }
+                | AdminRequest::Settings { .. }
+                | AdminRequest::Configure { .. },
+            ) if handlers::is_deferrable(&request) => Ok(()),
             _ => return self.handle_account_request(requester, request),
         };
         match checked {

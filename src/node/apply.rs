@@ -162,7 +162,7 @@ impl Node {
     }
 
     fn apply_entry(&mut self, entry: &Entry, iteration: &mut Iteration) {
-        let (index, before) = (entry.index, iteration.applied);
+        let (index, before, auth) = (entry.index, iteration.applied, self.state.auth());
         match entry.kind {
             EntryKind::Noop | EntryKind::Members => {
                 self.state.skip(index);
@@ -184,7 +184,9 @@ impl Node {
         if index.0.is_multiple_of(self.config.log.digest_every) {
             self.cluster.digest(index, self.state.digest());
         }
-        if self.maintenance.is_due(iteration.applied - before, self.config.log.checkpoint_every) {
+        // If only the log restricts access, a restart must not pass through the states before that.
+        let is_restricted = self.state.auth() > auth.max(self.file.chat.auth) && !self.follows_files();
+        if self.maintenance.is_due(iteration.applied - before, self.config.log.checkpoint_every) || is_restricted {
             self.maintenance.checkpoint_due(index, self.state.digest());
         }
     }

@@ -1,10 +1,11 @@
-//! Determines the effective `auth` mode. This is the strictest mode among the replicated value and the settings of all
-//! servers.
+//! Determines the effective `auth` mode. This is the stricter of the replicated value and this server's file. While the
+//! cluster follows its files, those of the other members count too.
 
 use std::collections::BTreeMap;
 
 use super::feature_levels::ACCOUNTS_LEVEL;
 use super::{Effect, LogLevel, Node};
+use crate::config::{ServerConfig, Setting};
 use crate::model::AuthMode;
 use crate::protocol::wire::peer::{ANNOUNCES_AUTH, PeerMessage};
 use crate::types::{LogIndex, ServerId};
@@ -22,7 +23,7 @@ pub(super) struct AuthPolicy {
 }
 
 impl Node {
-    /// Returns the effective mode, which is the strictest among the replicated value and all known server settings.
+    /// Returns the effective mode, which is the strictest among the replicated value and the files that count.
     ///
     /// If any server runs a release without account support, the cluster stays open instead, because no user could log
     /// in.
@@ -47,32 +48,47 @@ impl Node {
     }
 
     fn auth_at_startup(&self) -> AuthMode {
-        self.access.mode.at_startup.map_or(AuthMode::Open, |(auth, _)| auth)
+        // A server with an empty or old data directory may not have reached the entry that restricts access.
+        let of_peers = (!self.apply_progress.is_caught_up()).then(|| self.settings.logged_auth_of_peers()).flatten();
+        self.access.mode.at_startup.map(|(auth, _)| auth).max(of_peers).unwrap_or_default()
     }
 
     fn strictest_configured(&self) -> AuthMode {
-        self.access.mode.peers.values().copied().fold(self.config.chat.auth, AuthMode::max)
+        let own = self.file.chat.auth;
+        let stricter = self.access.mode.peers.iter().filter(|(id, auth)| **auth > own && self.file_counts(**id));
+        stricter.map(|(_, auth)| *auth).fold(own, AuthMode::max)
     }
 
-    /// Returns the mode that this server should replicate as the leader. The mode is relaxed only if the settings of
-    /// all servers are known.
+    /// Returns whether the file of another server affects this one. A server may connect before it is a member.
+    fn file_counts(&self, server: ServerId) -> bool {
+        self.follows_files() && self.config.server(server).is_some()
+    }
+
+    /// Returns the mode that this server should replicate as the leader. Files relax the mode only while the cluster
+    /// follows them, and only if all of them are known.
     pub(super) fn auth_to_replicate(&self) -> AuthMode {
-        let knows_all = self.access.mode.peers.len() + 1 >= self.config.servers.len();
-        if knows_all { self.strictest_configured() } else { self.strictest_configured().max(self.state.auth()) }
+        let logged = self.state.auth();
+        if self.state.recorded().get(Setting::Auth(logged)).is_some() {
+            return logged;
+        }
+        let is_known = |server: &ServerConfig| server.id == self.me || self.access.mode.peers.contains_key(&server.id);
+        let may_relax = self.follows_files() && self.config.servers.iter().all(is_known);
+        if may_relax { self.strictest_configured() } else { self.strictest_configured().max(logged) }
     }
 
     /// Sends this server's setting over a new link, if the peer's protocol version supports that message.
     pub(super) fn announce_auth(&mut self, server: ServerId, version: u16) {
         if version >= ANNOUNCES_AUTH {
-            self.effects.push_back(Effect::Peer(server, PeerMessage::ConfiguredAuth(self.config.chat.auth)));
+            self.effects.push_back(Effect::Peer(server, PeerMessage::ConfiguredAuth(self.file.chat.auth)));
         } else {
             self.access.mode.peers.remove(&server);
         }
     }
 
     pub(super) fn record_peer_auth(&mut self, server: ServerId, auth: AuthMode) {
-        let own = self.config.chat.auth;
-        if self.access.mode.peers.insert(server, auth) != Some(auth) && auth != own {
+        let (own, config, cluster) = (self.file.chat.auth, &self.config, &self.cluster);
+        self.access.mode.peers.retain(|id, _| config.server(*id).is_some() || cluster.links().any(|link| link == *id));
+        if self.access.mode.peers.insert(server, auth) != Some(auth) && auth != own && self.file_counts(server) {
             let (theirs, own) = (auth.name(), own.name());
             let text = format!(
                 "{server} has auth = \"{theirs}\", but this server has \"{own}\": the stricter setting applies; \
@@ -92,8 +108,8 @@ impl Node {
         if auth == before {
             return;
         }
-        let (from, to, own) = (before.name(), auth.name(), self.config.chat.auth.name());
-        let level = if to == own { LogLevel::Info } else { LogLevel::Warn };
+        let (from, to, own) = (before.name(), auth.name(), self.file.chat.auth.name());
+        let level = if to == own || !self.follows_files() { LogLevel::Info } else { LogLevel::Warn };
         self.log_event(
             level,
             format!("effective auth changed from \"{from}\" to \"{to}\" (configured here: \"{own}\")"),

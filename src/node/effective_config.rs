@@ -8,10 +8,12 @@ use crate::config::Config;
 impl Node {
     /// Recomputes the effective configuration, and announces it if it has changed.
     pub(super) fn refresh_config(&mut self) {
-        let config = Config { servers: self.cluster.servers(), ..Config::clone(&self.file) };
+        let config = Config { servers: self.cluster.servers(), ..self.file.with_recorded(self.state.recorded()) };
+        self.settings.invalidate();
         if config != *self.config {
-            self.config = Arc::new(config);
+            let old = std::mem::replace(&mut self.config, Arc::new(config));
             self.effects.push_back(Effect::Config(Arc::clone(&self.config)));
+            self.on_config_changed(&old);
         }
     }
 }

@@ -104,7 +104,11 @@ impl Node {
             Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + self.state.room_count() / limits::ROOMS_PER_QUERY,
             Request::Account { ask, .. } => match **ask {
                 AccountRequest::Administer(
-                    AdminRequest::Accounts { .. } | AdminRequest::Invitations | AdminRequest::Bans,
+                    AdminRequest::Accounts { .. }
+                    | AdminRequest::Invitations
+                    | AdminRequest::Bans
+                    | AdminRequest::Settings { .. }
+                    | AdminRequest::Configure { .. },
                 ) => limits::WHO_QUERY_COST,
                 _ => 1,
             },

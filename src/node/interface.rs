@@ -77,6 +77,8 @@ pub enum Input {
     Kept(MaintenanceReport),
     /// The reloaded cluster secrets. A client that knows one of them is an operator.
     Secrets(Vec<Secret>),
+    /// The configuration file was read again. `None` if it is invalid.
+    Reload(Option<Arc<Config>>),
     /// The result of a password hash job.
     Hashed(u64, HashResult),
     /// The deadline has passed, or an iteration starts without any other input.

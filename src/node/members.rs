@@ -177,7 +177,9 @@ impl Node {
         if self.cluster.role() != ReplicaRole::Leader {
             return Err(ChangeError::NotLeader);
         }
-        let is_ready = self.state.level() >= FeatureLevel::MEMBERSHIP && self.unaudited_membership().is_none();
+        let is_ready = self.state.level() >= FeatureLevel::MEMBERSHIP
+            && self.unaudited_membership().is_none()
+            && self.unrecorded_settings().is_empty();
         self.cluster.membership().filter(|_| is_ready).map(|(index, _)| index).ok_or(ChangeError::Busy)
     }
 

@@ -53,6 +53,7 @@ mod revocation;
 mod rooms;
 mod search;
 mod secret_proofs;
+mod settings;
 mod watchers;
 
 pub use crate::types::LogLevel;
@@ -166,6 +167,7 @@ pub struct Node {
     health: health::HealthMonitor,
     members: members::MemberRequests,
     presence: presence::Presence,
+    settings: settings::SettingsMonitor,
     access: identity::AccessControl,
     watchers: watchers::Watchers,
 }
@@ -241,6 +243,7 @@ impl Node {
             health: health::HealthMonitor::default(),
             members: members::MemberRequests::default(),
             presence: presence::Presence::default(),
+            settings: settings::SettingsMonitor::default(),
             access: identity::AccessControl { contact, ..Default::default() },
             watchers: watchers::Watchers::default(),
         };
@@ -264,6 +267,7 @@ impl Node {
                 self.send_full_presence(server);
                 self.on_member_link_changed(server);
                 self.announce_auth(server, version);
+                self.announce_settings(server, version);
                 if self.announced.0 == Some(server) {
                     // Commands forwarded over the old link may have been lost.
                     self.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
@@ -287,6 +291,7 @@ impl Node {
             Input::Kept(kept) => self.on_maintenance_report(kept),
             Input::Hashed(ticket, hashed) => self.on_hash_result(ticket, hashed),
             Input::Secrets(secrets) => self.replace_secrets(secrets),
+            Input::Reload(file) => self.reload(file),
             Input::Timer => self.on_timer(),
             Input::Stop => {
                 self.stopping = true;
@@ -424,6 +429,7 @@ impl Node {
             PeerMessage::Heartbeat(heartbeat) => self.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.on_presence(from, is_all, here, &gone),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
+            PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
         }
     }
 
@@ -455,6 +461,7 @@ impl Node {
                 self.on_cluster_output(output, &mut records, &mut iteration);
             }
             quiet &= !self.apply(&mut iteration);
+            self.follow_recorded_settings();
             if quiet {
                 break;
             }
@@ -463,6 +470,7 @@ impl Node {
         self.update_metrics();
         self.update_history();
         self.update_health();
+        self.update_settings();
         self.send_presence_changes();
         self.announce_leader();
         self.notify_watchers();
@@ -489,7 +497,7 @@ impl Node {
     }
 
     fn run_proposer(&mut self) -> bool {
-        let agreed = (self.common_level(), self.auth_to_replicate());
+        let agreed = (self.common_level(), self.auth_to_replicate(), self.unrecorded_settings());
         let (config, cluster) = (&self.config, &mut self.cluster);
         self.proposer.propose_pending(self.now, config, cluster, &self.state, &self.holdings, agreed)
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use super::feature_levels::ACCOUNTS_LEVEL;
 use crate::chat::State;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
-use crate::config::{Config, Retention};
+use crate::config::{Config, Retention, SettingSet};
 use crate::consensus::Cluster;
 use crate::consensus::message::EntryKind;
 use crate::limits;
@@ -125,7 +125,8 @@ impl Proposer {
     }
 
     /// Proposes as many commands as possible, batched into entries. `supported` is the feature level that all servers
-    /// support, and `auth` is the mode to replicate. Returns whether anything was proposed.
+    /// support, `auth` is the mode to replicate, and `unrecorded` has the settings to record. Returns whether anything
+    /// was proposed.
     pub fn propose_pending(
         &mut self,
         now: Now,
@@ -133,7 +134,7 @@ impl Proposer {
         cluster: &mut Cluster,
         state: &State,
         holdings: &RetentionStatus,
-        (supported, auth): (FeatureLevel, AuthMode),
+        (supported, auth, unrecorded): (FeatureLevel, AuthMode, SettingSet),
     ) -> bool {
         let start = cluster.term_start();
         if start == LogIndex(0) || state.applied() < start {
@@ -189,6 +190,9 @@ impl Proposer {
             }
             if state.level() >= ACCOUNTS_LEVEL && state.auth() != auth {
                 due.push(Command::Leader(LeaderCommand::Admit { auth }));
+            }
+            if state.level() >= FeatureLevel::SETTINGS && !unrecorded.is_empty() {
+                due.push(Command::Leader(LeaderCommand::RecordSettings(unrecorded)));
             }
             if supported > state.level() {
                 due.push(Command::Leader(LeaderCommand::Raise { level: supported }));
@@ -290,7 +294,12 @@ fn trim_candidates<'a>(
 
 /// Returns the index to trim to when the log's monotonic clock reads `age_ms`, or `None` if no further trim is due.
 /// Only entries covered by a checkpoint can be trimmed.
-fn trim_due(retention: Retention, holdings: &RetentionStatus, age_ms: u64, state: &State) -> Option<LogIndex> {
+pub(super) fn trim_due(
+    retention: Retention,
+    holdings: &RetentionStatus,
+    age_ms: u64,
+    state: &State,
+) -> Option<LogIndex> {
     let mut newest_first = trim_candidates(holdings, state).rev();
     let mark = match retention {
         Retention::Forever => None,

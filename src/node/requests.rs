@@ -418,7 +418,7 @@ impl Node {
             level: self.state.level(),
             supports: feature_levels::SUPPORTED_LEVEL,
             serves: self.is_serving(),
-            configured_auth: Some(self.config.chat.auth),
+            configured_auth: self.follows_files().then_some(self.file.chat.auth),
             has_untracked_alerts: self.has_untracked_alerts(),
             health: self.server_health().into(),
             web_url: self.config.web_url(self.me).unwrap_or_default().into(),

@@ -78,7 +78,8 @@ impl Node {
 
     /// Installs reloaded cluster secrets. If that invalidates an operator key, operators must authenticate again.
     pub(super) fn replace_secrets(&mut self, secrets: Vec<Secret>) {
-        let old = std::mem::replace(&mut Arc::make_mut(&mut self.config).secrets, secrets);
+        let old = std::mem::replace(&mut Arc::make_mut(&mut self.file).secrets, secrets);
+        self.refresh_config();
         let new = &self.config.secrets;
         if old.is_empty() == new.is_empty() && old.iter().all(|secret| new.contains(secret)) {
             return;

@@ -4,6 +4,7 @@ mod fairness;
 mod inbox;
 mod logins;
 mod members;
+mod settings;
 
 mod access;
 
@@ -45,6 +46,7 @@ pub(super) fn config(retention: Retention) -> Config {
         http: Default::default(),
         tls: Default::default(),
         local: Default::default(),
+        omitted: Default::default(),
         log: LogConfig {
             segment_size: 1 << 20,
             checkpoint_every: 1000,

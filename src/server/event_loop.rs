@@ -458,8 +458,13 @@ impl Server {
             self.reconfigure_http();
             self.node.set_certificate(certificate);
         }
-        while let Some(reloaded) = self.secrets.next_result() {
-            self.apply_secrets(reloaded);
+        while let Some(reloaded) = self.secrets.next_reload() {
+            let file = reloaded.map(|(file, local_clients)| {
+                self.local_clients = local_clients;
+                self.apply_secrets(ReloadedSecrets { secrets: file.secrets.clone(), tokens: file.http.tokens.clone() });
+                Arc::new(file)
+            });
+            self.node.step(self.now, Input::Reload(file));
         }
         if self.addresses.collect_lookups() {
             self.update_addresses();
@@ -664,6 +669,8 @@ impl Server {
         let (tokens, client_tls) = (self.access.tokens.clone(), self.access.client_tls.clone());
         self.access =
             Arc::new(http::HttpAccess { tokens, client_tls, ..http_access(config, self.addresses.unadvertised()) });
+        self.clients.reconfigure(config);
+        self.peers.set_timing(config.timing);
         self.reconfigure_http();
     }
 

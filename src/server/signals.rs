@@ -1,6 +1,6 @@
 //! Delivers signals to the event loop as readiness events. SIGTERM or SIGINT starts a graceful shutdown, and a second
-//! such signal makes the server exit immediately. SIGHUP reopens the log file and reloads the certificate and secrets.
-//! The Rust runtime already ignores SIGPIPE.
+//! such signal makes the server exit immediately. SIGHUP reopens the log file and reloads the configuration file, the
+//! certificate and the secrets. The Rust runtime already ignores SIGPIPE.
 
 use std::io;
 
@@ -15,7 +15,7 @@ released_paths!(server::signals);
 pub enum SignalAction {
     /// Shut down gracefully, or immediately if repeated.
     Stop,
-    /// Reopen the log file and reload the certificate and secrets.
+    /// Reopen the log file and reload the configuration file, the certificate and the secrets.
     Reopen,
 }
 

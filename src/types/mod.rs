@@ -144,6 +144,8 @@ impl FeatureLevel {
     pub const NOTIFICATIONS: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, the members can change.
     pub(crate) const MEMBERSHIP: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, the log can override the cluster-wide settings of the configuration files.
+    pub(crate) const SETTINGS: FeatureLevel = FeatureLevel(7);
 }
 
 impl Lamport {

@@ -78,6 +78,7 @@ pub const ALL: &[Decoder] = &[
     decoder("index_file", index_file, 64 * KIB, 256),
     decoder("identity", identity, 64 * KIB, 64),
     decoder("configuration", configuration, 256 * KIB, 2048),
+    decoder("setting", setting, 512 * KIB, 64),
     decoder("secret", secret, 4 * KIB, 16),
     decoder("client_file", client_file, 64 * KIB, 2048),
     decoder("invitation", invitation, 16 * KIB, 64),
@@ -388,6 +389,18 @@ pub fn identity(bytes: &[u8]) -> bool {
 /// Parses a cluster configuration.
 pub fn configuration(bytes: &[u8]) -> bool {
     config::parse(&String::from_utf8_lossy(bytes), Path::new("cluster.toml")).is_ok()
+}
+
+/// Parses the key and the value of `syncnetctl config set`, and checks that the value means the same once formatted.
+pub fn setting(bytes: &[u8]) -> bool {
+    static CONFIG: std::sync::LazyLock<config::Config> = std::sync::LazyLock::new(|| {
+        config::parse(include_str!("../../conf/cluster.toml"), Path::new("")).expect("a valid file").config
+    });
+    let text = String::from_utf8_lossy(bytes);
+    let (key, value) = text.split_once(' ').unwrap_or((&text, ""));
+    let Ok(setting) = CONFIG.parse_setting(key, value) else { return false };
+    assert_eq!(CONFIG.parse_setting(setting.key(), &setting.to_string()), Ok(setting));
+    true
 }
 
 /// Parses the secret file, which holds the current secret and optionally the next one.

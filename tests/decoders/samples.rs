@@ -74,6 +74,11 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         "index_file" => vec![index_file()],
         "identity" => vec![identity()],
         "configuration" => vec![include_bytes!("../../conf/cluster.toml").to_vec(), CONFIGURATION.into()],
+        "setting" => {
+            ["chat.auth closed", "retention '20GiB'", "messages_per_second 1_000", "timing.failure_timeout 2s"]
+                .map(Vec::from)
+                .into()
+        }
         "secret" => {
             let (hex, base64) = ("00112233445566778899aabbccddeeff".repeat(2), "MDEyMzQ1Njc4OWFiY2RlZg".repeat(2));
             vec![hex.clone().into(), base64.clone().into(), format!("{hex}\nnext:\n{base64}\n").into()]

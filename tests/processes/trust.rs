@@ -23,7 +23,7 @@ const UPGRADE: &str = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocke
                        Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
 
 /// An HTTP connection to `server1`.
-struct Http(TcpStream);
+pub struct Http(TcpStream);
 
 impl Http {
     fn new(cluster: &Cluster) -> Http {
@@ -52,14 +52,14 @@ impl Http {
         head[9..12].parse().unwrap()
     }
 
-    fn websocket(cluster: &Cluster, headers: &str) -> Http {
+    pub fn websocket(cluster: &Cluster, headers: &str) -> Http {
         let mut http = Http::new(cluster);
         assert_eq!(http.get("/api/v1/chat", &format!("{UPGRADE}{headers}")), 101);
         http.receive();
         http
     }
 
-    fn receive(&mut self) -> serde_json::Value {
+    pub fn receive(&mut self) -> serde_json::Value {
         let mut head = [0; 2];
         self.0.read_exact(&mut head).unwrap();
         head[0] = 0;

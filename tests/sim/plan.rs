@@ -207,6 +207,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
         http: Default::default(),
         tls: Default::default(),
         local: Default::default(),
+        omitted: Default::default(),
         log: LogConfig {
             segment_size: limits::SEGMENT_BYTES_MIN,
             checkpoint_every: 100_000,

@@ -176,6 +176,11 @@ impl SnapshotBuilder {
             SnapshotRow::Edited(edits) => self.restore_edits(edits),
             SnapshotRow::Numbered(id, members) => self.restore_numbered_names(id, members),
             SnapshotRow::Records(records) => records.restore(&mut self.state),
+            SnapshotRow::Recorded(settings) if self.state.recorded.is_empty() && !settings.is_empty() => {
+                self.state.recorded = settings;
+                Ok(())
+            }
+            SnapshotRow::Recorded(_) => Err(SnapshotError::Order("recorded settings")),
             SnapshotRow::Gone(messages) if self.state.deleted_room_messages == 0 && messages > 0 => {
                 self.state.deleted_room_messages = messages;
                 Ok(())

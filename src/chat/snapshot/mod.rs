@@ -25,6 +25,7 @@ use super::reminders::Reminder;
 use super::restores::Restores;
 use super::sessions::Session;
 use super::state::State;
+use crate::config::SettingSet;
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{
@@ -139,6 +140,8 @@ pub enum SnapshotRow {
     Records(Records),
     /// The offsets that restores have added to ids. Omitted if the cluster was never restored.
     Restores(Restores),
+    /// The recorded cluster-wide settings. Omitted if there are none.
+    Recorded(SettingSet),
 }
 
 /// The serializable form of an outcome.
@@ -180,6 +183,7 @@ impl SnapshotRow {
             SnapshotRow::Numbered(..) => 19,
             SnapshotRow::Edited(_) => 20,
             SnapshotRow::Records(_) => 21,
+            SnapshotRow::Recorded(_) => 22,
         }
     }
 }
@@ -299,6 +303,7 @@ impl State {
             }))
             .chain(chunks(edited, limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Edited))
             .chain(Records::of(self).map(SnapshotRow::Records))
+            .chain((!self.recorded.is_empty()).then(|| SnapshotRow::Recorded(self.recorded.clone())))
     }
 }
 

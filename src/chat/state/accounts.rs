@@ -1,4 +1,4 @@
-//! Applies changes to accounts, keys, invitations and bans.
+//! Applies changes to accounts, keys, invitations, bans and settings.
 
 use super::super::accounts::{Account, FormerKey, Invitation, Principal, holder_of};
 use super::super::authorization::{AUDIT_ROOM, Permission, authorize};
@@ -97,7 +97,8 @@ impl State {
             | Change::Invite { .. }
             | Change::Uninvite { .. }
             | Change::Ban { .. }
-            | Change::Unban { .. } => admin_check,
+            | Change::Unban { .. }
+            | Change::Configure(_) => admin_check,
         }
     }
 
@@ -171,6 +172,7 @@ impl State {
                 self.bans.add(*network, Ban { since_ms: now_ms, expires_ms: *expires_ms })
             }
             Change::Unban { network } => Ok(self.bans.remove(network)),
+            Change::Configure(setting) => Ok(self.configure(*setting)),
         }
     }
 

@@ -53,11 +53,18 @@ impl State {
                     self.idempotency_keys.forget(until_ms, limits::EXPIRE_KEYS_MAX);
                 }
             }
-            LeaderCommand::Settings(settings) => self.settings = *settings,
+            LeaderCommand::Settings(settings) => {
+                self.settings = *settings;
+                self.enforce_recorded();
+            }
+            LeaderCommand::RecordSettings(settings) => self.record_missing(settings),
             LeaderCommand::Trim { index: until } => self.trim(index, *until),
             LeaderCommand::Raise { level } => self.raise_level(*level),
-            LeaderCommand::Admit { auth } => self.auth = *auth,
             LeaderCommand::AuditMembers { entry, members, .. } => self.audit_members(*entry, members, events),
+            LeaderCommand::Admit { auth } => {
+                self.auth = *auth;
+                self.enforce_recorded();
+            }
             LeaderCommand::Remind { room, seq, user, text } => self.remind((*room, *seq), user, text, events),
             LeaderCommand::Escalate { room, alert, .. } => self.escalate((*room, *alert), command, events),
             LeaderCommand::Restored { first_id, revokes_credentials, .. } => {

@@ -167,6 +167,7 @@ fn corrupt_row(rng: &mut Rng, row: &mut SnapshotRow) {
     match row {
         // These rows are opaque to this test. The decoder tests corrupt their bytes instead.
         SnapshotRow::Records(_) | SnapshotRow::Restores(_) => {}
+        SnapshotRow::Recorded(settings) => *settings = Default::default(),
         SnapshotRow::Level(level) => level.0 = rng.draw() as u16,
         SnapshotRow::Origins(origins) => origins[0].1 = Origin(rng.below(3)),
         SnapshotRow::Makers(room_origins) => room_origins[0].1 = Origin(rng.below(3)),

@@ -7,6 +7,7 @@ pub mod bench;
 mod completions;
 pub mod member;
 pub mod restore;
+pub mod settings;
 pub mod setup;
 pub mod syncnet;
 pub mod syncnetctl;
@@ -125,6 +126,9 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &accounts::KEYS_LIST,
         &accounts::AUDIT,
         &restore::RESTORE,
+        &settings::CONFIG,
+        &settings::GET,
+        &settings::SET,
         &setup::INIT,
         &setup::INSTALL,
         &setup::SECRET,

@@ -8,6 +8,7 @@ use super::backup::{self, BackupCommand};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
 use super::member::{self, MemberCommand};
+use super::settings::{self, ConfigCommand};
 use super::setup::{self, SERVER_ID, SetupCommand};
 use super::{Opt, Parsed, Table, UsageError};
 use crate::tls::trust::TlsMode;
@@ -26,6 +27,7 @@ pub static MAIN: Table = Table {
         "member list|remove|replace|promote|set-address [OPTIONS]",
         "demo",
         "user|invite|token|ban|audit [OPTIONS]",
+        "config get|set [OPTIONS] [KEY [VALUE]]",
         "log verify|dump [OPTIONS] DIR",
         "backup create|verify|prune [OPTIONS] DIR",
         "restore --from BACKUP|DATA_DIR [OPTIONS]",
@@ -50,6 +52,7 @@ pub static MAIN: Table = Table {
         ("token", "Manage an account's login keys and tokens"),
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),
+        ("config", "Show or change cluster-wide settings"),
         ("log", "Inspect a server's data directory"),
         ("backup", "Create, verify or prune a backup"),
         ("restore", "Create a new cluster from a backup or a surviving data directory"),
@@ -269,6 +272,8 @@ pub enum Command {
         /// Cluster configuration from `--config`.
         config: Option<PathBuf>,
     },
+    /// Show or change cluster-wide settings.
+    Config(ConfigCommand),
     /// Create or renew TLS certificates.
     Cert {
         /// Cluster configuration from `--config`.
@@ -341,6 +346,9 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         "backup" if table == &MAIN => Some(&backup::BACKUP),
         _ if table == &backup::BACKUP => backup::table(word),
         "cert" if table == &MAIN => Some(&CERT),
+        "config" if table == &MAIN => Some(&settings::CONFIG),
+        "get" if table == &settings::CONFIG => Some(&settings::GET),
+        "set" if table == &settings::CONFIG => Some(&settings::SET),
         "bench" if table == &MAIN => Some(&bench::BENCH),
         "publish" if table == &bench::BENCH => Some(&bench::PUBLISH),
         "fanout" if table == &bench::BENCH => Some(&bench::FANOUT),
@@ -356,6 +364,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         Parsed::Run(matches) => matches,
     };
     let admin = accounts::parse_admin(table, &mut matches)?;
+    let config = settings::parse(table, &mut matches)?;
     let setup = setup::parse(table, &mut matches)?;
     let backup = backup::parse(table, &mut matches)?;
     let member = member::parse(table, &mut matches)?;
@@ -368,6 +377,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     let command = if let Some(admin) = admin {
         let (json, config) = (matches.flag("json"), matches.last("config").map(PathBuf::from));
         Command::Admin { admin, json, config }
+    } else if let Some(config) = config {
+        Command::Config(config)
     } else if let Some(setup) = setup {
         Command::Setup(setup)
     } else if let Some(backup) = backup {
@@ -410,7 +421,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
             directory.ok_or_else(|| table.usage_error("DIR is missing; specify a server's data directory"))?;
         let json = matches.flag("json");
         if table == &VERIFY { Command::Verify { directory, json } } else { Command::Dump { directory, json, from, to } }
-    } else if table != &MAIN && table != &LOG && table != &bench::BENCH {
+    } else if table != &MAIN && table != &LOG && table != &settings::CONFIG && table != &bench::BENCH {
         Command::Bench(bench::parse(table, &matches)?)
     } else {
         let words: Vec<&str> = table.subcommands.iter().map(|(name, _)| *name).collect();

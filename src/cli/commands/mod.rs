@@ -11,6 +11,7 @@ pub mod render;
 pub mod requester;
 pub mod search;
 pub mod send;
+pub mod settings;
 pub mod tail;
 pub mod time;
 pub mod timeline;

@@ -215,7 +215,8 @@ pub(super) fn reported_faults(rows: &[ServerRow]) -> Vec<String> {
         certificates.iter().map(|(problem, ids)| format!("the certificate of {} {problem}", ids.join(", ")));
     let lost = online().filter(|row| row.health.has_lost_data);
     let lost = lost.map(|row| format!("the data files of {} were deleted or replaced", row.id));
-    lost.chain(missing_links(rows).iter().map(describe_missing_link)).chain(certificates).collect()
+    let config = super::config_issues::faults(rows);
+    lost.chain(missing_links(rows).iter().map(describe_missing_link)).chain(certificates).chain(config).collect()
 }
 
 /// Lists the problems of a cluster whose majority follows `leader`.

@@ -1,6 +1,7 @@
 //! Cluster status: queries all servers in parallel, evaluates their health and formats the result. Also membership
 //! commands, which use the same queries, and the local demo cluster.
 
+mod config_issues;
 pub mod demo;
 mod discovery;
 mod failures;

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::config_issues;
 use super::health::{Health, ServerRow, Verdict, is_unreachable, missing_links, reported_faults};
 use super::query::Survey;
 use super::voters;
@@ -86,6 +87,7 @@ impl ClusterReport {
         if let Some(advice) = self.outage_advice() {
             text += &format!("If the offline servers are lost for good, {advice}\n");
         }
+        text.extend(config_issues::notes(rows).iter().map(|note| format!("Note: {}\n", sanitize(note))));
         if let Some(upgrade) = self.upgrade() {
             text += &upgrade;
             text.push('\n');
@@ -139,7 +141,7 @@ impl ClusterReport {
     }
 
     /// Formats monitoring plugin output. Alerts show only the first line, so that line contains the state, the cause
-    /// and the performance data (after a `|`). Query failures follow on separate lines.
+    /// and the performance data (after a `|`). Query failures and notes follow on separate lines.
     #[must_use]
     pub fn check(&self) -> String {
         // Replace `|` in the text, because monitoring systems would parse what follows as performance data.
@@ -158,6 +160,7 @@ impl ClusterReport {
             text += &line(&format!("{address}: {error}"));
             text.push('\n');
         }
+        text.extend(config_issues::notes(rows).iter().map(|note| line(note) + "\n"));
         text
     }
 
@@ -169,6 +172,7 @@ impl ClusterReport {
             health: self.verdict.health.name(),
             servers: self.survey.rows.iter().map(|row| JsonRow::new(&self.survey, row)).collect(),
             warnings: reported_faults(&self.survey.rows),
+            notes: config_issues::notes(&self.survey.rows),
             missing_links: missing_links(&self.survey.rows).into_iter().collect(),
         };
         // Serializing strings and numbers cannot fail.
@@ -275,6 +279,8 @@ struct JsonReport<'a> {
     servers: Vec<JsonRow<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     missing_links: Vec<(ServerId, ServerId)>,
 }

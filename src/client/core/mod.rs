@@ -357,6 +357,8 @@ impl ClientCore {
             | Response::Alerts { .. }
             | Response::Inbox { .. }
             | Response::NotificationSettings { .. }) => self.on_query_response(now, response),
+            // The core leaves it to the server to check sizes.
+            Response::MessageLimit { .. } => {}
             Response::Changed(watched) => self.queries.on_changed(watched),
             Response::Unreached { room, users } => {
                 self.emit(Event::Notifications(NotificationEvent::Unreached { room, users }));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::config::ServerConfig;
+use crate::config::{Config, ServerConfig};
 use crate::consensus::members::{ANY_SERVERS, config_mismatch, configured_digest, decode_membership};
 use crate::consensus::membership::peer::PeerState;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind, LogPosition};
@@ -29,6 +29,11 @@ impl Cluster {
     pub(crate) fn membership_at_join(&self) -> Option<&Membership> {
         let (index, membership) = self.joined.as_deref()?;
         (*index > self.roster.latest_index()).then_some(membership)
+    }
+
+    /// Adopts the settings of `config`. The configured servers stay those that this server started with.
+    pub(crate) fn reconfigure(&mut self, config: &Config) {
+        self.config = Config { servers: self.config.servers.clone(), ..config.clone() }.into();
     }
 
     /// Returns this server and the servers to connect to, sorted by id. The configuration fills in what the log lacks.

@@ -196,6 +196,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
         http: Default::default(),
         tls: Default::default(),
         local: Default::default(),
+        omitted: Default::default(),
         log: LogConfig {
             segment_size: 1 << 20,
             checkpoint_every: 1000,

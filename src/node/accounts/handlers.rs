@@ -11,10 +11,10 @@ use crate::chat::command::{Actor, Change, KeyId, NewKey};
 use crate::limits;
 use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
-    ErrorCode, InvitationInfo, KeyInfo, KeySpec, SecretString,
+    ErrorCode, InvitationInfo, KeyInfo, KeySpec, Response, SecretString,
 };
 use crate::protocol::wire::auth;
-use crate::types::{AccountId, ConnId, Origin};
+use crate::types::{AccountId, ConnId, FeatureLevel, Origin};
 
 impl Node {
     /// Handles an account request. Returns the response, or `None` if it will be sent later.
@@ -167,6 +167,21 @@ impl Node {
                 let (by, author) = self.author(conn);
                 self.propose_change(requester, by, &author, "", Change::Unban { network })?;
             }
+            AdminRequest::Settings { key } => match self.describe_settings(&key) {
+                Ok(settings) => return Ok(Some(AccountResponse::Settings(settings))),
+                Err((code, text)) => self.reply(conn, Response::Refused { id: requester.id, code, text }),
+            },
+            // The caller may have become an administrator after the feature level was checked.
+            AdminRequest::Configure { .. } if self.state.level() < FeatureLevel::SETTINGS => {
+                return Err(ErrorCode::NotYet);
+            }
+            AdminRequest::Configure { key, value, force } => match self.check_setting(&key, &value, force) {
+                Ok(setting) => {
+                    let (by, author) = self.author(conn);
+                    self.propose_change(requester, by, &author, "", Change::Configure(setting))?;
+                }
+                Err((code, text)) => self.reply(conn, Response::Refused { id: requester.id, code, text }),
+            },
         }
         Ok(None)
     }
@@ -359,12 +374,14 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
     }
 }
 
-/// Returns whether a request that refers to an account, key or invitation is small enough to defer. An oversized
-/// request cannot match anything, so it does not need to wait.
+/// Returns whether a request that refers to an account, key, invitation or setting is small enough to defer. An
+/// oversized request cannot match anything, so it does not need to wait.
 pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
     let bytes = match request {
         AccountRequest::RemoveKey { name, which } => name.len().max(which.len()),
         AccountRequest::Administer(AdminRequest::Uninvite { which }) => which.len(),
+        AccountRequest::Administer(AdminRequest::Settings { key }) => key.len(),
+        AccountRequest::Administer(AdminRequest::Configure { key, value, .. }) => key.len().max(value.len()),
         AccountRequest::Administer(AdminRequest::Change { name, change }) => match change {
             AccountChange::Password(new) | AccountChange::PasswordAndRevoke(new) => name.len().max(new.0.len()),
             _ => name.len(),

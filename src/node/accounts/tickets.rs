@@ -38,7 +38,10 @@ fn operation(request: &AccountRequest) -> String {
         AccountRequest::AddKey(key) => format!("add-key {}", number(auth::key_id(&key.secret.0))),
         AccountRequest::RemoveKey { name, which } => format!("remove-key {name} {which}"),
         AccountRequest::Administer(request) => match request {
-            AdminRequest::Accounts { .. } | AdminRequest::Invitations | AdminRequest::Bans => "query".to_string(),
+            AdminRequest::Accounts { .. }
+            | AdminRequest::Invitations
+            | AdminRequest::Bans
+            | AdminRequest::Settings { .. } => "query".to_string(),
             AdminRequest::Add { name, rank, .. } => format!("add {} {name}", rank.name()),
             AdminRequest::Change { name, change } => match change {
                 AccountChange::Rank(rank) => format!("rank {} {name}", rank.name()),
@@ -51,6 +54,7 @@ fn operation(request: &AccountRequest) -> String {
             AdminRequest::Uninvite { which } => format!("uninvite {which}"),
             AdminRequest::Ban { network, .. } => format!("ban {network}"),
             AdminRequest::Unban { network } => format!("unban {network}"),
+            AdminRequest::Configure { key, value, .. } => format!("configure {key} {value}"),
         },
     }
 }

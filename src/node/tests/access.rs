@@ -12,10 +12,10 @@ const SUBSCRIBE: Request =
     Request::Subscribe { id: 1, room: RoomId::LOBBY, from: StartAt::Last(0), until: StopAt::Forever };
 
 /// Two linked servers. The second is the leader.
-struct Pair([TestNode; 2]);
+pub(super) struct Pair(pub [TestNode; 2]);
 
 impl Pair {
-    fn new(auth: [AuthMode; 2], version: u16) -> Pair {
+    pub fn new(auth: [AuthMode; 2], version: u16) -> Pair {
         let mut pair = Pair([0, 1].map(|me| {
             let mut config = config_of_two(Retention::Forever);
             config.chat.auth = auth[me];
@@ -33,7 +33,7 @@ impl Pair {
         self.run(5_000);
     }
 
-    fn run(&mut self, ms: u64) {
+    pub fn run(&mut self, ms: u64) {
         for _ in 0..ms / 10 {
             for (at, other) in [(0, 1), (1, 0)] {
                 self.0[at].run(10);
@@ -50,18 +50,19 @@ impl Pair {
     }
 
     fn configure(&mut self, at: usize, auth: AuthMode) {
-        Arc::make_mut(&mut self.0[at].node.config).chat.auth = auth;
+        Arc::make_mut(&mut self.0[at].node.file).chat.auth = auth;
+        self.0[at].node.refresh_config();
     }
 
     /// Sends a request to the follower, and returns the last response.
-    fn request(&mut self, conn: ConnId, request: Request) -> Response {
+    pub fn request(&mut self, conn: ConnId, request: Request) -> Response {
         self.0[0].step(Input::Client(conn, request));
         self.run(500);
         replies(&mut self.0[0], conn).pop().unwrap()
     }
 }
 
-fn replies(server: &mut TestNode, conn: ConnId) -> Vec<Response> {
+pub(super) fn replies(server: &mut TestNode, conn: ConnId) -> Vec<Response> {
     let to_conn = |effect| match effect {
         Effect::Reply(to, response) if to == conn => Some(response),
         _ => None,
@@ -186,7 +187,7 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
 #[test]
 fn subscription_ends_when_the_new_identity_may_not_read() {
     let mut server = with_token(0);
-    Arc::make_mut(&mut server.node.config).chat.auth = AuthMode::Closed;
+    Arc::make_mut(&mut server.node.file).chat.auth = AuthMode::Closed;
     let operator = KeySecret(crate::protocol::wire::auth::operator_key("test", None));
     for request in [Request::Identify { key: operator }, SUBSCRIBE, Request::Identify { key: TOKEN }] {
         server.step(Input::Client(ANN, request));
@@ -237,7 +238,8 @@ fn a_server_without_a_quorum_does_not_claim_that_an_account_or_key_is_missing() 
 #[test]
 fn a_server_without_a_quorum_stops_serving_reads_after_the_limit_even_if_restarted() {
     let mut pair = Pair::new([AuthMode::Open; 2], ANNOUNCES_AUTH);
-    Arc::make_mut(&mut pair.0[0].node.config).chat.read_without_quorum = Some(Span::from_ms(60_000));
+    Arc::make_mut(&mut pair.0[0].node.file).chat.read_without_quorum = Some(Span::from_ms(60_000));
+    pair.0[0].node.refresh_config();
     // Idle time with a quorum does not count.
     pair.run(100_000);
     let server = &mut pair.0[0];
@@ -276,7 +278,7 @@ fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
     for n in 0..200 {
         // From here on the cluster is closed, so the error code hides the cause from the client.
         if n == 100 {
-            Arc::make_mut(&mut server.node.config).chat.auth = AuthMode::Closed;
+            Arc::make_mut(&mut server.node.file).chat.auth = AuthMode::Closed;
         }
         server.step(Input::ClientCame(ConnId(10 + n), Codec::Native(2), Origin(0xC000_0200 + n / 2)));
         server.step(Input::Client(ConnId(10 + n), Request::Attach { session, secret: [9; 16] }));

@@ -50,6 +50,8 @@ fn write_admin_request(request: &AdminRequest, out: &mut FieldWriter<'_>) {
         AdminRequest::Ban { network, expires_ms } => out.field((14u8, network.to_string(), expires_ms)),
         AdminRequest::Bans => out.field(15u8),
         AdminRequest::Unban { network } => out.field((16u8, network.to_string())),
+        AdminRequest::Settings { key } => out.field((17u8, key)),
+        AdminRequest::Configure { key, value, force } => out.field((18u8, key, value, force)),
     };
 }
 
@@ -96,6 +98,8 @@ fn read_admin_request(kind: u8, fields: &mut FieldReader<'_>) -> Result<AdminReq
         14 => AdminRequest::Ban { network: read_network(fields)?, expires_ms: fields.field()? },
         15 => AdminRequest::Bans,
         16 => AdminRequest::Unban { network: read_network(fields)? },
+        17 => AdminRequest::Settings { key: fields.field()? },
+        18 => AdminRequest::Configure { key: fields.field()?, value: fields.field()?, force: fields.field()? },
         other => return Err(unknown_tag("request", other)),
     })
 }
@@ -108,6 +112,9 @@ pub(super) fn write_response(response: &AccountResponse, out: &mut FieldWriter<'
         AccountResponse::Keys(keys) => out.field(3u8).records(keys, write_key),
         AccountResponse::Invitations(all) => out.field(4u8).records(all, write_invitation),
         AccountResponse::Bans(all) => out.field(5u8).records(all, write_ban),
+        AccountResponse::Settings(all) => out.field(6u8).records(all, |setting, out| {
+            out.field(setting);
+        }),
     };
 }
 
@@ -119,6 +126,7 @@ pub(super) fn read_response(fields: &mut FieldReader<'_>) -> Result<AccountRespo
         3 => AccountResponse::Keys(fields.records(read_key)?),
         4 => AccountResponse::Invitations(fields.records(read_invitation)?),
         5 => AccountResponse::Bans(fields.records(read_ban)?),
+        6 => AccountResponse::Settings(fields.records(FieldReader::field)?),
         other => return Err(unknown_tag("response", other)),
     })
 }

@@ -44,6 +44,7 @@ const CHANGED: u8 = 26;
 const UNREACHED: u8 = 27;
 const MEMBERS: u8 = 28;
 const MEMBERS_CHANGED: u8 = 29;
+const MESSAGE_LIMIT: u8 = 30;
 const BACKUP: u8 = 31;
 
 /// A decoded server frame.
@@ -156,6 +157,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 out.field((INBOX, id, page.cursor, page.more, page.fresh)).records(&page.items, write_value)
             }
             Response::NotificationSettings { id, settings } => out.field((NOTIFICATION_SETTINGS, id, settings)),
+            Response::MessageLimit { bytes } => out.field((MESSAGE_LIMIT, bytes)),
             Response::Changed(watched) => out.field((CHANGED, watched)),
             Response::Unreached { room, users } => out.field((UNREACHED, room, users)),
             Response::Account { id, told } => {
@@ -309,6 +311,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
             Response::NotificationSettings { id: fields.field()?, settings: fields.field()? }
         }
+        MESSAGE_LIMIT if version >= RECORDS_VERSION => Response::MessageLimit { bytes: fields.field()? },
         CHANGED if version >= RECORDS_VERSION => Response::Changed(fields.field()?),
         UNREACHED if version >= RECORDS_VERSION => {
             Response::Unreached { room: fields.field()?, users: fields.field()? }

@@ -190,10 +190,10 @@ fn unknown_fields_in_list_records_are_skipped() {
 fn missing_fields_decode_as_zero() {
     let status = Response::Status { id: 5, row: status(), servers: Vec::new(), cluster: "x".into() };
     let mut body = body(2, &status);
-    // Remove the row's last 13 fields, from the feature levels to the address of the web UI.
+    // Remove the row's last 14 fields, from the feature levels to the address of the web UI.
     let length = usize::from(body[2]);
-    body[2] -= 13;
-    body.drain(3 + length - 13..3 + length);
+    body[2] -= 14;
+    body.drain(3 + length - 14..3 + length);
     let Ok(ResponseFrame::Answer(Response::Status { row, .. })) = decode_response(2, &body) else { panic!("{body:?}") };
     assert_eq!((row.level, row.supports, row.serves), (FeatureLevel(0), FeatureLevel(0), false));
     assert_eq!(row.health, Box::default());
@@ -212,11 +212,12 @@ fn health_follows_the_older_fields_of_a_status() {
         certificate: Some(certificate),
         has_lost_data: true,
         membership: MembershipStatus { index: LogIndex(9), roles: vec![(id, MemberRole::Replica)], last_term: 3 },
+        config: Vec::new(),
     };
     let row = StatusRow { health: health.into(), web_url: "w".into(), ..status() };
     let status = Response::Status { id: 5, row, servers: Vec::new(), cluster: "x".into() };
     let body = body(2, &status);
-    let golden = "01027331 01027331027331 01 02 0204 010161 01 09010273310203 0177 00 0178".replace(' ', "");
+    let golden = "01027331 01027331027331 01 02 0204 010161 01 09010273310203 00 0177 00 0178".replace(' ', "");
     assert!(hex::encode(&body).ends_with(&golden), "{}", hex::encode(&body));
     assert!(matches!(decode_response(2, &body), Ok(ResponseFrame::Answer(decoded)) if decoded == status));
 }

@@ -138,6 +138,9 @@ enum WebSocketResponse<'a> {
         #[serde(flatten)]
         settings: &'a NotificationSettings,
     },
+    MessageLimit {
+        text_bytes_max: u32,
+    },
     Changed {
         watched: Watched,
     },
@@ -318,6 +321,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::NotificationSettings { id, settings } => {
             WebSocketResponse::NotificationSettings { id: *id, settings }
         }
+        Response::MessageLimit { bytes } => WebSocketResponse::MessageLimit { text_bytes_max: *bytes },
         Response::Changed(watched) => WebSocketResponse::Changed { watched: *watched },
         Response::Unreached { room, users } => WebSocketResponse::Unreached { room: *room, users },
         Response::End { .. } | Response::Usage { .. } | Response::Backup { .. } | Response::Redirect { .. } => return,

@@ -40,6 +40,7 @@ const RELEASE: u16 = 33;
 const EXPIRE: u16 = 34;
 const FORGET_KEYS: u16 = 35;
 const SETTINGS: u16 = 36;
+const RECORD_SETTINGS: u16 = 37;
 const RESTORED: u16 = 38;
 const AUDIT_MEMBERS: u16 = 39;
 const TRIM: u16 = 40;
@@ -100,6 +101,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             LeaderCommand::Expire { session } => write_command(EXPIRE, session, out),
             LeaderCommand::ForgetKeys => write_command(FORGET_KEYS, (), out),
             LeaderCommand::Settings(settings) => write_command(SETTINGS, settings, out),
+            LeaderCommand::RecordSettings(settings) => write_command(RECORD_SETTINGS, settings, out),
             LeaderCommand::Trim { index } => write_command(TRIM, index, out),
             LeaderCommand::Raise { level } => write_command(RAISE, level, out),
             LeaderCommand::Admit { auth } => write_command(ADMIT, auth, out),
@@ -193,6 +195,7 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
             Command::Leader(LeaderCommand::ForgetKeys)
         }
         SETTINGS => Command::Leader(LeaderCommand::Settings(read_body(body, "settings")?)),
+        RECORD_SETTINGS => Command::Leader(LeaderCommand::RecordSettings(read_body(body, "recorded settings")?)),
         TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
         RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
@@ -573,6 +576,32 @@ mod tests {
                     .into(),
             ),
         ]
+    }
+
+    #[test]
+    fn golden_bytes_of_settings() {
+        use crate::config::{Election, LeaderMode, Retention, Routing, Setting};
+        use crate::types::Span;
+        let settings = [
+            Setting::Auth(AuthMode::Closed),
+            Setting::MessageSizeMax(9),
+            Setting::MessagesPerSecond(9),
+            Setting::SessionExpiry(Span(9)),
+            Setting::ReadWithoutQuorum(Some(Span(9))),
+            Setting::Retention(Retention::Size(9)),
+            Setting::Election(Election::Lcr),
+            Setting::Leader(LeaderMode::Sticky),
+            Setting::Routing(Routing::Redirect),
+            Setting::HeartbeatInterval(Span(9)),
+            Setting::FailureTimeout(Span(9)),
+            Setting::ElectionTimeout(Span(9)),
+        ];
+        let record = Command::Leader(LeaderCommand::RecordSettings(settings.into_iter().collect()));
+        let golden = "250001001b000000 0c 0002 0109 0209 0309 040109 050209 0601 0701 0801 0909 0a09 0b09";
+        for (command, end) in [(record, golden), (account_command(Change::Configure(settings[0])), "0d 0002")] {
+            assert!(hex::encode(&*encode(&command)).ends_with(&end.replace(' ', "")), "{command:?}");
+            assert_eq!(decode(&encode(&command)), Ok(command));
+        }
     }
 
     #[test]

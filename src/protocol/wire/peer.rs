@@ -7,6 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{Error, append, decode, encode, frame};
+use crate::config::SettingSet;
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
 use crate::model::{AuthMode, ChangeError, MemberChange, MemberList};
@@ -19,6 +20,8 @@ pub const VERSIONS: (u16, u16) = (3, 7);
 pub const ENCRYPTED_SINCE: u16 = 5;
 /// The first version in which servers send [`PeerMessage::ConfiguredAuth`].
 pub(crate) const ANNOUNCES_AUTH: u16 = 6;
+/// The first version in which servers send [`PeerMessage::Settings`].
+pub(crate) const ANNOUNCES_SETTINGS: u16 = 7;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 
@@ -96,12 +99,26 @@ pub enum PeerMessage {
         here: Vec<Arc<str>>,
         gone: Vec<Arc<str>>,
     },
-    /// The `auth` setting of the sender. Sent once on every link of version 6 or later.
+    /// The `auth` setting of the sender. Sent on every link of version 6 or later, and again when it changes.
     ConfiguredAuth(AuthMode),
     /// A membership change that the sender has authorized, for the leader. Requires feature level 7.
     ChangeMembers { token: u64, base: LogIndex, change: Box<MemberChange>, author: String },
     /// The result of the `ChangeMembers` with the same token.
     MembersChanged { token: u64, result: Result<Box<MemberList>, ChangeError> },
+    /// The cluster-wide settings of the sender. Sent on every link of version 7 or later, and again when they change.
+    Settings(Box<AnnouncedSettings>),
+}
+
+/// What a server tells the others about its cluster-wide settings.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AnnouncedSettings {
+    /// The values of its configuration file, including the defaults.
+    pub file: SettingSet,
+    /// The values that the file sets.
+    pub written: SettingSet,
+    /// The replicated `auth` mode, if the log overrides the files.
+    pub logged_auth: Option<AuthMode>,
 }
 
 /// Deserializes blobs into a single shared allocation.
@@ -137,6 +154,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::ChangeMembers { .. }
             | PeerMessage::MembersChanged { .. }
             | PeerMessage::ConfiguredAuth(_)
+            | PeerMessage::Settings(_)
             | PeerMessage::Presence { .. } => false,
         };
         if !used_fast_path {

@@ -30,6 +30,7 @@ use super::warnings::WarningLimiter;
 use super::workers::certificates::Certificates;
 use super::{LoopContext, TimerKey};
 use crate::client::core::proxy_session::ProxyMessage;
+use crate::config::Config;
 use crate::limits;
 use crate::model::{AuthMode, Response};
 use crate::node::{BANNED_MESSAGE, Input, Node};
@@ -353,6 +354,13 @@ impl Clients {
             }
             self.input += conn.input.len() - before;
         }
+    }
+
+    /// Applies the rate limit to all connections, and `tls.plain` to new ones.
+    pub(super) fn reconfigure(&mut self, config: &Config) {
+        self.certificates.set_plain(config.tls.plain);
+        self.rate_limiter.set_rate(config.chat.messages_per_second);
+        self.resume_throttled();
     }
 
     /// Requeues the rate-limited connections so that their limits are checked again.

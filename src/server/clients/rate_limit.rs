@@ -63,12 +63,24 @@ pub fn weight(operation: &Operation<'_>, bytes: usize) -> u64 {
     }
 }
 
+fn cost_at(messages_per_second: u32) -> Span {
+    Span(1_000_000_u64.checked_div(messages_per_second.into()).unwrap_or_default())
+}
+
 impl ClientRateLimiter {
     #[must_use]
     pub fn new(messages_per_second: u32) -> ClientRateLimiter {
-        let cost = Span(1_000_000_u64.checked_div(messages_per_second.into()).unwrap_or_default());
+        let cost = cost_at(messages_per_second);
         let connects = RateLimiter::new(limits::CONNECT_COST.times(limits::CONNECT_BURST));
         ClientRateLimiter { writers: RateLimiter::new(BURST), connects, cost, throttled: ReadyList::default() }
+    }
+
+    /// Changes the rate. Debts that were run up at the old rate are dropped.
+    pub fn set_rate(&mut self, messages_per_second: u32) {
+        let cost = cost_at(messages_per_second);
+        if cost != self.cost {
+            (self.cost, self.writers) = (cost, RateLimiter::new(BURST));
+        }
     }
 
     /// Charges a write of `weight` messages to the connection, its network and its account. Clients on the server's own

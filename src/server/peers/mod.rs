@@ -93,6 +93,10 @@ impl Peers {
         self.secrets = secrets;
     }
 
+    pub(super) fn set_timing(&mut self, timing: Timing) {
+        self.timing = timing;
+    }
+
     /// Returns the next input for the node.
     pub fn take_input(&mut self) -> Option<Input> {
         self.inputs.pop_front()

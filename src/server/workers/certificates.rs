@@ -13,7 +13,7 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
 use jiff::{Timestamp, ToSpan};
 
-use crate::config::{Config, TlsConfig, TlsFiles};
+use crate::config::{Config, PlainFrom, TlsConfig, TlsFiles};
 use crate::model::CertificateStatus;
 use crate::server::ServerError;
 use crate::server::clients::stream::TlsSettings;
@@ -109,6 +109,11 @@ impl Certificates {
             self.encryption.identity = Some(identity.config);
             self.http_encryption.identity = Some(identity.http_config);
         }
+    }
+
+    /// Sets where new plaintext connections are accepted from.
+    pub(crate) fn set_plain(&mut self, plain: PlainFrom) {
+        (self.encryption.plain, self.http_encryption.plain) = (plain, plain);
     }
 
     /// Requests an immediate reload.

@@ -171,6 +171,9 @@ export class Chat {
         return this.welcomed(message);
       case "quorum":
         return this.counts(message.available);
+      case "message_limit":
+        this.text_bytes_max = message.text_bytes_max;
+        return;
       case "item":
         return this.item(message);
       case "gap":

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Command, KeyId, LeaderCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
+use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, SequencedOperation};
 use syncnet::protocol::wire::entry;
@@ -112,7 +113,8 @@ impl Checker {
                 let before = self.model.clone();
                 let kind = credentials::apply(&mut self.model, &self.requests, change, (self.index, stamp.time_ms))?;
                 let Some(item) = &item else {
-                    let is_unchanged = self.model.accounts == before.accounts && self.model.keys == before.keys;
+                    let is_unchanged = self.model.accounts == before.accounts
+                        && (&self.model.keys, self.model.auth) == (&before.keys, before.auth);
                     ensure!(is_unchanged, "an account change has no audit entry");
                     return Ok(kind);
                 };
@@ -129,8 +131,19 @@ impl Checker {
                 self.timelines.entry(*room).or_default().escalate(*seq, item, accounts, self.index)
             }
             (Command::Leader(LeaderCommand::Admit { auth }), ..) => {
-                self.model.auth = *auth;
+                if !self.model.is_auth_recorded {
+                    self.model.auth = *auth;
+                }
                 Ok("changes of the replicated auth")
+            }
+            (Command::Leader(LeaderCommand::RecordSettings(settings)), ..) => {
+                for setting in settings.iter() {
+                    if let (Setting::Auth(auth), false) = (setting, self.model.is_auth_recorded) {
+                        ensure!(auth >= self.model.auth, "the leader relaxed auth while recording the settings");
+                        (self.model.auth, self.model.is_auth_recorded) = (auth, true);
+                    }
+                }
+                Ok("settings recorded")
             }
             (Command::Leader(LeaderCommand::Trim { index }), ..) => {
                 self.timelines.values_mut().for_each(|timeline| timeline.trim(*index));

@@ -1,6 +1,7 @@
 //! Checks successful account changes: a client must have requested each one, and the model must permit that request.
 
 use syncnet::chat::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
+use syncnet::config::Setting;
 use syncnet::model::{AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, SecretString};
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{AccountId, LogIndex};
@@ -83,6 +84,9 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
         ) => (uses, expires_ms) == (granted, until) && invitation_id(&code.0) == *id,
         (AccountRequest::Administer(AdminRequest::Uninvite { which }), Change::Uninvite { code }) => {
             code.short() == *which
+        }
+        (AccountRequest::Administer(AdminRequest::Configure { key, value, .. }), Change::Configure(setting)) => {
+            key == setting.key() && *value == setting.to_string()
         }
         _ => false,
     }
@@ -233,6 +237,11 @@ fn execute(
             model.invitations.retain(|text, _| invitation_id(text) != *code);
             "invitations revoked"
         }
+        (_, Change::Configure(Setting::Auth(auth))) => {
+            (model.auth, model.is_auth_recorded) = (*auth, true);
+            "auth set by administrators"
+        }
+        (_, Change::Configure(_)) => "other settings changed",
         _ => return Err("the model has no rule for this change".to_string()),
     })
 }

@@ -84,6 +84,7 @@ pub fn run(world: &mut World) {
     let (connections, reads) = Default::default();
     world.authorization =
         Some(Authorization { rng: rng.child(), checker: Checker::new(), file_auths, connections, reads });
+    world.authorization().checker.requests.includes_settings = world.plan.seed.is_multiple_of(4);
     (0..world.servers.len()).for_each(|at| world.start(at));
     world.run_for(Span::from_ms(3_000));
     world.faults_active = true;
@@ -114,8 +115,12 @@ fn finish(world: &mut World) -> Result<(), String> {
     world.await_convergence(Span::from_ms(15_000)).map_err(|text| format!("the cluster did not recover: {text}"))?;
     let Authorization { checker, file_auths, reads, .. } = world.authorization();
     let auth = checker.model.auth;
-    ensure!(file_auths.iter().max() == Some(&auth), "the replicated auth is {auth:?}, the files have {file_auths:?}");
+    let is_right = checker.model.is_auth_recorded || file_auths.iter().max() == Some(&auth);
+    ensure!(is_right, "the replicated auth is {auth:?}, the files have {file_auths:?}");
     ensure!(reads.is_empty(), "{} reads were never checked", reads.len());
+    let expected: Vec<_> = file_auths.iter().map(|file| Some(auth.max(*file))).collect();
+    let enforced: Vec<_> = world.servers.iter().map(|server| server.node().map(|node| node.auth())).collect();
+    ensure!(enforced == expected, "the servers enforce {enforced:?} instead of {expected:?}");
     world.coverage.increment("worlds");
     Ok(())
 }

@@ -127,6 +127,8 @@ pub struct Invitation {
 pub struct Model {
     /// The `auth` setting in the replicated state.
     pub auth: AuthMode,
+    /// Whether `auth` is recorded in the log, after which only administrators change it.
+    pub is_auth_recorded: bool,
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
     pub keys: BTreeMap<KeyNumber, Key>,

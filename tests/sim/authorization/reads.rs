@@ -32,7 +32,7 @@ pub enum Disclosure {
         is_administrator: bool,
     },
     Keys,
-    /// The list of accounts or invitations.
+    /// The list of accounts, invitations or settings.
     Directory,
     Notification(Notification),
     /// An account request has succeeded.

@@ -41,6 +41,8 @@ pub struct SentText {
 
 #[derive(Default)]
 pub struct Requests {
+    /// Whether clients also read and change the cluster-wide settings.
+    pub includes_settings: bool,
     pub accounts: Vec<(Sender, AccountRequest)>,
     /// The messages and edits that were sent, keyed by their text. Every text is unique.
     pub texts: BTreeMap<String, SentText>,

@@ -25,6 +25,19 @@ const INVITATIONS: &[&str] = &["invitation-1", "invitation-2"];
 const REPLACEMENT_KEYS: &[&str] = &["k1", "k2"];
 const MENTIONS: &[&str] = &["", "", "", "", " @ann", " @bob", " @eve", " @all"];
 const WORDS: &[&str] = &["red", "green", "blue", "black"];
+const SETTINGS: &[(&str, &str)] = &[
+    ("chat.auth", "open"),
+    ("chat.auth", "open"),
+    ("chat.auth", "open"),
+    ("chat.auth", "accounts"),
+    ("chat.auth", "closed"),
+    ("chat.message_size_max", "1KiB"),
+    ("chat.session_expiry", "1h"),
+    ("cluster.election", "highest"),
+    ("cluster.election", "lcr"),
+    ("cluster.leader", "sticky"),
+    ("cluster.leader", "preferred"),
+];
 /// The request ids. They are larger than any operation's sequence number, because a rejected operation reports its
 /// sequence number in the same id field.
 const REQUEST_IDS: &[u64] = &[100_001, 100_002, 100_003];
@@ -202,6 +215,14 @@ impl Workload<'_> {
     }
 
     fn admin_request(&mut self) -> AccountRequest {
+        if self.checker.requests.includes_settings && self.rng.chance(15) {
+            let (key, value) = self.pick(SETTINGS);
+            let (key, value) = (key.to_string(), value.to_string());
+            return AccountRequest::Administer(match self.rng.chance(70) {
+                true => AdminRequest::Configure { key, value, force: true },
+                false => AdminRequest::Settings { key },
+            });
+        }
         let name = self.pick(USERS).to_string();
         let rank = self.pick(&[AccountRole::Member, AccountRole::Member, AccountRole::Administrator]);
         let password = if self.rng.chance(90) { self.password() } else { SecretString::default() };

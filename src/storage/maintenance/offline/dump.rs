@@ -333,6 +333,9 @@ fn command(command: &Command) -> Fields {
                 .with("revokes_credentials", FieldValue::Flag(*revokes_credentials))
                 .text("user", &**user)
                 .text("text", &**text),
+            LeaderCommand::RecordSettings(settings) => {
+                settings.iter().fold(of("record-settings"), |fields, it| fields.text(it.key(), it.to_string()))
+            }
             LeaderCommand::Trim { index } => of("trim").number("trimmed", index.0),
             LeaderCommand::Raise { level } => of("raise").number("level", level.0.into()),
             LeaderCommand::AuditMembers { entry, author, text, .. } => {

@@ -1,0 +1,39 @@
+//! Merges what the servers report about their configuration files.
+
+use std::collections::BTreeMap;
+
+use super::health::ServerRow;
+use crate::model::{ConfigIssue, ConfigIssueKind, StatusRow};
+
+/// Lists the issues that make the cluster degraded.
+pub(super) fn faults(rows: &[ServerRow]) -> Vec<String> {
+    // Every server reports a difference, but some may not know the values of all others.
+    let mut differences: BTreeMap<&str, &str> = BTreeMap::new();
+    for (_, issue) in reported(rows, ConfigIssueKind::Difference) {
+        let longest = differences.entry(&issue.key).or_default();
+        if issue.text.len() > longest.len() {
+            *longest = &issue.text;
+        }
+    }
+    differences.into_values().map(str::to_string).chain(by_text(rows, ConfigIssueKind::Problem)).collect()
+}
+
+/// Lists the harmless disagreements between the files and the log.
+pub(super) fn notes(rows: &[ServerRow]) -> Vec<String> {
+    by_text(rows, ConfigIssueKind::Note)
+}
+
+fn reported(rows: &[ServerRow], kind: ConfigIssueKind) -> impl Iterator<Item = (&StatusRow, &ConfigIssue)> {
+    let online = rows.iter().filter_map(|row| row.answer.as_ref());
+    let all = online.flat_map(|row| row.health.config.iter().map(move |issue| (row, issue)));
+    all.filter(move |(_, issue)| issue.kind == kind)
+}
+
+/// Returns one line for each distinct issue, with the servers that have it.
+fn by_text(rows: &[ServerRow], kind: ConfigIssueKind) -> Vec<String> {
+    let mut servers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (row, issue) in reported(rows, kind) {
+        servers.entry(&issue.text).or_default().push(row.id.as_str());
+    }
+    servers.iter().map(|(text, ids)| format!("{}: {text}", ids.join(", "))).collect()
+}
