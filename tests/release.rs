@@ -149,6 +149,7 @@ fn a_released_cluster_loads_without_loss() {
 
 /// Replaces the data directory of `server1` with one that is restored from `source`.
 fn restore_server1(cluster: &Cluster, source: &str) {
+    let _ = fs::remove_dir_all(cluster.path("source"));
     fs::rename(cluster.path(source), cluster.path("source")).expect("a writable directory");
     let _ = fs::remove_dir_all(cluster.path("server1"));
     let line = "restore --from source --config cluster.toml --data-dir server1 --keep-credentials";
@@ -156,26 +157,33 @@ fn restore_server1(cluster: &Cluster, source: &str) {
     run(cluster.command("syncnetctl", &["log", "verify", "server1"]), "").code(0);
 }
 
-/// The start of the log in `alone` was trimmed.
+/// The start of the log in `alone` was trimmed, so the server that joins and the backup start with a checkpoint.
 #[test]
 fn a_released_data_directory_restores_without_loss() {
     for (name, source) in [("alone", "server1"), ("three", "server2")] {
-        let mut cluster = Cluster::configured(Options { single_server: true, ..Options::default() });
+        let mut cluster = Cluster::configured(Options { single_server: true, secret: true, ..Options::default() });
         let archive = recorded(&format!("{name}.tar.gz"));
         let unpack = Command::new("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status();
         assert!(unpack.expect("tar").success());
         restore_server1(&cluster, source);
-        cluster.launch_all();
-        cluster.await_leader("server1");
+        cluster.launch("server1");
+        run(cluster.command("syncnetctl", &["backup", "create", "--config", "cluster.toml", "backup"]), "").code(0);
+        cluster.kill("server1");
+        restore_server1(&cluster, "backup");
+        cluster.launch("server1");
+        cluster.join("new", "server1", &[]);
         // A restore closes all sessions, so the rooms have no users.
         let without_users = |line: &str| match line.strip_prefix("room ").and_then(|rest| rest.split_once(": ")) {
             Some((room, rest)) => format!("room {room}:  |{}", rest.split_once('|').expect("a topic").1),
             None => line.to_string(),
         };
         let expected = fs::read_to_string(recorded(&format!("{name}.txt"))).expect("a readable file");
-        let (expected, found) = (expected.lines().map(without_users), describe_contents(&cluster, "server1"));
-        assert_eq!(expected.clone().zip(found.lines()).find(|(expected, found)| expected != found), None, "{name}");
-        assert_eq!(expected.count(), found.lines().count(), "{name}");
+        let expected: Vec<String> = expected.lines().map(without_users).collect();
+        for id in ["server1", "new"] {
+            let found = describe_contents(&cluster, id);
+            let difference = expected.iter().zip(found.lines()).find(|(expected, found)| expected != found);
+            assert_eq!((difference, expected.len()), (None, found.lines().count()), "{name} at {id}");
+        }
     }
 }
 

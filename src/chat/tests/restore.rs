@@ -2,10 +2,12 @@
 
 use super::accounts::new_key;
 use super::alerts::{notice, with_notifications};
+use super::random::random_command;
 use super::rooms::{is_posted, three_users};
 use super::*;
 use crate::model::{AccountRole, Amendment, RoomRole};
 use crate::types::{AccountId, FeatureLevel};
+use crate::util::rng::Rng;
 
 const FIRST_ID: u64 = 1_000_000;
 
@@ -128,4 +130,35 @@ fn a_public_room_renamed_after_a_restore_cannot_take_the_name_of_an_older_privat
     log.rename_room(cy, public, "ops");
     log.set_role(bob, private, "ann", Some(RoomRole::Member));
     assert_eq!(log.target(ann, "ops"), Err(ErrorCode::AmbiguousRoom));
+}
+
+/// Finds any place that takes an id for a log index, or the reverse.
+#[test]
+fn random_histories_have_the_same_results_with_any_offset() {
+    let results = |seed, first_id| {
+        let (mut rng, mut log, mut results) = (Rng::new(seed), TestLog::new(), Vec::new());
+        // Random commands use small numbers as ids that do not exist.
+        (2..10).for_each(|index| log.state.skip(LogIndex(index)));
+        log.apply(&restored(first_id, false));
+        for _ in 0..600 {
+            let command = random_command(&mut rng, &log.state);
+            if matches!(command, Command::Leader(LeaderCommand::Restored { .. })) {
+                continue;
+            }
+            let applied = log.apply(&command);
+            let code = match applied.result {
+                Reply::Act { fate: OperationStatus::Outcome(Outcome::Refused(code)), .. } => Some(code),
+                Reply::Opened { result, .. } => result.err(),
+                Reply::Account { result, .. } => result.err(),
+                _ => None,
+            };
+            let events: Vec<_> = applied.items.iter().map(|&(_, position, seq)| (position, seq)).collect();
+            let inboxes: Vec<_> = log.state.accounts().all().map(|account| log.inbox_size(account.id)).collect();
+            results.push((code, events, inboxes));
+        }
+        results
+    };
+    for seed in 0..30 {
+        assert!(results(seed, 0) == results(seed, FIRST_ID), "seed {seed}");
+    }
 }
