@@ -11,14 +11,15 @@ mod tests;
 
 pub(crate) use source::SourceEnd;
 
+use std::borrow::Cow;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use super::log::data_directory::unfinished::UnfinishedDirectory;
 use super::log::disk::RealDisk;
 use super::maintenance::import::{Import, ImportError};
-use crate::chat::command::{Command, LeaderCommand, Stamp};
-use crate::config::{LogConfig, ServerConfig};
+use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, Stamp};
+use crate::config::{LogConfig, ServerConfig, Setting};
 use crate::consensus::members::{encode_membership, restored_membership};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::model::AuthMode;
@@ -202,14 +203,20 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
     );
     let first_id = ids::first_id(state.id_at(state.applied()), plan.now_ms);
     let user = format!("operator of {}", plan.server.id);
-    let commands = [LeaderCommand::Restored { first_id, revokes_credentials, user: user.into(), text: text.into() }];
-    let close = (restored.auth != state.auth()).then_some(LeaderCommand::Admit { auth: restored.auth });
+    let (user, text) = (Cow::Borrowed(user.as_str()), text.into());
+    let end = Command::Leader(LeaderCommand::Restored { first_id, revokes_credentials, user: user.clone(), text });
+    let close = (restored.auth != state.auth()).then(|| {
+        let change = Change::Configure(Setting::Auth(restored.auth));
+        Command::Account(
+            AccountCommand { ticket: first_id, by: Actor::Operator, author: user, name: "".into(), change }.into(),
+        )
+    });
 
     let clock = state.clock();
     let lamport = ids::first_lamport(clock.lamport, plan.now_ms);
     let mut stamp = Stamp { lamport, time_ms: clock.time_ms.max(plan.now_ms), ..clock };
-    for command in commands.into_iter().chain(close) {
-        let payload = entry::payload(&stamp, &command::encode(&Command::Leader(command)));
+    for command in [end].into_iter().chain(close) {
+        let payload = entry::payload(&stamp, &command::encode(&command));
         let (index, term) = (import.last().index.next(), restored.last.term.next());
         import.push(Entry { index, term, kind: EntryKind::Command, payload }).map_err(|error| match error {
             ImportError::Invalid(problem) => io::Error::other(problem),

@@ -20,7 +20,7 @@ use crate::storage::maintenance::MaintenanceJob;
 use crate::storage::maintenance::offline::{self, verify::verify};
 use crate::storage::maintenance::open::OpenedData;
 use crate::storage::maintenance::worker::MaintenanceStep;
-use crate::types::{AppendId, ClientSeq, GroupId, Lamport, Position, RoomId, SessionId, Term};
+use crate::types::{AppendId, ClientSeq, FeatureLevel, GroupId, Lamport, Position, RoomId, SessionId, Term};
 
 const ROOT: GroupId = GroupId::ROOT;
 const SEGMENT: u64 = 16 * 1024;
@@ -91,7 +91,7 @@ impl Survivor {
     /// Posts messages, about 40 per segment.
     fn post(&mut self, count: u64) {
         for _ in 0..count {
-            let n = self.state.messages() + 1;
+            let n = self.state.room(RoomId::LOBBY).unwrap().seq.0 + 1;
             let seq = ClientSeq(n);
             let head = OperationHeader { session: SessionId(2), seq, unacknowledged: seq, lamport: Lamport(0) };
             let text = format!("message {n:04} {}", "x".repeat(200)).into();
@@ -233,15 +233,22 @@ fn restores_a_trimmed_log_despite_corruption_that_retention_has_hidden() {
 #[test]
 fn a_time_limit_cuts_later_entries_but_does_not_reopen_the_cluster() {
     let mut old = Survivor::new();
+    let set_auth = |old: &mut Survivor, auth| {
+        let (ticket, change) = (old.state.applied().0, Change::Configure(Setting::Auth(auth)));
+        let command = AccountCommand { ticket, by: Actor::Operator, author: "root".into(), name: "".into(), change };
+        old.command(&Command::Account(command.into()));
+    };
+    old.command(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::SETTINGS }));
+    set_auth(&mut old, AuthMode::Open);
     old.post(50);
-    old.command(&Command::Leader(LeaderCommand::Admit { auth: AuthMode::Closed }));
+    set_auth(&mut old, AuthMode::Closed);
     old.checkpoint();
     old.stop();
     let restored = old.restore(("old", "new"), Some(22_000)).unwrap();
-    let end = SourceEnd { index: LogIndex(53), time_ms: 53_000, messages: 50, auth: AuthMode::Closed, problem: None };
+    let end = SourceEnd { index: LogIndex(55), time_ms: 55_000, messages: 52, auth: AuthMode::Closed, problem: None };
     assert_eq!((restored.last.index, restored.end), (LogIndex(22), Some(end)));
     let (state, seqs) = old.inspect("new");
-    assert_eq!((state.auth(), seqs), (AuthMode::Closed, Vec::from_iter(1..=20)));
+    assert_eq!((state.auth(), seqs), (AuthMode::Closed, Vec::from_iter(1..=18)));
     assert!(matches!(old.restore(("old", "early"), Some(1999)), Err(RestoreError::TooEarly(2000))));
 }
 
