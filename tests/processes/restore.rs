@@ -83,7 +83,7 @@ fn a_closed_cluster_stays_closed_and_an_administrator_returns_after_a_revocation
     assert!(restored["next"].to_string().contains("user password"), "{restored}");
     cluster.tail("server1", "ops", 0, &[]).code(5);
     login(&cluster).code(5);
-    ctl(&cluster, "user password ann --password-file password").code(0);
+    ctl(&cluster, "user password ann --password-file password --timeout 60").code(0);
     // The leader has now proposed whatever its file asks for.
     cluster.syncnet(&["send", "-u", "guest", "ops", "hello"], "").code(5);
     login(&cluster).code(0);
