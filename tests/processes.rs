@@ -9,6 +9,8 @@ mod accounts;
 mod addresses;
 #[path = "processes/alerts.rs"]
 mod alerts;
+#[path = "processes/backup.rs"]
+mod backup;
 #[path = "processes/bench.rs"]
 mod bench;
 #[path = "processes/brute_force.rs"]

@@ -1,5 +1,6 @@
 //! Tests of a single node. Most cover how the leader manages its log, including retention and delivery to subscribers.
 
+mod backup;
 mod fairness;
 mod inbox;
 mod logins;

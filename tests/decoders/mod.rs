@@ -7,6 +7,7 @@ use std::os::unix::ffi::OsStringExt;
 use std::path::Path;
 use std::sync::Arc;
 
+use sha2::{Digest, Sha256};
 use syncnet::chat::SnapshotBuilder;
 use syncnet::chat::command::Command;
 use syncnet::cli::args;
@@ -21,8 +22,9 @@ use syncnet::model::{AuthMode, ErrorCode, Response};
 use syncnet::protocol::native::{RequestFrame, ResponseFrame};
 use syncnet::protocol::webhooks::{self, WebhookSender};
 use syncnet::protocol::wire::frame::{Split, split};
-use syncnet::protocol::wire::{checkpoint as portable, command, datagram, entry as wire_entry, peer};
+use syncnet::protocol::wire::{backup, checkpoint as portable, command, datagram, entry as wire_entry, peer};
 use syncnet::protocol::{DecodeResult, http, native};
+use syncnet::storage::backup::manifest::Manifest;
 use syncnet::storage::log::checkpoint::{self, Checkpoints};
 use syncnet::storage::log::data_directory::read_identity;
 use syncnet::storage::log::disk::simulated::SimDisk;
@@ -77,6 +79,8 @@ pub const ALL: &[Decoder] = &[
     decoder("checkpoint_file", checkpoint_file, 256 * KIB, 64),
     decoder("index_file", index_file, 64 * KIB, 256),
     decoder("identity", identity, 64 * KIB, 64),
+    decoder("backup_manifest", backup_manifest, 16 * KIB, 64),
+    decoder("backup_entries", backup_entries, 4 * KIB, 128),
     decoder("configuration", configuration, 256 * KIB, 2048),
     decoder("setting", setting, 512 * KIB, 64),
     decoder("secret", secret, 4 * KIB, 16),
@@ -462,6 +466,22 @@ pub fn typed_line(bytes: &[u8]) -> bool {
     !whole.is_empty()
 }
 
+/// Parses the manifest of a backup.
+pub fn backup_manifest(bytes: &[u8]) -> bool {
+    let Ok(manifest) = Manifest::parse(bytes) else { return false };
+    assert_eq!(Manifest::parse(manifest.encode().as_bytes()), Ok(manifest));
+    true
+}
+
+/// Decodes the entries in a block of a backup.
+pub fn backup_entries(bytes: &[u8]) -> bool {
+    let Ok(entries) = backup::decode_entries(LogIndex(1), bytes) else { return false };
+    let mut encoded = Vec::new();
+    entries.iter().for_each(|entry| backup::encode_entry(entry, &mut encoded));
+    assert_eq!(backup::decode_entries(LogIndex(1), &encoded), Ok(entries));
+    true
+}
+
 /// Repairs the checksums of storage files, so that mutated input reaches the code after the checksum test. Other
 /// formats are left unchanged.
 pub fn fix_checksums(name: &str, bytes: &mut [u8]) {
@@ -479,6 +499,10 @@ pub fn fix_checksums(name: &str, bytes: &mut [u8]) {
             let check = crc32c::crc32c_append(seed(&[DIRECTORY.0]), &bytes[..4]);
             let check = crc32c::crc32c_append(check, &bytes[8..limits::RECORD_HEADER_BYTES]);
             put(bytes, 4, check);
+        }
+        "backup_manifest" if let Some(listed) = bytes.len().checked_sub("end sha256=\n".len() + 64) => {
+            let trailer = format!("end sha256={}\n", hex::encode(Sha256::digest(&bytes[..listed])));
+            bytes[listed..].copy_from_slice(trailer.as_bytes());
         }
         "index_file" => {
             for (number, block) in bytes.chunks_exact_mut(4096).enumerate() {

@@ -73,6 +73,8 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         "checkpoint_file" => vec![checkpoint_file()],
         "index_file" => vec![index_file()],
         "identity" => vec![identity()],
+        "backup_manifest" => vec![include_bytes!("../cases/backup/manifest").to_vec()],
+        "backup_entries" => vec![b"\x01\x01\x01m\x02\x00\x00\xfb\x2c\x01\x02\x03abc".to_vec()],
         "configuration" => vec![include_bytes!("../../conf/cluster.toml").to_vec(), CONFIGURATION.into()],
         "setting" => {
             ["chat.auth closed", "retention '20GiB'", "messages_per_second 1_000", "timing.failure_timeout 2s"]

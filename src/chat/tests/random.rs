@@ -83,6 +83,9 @@ pub(super) fn random_command(rng: &mut Rng, state: &State) -> Command<'static> {
             name_release_ms: if rng.chance(10) { rng.draw() } else { rng.below(50_000) },
         })),
         28..=30 => Command::Account(random_change(rng, state, any_name).into()),
+        39 if rng.chance(20) => {
+            Command::Server(ServerCommand::BackedUp { index: LogIndex(rng.below(state.applied().0 + 3)) })
+        }
         39 => {
             let account_id = state.accounts().after("").next().map_or(AccountId(3), |account| account.id);
             Command::Server(ServerCommand::Seen { marks: vec![(account_id, room, Seq(rng.below(9)))] })

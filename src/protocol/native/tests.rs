@@ -391,3 +391,34 @@ fn golden_bytes_of_membership_requests() {
         assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
     }
 }
+
+#[test]
+fn backup_frames_are_stable() {
+    use crate::model::{BackupHead, BackupRequest, BackupResponse};
+    use crate::types::{Blob, ClusterId, LogIndex};
+    let (one, two) = (LogIndex(1), LogIndex(2));
+    for (request, golden) in [
+        (BackupRequest::Head, "1a0500"),
+        (BackupRequest::Entries { from: one, to: two }, "1a05010102"),
+        (BackupRequest::Checkpoint { offset: 3 }, "1a050203"),
+        (BackupRequest::Record { index: two }, "1a050302"),
+    ] {
+        let (request, mut out) = (Request::Backup { id: 5, request }, Vec::new());
+        encode_request(&request, &mut out);
+        assert_eq!(hex::encode(&out[LENGTH_BYTES..]), golden);
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]), Ok(RequestFrame::Ask(request)));
+    }
+    let head =
+        BackupHead { cluster: ClusterId(9), index: two, chain: 3, digest: 4, time_ms: 5, messages: 6, trimmed: one };
+    for (response, golden) in [
+        (BackupResponse::Head { head, first: two, recorded: one }, "1f0500090203040506010201"),
+        (BackupResponse::Entries(Blob::new(b"e")), "1f05010165"),
+        (BackupResponse::Checkpoint { chunk: Blob::new(b"c"), size: 7 }, "1f0502016307"),
+        (BackupResponse::Proposed, "1f0503"),
+    ] {
+        let response = Response::Backup { id: 5, response: response.into() };
+        let body = body(2, &response);
+        assert_eq!(hex::encode(&body), golden);
+        assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
+    }
+}

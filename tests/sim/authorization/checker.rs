@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::chat::command::{Command, KeyId, LeaderCommand, Stamp};
+use syncnet::chat::command::{Command, KeyId, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, State};
 use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
@@ -14,6 +14,7 @@ use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, SequencedO
 use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
 
+use super::backups::Backups;
 use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
@@ -23,6 +24,7 @@ use crate::sim::coverage::Coverage;
 
 pub struct Checker {
     pub requests: Requests,
+    pub backups: Backups,
     pub model: Model,
     pub timelines: BTreeMap<RoomId, Timeline>,
     /// Every event that carries a message text.
@@ -43,6 +45,7 @@ impl Checker {
         let model = Model { rooms: [(RoomId::LOBBY, Room::new("lobby", RoomKind::Public))].into(), ..Model::default() };
         Checker {
             requests: Requests::default(),
+            backups: Backups::default(),
             history: vec![(LogIndex(0), model.clone())],
             model,
             timelines: BTreeMap::new(),
@@ -62,6 +65,12 @@ impl Checker {
     }
 
     pub fn apply(&mut self, entry: &Entry, counts: &mut Coverage, trace: bool) -> Result<(), String> {
+        self.check_entry(entry, counts, trace)?;
+        self.backups.on_committed(entry, self.replica.digest());
+        Ok(())
+    }
+
+    fn check_entry(&mut self, entry: &Entry, counts: &mut Coverage, trace: bool) -> Result<(), String> {
         self.index = entry.index;
         if entry.kind != EntryKind::Command {
             self.replica.skip(entry.index);
@@ -149,6 +158,7 @@ impl Checker {
                 self.timelines.values_mut().for_each(|timeline| timeline.trim(*index));
                 Ok("other commands")
             }
+            (Command::Server(ServerCommand::BackedUp { index }), _, None) => self.backups.check_record(*index),
             (_, _, None) => Ok("other commands"),
             (_, result, Some(_)) => Err(format!("a retry or unknown command changed a timeline, with {result:?}")),
         }

@@ -81,6 +81,7 @@ fn native_response(response: Response) -> Decoded {
         ),
         Response::Account { id, told: AccountResponse::Keys(_) } => (id, vec![Disclosure::Keys]),
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
+        Response::Backup { id, response } => (id, vec![Disclosure::Backup(*response)]),
         Response::Alerts { id, alerts, .. } => (id, notifications::alerts(alerts)),
         Response::Inbox { id, page } => (id, notifications::inbox(page)),
         Response::NotificationSettings { id, settings } => (id, notifications::settings(settings)),

@@ -11,6 +11,7 @@ use syncnet::protocol::{ClientMessage, ClientProtocol, DecodeResult, http, nativ
 use syncnet::types::{ConnId, Origin};
 
 use super::client::{Client, Protocol};
+use super::model::Credential;
 use super::workload::CLUSTER_TOKEN;
 use crate::sim::world::World;
 
@@ -86,7 +87,12 @@ impl World {
         connection.client.sent.drain(..consumed);
         self.send_to_client(id, &output, false);
         match request {
-            Some(ClientMessage::Hello(codec)) => self.step(at, Input::ClientCame(id, codec, origin)),
+            Some(ClientMessage::Hello(codec)) => {
+                self.step(at, Input::ClientCame(id, codec, origin));
+                if self.connection(id)?.client.sender.credentials.contains(&Credential::SecretProof) {
+                    self.step(at, Input::SecretProved(id));
+                }
+            }
             Some(ClientMessage::Ask(ask)) => self.step(at, Input::Client(id, ask)),
             Some(ClientMessage::Act(_, bytes)) => self.submit_encoded_operation(at, id.0, &bytes),
             Some(ClientMessage::Post(posting)) => {

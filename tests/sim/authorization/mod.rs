@@ -11,6 +11,7 @@
 //! These checks cover only safety: every request that succeeded must have been permitted. `coverage_minimums` ensures
 //! that enough requests succeed for this to be meaningful.
 
+mod backups;
 mod checker;
 mod client;
 mod codecs;
@@ -184,6 +185,7 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
         (rng.chance(if checker.model.accounts.len() < 2 { 30 } else { 6 }), rng.chance(75));
     let mut workload = Workload { rng, checker, client: &mut client, time_ms: server.clock.now(world.now).wall_ms };
     workload.client.key = workload.key(has_account);
+    let has_secret = !world.plan.config.secrets.is_empty();
     match resumed {
         Some((key, secret, session)) => {
             (client.key, client.secret) = (key, secret);
@@ -191,6 +193,10 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
             client.send(&Request::Attach { session, secret });
         }
         None if protocol == Protocol::Http => {}
+        None if is_operator && protocol == Protocol::Native && has_secret && world.conn_count.is_multiple_of(2) => {
+            client.present(Credential::Operator);
+            client.present(Credential::SecretProof);
+        }
         None if is_operator => {
             let config = &world.plan.config;
             client.present(Credential::Operator);

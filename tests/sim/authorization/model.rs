@@ -23,6 +23,8 @@ pub enum Credential {
     Bearer(KeyNumber),
     ClusterToken,
     Operator,
+    /// The cluster secret, proved on the operator channel. The client also holds `Operator`.
+    SecretProof,
     /// A wrong token, or a missing token where one is required.
     Invalid,
 }

@@ -1,6 +1,6 @@
 //! Checks what a server has disclosed to a client against the model at that server's applied position.
 
-use syncnet::model::{AccountRequest, AccountRole, AdminRequest, Request, RoomEvent};
+use syncnet::model::{AccountRequest, AccountRole, AdminRequest, BackupResponse, Request, RoomEvent};
 use syncnet::types::{Lamport, LogIndex, RoomId};
 
 use super::checker::Checker;
@@ -35,6 +35,7 @@ pub enum Disclosure {
     /// The list of accounts, invitations or settings.
     Directory,
     Notification(Notification),
+    Backup(BackupResponse),
     /// An account request has succeeded.
     Success,
 }
@@ -111,6 +112,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             notification.check_text(checker, read.applied.0)?;
             (notification.counter(), holds(&|model, it| notification.is_permitted(checker, read, model, it)))
         }
+        Disclosure::Backup(response) => return checker.backups.check_response(response, read),
         Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
         // The effects of account requests are checked through the log. A login or a `user add` with a wrong password
         // must fail even if it would have no effect, so check those two requests here.

@@ -169,6 +169,10 @@ impl Workload<'_> {
             let request = self.notification_request(id);
             self.client.query(id, request, &mut self.checker.requests);
         }
+        if self.rng.chance(if is_operator { 40 } else { 3 }) {
+            let (id, request) = (self.pick(REQUEST_IDS), self.checker.backups.request(self.rng, &self.client.sender));
+            self.client.query(id, Request::Backup { id, request }, &mut self.checker.requests);
+        }
     }
 
     /// Repeats a recent account request of any client, possibly with another password.
