@@ -43,7 +43,16 @@ services:
     ports: ["127.0.0.1:8002:8002", "127.0.0.1:8012:8012"]
     volumes: ["server3:/var/lib/syncnet", "secret:/run/syncnet:ro"]
 
+  # Hourly backups: `docker compose --profile backup up`. See docs/backup.md.
+  backup:
+    <<: *server
+    profiles: [backup]
+    command: [syncnetctl, backup, create, --every, 1h, backup]
+    healthcheck: { disable: true }
+    volumes: ["backup:/var/lib/syncnet", "secret:/run/syncnet:ro"]
+
 volumes:
+  backup:
   secret:
   server1:
   server2:

@@ -104,6 +104,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
           description: A server with a full disk cannot store new messages. Free up space, or set `retention`.
+      - alert: SyncNetBackupOverdue
+        expr: time() - (max(syncnet_backup_last_success_timestamp_seconds{job="syncnet"}) > 0) > 26 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last successful backup was {{ $value | humanizeDuration }} ago"
+          description: Run `journalctl -u syncnet-backup` on the machine that makes the backups.
+      - alert: SyncNetBackupMissing
+        expr: max(syncnet_backup_last_success_timestamp_seconds{job="syncnet"}) == 0
+        for: 26h
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster has never been backed up
+          description: Schedule `syncnetctl backup create`, for example with syncnet-backup.timer.
       - alert: SyncNetSlowDisk
         expr: histogram_quantile(0.9, rate(syncnet_log_sync_seconds_bucket{job="syncnet"}[5m])) > 0.1
         for: 5m

@@ -4,7 +4,7 @@
 #
 #   sudo ./install.sh [--uninstall]
 #
-# Uninstalling keeps /var/lib/syncnet, /etc/syncnet and the user.
+# Uninstalling keeps /var/lib/syncnet, /etc/syncnet, backups and the user.
 
 set -eu
 prefix=/usr/local
@@ -31,7 +31,7 @@ manage() {
 }
 
 if [ "$*" = --uninstall ]; then
-    manage disable --now syncnetd.service || true
+    manage disable --now syncnetd.service syncnet-backup.timer || true
     find bin lib share -type f | while read -r file; do rm -f "$prefix/$file"; done
     rm -rf "$prefix/share/doc/syncnet"
     manage daemon-reload

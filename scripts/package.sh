@@ -46,10 +46,9 @@ stage_files() {
         mkdir -p "$stage/share/man/man${page##*.}"
         gzip -9n <"$page" >"$stage/share/man/man${page##*.}/${page##*/}.gz"
     done
-    cp "$root/conf/syncnetd.service" "$stage/lib/systemd/system"
     cp -r "$root/README.md" "$root/docs" "$stage/share/doc/syncnet"
     cp -r "$root"/conf/* "$stage/share/doc/syncnet/examples"
-    rm "$stage/share/doc/syncnet/examples/syncnetd.service"
+    mv "$stage"/share/doc/syncnet/examples/*.{service,timer} "$stage/lib/systemd/system"
 }
 
 build_tarball() {
@@ -62,7 +61,7 @@ build_tarball() {
 
 # build_deb CARGO_DEB_OPTIONS...: adapts the staged files to the prefix /usr, and packages them.
 build_deb() {
-    sed -i 's,/usr/local/bin/,/usr/bin/,' "$stage/lib/systemd/system/syncnetd.service"
+    sed -i 's,/usr/local/bin/,/usr/bin/,' "$stage"/lib/systemd/system/*.service
     mv "$stage/share/zsh/site-functions" "$stage/share/zsh/vendor-completions"
     PATH=$root/target/tools/bin:$PATH
     command -v cargo-deb >/dev/null ||

@@ -74,6 +74,8 @@ check_files() {
         [[ -s $1/share/$file ]] || fail "$1/share/$file is missing"
     done
     grep -q "^ExecStart=$1/bin/syncnetd " "$1/lib/systemd/system/syncnetd.service" || fail "the unit runs another program"
+    grep -q "^ExecStart=$1/bin/syncnetctl " "$1/lib/systemd/system/syncnet-backup.service" || fail "backups run another program"
+    [[ -s $1/lib/systemd/system/syncnet-backup.timer ]] || fail "the backup timer is missing"
     setpriv --reuid syncnet --regid syncnet --clear-groups touch /var/lib/syncnet/data
     touch /etc/syncnet/cluster.secret
 }

@@ -127,7 +127,7 @@ fn a_closed_tls_cluster_requires_the_secret() {
     fs::write(cluster.path("password"), "a long password").unwrap();
     syncnetctl(&cluster, "user add ann --admin --password-file password --config cluster.toml").code(0);
     let key = KeySecret([9; 32]);
-    fs::write(cluster.path("key"), hex::encode(key.0)).unwrap();
+    fs::write(cluster.path("key"), key.0).unwrap();
     fs::set_permissions(cluster.path("key"), std::os::unix::fs::PermissionsExt::from_mode(0o600)).unwrap();
     cluster.syncnet(&["login", "--tls", "tls/ca.crt", "--password-file", "password"], "").code(0);
 
@@ -161,7 +161,7 @@ fn a_closed_tls_cluster_requires_the_secret() {
     verify(&cluster);
     let line = "backup create --config cluster.toml --timeout 3600 copy";
     fs::write(cluster.path("cluster.secret"), "ab".repeat(32)).unwrap();
-    assert_fails(&cluster, line, 5, "different cluster secret");
+    assert_fails(&cluster, line, 1, "different cluster secret");
     let config = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
     fs::write(cluster.path("cluster.toml"), config.replace("secret_file", "# secret_file")).unwrap();
     assert_fails(&cluster, line, 2, "secret");

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::Receiver;
 
 use super::{Failure, Meter};
-use crate::cli::commands::{EXIT_AUTH, EXIT_REJECTED, EXIT_UNREACHABLE, EXIT_USAGE};
+use crate::cli::commands::{EXIT_REJECTED, EXIT_UNREACHABLE, EXIT_USAGE};
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
 use crate::client::target::{ChannelTarget, Operator};
@@ -121,7 +121,7 @@ impl<'a> Servers<'a> {
         let is_wrong_secret = errors.values().any(|(_, cause)| *cause == Some(ChannelError::WrongSecret));
         let causes: Vec<String> = errors.iter().map(|(address, (text, _))| format!("{address}: {text}")).collect();
         Err(Failure {
-            code: if is_wrong_secret { EXIT_AUTH } else { EXIT_UNREACHABLE },
+            code: if is_wrong_secret { EXIT_REJECTED } else { EXIT_UNREACHABLE },
             text: format!("no server could complete the request: {}", causes.join("; ")),
         })
     }

@@ -102,7 +102,7 @@ impl<D: Disk> Run<D> {
         }
         self.draft.head.cluster = head.cluster;
         if self.position().next() < first && self.position() < head.index {
-            self.copy_base(source, head.index)?;
+            self.copy_base(source, head.trimmed.max(first.previous()).min(head.index))?;
         }
         let start = self.position();
         while self.position() < head.index {
@@ -120,8 +120,9 @@ impl<D: Disk> Run<D> {
         Ok(self.commit(head)?)
     }
 
-    /// Replaces the draft with a new generation that starts at the server's checkpoint.
-    fn copy_base(&mut self, source: &mut impl Source, end: LogIndex) -> Result<(), CopyError> {
+    /// Replaces the draft with a new generation that starts at the server's checkpoint. A checkpoint after `latest` would
+    /// leave out messages that the cluster still has. A server offers one if its older checkpoints are corrupt.
+    fn copy_base(&mut self, source: &mut impl Source, latest: LogIndex) -> Result<(), CopyError> {
         let mut writer = BaseWriter::create(&self.disk, next_number(&mut self.last_number))?;
         let (mut offset, mut header) = (0, None);
         loop {
@@ -132,8 +133,8 @@ impl<D: Disk> Run<D> {
             {
                 header = Some(found);
             }
-            let Some(header) = header.as_ref().filter(|header| header.at.index <= end && !chunk.is_empty()) else {
-                return Err(CopyError::Source("cannot use the server's checkpoint".to_owned()));
+            let Some(header) = header.as_ref().filter(|header| header.at.index <= latest && !chunk.is_empty()) else {
+                return Err(CopyError::Source("the server has no checkpoint for the start of its log".to_owned()));
             };
             writer.write(&chunk)?;
             offset += chunk.len() as u64;

@@ -25,6 +25,8 @@ struct Server {
     log: Vec<Entry>,
     /// The last entry that the server no longer has.
     base: usize,
+    /// How much later than `base` its checkpoint is.
+    checkpoint_offset: usize,
     operations: u64,
     /// The server fails after this many requests.
     requests_left: usize,
@@ -33,8 +35,14 @@ struct Server {
 impl Server {
     fn with_messages(count: usize) -> Server {
         let members = Entry { index: LogIndex(1), term: Term(1), kind: EntryKind::Members, payload: Blob::new(b"m") };
-        let mut server =
-            Server { cluster: ClusterId(7), log: vec![members], base: 0, operations: 0, requests_left: usize::MAX };
+        let mut server = Server {
+            cluster: ClusterId(7),
+            log: vec![members],
+            base: 0,
+            checkpoint_offset: 0,
+            operations: 0,
+            requests_left: usize::MAX,
+        };
         server.push(&Command::Open(OpenCommand { name: "ann".into(), ..OpenCommand::default() }));
         server.operate(Operation::Join { room: "lobby".into() });
         server.post(count, "hello");
@@ -89,7 +97,7 @@ impl Source for Server {
                 BackupResponse::Entries(Blob::new(&bytes))
             }
             BackupRequest::Checkpoint { offset } => {
-                let Replay { state, at, chain, .. } = self.replay(self.base);
+                let Replay { state, at, chain, .. } = self.replay(self.base + self.checkpoint_offset);
                 let (digest, members) = (state.digest(), self.log[0].clone());
                 let header = TransferHeader { group: GroupId::ROOT, at, chain, digest, members };
                 checkpoint::write(&header, &state, |part| std::io::Write::write_all(&mut bytes, part)).unwrap();
@@ -220,6 +228,14 @@ fn a_run_continues_at_another_server_after_any_request() {
             assert_eq!(range(&disk, &server).1, 34);
         }
     }
+}
+
+#[test]
+fn a_base_must_not_hide_messages_that_the_cluster_still_has() {
+    let (disk, server) = outdated_backup();
+    let create_at = |checkpoint_offset| create(&disk, &mut Server { base: 18, checkpoint_offset, ..server.clone() });
+    assert!(matches!(create_at(3), Err(CopyError::Source(_))));
+    assert_eq!(create_at(2).unwrap().start, LogIndex(20));
 }
 
 #[test]

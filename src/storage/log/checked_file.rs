@@ -94,7 +94,7 @@ pub(super) fn put_u32(bytes: &mut [u8], at: usize, value: u32) {
 }
 
 /// Creates an empty file, replacing any leftover file of the same name.
-pub(in crate::storage) fn create_or_replace<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> {
+pub(crate) fn create_or_replace<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> {
     match disk.remove(name) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -103,7 +103,7 @@ pub(in crate::storage) fn create_or_replace<D: Disk>(disk: &D, name: &str) -> io
 }
 
 /// Syncs a file and durably renames it to its final name.
-pub(in crate::storage) fn commit_file<D: Disk>(disk: &D, file: &D::File, from: &str, to: &str) -> io::Result<()> {
+pub(crate) fn commit_file<D: Disk>(disk: &D, file: &D::File, from: &str, to: &str) -> io::Result<()> {
     file.sync_data()?;
     disk.rename(from, to)?;
     disk.sync_dir(to.rsplit_once('/').map_or("", |(folder, _)| folder))

@@ -19,7 +19,7 @@ pub mod last_membership;
 pub mod offline;
 pub mod open;
 mod progress;
-pub(in crate::storage) mod replay;
+pub(crate) mod replay;
 mod retention;
 mod scrub;
 mod search_index;

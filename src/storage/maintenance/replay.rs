@@ -15,7 +15,7 @@ use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 
 /// A replay in progress: the state from a checkpoint, with the later entries up to `at` applied.
 #[derive(Debug)]
-pub(in crate::storage) struct Replay {
+pub(crate) struct Replay {
     pub state: State,
     pub at: LogPosition,
     /// The chain checksum up to and including `at`.
