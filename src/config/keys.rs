@@ -156,8 +156,9 @@ impl Config {
         }
         let last_part = wanted.rsplit('.').next().unwrap_or_default();
         let distance = |name| match short(name) {
-            short if last_part.len() >= 4 && short.contains(last_part) => 1,
-            short => edit_distance(last_part, short).min(edit_distance(&wanted, name)),
+            short if last_part.len() >= 4 && (short.contains(last_part) || last_part.ends_with(short)) => 1,
+            short if last_part.len() > 3 * short.len() / 2 + 1 => usize::MAX,
+            short => edit_distance(last_part, short),
         };
         let names = self.settings().map(Setting::key).chain(LOCAL.iter().map(|key| key.name));
         let hint = match names.min_by_key(|name| distance(name)) {

@@ -91,10 +91,6 @@ impl Node {
         let file = self.file.reloaded(&new);
         let settings = file.settings().zip(self.file.settings()).filter(|(new, old)| new != old);
         let changed: Vec<_> = settings.map(|(new, _)| new.key()).chain(self.file.changed_local_keys(&file)).collect();
-        let known_warnings = self.file.warnings();
-        for warning in file.warnings().into_iter().filter(|warning| !known_warnings.contains(warning)) {
-            self.log_event(LogLevel::Warn, warning);
-        }
         if !changed.is_empty() {
             self.log_event(LogLevel::Info, format!("reloaded the configuration file: {}", changed.join(", ")));
         }
@@ -121,6 +117,10 @@ impl Node {
             if !matches!(new, Setting::Auth(_)) {
                 self.log_event(LogLevel::Info, format!("{} is now {new} instead of {old}", new.key()));
             }
+        }
+        let known_warnings = old.warnings();
+        for warning in config.warnings().into_iter().filter(|warning| !known_warnings.contains(warning)) {
+            self.log_event(LogLevel::Warn, warning);
         }
         if config.chat.message_size_max != old.chat.message_size_max {
             for conn in self.connections.ids() {

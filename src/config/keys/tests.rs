@@ -70,6 +70,7 @@ fn typed_keys_and_values_work_or_are_explained() {
     assert_eq!(parse("chat.messages-per-second", "10_000"), Ok(Setting::MessagesPerSecond(10_000)));
     for (key, value, explanation) in [
         ("chat.auht", "open", "did you mean chat.auth?"),
+        ("chat/auth", "open", "did you mean chat.auth?"),
         ("chat.retention", "1d", "did you mean log.retention?"),
         ("message_size", "1KiB", "did you mean chat.message_size_max?"),
         ("colour", "red", "`syncnetctl config get` lists"),

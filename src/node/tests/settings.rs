@@ -98,6 +98,16 @@ fn a_mode_that_would_shut_out_remote_clients_is_rejected() {
 }
 
 #[test]
+fn a_value_from_the_log_gets_the_same_warning_as_one_in_the_file() {
+    let mut server = TestNode::new(Retention::Forever);
+    connect_operator(&mut server);
+    server.step(Input::Client(OPERATOR, set(1, "auth", "closed", false)));
+    server.run(0);
+    let warns = |effect: &Effect| matches!(effect, Effect::Event(event) if event.text.contains("has no secret"));
+    assert!(server.effects.iter().any(warns));
+}
+
+#[test]
 fn a_mode_that_only_the_log_restricts_is_checkpointed_at_once() {
     let mut server = TestNode::new(Retention::Forever);
     connect_operator(&mut server);
