@@ -236,6 +236,9 @@ impl<D: Disk> MaintenanceWorker<D> {
     /// Quarantines an unreadable checkpoint and reports it.
     pub(super) fn quarantine_checkpoint(&mut self, info: &CheckpointInfo, error: FileError) -> io::Result<()> {
         if let FileError::Io { file, error } = error {
+            if error.kind() == io::ErrorKind::NotFound {
+                return Err(DataLoss::OtherFile.error(&file, "was deleted or renamed"));
+            }
             return Err(io::Error::new(error.kind(), format!("{file}: {error}")));
         }
         let path = self.checkpoints.quarantine(&file_name(info.id.at.index))?;
