@@ -1,7 +1,7 @@
 //! Authorization. All protocols and commands use the single function [`authorize`].
 
 use super::accounts::Principal;
-use super::grants::pinned_room;
+use super::grants::{pinned_room, waiting_name};
 use super::groups::Group;
 use super::rooms::Room;
 use crate::model::{AccountRole, AuthMode, ErrorCode, Privacy, RoomRole, Scope};
@@ -122,12 +122,13 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
         }
         (Principal::Proxy, _) => {}
         (Principal::Account(account, token_scope), permission) => {
-            // A room name in a token's scope that is not pinned to an id yet matches only the room that the account
+            // A plain room name in a token's scope, from before tokens were pinned, matches only the room that the account
             // reaches by that plain name, not one that the account must address as `NAME~ID`.
             let has_numbered_name = group.is_some_and(|group| group.numbered_for.contains(&account.id));
             let is_in_scope = |room: RoomRef<'_>| {
                 let is_match = |element: &str| match pinned_room(element) {
                     Some(pinned) => room.id == Some(pinned),
+                    None if waiting_name(element) == Some(room.name) => room.id.is_none(),
                     None => !has_numbered_name && element == room.name,
                 };
                 token_scope.rooms.is_empty() || token_scope.rooms.iter().any(|element| is_match(element))

@@ -15,10 +15,18 @@ use crate::types::RoomId;
 /// The prefix that marks an element of a token's scope as a room id instead of a room name. Users cannot choose a room
 /// name that starts with this character.
 const PIN_PREFIX: char = '/';
+/// The prefix of a room name that waits to be pinned. Unlike a plain name in a token from before pinning, it matches no
+/// existing room: if such a room is not pinned, the name does not mean that room for the token's account.
+const WAITING_PREFIX: &str = "//";
 
 /// Returns the room to which an element of [`TokenScope::rooms`] is pinned, or `None` if it is still a name.
 pub(super) fn pinned_room(element: &str) -> Option<RoomId> {
     element.strip_prefix(PIN_PREFIX)?.parse().ok().map(RoomId)
+}
+
+/// Returns the room name if an element of [`TokenScope::rooms`] waits to be pinned.
+pub(super) fn waiting_name(element: &str) -> Option<&str> {
+    element.strip_prefix(WAITING_PREFIX)
 }
 
 /// The restrictions of a token. Unrestricted login keys have none.
@@ -32,13 +40,19 @@ pub(crate) struct Grant {
 }
 
 impl Grant {
+    /// Returns a grant in which every room name waits to be pinned.
+    pub fn new(issuer: Option<KeyId>, issued: &TokenScope) -> Grant {
+        let rooms = issued.rooms.iter().map(|name| format!("{WAITING_PREFIX}{name}").into()).collect();
+        Grant { issuer, scope: TokenScope { scope: issued.scope, rooms } }
+    }
+
     /// Returns, for each room in the scope, the id that it is pinned to, or `None` if it is not pinned yet.
     pub fn pins(&self) -> impl Iterator<Item = Option<RoomId>> {
         self.scope.rooms.iter().map(|room| pinned_room(room))
     }
 
     fn unpinned(&self) -> impl Iterator<Item = Arc<str>> {
-        self.scope.rooms.iter().filter(|room| pinned_room(room).is_none()).cloned()
+        self.scope.rooms.iter().filter_map(|room| waiting_name(room)).map(Arc::from)
     }
 }
 
@@ -78,7 +92,7 @@ impl Grants {
 
     pub fn pin(&mut self, key: KeyId, name: &Arc<str>, room: RoomId) {
         let elements = self.by_key.get_mut(&key).into_iter().flat_map(|grant| &mut grant.scope.rooms);
-        for element in elements.filter(|element| *element == name) {
+        for element in elements.filter(|element| waiting_name(element) == Some(name)) {
             *element = format!("{PIN_PREFIX}{room}").into();
         }
         self.unpinned.remove(&(name.clone(), key));

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::super::accounts::FormerKey;
 use super::super::alerts::{Alert, AlertId};
 use super::super::command::KeyId;
-use super::super::grants::Grant;
+use super::super::grants::{Grant, waiting_name};
 use super::super::inbox::{Audience, Reference};
 use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
@@ -112,8 +112,9 @@ impl Record {
             Record::Grant(id, grant) => {
                 let issued = &state.accounts.key(&id)?.reach;
                 let is_valid = (grant.scope.scope, grant.scope.rooms.len()) == (issued.scope, issued.rooms.len());
-                (is_valid && grant.scope.rooms.iter().all(is_room_name))
-                    .then(|| state.accounts.grants.insert(id, grant))
+                (is_valid
+                    && grant.scope.rooms.iter().all(|room| is_room_name(&waiting_name(room).unwrap_or(room).into())))
+                .then(|| state.accounts.grants.insert(id, grant))
             }
             Record::AccountOwner(id, owner) => {
                 state.accounts.get(id).is_some().then(|| state.accounts.owners.charge(id, owner))

@@ -137,7 +137,7 @@ impl State {
         // Record the issuer only if it is a token. Tokens issued with a login key must keep working after the user logs
         // out.
         let issuer = issuer.filter(|issuer| self.accounts.is_token(issuer));
-        self.accounts.grants.insert(id, Grant { issuer, scope: key.reach.clone() });
+        self.accounts.grants.insert(id, Grant::new(issuer, &key.reach));
         for name in &key.reach.rooms {
             if let Some(room) = self.rooms.find(Some(key.account), name).map(|room| room.id) {
                 self.accounts.grants.pin(id, name, room);

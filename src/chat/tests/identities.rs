@@ -137,6 +137,18 @@ fn a_token_creates_its_room_once() {
 }
 
 #[test]
+fn a_token_for_a_blocked_name_cannot_use_a_public_room_that_takes_the_name() {
+    let (mut log, [ann, bob, cy]) = hardened();
+    let old = log.target(bob, "pay").unwrap();
+    log.rename_room(bob, old, "old");
+    let token = log.room_token(10, "pay");
+    log.open_private_room(cy, Some("pay"), &["ann"]).unwrap();
+    let public = log.target(bob, "pay").unwrap();
+    assert_eq!(log.target(ann, "pay"), Err(ErrorCode::AmbiguousRoom));
+    assert_eq!(log.post_text(token, public, "salary"), rejected(ErrorCode::NotPermitted));
+}
+
+#[test]
 fn former_name_of_a_private_room_is_rejected() {
     let losses: [fn(RoomId) -> Operation<'static>; 4] = [
         |room| Operation::Change { room, change: RoomChange::Name(name("other")) },
