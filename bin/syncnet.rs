@@ -187,6 +187,7 @@ fn options(args: &Args, environment: &Environment) -> Result<(Options, TlsConnec
     let target = Target::resolve(&args.common, environment).map_err(|error| error.0)?;
     target.warnings.iter().for_each(|warning| print_error(warning));
     let trust = target.trust().map_err(|error| error.0)?;
+    commands::remembering::keep_up_to_date(&target);
     // A read-only client claims no name and needs no key.
     let is_read_only = matches!(args.command, Command::Tail { .. });
     let key =

@@ -13,6 +13,7 @@ use mio::{Events, Poll, Token, Waker};
 use super::socket::{CONNECTION, ClientSocket, SocketEvent};
 use crate::client::core::ClientCore;
 use crate::client::core::calls::{Call, Event, Input, Options, Output, Query, Ticket};
+use crate::client::core::subscriptions::ResumePoint;
 use crate::limits;
 use crate::model::{Operation, StartAt, StopAt};
 use crate::tls::trust::TlsConnector;
@@ -150,6 +151,11 @@ impl Client {
     /// Returns [`ClientStopped`] if the client thread has exited.
     pub fn subscribe(&self, room: RoomId, from: StartAt, until: StopAt, stale: bool) -> Result<(), ClientStopped> {
         self.call(Call::Subscribe { room, from, until, stale })
+    }
+
+    /// Continues a subscription after the history has changed.
+    pub(crate) fn resume(&self, room: RoomId, point: ResumePoint) -> Result<(), ClientStopped> {
+        self.call(Call::Resume(room, point))
     }
 
     /// Closes the session and the connection. [`Event::Closed`] is the last event.

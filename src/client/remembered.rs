@@ -26,6 +26,9 @@ pub(crate) struct RememberedCluster {
     /// The addresses that the servers advertise.
     #[serde(default)]
     pub advertised: Vec<String>,
+    /// The cluster's id in hexadecimal, once a command after the login has learned it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
     #[serde(with = "tls_text")]
     pub tls: TlsMode,
     /// The key that logged in.

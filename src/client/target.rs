@@ -4,12 +4,14 @@
 
 mod login;
 mod operator;
+mod refresh;
 #[cfg(test)]
 mod tests;
 
 use std::path::{Path, PathBuf};
 
 pub use operator::{ChannelTarget, Operator};
+pub(crate) use refresh::RememberedEntry;
 
 use super::core::calls::Options;
 use super::key::{self, Key, StoredKey};

@@ -75,6 +75,12 @@ pub(crate) const CLIENT_TIMELINE_MESSAGES_MAX: usize = 200;
 pub(crate) const CLIENT_TIMELINE_VERSIONS_MAX: usize = 64;
 /// Maximum reactions tracked per message. More would not fit on its line.
 pub(crate) const CLIENT_TIMELINE_REACTIONS_MAX: usize = 16;
+/// Maximum rooms whose last event a client remembers in order to notice a restore. A reconnect checks the next one only
+/// if the previous room is gone.
+pub(crate) const CLIENT_HISTORY_MARKS_MAX: usize = 8;
+/// Maximum room ids that a client accepts after a restore, at 8 bytes each. It leaves room for as many deleted rooms as a
+/// cluster can have rooms.
+pub(crate) const CLIENT_RELEARNED_ROOMS_MAX: usize = 2 * super::ROOMS_MAX;
 /// Maximum clusters that a client remembers. Every command reads all of them. The oldest login is forgotten first.
 pub(crate) const CLIENT_REMEMBERED_CLUSTERS_MAX: usize = 64;
 /// Maximum tokens whose cluster is remembered, per cluster. Each takes 36 bytes in a file that every command reads.

@@ -388,6 +388,9 @@ pub const TAIL_BYTES_MAX: usize = 256 * 1024;
 pub const EVENT_OVERHEAD_BYTES: usize = 16;
 /// Maximum total bytes of all tails and all blocks read from disk.
 pub const BLOCKS_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// Maximum log reads in flight for history checks, so that they leave the log reader to subscribers. Further checks wait
+/// their turn, one per connection.
+pub(crate) const HISTORY_CHECK_READS_MAX: usize = 8;
 /// Maximum subscriptions per connection.
 pub const SUBSCRIPTIONS_PER_CONNECTION_MAX: usize = 256;
 

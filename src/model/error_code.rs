@@ -116,6 +116,8 @@ pub enum ErrorCode {
     NotReader,
     /// The account or the cluster has too many notification levels.
     LevelsFull,
+    /// The request refers to a history that the cluster does not have, for example because it was restored.
+    HistoryChanged,
     /// A code from a newer release. Only its number is known.
     Other(u32),
 }
@@ -134,7 +136,7 @@ impl From<u32> for ErrorCode {
 
 impl ErrorCode {
     /// All known codes, indexed by number.
-    const ALL: [ErrorCode; 52] = [
+    const ALL: [ErrorCode; 53] = [
         ErrorCode::NoSuchRoom,
         ErrorCode::RoomExists,
         ErrorCode::NameTaken,
@@ -187,6 +189,7 @@ impl ErrorCode {
         ErrorCode::BadDelay,
         ErrorCode::NotReader,
         ErrorCode::LevelsFull,
+        ErrorCode::HistoryChanged,
     ];
 
     /// Returns the number used in the binary formats.
@@ -278,6 +281,7 @@ impl ErrorCode {
             ErrorCode::BadDelay => "bad_delay",
             ErrorCode::NotReader => "not_reader",
             ErrorCode::LevelsFull => "levels_full",
+            ErrorCode::HistoryChanged => "history_changed",
             ErrorCode::Other(_) => "unknown",
         }
     }
@@ -393,6 +397,10 @@ impl ErrorCode {
             ErrorCode::LevelsFull => "too many notification levels are set; reset some rooms to the default",
             ErrorCode::KeyRevoked => {
                 "this key was revoked; delete the key file (~/.local/state/syncnet/key) or unset SYNCNET_TOKEN, and log in again"
+            }
+            ErrorCode::HistoryChanged => {
+                "this refers to history that the cluster does not have; if it was restored from a backup, open the room \
+                 again, and read it by time instead of by message number"
             }
             ErrorCode::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
         }

@@ -14,10 +14,12 @@
 //! - [`Search`]: a message search query.
 //! - [`ClusterHistory`]: a server's recent cluster history.
 //! - [`Membership`]: the servers of the cluster.
+//! - [`ClusterInfo`] and [`EventMark`]: how a client notices new servers and a replaced history.
 
 mod account;
 mod alert;
 mod backup;
+mod continuity;
 mod error_code;
 mod event;
 mod health;
@@ -42,6 +44,7 @@ pub use account::{
 pub use alert::{AlertState, OpenAlert};
 pub(crate) use alert::{FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
 pub use backup::{BackupHead, BackupRequest, BackupResponse};
+pub use continuity::{ClusterInfo, EventMark, EventTime, HistoryCheck, ServerInfo};
 pub use error_code::ErrorCode;
 pub use event::{EventKind, RoomEvent};
 pub use health::{CertificateStatus, CertificateValidity, ServerHealth};

@@ -119,6 +119,27 @@ impl Operation<'_> {
         }
     }
 
+    /// Returns the room id that the operation carries, if any.
+    pub(crate) fn room_id(&self) -> Option<RoomId> {
+        match *self {
+            Operation::Post { room, .. }
+            | Operation::Notify { room, .. }
+            | Operation::Leave { room }
+            | Operation::Topic { room, .. }
+            | Operation::Place { room, .. }
+            | Operation::Change { room, .. }
+            | Operation::Amend { room, .. }
+            | Operation::Report { room, .. }
+            | Operation::SetNotificationLevel { room, .. }
+            | Operation::SetEscalation { room, .. } => Some(room),
+            Operation::Create { .. }
+            | Operation::Join { .. }
+            | Operation::Rename { .. }
+            | Operation::Gather { .. }
+            | Operation::Close => None,
+        }
+    }
+
     /// Returns the text of the message that this operation posts, if any.
     #[must_use]
     pub fn message_text(&self) -> Option<&str> {

@@ -1,6 +1,6 @@
 //! Requests from a client to a server.
 
-use super::{AccountRequest, BackupRequest, KeySecret, MemberChange, Search, SequencedOperation};
+use super::{AccountRequest, BackupRequest, EventMark, KeySecret, MemberChange, Search, SequencedOperation};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A client request. If the request has an `id`, the response carries the same `id`.
@@ -34,10 +34,16 @@ pub enum Request {
     /// Lists the users in a room. The response is `Who`.
     Who { id: u64, room: RoomId },
     /// Streams a room's events: `Subscribed`, then the events, then `End` unless `until` is `Forever`. A connection has
-    /// at most one subscription per room; a new one replaces the old one.
+    /// at most one subscription per room; a new one replaces the old one. A start beyond the end of the room is rejected
+    /// with `HistoryChanged`, unless `until` is `Here`.
     Subscribe { id: u64, room: RoomId, from: StartAt, until: StopAt },
     /// Cancels a subscription. Events already in flight may still arrive.
     Unsubscribe { room: RoomId },
+    /// Requests the cluster's id and servers. The response is `Cluster`, and is sent again whenever they may have changed.
+    WatchCluster,
+    /// Checks that the log still has an event. The response is `HistoryChecked`, or `Refused` with `Busy` if that needs a
+    /// quorum and there is none.
+    CheckHistory { id: u64, mark: EventMark },
     /// Requests this server's status. The response is `Status`.
     Status { id: u64 },
     /// The response is `Pong`.

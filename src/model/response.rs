@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ErrorCode, Hits, InboxPage, MemberList,
-    MemberRole, NotificationSettings, OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
+    AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode, HistoryCheck, Hits,
+    InboxPage, MemberList, MemberRole, NotificationSettings, OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
 };
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -83,6 +83,12 @@ pub enum Response {
         room: RoomId,
         exists: bool,
         fresh: bool,
+    },
+    /// The response to `WatchCluster`.
+    Cluster(ClusterInfo),
+    HistoryChecked {
+        id: u64,
+        result: HistoryCheck,
     },
     /// The subscription has reached its requested end.
     End {

@@ -10,7 +10,9 @@ use crate::chat::{OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind};
 use crate::limits;
-use crate::model::{Ack, Amendment, Name, Operation, Outcome, Response, RoomEvent, RoomRole, SequencedOperation};
+use crate::model::{
+    Ack, Amendment, ErrorCode, Name, Operation, Outcome, Response, RoomEvent, RoomRole, SequencedOperation,
+};
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
 use crate::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};
@@ -280,6 +282,15 @@ impl Node {
                     OperationStatus::Outcome(outcome) => {
                         self.connections.applied(self.now.tick, conn, seq);
                         self.acks.entry(conn).or_default().push(Ack { seq, outcome });
+                    }
+                    // The client has an outcome for an operation that precedes this one in no log but a replaced one.
+                    // Resending could never close the gap.
+                    OperationStatus::Gap { expected }
+                        if command.head().is_some_and(|head| head.unacknowledged > expected) =>
+                    {
+                        self.connections.forget_session(conn);
+                        self.send_acks(conn);
+                        self.reject_session(conn, ErrorCode::NoSuchSession);
                     }
                     OperationStatus::Gap { .. } => {
                         self.connections.schedule_resend(conn, self.now.tick.after(super::connections::RESEND_DELAY))

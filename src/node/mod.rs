@@ -14,6 +14,7 @@
 //! - `requests`, `commands`: client requests.
 //! - `identity`: authentication and authorization.
 //! - `accounts`, `rooms`, `search`, `alerts`, `inbox`, `members`: requests on these topics.
+//! - `continuity`: what clients learn about new servers and a restored history.
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - `maintenance`: checkpoints and corruption.
 //! - `backup`: copying the log to a client.
@@ -31,6 +32,7 @@ mod backup;
 mod commands;
 mod confusables;
 mod connections;
+mod continuity;
 mod effective_config;
 mod fairness;
 pub mod fanout;
@@ -100,6 +102,8 @@ enum PendingRead {
     Search(ConnId),
     /// The event of an inbox item, for the client of this connection.
     Inbox(ConnId, inbox::EventKey),
+    /// An event whose fingerprint clients have asked about.
+    Check(inbox::EventKey),
     /// Entries for the backup that the client of this connection makes.
     Backup(ConnId),
 }
@@ -170,6 +174,7 @@ pub struct Node {
     settings: settings::SettingsMonitor,
     access: identity::AccessControl,
     watchers: watchers::Watchers,
+    continuity: continuity::Continuity,
 }
 
 impl Node {
@@ -246,6 +251,7 @@ impl Node {
             settings: settings::SettingsMonitor::default(),
             access: identity::AccessControl { contact, ..Default::default() },
             watchers: watchers::Watchers::default(),
+            continuity: continuity::Continuity::default(),
         };
         node.refresh_config();
         Ok(node)
@@ -340,6 +346,7 @@ impl Node {
             self.maintenance.deadline(),
             self.backups.deadline(),
             self.queries.deadline(),
+            self.continuity.deadline(),
             self.pending_auth.deadline(),
             notice,
             touch,
@@ -437,6 +444,7 @@ impl Node {
         let now = self.now;
         self.cluster.timer(now);
         self.retry_queries();
+        self.retry_held_subscriptions();
         self.retry_account_changes();
         self.retry_failed_reads();
         self.retry_due();
@@ -483,6 +491,7 @@ impl Node {
         self.issue_maintenance_jobs();
         self.issue_backup_reads();
         self.effects.append(&mut iteration.deferred);
+        self.advance_continuity();
         let has_waiting_inboxes = self.continue_inboxes();
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);
@@ -603,6 +612,9 @@ impl Node {
             }
             (PendingRead::Inbox(conn, key), ReadResponse::Items { start, items, .. }) => {
                 self.on_inbox_read(conn, key, Some(&items[..]).filter(|items| start > key.1 || !items.is_empty()))
+            }
+            (PendingRead::Check(key), ReadResponse::Items { start, items, .. }) => {
+                self.on_check_read(key, Some((start, &items)))
             }
             (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }

@@ -18,7 +18,7 @@ use crate::config::{Routing, ServerConfig};
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AuthMode, ErrorCode, KeySecret, MemberChange, Name, Request, Response, Role, RoomInfo,
+    AccountRequest, AuthMode, ErrorCode, EventMark, KeySecret, MemberChange, Name, Request, Response, Role, RoomInfo,
     ServerAddress, StartAt, StatusRow, StopAt,
 };
 use crate::protocol::Codec;
@@ -27,7 +27,7 @@ use crate::storage::log::ReadFrom;
 use crate::types::{ConnId, Lamport, LogIndex, Origin, RoomId, Seq, ServerId, SessionId, Span, Tick};
 
 /// How long to wait before retrying a query for which no leader could be confirmed.
-const QUERY_RETRY_INTERVAL: Span = Span::from_ms(250);
+pub(super) const QUERY_RETRY_INTERVAL: Span = Span::from_ms(250);
 
 /// The maximum number of rooms per response. Even with the longest names and topics, a page fills only half a frame.
 const ROOMS_PER_PAGE: usize =
@@ -46,6 +46,10 @@ pub(super) enum FreshQuery {
         room: RoomId,
         from: StartAt,
         ends: bool,
+    },
+    CheckHistory {
+        id: u64,
+        mark: EventMark,
     },
     Attach {
         session: SessionId,
@@ -178,8 +182,11 @@ impl Node {
             Request::Subscribe { id, room, from, until } => self.handle_subscribe(conn, id, room, from, until),
             Request::Unsubscribe { room } => {
                 self.queries.forget_subscribe(conn, room);
+                self.continuity.forget_subscribe(conn, room);
                 self.fanout.unsubscribe(conn, room);
             }
+            Request::WatchCluster => self.watch_cluster(conn),
+            Request::CheckHistory { id, mark } => self.check_history(conn, id, mark, None),
             Request::Status { id } => {
                 // Load balancers and monitors use the HTTP API, which has its own tokens.
                 if let Err(code) = self.authorize(conn, Permission::ViewCluster) {
@@ -294,15 +301,17 @@ impl Node {
         self.reply(conn, Response::Rooms { id, rooms, more: false });
     }
 
-    fn handle_subscribe(&mut self, conn: ConnId, id: u64, room: RoomId, from: StartAt, until: StopAt) {
+    pub(super) fn handle_subscribe(&mut self, conn: ConnId, id: u64, room: RoomId, from: StartAt, until: StopAt) {
         let ends = until != StopAt::Forever;
         self.queries.forget_subscribe(conn, room);
+        self.continuity.forget_subscribe(conn, room);
         if let Err(code) = self.authorize_any_read(conn) {
             return self.reject(conn, id, code);
         }
-        // A lagging server may not know the newest rooms, so catch up before reporting a room as missing. Do the same
-        // for a hidden private room, because a faster response would reveal that it exists.
-        if until == StopAt::Now || (!ends && matches!(self.room_for(conn, room), Ok(None))) {
+        // A lagging server may not know the newest rooms and events, so catch up before reporting one as missing. Do the
+        // same for a hidden private room, because a faster response would reveal that it exists.
+        let is_missing = matches!(self.room_for(conn, room), Ok(None)) || self.is_beyond_end(conn, room, from);
+        if until == StopAt::Now || (!ends && is_missing) {
             self.start_fresh_query(conn, FreshQuery::Subscribe { id, room, from, ends });
         } else {
             self.subscribe(conn, id, room, from, ends, true);
@@ -319,6 +328,7 @@ impl Node {
         self.access.streams.forget(conn);
         self.pending_auth.forget(conn);
         self.watchers.forget(conn);
+        self.continuity.forget(conn);
         self.backups.forget(conn);
         self.members.forget(conn);
         self.queries.cancel_confirmed(|(owner, _)| *owner == conn);
@@ -653,6 +663,15 @@ impl Node {
                 }
                 Err(code) => self.reject(conn, id, code),
             },
+            FreshQuery::Subscribe { id, room, from, ends }
+                if (fresh || !ends) && self.is_beyond_end(conn, room, from) =>
+            {
+                match fresh {
+                    true => self.reject(conn, id, ErrorCode::HistoryChanged),
+                    false => self.hold_subscription(conn, id, room, from),
+                }
+            }
+            FreshQuery::CheckHistory { id, mark } => self.check_history(conn, id, mark, Some(fresh)),
             FreshQuery::Subscribe { id, room, from, ends } => self.subscribe(conn, id, room, from, ends, fresh),
             FreshQuery::Open(open) => match self.authorize_session(conn, &open.key) {
                 Ok(()) => self.open_session(conn, *open),

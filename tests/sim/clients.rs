@@ -373,8 +373,8 @@ impl World {
                 self.coverage.increment("subscriptions rejected");
                 let is_locked_out =
                     matches!(code, ErrorCode::LoginNeeded | ErrorCode::Suspended) && self.operator.at.is_some();
-                if room == RoomId::LOBBY && !is_locked_out {
-                    Err(format!("cannot subscribe to the lobby: {code:?}"))
+                if (room == RoomId::LOBBY && !is_locked_out) || code == ErrorCode::HistoryChanged {
+                    Err(format!("cannot subscribe to room {room}: {code:?}"))
                 } else {
                     Ok(())
                 }
@@ -430,6 +430,8 @@ impl World {
                 self.enter_private_room(at, info.room);
                 self.oracle.private_access.check(info.room, &self.clients[at].key, self.oracle.model())
             }
+            // No seed restores the cluster, so every fault that makes a client believe so is a bug.
+            Event::HistoryChanged(_) => Err(format!("{} was told that the history has changed", self.clients[at].name)),
             Event::NoQuorum => {
                 self.coverage.increment("no-quorum notifications");
                 Ok(())

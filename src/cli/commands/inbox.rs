@@ -104,6 +104,7 @@ impl InboxReader {
                 let text = if code == ErrorCode::LoginNeeded { LOGIN_NEEDED } else { &text };
                 return Ok(Some(fail((commands::rejection_code(code), render::sanitize(text)))));
             }
+            Event::HistoryChanged(_) if self.tail.json => self.out.line(&json::history_changed(None))?,
             Event::NoQuorum if self.tail.follow => print_error("no reachable server has a quorum; waiting"),
             _ => {}
         }
@@ -111,6 +112,16 @@ impl InboxReader {
     }
 
     fn print_page(&mut self, page: &InboxPage) -> Result<Option<u8>, OutputError> {
+        // The server starts over if it has never reached the id that the user gave.
+        if let StartPosition::After(id) = self.tail.begin {
+            self.tail.begin = StartPosition::Last(0);
+            if page.cursor < Lamport(id.0) {
+                print_error(commands::HISTORY_CHANGED);
+                if self.tail.json {
+                    self.out.line(&json::history_changed(None))?;
+                }
+            }
+        }
         for item in &page.items {
             if self.tail.until.is_some_and(|until| item.time > until) {
                 return Ok(Some(commands::EXIT_OK));

@@ -156,6 +156,17 @@ pub fn gap(room: &str, from: Seq, to: Seq) -> String {
     to_json(&Gap { room, gap: Range { from, to } })
 }
 
+/// Formats the notice that the history has changed. `room` is `None` for the inbox.
+pub(super) fn history_changed(room: Option<&str>) -> String {
+    #[derive(Serialize)]
+    struct HistoryChanged<'a> {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        room: Option<&'a str>,
+        event: &'a str,
+    }
+    to_json(&HistoryChanged { room, event: "history_changed" })
+}
+
 /// Serializes `value` as JSON.
 pub(super) fn to_json<T: Serialize>(value: &T) -> String {
     // Serializing numbers, strings and lists cannot fail.

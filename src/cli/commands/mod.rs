@@ -7,6 +7,7 @@ mod inbox;
 pub mod json;
 pub mod lines;
 pub(crate) mod meter;
+pub mod remembering;
 pub mod render;
 pub mod requester;
 pub mod search;
@@ -43,6 +44,10 @@ pub const EXIT_NO_QUORUM: u8 = 4;
 pub const EXIT_AUTH: u8 = 5;
 /// Exit code: a message was sent but not acknowledged in time.
 pub const EXIT_UNKNOWN: u8 = 6;
+
+/// The notice that a command prints for [`Event::HistoryChanged`].
+const HISTORY_CHANGED: &str = "the cluster's history has changed, probably because it was restored from a backup; \
+                               earlier messages may be gone, and their numbers may be used again";
 
 /// Returns the exit code for an operation that timed out.
 #[must_use]
@@ -133,6 +138,10 @@ impl ConnectionStatus {
     /// # Errors
     /// Returns the exit code and reason if retrying is pointless because every server failed TLS verification.
     pub fn watch(&mut self, event: &Event) -> Result<(), (u8, String)> {
+        remembering::observe(event);
+        if let Event::HistoryChanged(_) = event {
+            print_error(HISTORY_CHANGED);
+        }
         let warning = self.update(event);
         if self.outage_reported && !self.can_retry {
             return Err(self.failure());

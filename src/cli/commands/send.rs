@@ -261,6 +261,7 @@ impl LineSender {
         match event {
             Event::Done { ticket, outcome, .. } if requested == Some(ticket) => match outcome {
                 Outcome::Room { room, .. } => self.resume_waiting_line(RoomLookup::Resolved(room)),
+                Outcome::Refused(ErrorCode::HistoryChanged) => self.resume_waiting_line(RoomLookup::NotRequested),
                 Outcome::Refused(code) => Err(self.room_rejected(code)),
                 _ => Err(self.room_rejected(ErrorCode::Malformed)),
             },
@@ -316,6 +317,8 @@ impl LineSender {
                 print_error(&commands::unreached_warning(&users));
                 Ok(())
             }
+            // Lines that are already queued are rejected. Later ones go to the room that now has this name.
+            Event::HistoryChanged(_) if requested.is_none() => self.resume_waiting_line(RoomLookup::NotRequested),
             Event::Closed => Err(commands::EXIT_UNKNOWN),
             _ => Ok(()),
         }

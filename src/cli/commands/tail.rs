@@ -13,7 +13,7 @@ use crate::chat::authorization::AUDIT_ROOM;
 use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
-use crate::client::core::subscriptions;
+use crate::client::core::subscriptions::{self, ResumePoint};
 use crate::client::link::Client;
 use crate::limits;
 use crate::model::{self, EventKind, RoomEvent, RoomInfo, StopAt};
@@ -100,6 +100,7 @@ pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
         lookup: Ticket(0),
         was_awaited: false,
         room: None,
+        resume_point: None,
         backlog: Backlog::new(Position(0)),
         timeline: Timeline::default(),
         has_heading: false,
@@ -124,6 +125,8 @@ struct TailReader {
     /// Whether the room did not exist when `tail` started. If so, all its messages are new and are printed.
     was_awaited: bool,
     room: Option<RoomId>,
+    /// Set from a change of the history until the room is found again.
+    resume_point: Option<ResumePoint>,
     backlog: Backlog,
     timeline: Timeline,
     has_heading: bool,
@@ -217,12 +220,29 @@ impl TailReader {
         })?;
         match event {
             Event::Room { ticket, room, fresh } if ticket == self.lookup => match room {
-                Some(info) => self.subscribe(&info),
-                None => return self.on_missing_room(fresh).map(Some),
+                // After a change of the history, a lagging server might name a room that no longer has this name.
+                Some(info) if fresh || self.resume_point.is_none() => self.subscribe(&info),
+                _ => return self.on_missing_room(fresh).map(Some),
             },
+            // The subscription was for a room id that was looked up just before the change.
+            Event::SubscribeRefused { .. } if self.room.is_none() => {}
             Event::AskRefused { code, text, .. } | Event::SubscribeRefused { code, text, .. } => {
                 print_error(&render::sanitize(&text));
                 return Err(TailExit::Code(commands::rejection_code(code)));
+            }
+            Event::HistoryChanged(change) => {
+                self.show(Backlog::finish)?;
+                if self.tail.json {
+                    self.out.line(&json::history_changed(Some(&self.tail.room)))?;
+                }
+                // The lines so far and the rest would not add up to the room's history.
+                if !self.tail.follow && self.room.is_some() {
+                    return Err(TailExit::Code(commands::EXIT_REJECTED));
+                }
+                self.resume_point = change.subscriptions.first().map(|(_, point)| *point).or(self.resume_point);
+                (self.room, self.timeline) = (None, Timeline::default());
+                self.tail.wait |= self.resume_point.is_some();
+                self.look_up_room();
             }
             Event::Item(room_event) => self.show(|backlog| backlog.push(room_event))?,
             Event::Gap { seqs: (from, to), .. } if from <= to => {
@@ -269,6 +289,11 @@ impl TailReader {
 
     fn subscribe(&mut self, info: &RoomInfo) {
         self.room = Some(info.room);
+        if let Some(point) = self.resume_point.take() {
+            self.backlog = Backlog::new(Position(0));
+            let _ = self.client.resume(info.room, point);
+            return;
+        }
         // With `--events`, print the history unmodified, including text that was later edited.
         self.backlog = Backlog::new(if self.tail.events { Position(0) } else { info.position });
         // With `--until`, keep replaced messages, because the replacement may fall after the cutoff and never be

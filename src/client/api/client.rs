@@ -40,11 +40,13 @@ impl Client {
     /// not exist.
     ///
     /// The message is stored exactly once, even if a server fails during the call. The client caches the room's ID, so
-    /// later calls with the same `room` go to the same room even if it has been renamed.
+    /// later calls with the same `room` go to the same room even if it has been renamed. It forgets the IDs after a
+    /// connection error, and when the cluster has been restored from a backup.
     ///
     /// # Errors
     /// [`Error::Unacknowledged`] means that the message may or may not have been stored. [`Error::Rejected`],
-    /// [`Error::NoQuorum`] and [`Error::Unreachable`] mean that it was not stored.
+    /// [`Error::NoQuorum`] and [`Error::Unreachable`] mean that it was not stored. The first call after a restore may be
+    /// rejected with the code `history_changed`, because the name may now mean another room.
     pub fn send(&mut self, room: &str, post: impl Into<Post>) -> Result<Receipt, Error> {
         let post = post.into().normalize()?;
         let deadline = self.connector.deadline();
@@ -102,9 +104,13 @@ impl Client {
     fn submit(&mut self, operation: Operation<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
         let mut connection = self.connection.take().map_or_else(|| self.connector.open(), Ok)?;
         // An error drops the connection and its outbox, so that a failed operation is not sent later.
-        let outcome = connection.submit(operation, deadline)?;
-        self.connection = Some(connection);
-        Ok(outcome)
+        let outcome = connection.submit(operation, deadline);
+        // A new connection could not tell whether the IDs are still valid.
+        if outcome.is_err() || std::mem::take(&mut connection.has_new_history) {
+            self.rooms.clear();
+        }
+        self.connection = outcome.is_ok().then_some(connection);
+        outcome
     }
 }
 

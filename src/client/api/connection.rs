@@ -7,6 +7,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 
 use super::error::Error;
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query};
+use crate::client::core::subscriptions::ResumePoint;
 use crate::client::key;
 use crate::client::link::{self, ClientStopped};
 use crate::model::{Operation, Outcome, StartAt, StopAt};
@@ -27,7 +28,15 @@ impl Connector {
         let options = Options { secret: key::session_secret(), ..self.options.clone() };
         let (link, events) = link::Client::start(options, self.trust.clone()).map_err(Error::Io)?;
         let untrusted = Some(BTreeSet::new());
-        Ok(Connection { link, events, is_connected: false, has_session: false, failure: None, untrusted })
+        Ok(Connection {
+            link,
+            events,
+            is_connected: false,
+            has_session: false,
+            has_new_history: false,
+            failure: None,
+            untrusted,
+        })
     }
 
     pub fn deadline(&self) -> Option<Instant> {
@@ -42,6 +51,8 @@ pub(super) struct Connection {
     is_connected: bool,
     /// Whether a session was opened and has not expired. Operations are sent only within a session.
     has_session: bool,
+    /// Set when the history changes, which voids all room ids.
+    pub has_new_history: bool,
     /// Why the last connection attempt failed.
     failure: Option<String>,
     /// The addresses of servers that failed TLS verification. Set to `None` once any connection succeeds or fails for
@@ -97,6 +108,15 @@ impl Connection {
         self.link.subscribe(room, from, StopAt::Forever, false).map_err(Error::stopped)
     }
 
+    /// Starts a lookup. Its response arrives as an event.
+    pub fn start_lookup(&self, name: &str) -> Result<(), Error> {
+        self.link.query(Query::Lookup { name: name.to_string(), fresh: true }).map(drop).map_err(Error::stopped)
+    }
+
+    pub fn resume(&self, room: RoomId, point: ResumePoint) -> Result<(), Error> {
+        self.link.resume(room, point).map_err(Error::stopped)
+    }
+
     /// Returns the next event, or `None` if the deadline passes first. Rejection events are returned as errors.
     pub fn next_event(&mut self, deadline: Option<Instant>) -> Result<Option<Event>, Error> {
         let received = match deadline {
@@ -112,6 +132,7 @@ impl Connection {
             Event::Connected { .. } => (self.is_connected, self.untrusted) = (true, None),
             Event::Opened { .. } => self.has_session = true,
             Event::Expired => self.has_session = false,
+            Event::HistoryChanged(_) => self.has_new_history = true,
             Event::Disconnected { address, reason } | Event::Unreachable { address, reason } => {
                 self.record_failure(address, reason)?;
             }

@@ -32,6 +32,9 @@ pub enum Event {
         /// The number of the last missing message.
         last: u64,
     },
+    /// The cluster's history was replaced, for example by a restore from a backup. Earlier messages may be gone, and their
+    /// numbers may be used again. The subscription continues with the new messages of the room that now has its name.
+    HistoryChanged,
 }
 
 /// A stored message.

@@ -7,11 +7,13 @@ use super::connection::{Connection, Connector};
 use super::error::Error;
 use super::event::Event;
 use crate::client::core::calls::{self, Query};
-use crate::client::core::subscriptions;
+use crate::client::core::subscriptions::{self, ResumePoint};
 use crate::client::link::ClientStopped;
 use crate::limits;
 use crate::model::{ErrorCode, RoomInfo, StartAt};
 use crate::types::Seq;
+
+const RETRY_DELAY: Duration = Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0);
 
 /// Where a subscription starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +23,8 @@ pub enum Start {
     Now,
     /// Start with the last `n` messages.
     Last(u32),
-    /// Start after the message with this number. `After(0)` starts at the beginning of the room.
+    /// Start after the message with this number. `After(0)` starts at the beginning of the room. If the room has
+    /// fewer messages, the subscription fails with the code `history_changed`.
     After(u64),
 }
 
@@ -32,6 +35,11 @@ pub enum Start {
 pub struct Subscription {
     /// `None` after an error.
     connection: Option<Connection>,
+    room: String,
+    /// Set from a change of the history until the room is found again.
+    resume_point: Option<ResumePoint>,
+    /// When to look for that room next.
+    lookup_at: Option<Instant>,
 }
 
 impl Subscription {
@@ -44,7 +52,7 @@ impl Subscription {
             Start::After(seq) => StartAt::AfterSeq(Seq(seq)),
         };
         connection.subscribe(info.room, from)?;
-        Ok(Subscription { connection: Some(connection) })
+        Ok(Subscription { connection: Some(connection), room: room.to_string(), resume_point: None, lookup_at: None })
     }
 
     /// Returns the next event, or `None` if there is none within `timeout`.
@@ -58,13 +66,31 @@ impl Subscription {
     fn receive(&mut self, deadline: Option<Instant>) -> Result<Option<Event>, Error> {
         let mut connection = self.connection.take().ok_or_else(|| Error::stopped(ClientStopped))?;
         let event = loop {
-            let event = match connection.next_event(deadline)? {
-                None => break None,
+            if self.lookup_at.take_if(|at| *at <= Instant::now()).is_some() {
+                connection.start_lookup(&self.room)?;
+            }
+            let wake_at = [deadline, self.lookup_at].into_iter().flatten().min();
+            let event = match connection.next_event(wake_at)? {
+                None if wake_at == deadline => break None,
+                Some(calls::Event::HistoryChanged(change)) => {
+                    if let Some(&(_, point)) = change.subscriptions.first() {
+                        (self.resume_point, self.lookup_at) = (Some(point), Some(Instant::now()));
+                    }
+                    Some(Event::HistoryChanged)
+                }
+                Some(calls::Event::Room { room, fresh, .. }) => {
+                    match room.filter(|_| fresh) {
+                        Some(info) => self.resume_point.take().map_or(Ok(()), |at| connection.resume(info.room, at))?,
+                        // The room may be created again.
+                        None => self.lookup_at = Some(Instant::now() + RETRY_DELAY),
+                    }
+                    None
+                }
                 Some(calls::Event::Item(event)) => Event::from_room_event(event),
                 Some(calls::Event::Gap { seqs: (first, last), .. }) if first <= last => {
                     Some(Event::Gap { first: first.0, last: last.0 })
                 }
-                Some(_) => None,
+                _ => None,
             };
             if event.is_some() {
                 break event;
@@ -99,7 +125,7 @@ fn look_up(connection: &mut Connection, name: &str, deadline: Option<Instant>) -
                 return room.ok_or_else(|| Error::rejected(ErrorCode::NoSuchRoom));
             }
             _ if deadline.is_some_and(|deadline| deadline <= Instant::now()) => return Err(Error::NoQuorum),
-            _ => std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0)),
+            _ => std::thread::sleep(RETRY_DELAY),
         }
     }
 }

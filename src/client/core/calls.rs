@@ -3,11 +3,13 @@
 
 use std::fmt;
 
+use super::continuity::HistoryChange;
 use super::notifications::{NotificationEvent, NotificationQuery};
+use super::subscriptions::ResumePoint;
 use crate::chat::admission;
 use crate::model::{
-    AccountRequest, AccountResponse, ErrorCode, Hits, Name, Operation, Outcome, Request, Response, RoomEvent, RoomInfo,
-    Search, ServerAddress, StartAt, StatusRow, StopAt,
+    AccountRequest, AccountResponse, ClusterInfo, ErrorCode, Hits, Name, Operation, Outcome, Request, Response,
+    RoomEvent, RoomInfo, Search, ServerAddress, StartAt, StatusRow, StopAt,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
 
@@ -131,6 +133,8 @@ pub enum Call {
         /// Whether to accept possibly stale events from a server without a quorum.
         stale: bool,
     },
+    /// Continue a subscription that [`Event::HistoryChanged`] has ended, in the room that now has its name.
+    Resume(RoomId, ResumePoint),
     /// End the subscription to a room.
     Unsubscribe(RoomId),
     /// Mark the messages up to this number as read.
@@ -378,6 +382,12 @@ pub enum Event {
     Remark(String),
     /// The response to [`Query::Notifications`], or a notice about a mention.
     Notifications(NotificationEvent),
+    /// The cluster's id and servers, after each connect and whenever they may have changed. Older servers send none.
+    Cluster(ClusterInfo),
+    /// The cluster's history has been replaced, for example by a restore. All subscriptions and the session have ended,
+    /// and all room ids are void: look the rooms up again, and use [`Call::Resume`]. Operations that were never sent, and
+    /// later ones with an old room id, are rejected with `HistoryChanged`. Inbox queries continue by themselves.
+    HistoryChanged(HistoryChange),
     /// The client has shut down. This is the last event.
     Closed,
 }

@@ -3,6 +3,7 @@
 //! input. After feeding inputs, drain all outputs before feeding more.
 
 pub mod calls;
+pub mod continuity;
 pub(crate) mod keepalive;
 pub mod notifications;
 pub mod outbox;
@@ -21,6 +22,7 @@ use crate::model::{Ack, AuthMode, ErrorCode, KeySecret, Operation, Outcome, Requ
 use crate::types::{ClientSeq, Lamport, RoomId, Seq, ServerId, SessionId, Span, Tick};
 use crate::util::rng::Rng;
 use calls::{Call, DeliveryStatus, Event, Input, Options, Output, Ticket};
+use continuity::Continuity;
 use keepalive::{Expectation, Keepalive, Liveness};
 use notifications::NotificationEvent;
 use outbox::Outbox;
@@ -28,7 +30,7 @@ use queries::{ClientQueries, QueryResult};
 use quorum::QuorumSearch;
 use servers::ServerList;
 use session::ClientSession;
-use subscriptions::{SubscribeResult, Subscriptions};
+use subscriptions::{Hold, SubscribeResult, Subscriptions};
 
 released_paths!(client::core);
 
@@ -84,6 +86,7 @@ pub struct ClientCore {
     /// The read markers that have not been sent yet, and the time at which to send them.
     read_markers: (BTreeMap<RoomId, Seq>, Tick),
     queries: ClientQueries,
+    continuity: Continuity,
     keepalive: Keepalive,
     lamport: Lamport,
     last_id: u64,
@@ -114,6 +117,7 @@ impl ClientCore {
             subscriptions: Subscriptions::default(),
             read_markers: Default::default(),
             queries: ClientQueries::default(),
+            continuity: Continuity::default(),
             keepalive: Keepalive::default(),
             lamport: Lamport(0),
             last_id: QUERY_ID_BASE,
@@ -193,7 +197,9 @@ impl ClientCore {
                 self.session.deadline().filter(|_| *quorum),
                 self.resends.paused_until,
                 self.resends.resend_at,
-                (!self.read_markers.0.is_empty()).then_some(self.read_markers.1),
+                self.continuity.deadline(),
+                (!self.read_markers.0.is_empty() && self.continuity.hold() == Hold::Nothing)
+                    .then_some(self.read_markers.1),
             ]
             .into_iter()
             .flatten()
@@ -207,6 +213,13 @@ impl ClientCore {
     fn on_call(&mut self, now: Tick, call: Call) {
         self.keepalive.on_request(now, self.expectation());
         match call {
+            Call::Submit { ticket, act, .. } if act.room_id().is_some_and(|room| !self.continuity.is_current(room)) => {
+                self.reject_outdated(ticket);
+            }
+            Call::Subscribe { room, .. } | Call::Resume(room, _) if !self.continuity.is_current(room) => {
+                self.reject_subscription(room, ErrorCode::HistoryChanged);
+            }
+            Call::Seen(room, _) if !self.continuity.is_current(room) => {}
             Call::Open => self.session.want(),
             Call::OpenAs(name) => self.session.want_as(name),
             Call::Submit { ticket, act: operation, deadline } => {
@@ -224,9 +237,12 @@ impl ClientCore {
             }
             Call::Subscribe { room, from, until, stale } => {
                 if !self.subscriptions.add(now, room, from, until, stale) {
-                    let code = ErrorCode::TooManyRooms;
-                    let text = code.to_string();
-                    self.emit(Event::SubscribeRefused { room, code, text });
+                    self.reject_subscription(room, ErrorCode::TooManyRooms);
+                }
+            }
+            Call::Resume(room, point) => {
+                if !self.subscriptions.resume(now, room, point) {
+                    self.reject_subscription(room, ErrorCode::TooManyRooms);
                 }
             }
             Call::Unsubscribe(room) => {
@@ -242,6 +258,10 @@ impl ClientCore {
             }
             Call::Close => self.close(now),
         }
+    }
+
+    fn reject_subscription(&mut self, room: RoomId, code: ErrorCode) {
+        self.emit(Event::SubscribeRefused { room, code, text: code.to_string() });
     }
 
     fn close(&mut self, now: Tick) {
@@ -289,6 +309,7 @@ impl ClientCore {
                     return self.send(Request::Identify { key: self.key });
                 }
                 self.servers.learn(server, &servers);
+                self.continuity.connected(auth.is_some());
                 self.emit(Event::Connected {
                     server,
                     address: self.servers.address().to_string(),
@@ -329,6 +350,13 @@ impl ClientCore {
             Response::End { room } => {
                 let events = self.subscriptions.end(room);
                 self.emit_all(events);
+            }
+            Response::Cluster(info) => self.on_cluster_info(now, info),
+            Response::HistoryChecked { id, result } => self.on_history_checked(now, id, result),
+            Response::Refused { id: 0, code: ErrorCode::Malformed, .. } if self.continuity.on_unknown_request() => {}
+            Response::Refused { id, .. } if self.continuity.on_rejected(now, id) => {}
+            Response::Refused { id, code: ErrorCode::HistoryChanged, .. } if self.subscriptions.is_continuation(id) => {
+                self.on_history_changed(now);
             }
             Response::Refused { id: 0, code: ErrorCode::Malformed, text } => match self.queries.pop_unknown() {
                 Some(ticket) => self.reject_as_unsupported(ticket),
@@ -393,6 +421,7 @@ impl ClientCore {
                 }
                 self.emit(event);
             }
+            QueryResult::Nothing if self.queries.has_lost_cursor => self.on_history_changed(now),
             QueryResult::Nothing => {}
             QueryResult::NotFresh => self.on_no_quorum(now),
         }
@@ -575,6 +604,7 @@ impl ClientCore {
         let awaits_response = self.outbox.unacknowledged() > 0
             || self.session.is_requested()
             || self.queries.awaits_response()
+            || self.continuity.awaits_response()
             || self.subscriptions.awaits_response();
         if awaits_response {
             let silence = match self.outbox.sent_bytes() {
@@ -667,6 +697,15 @@ impl ClientCore {
             self.reject_as_unsupported(ticket);
         }
         self.queries.set_anonymous(self.session.pending() && !self.identifies(), quorum);
+        self.subscriptions.hold = self.continuity.hold();
+        let is_verified = self.subscriptions.hold == Hold::Nothing;
+        if !is_verified {
+            self.queries.hold_cursors();
+        }
+        while let Some(request) = self.continuity.next_request(now, self.last_id + 1) {
+            self.last_id += 1;
+            self.send(request);
+        }
         loop {
             let id = self.last_id + 1;
             let subscribe = |core: &mut ClientCore| core.subscriptions.next_request(now, id, quorum);
@@ -676,7 +715,7 @@ impl ClientCore {
             self.last_id = id;
             self.send(if self.auth.is_none() { downgrade_for_first_release(request) } else { request });
         }
-        if now >= self.read_markers.1 {
+        if now >= self.read_markers.1 && is_verified {
             let seen = std::mem::take(&mut self.read_markers.0).into_iter().filter(|_| self.auth.is_some());
             seen.collect::<Vec<_>>().into_iter().for_each(|(room, seq)| self.send(Request::Seen { room, seq }));
         }
@@ -688,7 +727,7 @@ impl ClientCore {
         if let Some(request) = self.session.next_request(now, self.lamport, self.auth.is_some()) {
             self.send(request);
         }
-        if self.resends.paused_until.is_some() {
+        if self.resends.paused_until.is_some() || !is_verified {
             return;
         }
         let Some(session) = self.session.attached() else {
@@ -716,11 +755,12 @@ impl ClientCore {
     }
 
     fn emit(&mut self, event: Event) {
+        self.continuity.observe(&event);
         self.outputs.push_back(Output::Event(event));
     }
 
     fn emit_all(&mut self, events: Vec<Event>) {
-        self.outputs.extend(events.into_iter().map(Output::Event));
+        events.into_iter().for_each(|event| self.emit(event));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::calls::Ticket;
 use crate::limits;
-use crate::model::{InboxPage, NotificationSettings, OpenAlert, Request, Response, StartAt, Watched};
+use crate::model::{EventTime, InboxPage, NotificationSettings, OpenAlert, Request, Response, StartAt, Watched};
 use crate::types::RoomId;
 
 /// A query about alerts or notifications. With `watch`, it stays active on every later connection, until it is rejected.
@@ -52,6 +52,8 @@ pub(super) enum Next {
     Retry,
     /// A server with a quorum.
     Quorum,
+    /// A new start, because the cluster has never reached the inbox's cursor.
+    HistoryChanged,
 }
 
 /// How far a query has come.
@@ -65,6 +67,12 @@ pub(super) struct Progress {
     is_changed: bool,
     /// Whether the query has delivered everything and is waiting for a change.
     pub is_idle: bool,
+    /// Whether a server has moved the inbox's cursor.
+    pub has_cursor: bool,
+    /// The time of the last inbox item that was delivered.
+    seen: Option<EventTime>,
+    /// Items up to this time were delivered before the history changed.
+    skip_until: Option<EventTime>,
 }
 
 impl Progress {
@@ -89,6 +97,18 @@ impl Progress {
     pub fn on_changed(&mut self, query: &NotificationQuery, watched: Option<Watched>) {
         if watched.is_none() || watched == query.watched() {
             (self.is_changed, self.is_idle) = (true, false);
+        }
+    }
+
+    /// Replaces an inbox's cursor, which means nothing in a changed history, with the time of the last item.
+    /// `first_contact` stands in for that if there was none.
+    pub fn restart(&mut self, query: &mut NotificationQuery, first_contact: EventTime) {
+        self.alerts.clear();
+        if let NotificationQuery::Inbox { from, .. } = query
+            && std::mem::take(&mut self.has_cursor)
+        {
+            *from = StartAt::Time(self.seen.get_or_insert(first_contact).time_ms);
+            self.skip_until = self.seen;
         }
     }
 
@@ -120,12 +140,17 @@ impl Progress {
                 let alerts = std::mem::take(&mut self.alerts);
                 (NotificationEvent::Alerts { ticket, alerts, fresh: !self.is_stale }, false)
             }
-            (Response::Inbox { page, .. }, NotificationQuery::Inbox { from, .. }) => {
+            (Response::Inbox { mut page, .. }, NotificationQuery::Inbox { from, .. }) => {
+                if self.has_cursor && matches!(*from, StartAt::After(cursor) if page.cursor < cursor) {
+                    return (None, Next::HistoryChanged);
+                }
                 // A server that lags behind would start too early, and old items would appear to be new.
                 if is_watching && !page.fresh && matches!(from, StartAt::Last(_)) {
                     return (None, Next::Retry);
                 }
-                *from = StartAt::After(page.cursor);
+                (*from, self.has_cursor) = (StartAt::After(page.cursor), true);
+                page.items.retain(|item| Some(item.event_time()) > self.skip_until);
+                self.seen = self.seen.max(page.items.last().map(|item| item.event_time()));
                 let more = page.more;
                 (NotificationEvent::Inbox { ticket, page }, more)
             }

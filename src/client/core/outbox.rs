@@ -181,6 +181,12 @@ impl Outbox {
         self.sent.drain(..).map(|sent| sent.submission.ticket).collect()
     }
 
+    /// Removes the commands that have never been sent, and returns their tickets.
+    pub(super) fn drop_unsent(&mut self) -> Vec<Ticket> {
+        self.waiting_bytes = 0;
+        self.waiting.drain(..).map(|submission| submission.ticket).collect()
+    }
+
     /// Returns a lower bound for the next deadline.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {

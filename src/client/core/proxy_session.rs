@@ -103,6 +103,12 @@ const OUTCOME_UNKNOWN: &str =
 /// Appended to the session's name if another user already has that name.
 const NAME_SUFFIX: char = '+';
 
+fn new_core(options: &Options, seed: u64) -> ClientCore {
+    let mut core = ClientCore::new(options.clone(), seed);
+    core.continuity.is_disabled = true;
+    core
+}
+
 impl ProxySession {
     /// Creates a proxy that opens its session at the first message.
     #[must_use]
@@ -118,7 +124,7 @@ impl ProxySession {
             secret,
             agent: "agent".to_string(),
         };
-        let core = ClientCore::new(options.clone(), seed);
+        let core = new_core(&options, seed);
         ProxySession {
             author,
             options,
@@ -366,7 +372,7 @@ impl ProxySession {
     fn reopen(&mut self, now: Tick) {
         self.actions.extend(self.conn.take().map(ProxyAction::Disconnect));
         self.seed = self.seed.wrapping_add(1);
-        self.core = ClientCore::new(self.options.clone(), self.seed);
+        self.core = new_core(&self.options, self.seed);
         self.has_lost_name = false;
         self.waiting_bytes = 0;
         for waiting in std::mem::take(&mut self.waiting).into_values() {

@@ -3,7 +3,7 @@
 use super::calls::{Event, Query, Ticket};
 use super::notifications::{Next, NotificationQuery, Progress};
 use crate::limits;
-use crate::model::{ErrorCode, Request, Response, Watched};
+use crate::model::{ErrorCode, EventTime, Request, Response, Watched};
 use crate::types::{RoomId, Tick};
 use crate::util::rng::Rng;
 
@@ -47,6 +47,8 @@ pub struct ClientQueries {
     pending: Vec<PendingQuery>,
     /// Whether the server has yet to learn who the user is.
     is_anonymous: bool,
+    /// Set when a response shows that the history has changed.
+    pub(super) has_lost_cursor: bool,
 }
 
 /// The result of handling a response.
@@ -102,6 +104,21 @@ impl ClientQueries {
                 Query::Notifications(_) => is_anonymous,
                 _ => false,
             };
+        }
+    }
+
+    /// Also holds back the inbox queries that have a cursor. Call it after [`ClientQueries::set_anonymous`].
+    pub(super) fn hold_cursors(&mut self) {
+        self.pending.iter_mut().for_each(|entry| entry.is_held |= entry.progress.has_cursor);
+    }
+
+    /// Makes the inbox queries continue in a changed history.
+    pub(super) fn restart_inboxes(&mut self, first_contact: EventTime) {
+        self.has_lost_cursor = false;
+        for entry in &mut self.pending {
+            if let Query::Notifications(query) = &mut entry.query {
+                entry.progress.restart(query, first_contact);
+            }
         }
     }
 
@@ -239,6 +256,7 @@ impl ClientQueries {
             Next::Done => drop(self.pending.remove(at)),
             Next::Request => {}
             Next::Retry => entry.not_before = now.after(limits::CLIENT_BUSY_RETRY_DELAY),
+            Next::HistoryChanged => self.has_lost_cursor = true,
             Next::Quorum => return QueryResult::NotFresh,
         }
         event.map_or(QueryResult::Nothing, |event| QueryResult::Emit(Event::Notifications(event)))

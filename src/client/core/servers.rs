@@ -3,7 +3,7 @@
 //! failover takes milliseconds. Later rounds back off exponentially.
 
 use crate::limits;
-use crate::model::ServerAddress;
+use crate::model::{ServerAddress, ServerInfo};
 use crate::types::{ServerId, Span};
 use crate::util::rng::Rng;
 
@@ -21,11 +21,14 @@ struct KnownServer {
     is_given: bool,
     /// Whether the last attempt to connect failed.
     has_failed: bool,
+    /// Whether the server that was here has been removed or has moved. The address is tried only if the others fail.
+    is_retired: bool,
 }
 
 impl KnownServer {
     fn new(address: &str, id: Option<ServerId>, is_given: bool) -> KnownServer {
-        KnownServer { address: address.to_string(), slot: 0, id, is_confirmed: false, is_given, has_failed: false }
+        let address = address.to_string();
+        KnownServer { address, slot: 0, id, is_confirmed: false, is_given, has_failed: false, is_retired: false }
     }
 }
 
@@ -43,6 +46,8 @@ pub struct ServerList {
     unreported_failures: usize,
     /// Whether a server was found at a given address that it does not advertise. The advertised ones may not work here.
     is_mapped: bool,
+    /// The address that each server advertised in the last [`ServerList::update`].
+    advertised: Vec<(ServerId, String)>,
 }
 
 impl ServerList {
@@ -68,6 +73,7 @@ impl ServerList {
             rounds: 0,
             unreported_failures: 0,
             is_mapped: false,
+            advertised: Vec::new(),
         }
     }
 
@@ -119,6 +125,7 @@ impl ServerList {
         self.unreported_failures = 0;
         if let Some(known) = self.current.and_then(|at| self.known.get_mut(at)) {
             (known.id, known.is_confirmed, known.has_failed) = (Some(server), true, false);
+            known.is_retired = false;
             if known.is_given {
                 self.is_mapped |= all.iter().any(|other| other.id == server && other.address != known.address);
                 self.forget_advertised(server);
@@ -129,35 +136,69 @@ impl ServerList {
         }
         let before = self.known.len();
         for other in all {
-            self.add(other);
+            self.add(other.id, &other.address);
         }
         let added = self.known.get_mut(before..).unwrap_or_default();
         self.rng.shuffle(added);
+    }
+
+    /// Applies the cluster's current list: forgets removed servers and old addresses, and adds the new ones. Addresses that
+    /// the user gave are kept.
+    pub(super) fn update(&mut self, members: &[ServerInfo]) {
+        let listed = members.iter().map(|member| (member.id, member.address.clone())).collect();
+        let before = std::mem::replace(&mut self.advertised, listed);
+        for known in &mut self.known {
+            let at_address = members.iter().find(|member| member.address == known.address);
+            let is_in_place = |id| {
+                let now = members.iter().find(|member| member.id == id);
+                now.is_some_and(|now| before.iter().all(|(other, address)| *other != id || *address == now.address))
+            };
+            // A given address need not be advertised. It may be a mapped port.
+            let is_valid = known.is_given && known.id.is_none_or(is_in_place);
+            if let Some(member) = at_address.filter(|_| !is_valid || known.is_retired) {
+                (known.id, known.is_retired) = (Some(member.id), false);
+            } else if !is_valid {
+                (known.id, known.is_confirmed, known.is_retired) = (None, false, true);
+            }
+        }
+        for at in (0..self.known.len()).rev() {
+            if self.known[at].is_retired && !self.known[at].is_given && Some(at) != self.current {
+                self.remove(at);
+            }
+        }
+        for member in members {
+            self.add(member.id, &member.address);
+        }
+    }
+
+    fn remove(&mut self, at: usize) {
+        self.known.remove(at);
+        self.current = self.current.map(|current| current - usize::from(current > at));
+        self.preferred = None;
     }
 
     /// Removes the advertised address of a server that was found at a given one. Trying it may cost a connect timeout.
     fn forget_advertised(&mut self, server: ServerId) {
         let is_advertised = |known: &KnownServer| !known.is_given && !known.is_confirmed && known.id == Some(server);
         if let Some(at) = self.known.iter().position(is_advertised) {
-            self.known.remove(at);
-            self.current = self.current.map(|current| current - usize::from(current > at));
+            self.remove(at);
         }
     }
 
-    fn add(&mut self, other: &ServerAddress) -> Option<usize> {
+    fn add(&mut self, id: ServerId, address: &str) -> Option<usize> {
         // If the server is already known by its ID, keep the existing address. The address that the user gave may be
         // the only one reachable from this machine.
-        let by_id = self.known.iter().position(|known| known.id == Some(other.id));
-        if let Some(at) = by_id.or_else(|| self.known.iter().position(|known| known.address == other.address)) {
+        let by_id = self.known.iter().position(|known| known.id == Some(id));
+        if let Some(at) = by_id.or_else(|| self.known.iter().position(|known| known.address == address)) {
             if let Some(known) = self.known.get_mut(at).filter(|known| !known.is_confirmed) {
-                known.id = Some(other.id);
+                known.id = Some(id);
             }
             return Some(at);
         }
         if self.only || self.known.len() >= limits::CLIENT_SERVERS_MAX {
             return None;
         }
-        self.known.push(KnownServer::new(&other.address, Some(other.id), false));
+        self.known.push(KnownServer::new(address, Some(id), false));
         Some(self.known.len() - 1)
     }
 
@@ -165,7 +206,9 @@ impl ServerList {
     /// candidates too. Returns false if it is excluded or is already the current server.
     pub fn prefer(&mut self, server: &ServerAddress) -> bool {
         self.preferred = None;
-        if self.add(server) == self.current && self.current.and_then(|at| self.known.get(at)?.id) == Some(server.id) {
+        if self.add(server.id, &server.address) == self.current
+            && self.current.and_then(|at| self.known.get(at)?.id) == Some(server.id)
+        {
             return false;
         }
         let is_candidate = |known: &KnownServer| known.id.is_none_or(|id| id == server.id);
@@ -174,14 +217,21 @@ impl ServerList {
         }
         let others =
             self.known.iter().enumerate().filter(|&(at, known)| Some(at) != self.current && is_candidate(known));
-        let rank = |known: &KnownServer| (known.has_failed, self.is_mapped && !known.is_given, known.id.is_none());
+        let rank = |known: &KnownServer| {
+            (known.has_failed, known.is_retired, self.is_mapped && !known.is_given, known.id.is_none())
+        };
         self.preferred = others.min_by_key(|(_, known)| rank(known)).map(|(at, _)| at);
         self.preferred.is_some()
     }
 
+    /// Makes the current server the next one to try.
+    pub(super) fn prefer_current(&mut self) {
+        self.preferred = self.current;
+    }
+
     /// Returns whether the client cannot use `server`, because of `only` or because the list is full.
     pub fn is_excluded(&mut self, server: &ServerAddress) -> bool {
-        self.add(server).is_none()
+        self.add(server.id, &server.address).is_none()
     }
 
     /// Returns the backoff delay if the round is over. Call it once before each [`ServerList::choose`].
@@ -201,7 +251,12 @@ impl ServerList {
         if self.known.is_empty() {
             return None;
         }
-        let after = self.current.map_or(0, |at| (at + 1) % self.known.len());
+        let first = self.current.map_or(0, |at| at + 1);
+        let active = self.known.iter().filter(|known| !known.is_retired).count();
+        // Each round ends with as many attempts as there are retired addresses.
+        let is_retired = self.attempts >= active && active < self.known.len();
+        let mut order = (first..first + self.known.len()).map(|at| at % self.known.len());
+        let after = order.find(|&at| self.known[at].is_retired == is_retired).unwrap_or(0);
         let at = self.preferred.take().unwrap_or(after);
         self.attempts += 1;
         self.current = Some(at);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::calls::Event;
 use crate::limits;
-use crate::model::{ErrorCode, Request, RoomEvent, RoomInfo, StartAt, StopAt};
+use crate::model::{ErrorCode, EventTime, Request, RoomEvent, RoomInfo, StartAt, StopAt};
 use crate::types::{Position, RoomId, Seq, Tick};
 
 /// How many times a room must be reported as missing before the subscription fails. A server that has just restarted
@@ -21,6 +21,26 @@ enum SubscriptionStage {
     Requested(u64),
     /// Confirmed by the server.
     Active,
+}
+
+/// Which subscriptions are not requested, because the server's history may not be the one that the client knows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) enum Hold {
+    #[default]
+    Nothing,
+    /// Endless subscriptions that have started. The others may read what a server without a quorum has.
+    Cursors,
+    All,
+}
+
+/// Where a subscription continues after the history has changed. Positions mean nothing in the new history, but whatever
+/// it adds is later than the last event that the client has seen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct ResumePoint {
+    from: StartAt,
+    seen: Option<EventTime>,
+    until: StopAt,
+    stale: bool,
 }
 
 /// A subscription to one room.
@@ -45,9 +65,24 @@ struct Subscription {
     /// The position at which the client noticed missing events and resubscribed. If the same events are missing again,
     /// they are permanently gone.
     gap_at: Option<Position>,
+    /// Whether any server has confirmed the subscription.
+    has_started: bool,
+    /// The time of the last event that the application has seen.
+    seen: Option<EventTime>,
+    /// Events up to this time were delivered before the history changed.
+    skip_until: Option<EventTime>,
 }
 
 impl Subscription {
+    /// Returns when the request is due, unless it has been sent or is held back.
+    fn due(&self, hold: Hold) -> Option<Tick> {
+        let is_held = hold == Hold::All || (hold == Hold::Cursors && self.has_started && self.until == StopAt::Forever);
+        match self.stage {
+            SubscriptionStage::NotRequested(at) if !is_held => Some(at),
+            _ => None,
+        }
+    }
+
     /// Returns whether a gap starting at `next` is confirmed. The first time a gap is seen, this returns false and
     /// resubscribes from `next` in case the events are still available.
     fn confirm_gap(&mut self, now: Tick, next: Position) -> bool {
@@ -73,6 +108,7 @@ pub enum SubscribeResult {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Subscriptions {
     rooms: BTreeMap<RoomId, Subscription>,
+    pub(super) hold: Hold,
 }
 
 /// Returns the start position for reading the room's last `count` messages. If `count` is 0 or the room has no
@@ -114,10 +150,42 @@ impl Subscriptions {
                 is_downgraded: false,
                 missing: 0,
                 gap_at: None,
+                has_started: false,
+                seen: None,
+                skip_until: None,
             };
             self.rooms.insert(room, subscription);
         }
         !full
+    }
+
+    /// Adds a subscription that continues one from the previous history. Returns false if there are too many.
+    pub(super) fn resume(&mut self, now: Tick, room: RoomId, point: ResumePoint) -> bool {
+        self.rooms.remove(&room);
+        let is_added = self.add(now, room, point.from, point.until, point.stale);
+        if let Some(subscription) = self.rooms.get_mut(&room) {
+            (subscription.seen, subscription.skip_until) = (point.seen, point.seen);
+        }
+        is_added
+    }
+
+    /// Removes all subscriptions, and returns where each continues. `first_contact` stands in for the last event of one
+    /// that started at a position and has seen nothing since.
+    pub(super) fn end_all(&mut self, first_contact: EventTime) -> Vec<(RoomId, ResumePoint)> {
+        let point = |(room, Subscription { from, seen, until, stale, .. })| {
+            let seen = seen.or(match from {
+                StartAt::Position(Position(0 | 1)) | StartAt::AfterSeq(Seq(0)) => None,
+                StartAt::Position(_) | StartAt::AfterSeq(_) | StartAt::After(_) => Some(first_contact),
+                StartAt::Last(_) | StartAt::Time(_) | StartAt::Ago(_) => None,
+            });
+            (room, ResumePoint { from: seen.map_or(from, |seen| StartAt::Time(seen.time_ms)), seen, until, stale })
+        };
+        std::mem::take(&mut self.rooms).into_iter().map(point).collect()
+    }
+
+    /// Returns whether the request with this id continues a subscription that a server had accepted before.
+    pub(super) fn is_continuation(&self, id: u64) -> bool {
+        self.rooms.values().any(|s| s.stage == SubscriptionStage::Requested(id) && s.has_started)
     }
 
     /// Removes a subscription. Returns whether it existed.
@@ -153,18 +221,14 @@ impl Subscriptions {
     /// Returns when the next request is due.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
-        let due = |s: &Subscription| match s.stage {
-            SubscriptionStage::NotRequested(at) => Some(at),
-            _ => None,
-        };
-        self.rooms.values().filter_map(due).min()
+        self.rooms.values().filter_map(|subscription| subscription.due(self.hold)).min()
     }
 
     /// Returns the next request that is due, with `id` as its request ID. If the server has no quorum, asks only for
     /// the events that it has locally, because a request for up-to-date data would block until it timed out.
     pub fn next_request(&mut self, now: Tick, id: u64, quorum: bool) -> Option<Request> {
         for (&room, subscription) in &mut self.rooms {
-            if matches!(subscription.stage, SubscriptionStage::NotRequested(at) if at <= now) {
+            if subscription.due(self.hold).is_some_and(|at| at <= now) {
                 subscription.stage = SubscriptionStage::Requested(id);
                 let is_downgraded = !quorum && subscription.until == StopAt::Now;
                 subscription.is_downgraded = is_downgraded;
@@ -199,7 +263,7 @@ impl Subscriptions {
         subscription.fresh = fresh && !subscription.is_downgraded;
         if exists {
             subscription.stage = SubscriptionStage::Active;
-            subscription.missing = 0;
+            (subscription.missing, subscription.has_started) = (0, true);
             return SubscribeResult::Tell(Vec::new());
         }
         // For a subscription without an end, count only up-to-date responses. A stale server may have been down when
@@ -259,7 +323,9 @@ impl Subscriptions {
         // A lagging server starts after the last message that it has, which may be earlier than the requested start.
         // Drop the extra messages.
         let known = matches!(subscription.from, StartAt::AfterSeq(after) if Seq(0) < item.seq && item.seq <= after);
-        if !known {
+        let time = Some(item.event_time());
+        subscription.seen = subscription.seen.max(time);
+        if !known && time > subscription.skip_until {
             events.push(Event::Item(item));
         }
         events

@@ -71,6 +71,7 @@ impl Target {
             let cluster = RememberedCluster {
                 servers,
                 advertised,
+                id: None,
                 tls: state.remembered_tls(&self.settings.tls, true)?,
                 key_file: key_file.unwrap_or_default(),
                 custom_key_file: self.configured.key_file,

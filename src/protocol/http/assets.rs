@@ -56,7 +56,9 @@ pub fn document() -> (&'static str, &'static str) {
 pub(super) fn document_for(access: &HttpAccess, is_nested: bool) -> (&'static str, String) {
     let (content_type, document) = document();
     // None of these values can contain a character that needs escaping.
+    let http_addresses: Vec<&str> = access.servers.iter().map(|(_, address)| address.as_str()).collect();
     let settings = [
+        ("http-addresses", Some(http_addresses.join(","))),
         ("public-url", access.public_url.as_ref().map(ToString::to_string)),
         ("client-addresses", Some(access.client_addresses.join(","))),
         ("client-tls", Some(access.client_tls.to_string())),

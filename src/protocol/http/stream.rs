@@ -48,6 +48,9 @@ struct NtfyEvent<'a> {
     /// Whether this is an edit of an earlier message.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     edited: bool,
+    /// In an `open` event: whether the stream starts over, because its `since` is from another history.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    history_changed: bool,
 }
 
 impl StreamFormat {
@@ -77,12 +80,13 @@ impl StreamFormat {
 
     /// Appends a control event: `open` at the start of the stream, then a periodic `keepalive`.
     pub fn encode_control(self, event: &str, rooms: &str, now_ms: u64, out: &mut Vec<u8>) {
-        self.wrap(self.control(event, rooms, now_ms).as_bytes(), out);
+        self.wrap(self.control(event, rooms, now_ms, false).as_bytes(), out);
     }
 
     /// Returns a control event without its chunk or frame header.
-    pub(super) fn control(self, event: &str, rooms: &str, now_ms: u64) -> String {
-        let sent = NtfyEvent { id: event, time: now_ms / 1000, event, topic: rooms, ..NtfyEvent::default() };
+    pub(super) fn control(self, event: &str, rooms: &str, now_ms: u64, history_changed: bool) -> String {
+        let sent =
+            NtfyEvent { id: event, time: now_ms / 1000, event, topic: rooms, history_changed, ..NtfyEvent::default() };
         match self {
             StreamFormat::Json => text(&sent) + "\n",
             StreamFormat::Sse => format!("event: {event}\ndata: {}\n\n", text(&sent)),
@@ -159,6 +163,7 @@ pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
         sequence_id: &notice.key,
         user: &item.user,
         edited: !item.what.is_message(),
+        history_changed: false,
     })
 }
 

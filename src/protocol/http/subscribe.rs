@@ -31,6 +31,8 @@ pub struct HttpSubscriber {
     started_ms: u64,
     /// The cluster's Lamport time when the first of the initial lookups was answered.
     clock: Option<Lamport>,
+    /// Whether `since` is an id that this cluster has not issued, so that the stream starts over.
+    has_new_history: bool,
     /// Whether the response ends after the existing messages.
     is_poll: bool,
     /// Indexes into `rooms` of the rooms that have not been found yet.
@@ -112,6 +114,7 @@ impl HttpSubscriber {
             from,
             started_ms: now_ms,
             clock: None,
+            has_new_history: false,
             needs_retry: false,
             is_poll,
             missing: room_indexes(rooms),
@@ -183,6 +186,7 @@ impl HttpSubscriber {
 
     /// Records the cursor of the inbox's first page, which precedes the room lookups.
     pub(super) fn start_inbox(&mut self, cursor: Lamport) {
+        self.has_new_history = matches!(self.from, StartAt::After(id) if id > cursor);
         if self.from == StartAt::Last(0) {
             self.from = StartAt::After(cursor);
         }
@@ -269,10 +273,10 @@ impl HttpSubscriber {
             }
             return Vec::new();
         }
-        // An id that this cluster has not issued yet comes from another cluster, so the client has no messages of this
-        // one.
+        // An id that this cluster has not issued yet comes from another cluster or a replaced history, so it says
+        // nothing about which messages the client has.
         if matches!((self.from, self.clock), (StartAt::After(id), Some(clock)) if id > clock && !is_stale) {
-            self.from = ALL;
+            (self.from, self.has_new_history) = (ALL, true);
         }
         let new = std::mem::take(&mut self.unsubscribed);
         self.open += new;
@@ -302,7 +306,7 @@ impl HttpSubscriber {
         let format = self.encoding.format;
         let id = self.resume_id().filter(|_| format == StreamFormat::Sse);
         let id = id.map_or(String::new(), |id| format!("id: {id}\n"));
-        self.encoding.write((id + &format.control("open", &self.rooms, now_ms)).as_bytes(), out);
+        self.encoding.write((id + &format.control("open", &self.rooms, now_ms, self.has_new_history)).as_bytes(), out);
     }
 
     /// Returns a `since` value that denotes the start of this stream, whenever it is used. An SSE client that reconnects
@@ -331,7 +335,7 @@ impl HttpSubscriber {
         self.ticks = (self.ticks + 1) % KEEPALIVE_TICKS;
         if self.ticks == 0 {
             let format = self.encoding.format;
-            self.encoding.write(format.control("keepalive", &self.rooms, now_ms).as_bytes(), out);
+            self.encoding.write(format.control("keepalive", &self.rooms, now_ms, false).as_bytes(), out);
             if format == StreamFormat::Socket {
                 frame::ping(out);
             }

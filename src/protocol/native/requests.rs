@@ -33,6 +33,8 @@ const NOTIFICATION_SETTINGS: u8 = 22;
 const MEMBERS: u8 = 23;
 const CHANGE_MEMBERS: u8 = 24;
 const BACKUP: u8 = 26;
+const WATCH_CLUSTER: u8 = 27;
+const CHECK_HISTORY: u8 = 28;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,6 +84,8 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
                 out.field(SUBSCRIBE).field((id, room, start_fields(*from), until))
             }
             Request::Unsubscribe { room } => out.field(UNSUBSCRIBE).field(room),
+            Request::WatchCluster => out.field(WATCH_CLUSTER),
+            Request::CheckHistory { id, mark } => out.field(CHECK_HISTORY).field((id, mark)),
             Request::Status { id } => out.field(STATUS).field(id),
             Request::Ping { id } => out.field(PING).field(id),
             Request::Usage { id } => out.field(USAGE).field(id),
@@ -151,6 +155,10 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
             Request::Subscribe { id, room, from, until }
         }
         UNSUBSCRIBE => Request::Unsubscribe { room: fields.field()? },
+        WATCH_CLUSTER if version >= RECORDS_VERSION => Request::WatchCluster,
+        CHECK_HISTORY if version >= RECORDS_VERSION => {
+            Request::CheckHistory { id: fields.field()?, mark: fields.field()? }
+        }
         STATUS => Request::Status { id: fields.field()? },
         PING => Request::Ping { id: fields.field()? },
         USAGE => Request::Usage { id: fields.field()? },

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
-    Ack, Amendment, ErrorCode, EventKind, Hit, Hits, InboxPage, Notice, Outcome, Response, Role, RoomEvent, RoomInfo,
-    ServerAddress, StatusRow,
+    Ack, Amendment, ClusterInfo, ErrorCode, EventKind, Hit, Hits, InboxPage, Notice, Outcome, Response, Role,
+    RoomEvent, RoomInfo, ServerAddress, StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
 use crate::types::{FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, Usage};
@@ -46,6 +46,8 @@ const MEMBERS: u8 = 28;
 const MEMBERS_CHANGED: u8 = 29;
 const MESSAGE_LIMIT: u8 = 30;
 const BACKUP: u8 = 31;
+const CLUSTER: u8 = 32;
+const HISTORY_CHECKED: u8 = 33;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -130,6 +132,10 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             }
             Response::Found { id, hits } => out.field((FOUND, id, hits.more)).records(&hits.hits, write_hit),
             Response::Subscribed { id, room, exists, fresh } => out.field((SUBSCRIBED, id, room, exists, fresh)),
+            Response::Cluster(info) => {
+                out.field((CLUSTER, info.id, info.version, info.applied)).records(&info.servers, write_value)
+            }
+            Response::HistoryChecked { id, result } => out.field((HISTORY_CHECKED, id, result)),
             Response::End { room } => out.field((END, room)),
             Response::Item(_) => out,
             Response::Status { id, row, servers, cluster } => out
@@ -274,6 +280,13 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         SUBSCRIBED => {
             let (id, room, exists, fresh) = fields.field()?;
             Response::Subscribed { id, room, exists, fresh }
+        }
+        CLUSTER if version >= RECORDS_VERSION => {
+            let (id, version, applied) = fields.field()?;
+            Response::Cluster(ClusterInfo { id, version, applied, servers: fields.records(FieldReader::field)? })
+        }
+        HISTORY_CHECKED if version >= RECORDS_VERSION => {
+            Response::HistoryChecked { id: fields.field()?, result: fields.field()? }
         }
         END => Response::End { room: fields.field()? },
         EVENT => read_event(&mut fields)?,

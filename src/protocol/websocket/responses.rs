@@ -3,11 +3,12 @@
 use serde::Serialize;
 
 use crate::model::{
-    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, EventKind, Hit, InboxPage, MemberRole,
-    Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent, RoomInfo, RoomRole, Watched,
+    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, HistoryCheck,
+    Hit, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent,
+    RoomInfo, RoomRole, Watched,
 };
 use crate::protocol::websocket::frame;
-use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
+use crate::types::{ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// The protocol version. Later versions only add types and fields; existing ones keep their meaning.
 const VERSION: u8 = 1;
@@ -64,6 +65,20 @@ enum WebSocketResponse<'a> {
         id: u64,
         room: RoomId,
         exists: bool,
+    },
+    Cluster {
+        /// Hexadecimal, because JavaScript cannot represent the number. `None` if the server does not know it yet.
+        cluster_id: Option<String>,
+        version: LogIndex,
+        servers: Vec<MemberServerJson<'a>>,
+    },
+    HistoryChecked {
+        id: u64,
+        result: &'a str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        lamport: Option<Lamport>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        time: Option<u64>,
     },
     Item(EventJson<'a>),
     Gap {
@@ -160,6 +175,14 @@ struct MemberJson {
 struct ServerJson<'a> {
     id: ServerId,
     address: &'a str,
+}
+
+#[derive(Serialize)]
+struct MemberServerJson<'a> {
+    id: ServerId,
+    /// `None` if the server has no HTTP port.
+    address: Option<&'a str>,
+    role: MemberRole,
 }
 
 #[derive(Serialize)]
@@ -275,6 +298,16 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Subscribed { id, room, exists, .. } => {
             WebSocketResponse::Subscribed { id: *id, room: *room, exists: *exists }
         }
+        Response::Cluster(info) => cluster_json(info),
+        &Response::HistoryChecked { id, result } => {
+            let (result, stored) = match result {
+                HistoryCheck::Intact(stored) => ("intact", Some(stored)),
+                HistoryCheck::Changed => ("changed", None),
+                HistoryCheck::Unknown => ("unknown", None),
+            };
+            let (lamport, time) = stored.map(|stored| (stored.lamport, stored.time_ms)).unzip();
+            WebSocketResponse::HistoryChecked { id, result, lamport, time }
+        }
         Response::Gap { room, positions, seqs } => {
             WebSocketResponse::Gap { room: *room, positions: *positions, seqs: *seqs }
         }
@@ -337,6 +370,16 @@ pub fn encode_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
 fn frame(message: &WebSocketResponse<'_>, out: &mut Vec<u8>) {
     // Serializing these types cannot fail.
     frame::text(&serde_json::to_vec(message).unwrap_or_default(), out);
+}
+
+fn cluster_json(info: &ClusterInfo) -> WebSocketResponse<'_> {
+    let servers = info.servers.iter().map(|server| MemberServerJson {
+        id: server.id,
+        address: server.http_address.as_deref(),
+        role: server.role,
+    });
+    let cluster_id = (info.id.0 != 0).then(|| format!("{:016x}", info.id.0));
+    WebSocketResponse::Cluster { cluster_id, version: info.version, servers: servers.collect() }
 }
 
 fn ack_json(ack: &Ack) -> AckJson<'_> {

@@ -308,6 +308,7 @@ impl TerminalChat {
                 recv(events) -> event => match event {
                     Ok(event) => {
                         self.names.record(&event);
+                        commands::remembering::observe(&event);
                         self.model.handle_event(event);
                     }
                     Err(_) => return commands::EXIT_REJECTED,

@@ -49,6 +49,9 @@ impl ChatModel {
             Event::Opened { session, name, .. } => self.on_opened(session, name),
             Event::OpenRefused { code, text } => self.on_open_rejected(code, &text),
             Event::Expired => self.note("session expired; opening a new one"),
+            Event::HistoryChanged(change) => self.on_history_changed(&change),
+            // The caller keeps the remembered servers up to date.
+            Event::Cluster(_) => {}
             Event::Done { ticket, outcome, .. } => self.on_done(ticket, outcome),
             Event::Unknown { ticket } => self.outcome_unknown(ticket),
             Event::Item(item) => self.on_room_event(item),
@@ -101,6 +104,7 @@ impl ChatModel {
                 self.current = None;
                 self.drop_deferred();
             }
+            Some(PendingRequest::Reopen(lost)) => self.reopen(lost),
             Some(PendingRequest::Leave(room)) => self.submit(PendingRequest::Leave(room), Operation::Leave { room }),
             _ => {}
         }
@@ -185,6 +189,7 @@ impl ChatModel {
             (PendingRequest::Post { text, .. }, Outcome::Refused(code)) => {
                 self.report_unsent(&text, code);
             }
+            (PendingRequest::Reopen(lost), outcome) => self.on_reopened(lost, outcome),
             (PendingRequest::Post { announced: true, .. }, _) => {
                 let left = self.pending();
                 let more = if left > 0 { format!(", {left} pending") } else { String::new() };

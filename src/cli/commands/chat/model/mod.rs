@@ -6,6 +6,7 @@ mod connection;
 mod events;
 mod joined;
 mod notifications;
+mod restore;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -53,6 +54,8 @@ enum PendingRequest {
     Join(String),
     /// Rejoins a room after a reconnect, in case the cluster ended the membership in the meantime.
     Rejoin,
+    /// Finds a room again by its name after the history has changed.
+    Reopen(restore::LostRoom),
     Leave(RoomId),
     Topic,
     /// Changes a room, a membership or a message. The result appears as a room event.
@@ -308,6 +311,7 @@ impl ChatModel {
             | PendingRequest::OpenDirect
             | PendingRequest::CreatePrivate(_) => true,
             PendingRequest::Leave(room) => self.current == Some(*room),
+            PendingRequest::Reopen(lost) => lost.was_current,
             _ => false,
         })
     }

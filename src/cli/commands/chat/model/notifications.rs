@@ -21,7 +21,7 @@ const INBOX_SHOWN: u32 = 20;
 #[derive(Clone, Debug, Default)]
 pub(super) struct InboxFollower {
     /// Where to continue if the query is rejected and started again.
-    cursor: Option<Lamport>,
+    pub cursor: Option<Lamport>,
     /// Whether the query was rejected because the cluster has not been upgraded yet.
     pub awaits_upgrade: bool,
     /// The latest messages that were announced. A direct conversation that is discovered later must not repeat them.
