@@ -2,6 +2,7 @@
 
 import { dialog } from "./base/dialog.js";
 import { at, button, decoded, is_busy, make } from "./base/dom.js";
+import { is_reloading, reload_for_new_servers } from "./base/policy.js";
 import { BASE, SHARED_BASE, page_path } from "./base/site.js";
 import { always, here } from "./base/store.js";
 import { span } from "./base/time.js";
@@ -36,6 +37,8 @@ const WATCHING_EVERY = 1000;
 let current = null;
 /** Whether the user wanted to go where the page goes. */
 let is_asked = true;
+/** What to tell the user in the next room that opens. */
+let next_note = "";
 
 const chat = new Chat({
   stranger: welcome,
@@ -65,6 +68,8 @@ const chat = new Chat({
     if (is_other) composer.open(room);
     messages.open(room, chat.me, position);
     people.draw(room);
+    if (next_note) note(next_note);
+    next_note = "";
     pending();
     later();
     if (position) return;
@@ -136,6 +141,19 @@ const chat = new Chat({
     pending();
   },
   connecting: () => servers.draw(),
+  members() {
+    if (cluster.watch) cluster.watch.servers = chat.link.servers;
+    servers.draw();
+  },
+  history_changed(unsent) {
+    const texts = unsent.map((text) => `“${text}”`).join(" ");
+    next_note = "The cluster’s history has changed, probably because it was restored from a backup. Earlier messages may be gone."
+      + (texts && ` These messages may not have been sent, and are now drafts: ${texts}`);
+    current = composer.room = null;
+    here.set("shown", null);
+    history.replaceState(null, "");
+    later();
+  },
 });
 const servers = new Servers(chat);
 const cluster = new Cluster(chat);
@@ -302,7 +320,7 @@ async function welcome(fault) {
   live.className = "live";
   const [sentence] = servers.sentence();
   live.append(Object.assign(document.createElement("p"), { className: "why", textContent: sentence }),
-    tracks(past, chat.link.servers.map(({ id }) => id), chat.server));
+    tracks(past, chat.link.servers.map(({ id }) => id), chat.server, chat.link.roles));
 }
 
 /** Something that only this reader is told. @param {string} text */
@@ -414,7 +432,9 @@ if (first_view) show_overview(first_view);
 else if (chat.me && !place().position && !page_path()) chat.restore(place().room);
 // The outbox belongs to the tab: it survives a reload, and ends when the tab is closed.
 addEventListener("beforeunload", (event) => {
-  if (!chat.is_left && chat.session.waiting.some(({ act }) => act.post)) event.preventDefault();
+  if (!chat.is_left && !is_reloading && chat.session.waiting.some(({ act }) => act.post)) event.preventDefault();
 });
 addEventListener("pagehide", () => current && chat.keep(current));
+reload_for_new_servers(chat.link, () =>
+  composer.changing !== null || chat.session.sent.some((sent) => sent.is_long) || document.querySelector("dialog[open] :is(input, textarea)") !== null);
 navigator.serviceWorker?.register(`${BASE}worker.js`).catch(() => {});

@@ -33,6 +33,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
     "talk/inbox.js" "talk/mentions.js" "talk/reading.js" "talk/timeline.js" "talk/watcher.js" "messages/alert.js" "around/overview.js"
     "around/notification_settings.js" "talk/handling.js" "talk/unread.js" "base/site.js" "talk/diagnosis.js" "talk/invitation.js"
+    "talk/continuity.js" "talk/drafts.js" "base/policy.js"
 );
 
 /// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render. Its URLs

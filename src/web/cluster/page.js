@@ -78,7 +78,7 @@ export class Cluster {
       return this.body.replaceChildren();
     }
     const warnings = [...new Set(said.flatMap((one) => one.status.warnings ?? []))];
-    const [title, why] = verdict(servers, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, behind, said.some((one) => one.status.serves), warnings.length > 0);
+    const [title, why] = verdict(servers, this.chat.link.voters, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, behind, said.some((one) => one.status.serves), warnings.length > 0);
     const commit = Math.max(...said.map((one) => one.status.commit));
     const sum = (/** @type {(one: any) => number} */ of) => said.reduce((all, one) => all + of(one), 0);
     const figures = [
@@ -88,8 +88,8 @@ export class Cluster {
     this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why + warn(warnings)));
     this.body.replaceChildren(
       make("dl", { class: "figures" }, ...figures.map(([name, figure]) => make("div", {}, make("dt", {}, name), make("dd", {}, figure)))),
-      make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server),
-      make("h2", {}, "Servers"), table(watch, servers, commit),
+      make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server, this.chat.link.roles),
+      make("h2", {}, "Servers"), table(watch, servers, commit, this.chat.link.roles),
       make("h2", {}, "Events"),
       make("ol", { class: "events" }, ...past.events.toReversed().map((/** @type {any} */ event) =>
         make("li", {}, make("time", {}, exactly(event.at_ms)), make("b", {}, event.server), make("span", {}, event.text)))),
@@ -116,16 +116,17 @@ export class Cluster {
   }
 }
 
-/** The heading, and what may still fail. @param {string[]} servers @param {string} leader @param {string[]} away @param {string[]} behind @param {boolean} serves @param {boolean} has_warnings */
-function verdict(servers, leader, away, behind, serves, has_warnings) {
+/** The heading, and what may still fail. @param {string[]} servers @param {string[]} voters @param {string} leader @param {string[]} away @param {string[]} behind @param {boolean} serves @param {boolean} has_warnings */
+function verdict(servers, voters, leader, away, behind, serves, has_warnings) {
   if (!serves) return ["No quorum", "New messages can’t be saved until a majority of servers is back online. Acknowledged messages are safe."];
   const all = servers.length;
-  const left = Math.max(0, spare(all, away.length + behind.length));
+  const left = Math.max(0, spare(voters.length, voters.filter((id) => away.includes(id) || behind.includes(id)).length));
   const may = `The cluster can tolerate ${left ? failures(left) : "no further failures"}`;
   const stored = "Messages are being saved normally.";
   if (away.length) return [`${leader} is the leader, ${list(away)} ${away.length === 1 ? "is" : "are"} offline`, `${stored} ${may} until ${away.length === 1 ? `${away[0]} is` : "they are"} back.`];
-  if (behind.length) return [`${leader} is the leader, ${list(behind)} ${behind.length === 1 ? "is" : "are"} catching up`, `${stored} ${may} now, and ${spare(all, 0)} once all servers have caught up.`];
+  if (behind.length) return [`${leader} is the leader, ${list(behind)} ${behind.length === 1 ? "is" : "are"} catching up`, `${stored} ${may} now, and ${spare(voters.length, 0)} once all servers have caught up.`];
   if (has_warnings) return [`Degraded. ${leader} is the leader`, stored];
+  if (voters.length < all) return [`Healthy. ${leader} is the leader`, `All ${all} servers are online, and ${voters.length} of them ${voters.length === 1 ? "votes" : "vote"}. The cluster can tolerate ${left ? failures(left) : "no failure"} among the voters.`];
   if (all === 1) return [`Healthy. ${leader} is the leader`, "This is the only server, so messages can’t be saved while it is offline."];
   return [`Healthy. ${leader} is the leader`, `All ${all} servers are online. The cluster can tolerate ${failures(left)}.`];
 }
@@ -136,8 +137,8 @@ const last = (said) => said.past.samples.at(-1) ?? { messages_a_minute: 0, write
 /** @param {number} a_minute */
 const rate = (a_minute) => (a_minute > 0 && a_minute < 60 ? "less than 1" : number.format(a_minute / 60));
 
-/** @param {Watch} watch @param {string[]} servers @param {number} commit */
-function table(watch, servers, commit) {
+/** @param {Watch} watch @param {string[]} servers @param {number} commit @param {Map<string, string>} roles */
+function table(watch, servers, commit, roles) {
   const known = servers.map((id) => watch.said.get(id)?.past).filter(Boolean);
   const most = (/** @type {string} */ what) => Math.max(1, ...known.flatMap((past) => past.samples.map((/** @type {any} */ sample) => sample[what])));
   const [most_messages, most_write] = [most("messages_a_minute"), most("write_us")];
@@ -156,7 +157,8 @@ function table(watch, servers, commit) {
         before?.past && spark(before, "write_us", most_write)]],
       ["Free disk space", is_known ? [make("span", { class: free < FULL * all ? "figure burns" : "figure" }, `${bytes(free)}${free < FULL * all ? ", nearly full" : ""}`), bar(1 - free / all)] : ["–"]],
     ]);
-    return make("tr", { class: now ? null : "gone" }, make("th", { scope: "row" }, id),
+    const role = roles.get(id) ?? "voter";
+    return make("tr", { class: now ? null : "gone" }, make("th", { scope: "row" }, id, role !== "voter" && make("span", { class: "small" }, ` ${role}`)),
       ...cells.map(([name, inside]) => make("td", { "data-name": name }, make("div", {}, ...inside))));
   });
   const heads = ["Server", "Last log index", "Users", "Messages per second", "Write latency", "Free disk space"];

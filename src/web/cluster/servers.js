@@ -50,8 +50,10 @@ export class Servers {
     }
     // The server describes the cluster only after a login.
     if (!all) return has_quorum ? ["Connected.", false] : ["No quorum.", true];
-    if (!has_quorum) return [`No quorum: ${all - away.length} of ${all} servers online.${wait}`, true];
-    if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(spare(all, away.length))}.`, false];
+    const { voters } = link;
+    const voters_away = away.filter((id) => voters.includes(id)).length;
+    if (!has_quorum) return [`No quorum: ${voters.length - voters_away} of ${voters.length} ${voters.length < all ? "voters" : "servers"} online.${wait}`, true];
+    if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(spare(voters.length, voters_away))}.`, false];
     if (!this.doing.size) return [`Connected to ${server}.`, false];
     const behind = this.with("catches_up");
     if (behind.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
@@ -61,7 +63,8 @@ export class Servers {
 
   /** @param {Doing} doing */
   with(doing) {
-    return [...this.doing].filter(([, does]) => does === doing).map(([server]) => server);
+    const { roles } = this.chat.link;
+    return [...this.doing].filter(([server, does]) => does === doing && (!roles.size || roles.has(server))).map(([server]) => server);
   }
 
   dots() {
@@ -92,7 +95,7 @@ export class Servers {
   }
 }
 
-/** How many servers there are beside a majority. @param {number} all @param {number} away */
+/** How many voters there are beside a majority. @param {number} all @param {number} away */
 export const spare = (all, away) => all - away - (Math.floor(all / 2) + 1);
 
 /** @param {number} count */

@@ -18,9 +18,9 @@ function stretches(past) {
   }).filter((/** @type {Stretch} */ one) => one.to > begin);
 }
 
-/** @param {any} past @param {string[]} servers @param {string} own the server that the user is on */
-export function tracks(past, servers, own) {
-  const all = stretches(past);
+/** @param {any} past @param {string[]} servers @param {string} own the server that the user is on @param {Map<string, string>} roles */
+export function tracks(past, servers, own, roles) {
+  const all = stretches(past).filter((one) => servers.includes(one.server));
   const begin = past.now_ms - TIME;
   const x = (/** @type {number} */ time) => ((time - begin) / TIME) * 1000;
   const y = (/** @type {string} */ server) => servers.indexOf(server) * ROW + ROW / 2;
@@ -35,7 +35,9 @@ export function tracks(past, servers, own) {
   picture.style.setProperty("height", `${height}px`);
   const label = (/** @type {string} */ server) => {
     const now = all.findLast((one) => one.server === server);
-    const does = !now ? "" : now.does === "silent" ? `offline for ${span(past.now_ms - now.from)}` : WORDS[now.does];
+    const role = roles.get(server) ?? "voter";
+    const activity = !now ? "" : now.does === "silent" ? `offline for ${span(past.now_ms - now.from)}` : WORDS[now.does];
+    const does = role === "voter" ? activity : !now || now.does === "follows" ? role : `${role}, ${activity}`;
     const is_own = server === own && now?.does !== "silent";
     return make("li", {}, make("b", {}, server), make("span", { class: "small" }, is_own ? `${does} (you)` : does), is_own && make("span", { class: "dot yours", "aria-hidden": "true" }));
   };

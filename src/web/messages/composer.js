@@ -1,7 +1,7 @@
 // Writing: a field that is never disabled, with a draft for each room.
 
-import { always } from "../base/store.js";
 import { at } from "../base/dom.js";
+import { load_draft, save_draft } from "../talk/drafts.js";
 
 /** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room */
 
@@ -30,7 +30,7 @@ export class Composer {
   open(room) {
     this.room = room;
     this.changing = null;
-    this.text.value = always.get("drafts", {})[room.id] ?? "";
+    this.text.value = load_draft(room);
     this.call(room);
     this.grow();
   }
@@ -49,8 +49,7 @@ export class Composer {
   typed() {
     this.grow();
     if (this.changing || !this.room) return;
-    const drafts = { ...always.get("drafts", {}), [this.room.id]: this.text.value || undefined };
-    always.set("drafts", drafts);
+    save_draft(this.room, this.text.value);
   }
 
   grow() {

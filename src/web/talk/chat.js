@@ -3,6 +3,8 @@
 import { BASE } from "../base/site.js";
 import { NAMESPACE, always, here, random } from "../base/store.js";
 import { OpenAlerts } from "./alerts.js";
+import { Continuity } from "./continuity.js";
+import { detach_drafts } from "./drafts.js";
 import { Link } from "./link.js";
 import { KEPT, Room } from "./rooms.js";
 import { Session } from "./session.js";
@@ -44,6 +46,8 @@ const CHANGES_FOR = 3_600_000;
  *   quorum: (available: boolean) => void,
  *   lost: () => void,
  *   connecting: () => void,
+ *   members: () => void,
+ *   history_changed: (unsent: string[]) => void,
  * }} Hearer
  */
 
@@ -80,7 +84,9 @@ export class Chat {
     this.is_identified = false;
     /** The user has logged out: nothing more is remembered here. */
     this.is_left = false;
+    this.continuity = new Continuity(this);
     this.session = new Session({
+      verify: () => this.continuity.verify(),
       send: (message) => this.link.send(message),
       opened: () => this.opened(),
       told: (sent, outcome) => this.told(sent, outcome),
@@ -101,6 +107,7 @@ export class Chat {
         const is_expected = this.link.is_searching || this.last_words !== "";
         this.lost_at = is_expected ? 0 : Date.now();
         this.lost = this.server;
+        this.continuity.disconnected();
         this.forget_questions();
         this.distrust();
         by.lost();
@@ -130,7 +137,7 @@ export class Chat {
   /** Removes the user's key and data from this browser, and reloads. Nothing is left for the next user. */
   forget_user() {
     this.is_left = true;
-    for (const name of ["key", "name", "account", "drafts", "read"]) always.set(name, null);
+    for (const name of ["key", "name", "account", "drafts", "draft_rooms", "read", "history"]) always.set(name, null);
     here.clear();
     location.replace(BASE);
   }
@@ -161,6 +168,7 @@ export class Chat {
   /** @param {any} message */
   heard(message) {
     if (this.session.hear(message)) return this.by.sent();
+    if (this.continuity.hear(message)) return;
     const then = this.asked.get(message.id);
     if (message.id && then) {
       this.asked.delete(message.id);
@@ -190,10 +198,34 @@ export class Chat {
         this.last_words = message.text;
         return;
       case "refused":
+        if (message.code === "history_changed") return this.start_over();
         // Of a room that has just gone.
         if (message.code !== "no_such_room") this.by.note(message.text);
         return;
     }
+  }
+
+  /** @param {import("./continuity.js").Member[]} members */
+  set_members(members) {
+    this.link.roles = new Map(members.map(({ id, role }) => [id, role]));
+    this.link.set_servers(members.flatMap(({ id, address }) => (address ? [{ id, address }] : [])));
+    this.by.members();
+  }
+
+  /** Drops all that refers to a replaced history. A room id may mean another room now, so unsent messages become drafts. */
+  start_over() {
+    const posts = this.session.sent.flatMap(({ act }) => act.post ?? []);
+    detach_drafts(posts.map(({ room, text }) => ({ name: this.rooms.get(room)?.name ?? "", text })));
+    this.session.abandon();
+    this.rooms.clear();
+    this.left.clear();
+    this.last_old_room = Infinity;
+    this.unread.reset();
+    this.continuity.reset();
+    this.by.history_changed(posts.map(({ text }) => text));
+    // A new connection has none of the old subscriptions.
+    this.link.is_searching = true;
+    this.link.next();
   }
 
   /** Whether the server belongs to a majority. @param {boolean} has_quorum */
@@ -262,6 +294,7 @@ export class Chat {
       return this.link.send({ type: "identify", key: this.session.key });
     }
     this.is_identified = false;
+    this.continuity.watch();
     if (!this.me) return this.by.stranger("");
     this.by.welcomed();
     this.session.begin();
@@ -465,7 +498,7 @@ export class Chat {
     if (room.next) {
       if (room.items.length < PAGE) this.older(room, PAGE);
     } else if (position) {
-      this.subscribe(room, { position: Math.max(1, position - PAGE / 2) });
+      this.subscribe(room, { position: Math.max(1, Math.min(position - PAGE / 2, room.position || Infinity)) });
     } else {
       this.subscribe(room, at_unread ? { after: Math.max(0, room.reading.seq - PAGE) } : { last: PAGE });
     }
@@ -482,6 +515,7 @@ export class Chat {
 
   /** @param {Item} item */
   item(item) {
+    this.continuity.observe(item);
     const room = this.rooms.get(item.room);
     if (!room) return;
     if (room.is_cut) return;

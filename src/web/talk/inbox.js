@@ -31,6 +31,11 @@ export class Inbox {
     this.watcher = new Watcher(() => this.#load(), on_change);
   }
 
+  /** Forgets the items and the cursor, because the history has changed. */
+  reset() {
+    [this.items, this.#cursor] = [[], null];
+  }
+
   /** Requests the loaded items again. The server does not announce that an item was edited, withdrawn or read. */
   reload() {
     this.#needs_reload = true;

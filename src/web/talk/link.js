@@ -25,6 +25,8 @@ export class Link {
     this.told = told;
     /** @type {{id: string, address: string}[]} */
     this.servers = always.get("servers", []);
+    /** The role of each member, including those without an HTTP port. Empty until a server has said. @type {Map<string, string>} */
+    this.roles = new Map();
     /** The index of the current URL in `urls`. */
     this.index = 0;
     /** The number of attempts since the last welcome, and how many of them have timed out. */
@@ -88,10 +90,20 @@ export class Link {
     this.tried = this.timeouts = 0;
     this.alone = welcome.quorum ? 0 : Date.now();
     if (welcome.quorum) this.patience = ALONE;
-    if (welcome.servers.length) {
-      this.servers = welcome.servers;
-      always.set("servers", welcome.servers);
-    }
+    if (welcome.servers.length) this.set_servers(welcome.servers);
+  }
+
+  /** @param {{id: string, address: string}[]} servers */
+  set_servers(servers) {
+    const current = this.urls[this.index];
+    this.servers = servers;
+    if (this.urls[this.index] !== current) this.index = Math.max(0, this.urls.indexOf(current));
+    always.set("servers", servers);
+  }
+
+  /** Returns the ids of the servers that count toward the quorum. */
+  get voters() {
+    return this.roles.size ? [...this.roles.keys()].filter((id) => this.roles.get(id) === "voter") : this.servers.map(({ id }) => id);
   }
 
   /** Checks that the server still responds and has a quorum. */

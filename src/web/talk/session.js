@@ -31,7 +31,7 @@ tabs.addEventListener("message", ({ data }) => owned.has(data.wanted) && tabs.po
 
 export class Session {
   /** @param {{send: (message: any) => void, told: (sent: Sent, outcome: any) => void, opened: () => void, refused: (code: string, text: string) => void,
-   *   lost: () => void}} by */
+   *   lost: () => void, verify: () => Promise<boolean>}} by */
   constructor(by) {
     this.by = by;
     this.key = always.get("key", "");
@@ -49,11 +49,16 @@ export class Session {
     this.is_own = own(this.state.secret).then((is_own) => {
       if (is_own) return;
       // This tab is a copy of another, which goes on with that session and what waits in it.
-      this.state = { id: 0, secret: random(16), next: 1 };
-      this.sent = [];
-      this.save();
-      own(this.state.secret);
+      this.abandon();
     });
+  }
+
+  /** Gives up the session and everything that waits in it. */
+  abandon() {
+    this.state = { id: 0, secret: random(16), next: 1 };
+    this.sent = [];
+    this.save();
+    own(this.state.secret);
   }
 
   save() {
@@ -125,10 +130,8 @@ export class Session {
         this.state.next = Math.max(this.state.next, message.last + 1);
         this.name = message.name;
         always.set("name", this.name);
-        this.is_open = true;
         this.save();
-        this.waiting.forEach((sent) => this.put(sent));
-        this.by.opened();
+        this.resume();
         return true;
       case "open_refused":
         this.refused(message);
@@ -141,6 +144,14 @@ export class Session {
         return true;
     }
     return false;
+  }
+
+  /** Continues once the server has confirmed the history, to which the room ids in the waiting acts belong. */
+  async resume() {
+    if (!(await this.by.verify())) return;
+    this.is_open = true;
+    this.waiting.forEach((sent) => this.put(sent));
+    this.by.opened();
   }
 
   /** @param {any} ack */

@@ -47,6 +47,13 @@ export class Unread {
     return unread && reading !== undefined && (seq ? seq > reading.seq : !reading.read_at);
   }
 
+  /** Forgets all read markers and the inbox, because the history has changed. */
+  reset() {
+    this.#stored = {};
+    always.set("read", null);
+    this.inbox.reset();
+  }
+
   /** @param {Room} room */
   restore_marker({ id, reading }) {
     if (id in this.#stored) reading.advance(this.#stored[id]);
@@ -58,7 +65,7 @@ export class Unread {
    * @param {number} seq
    */
   mark_read(room, seq) {
-    if (seq <= (room.reading.marker ?? -1)) return;
+    if (seq <= (room.reading.marker ?? -1) || this.#chat.rooms.get(room.id) !== room) return;
     // Looking at old history does not make the messages up to the baseline unread.
     room.reading.read(Math.max(seq, Number.isFinite(room.reading.seq) ? room.reading.seq : 0));
     if (!room.unread) room.is_pinned = false;

@@ -1,0 +1,46 @@
+// The drafts that this browser's tabs share. They are stored by room id, which survives a rename. A change of the
+// cluster's history voids the ids, so the drafts are then stored by room name until they are edited again.
+
+import { always } from "../base/store.js";
+
+/** @typedef {{id: number, name: string}} Room */
+
+/** @type {(name: string) => string} */
+const name_key = (name) => `#${name.toLowerCase()}`;
+
+/**
+ * @param {Room} room
+ * @returns {string}
+ */
+export function load_draft({ id, name }) {
+  const drafts = always.get("drafts", {});
+  return drafts[id] ?? drafts[name_key(name)] ?? "";
+}
+
+/**
+ * @param {Room} room
+ * @param {string} text
+ */
+export function save_draft({ id, name }, text) {
+  always.set("drafts", { ...always.get("drafts", {}), [id]: text || undefined, [name_key(name)]: undefined });
+  always.set("draft_rooms", { ...always.get("draft_rooms", {}), [id]: text ? name : undefined });
+}
+
+/**
+ * Stores all drafts by room name, and puts unsent messages in front of them.
+ * @param {{name: string, text: string}[]} unsent
+ */
+export function detach_drafts(unsent) {
+  const names = always.get("draft_rooms", {});
+  const drafts = Object.entries(always.get("drafts", {})).map(([key, text]) => ({
+    name: key.startsWith("#") ? key.slice(1) : names[key],
+    text,
+  }));
+  /** @type {Record<string, string>} */
+  const by_name = {};
+  for (const { name, text } of [...unsent, ...drafts].filter((draft) => draft.name)) {
+    by_name[name_key(name)] = [by_name[name_key(name)], text].filter(Boolean).join("\n");
+  }
+  always.set("drafts", by_name);
+  always.set("draft_rooms", null);
+}
