@@ -61,6 +61,8 @@ mod remembered;
 mod restore;
 #[path = "processes/settings.rs"]
 mod settings;
+#[path = "processes/restored_history.rs"]
+mod restored_history;
 #[path = "processes/setup.rs"]
 mod setup;
 #[path = "processes/subscribers.rs"]

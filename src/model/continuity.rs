@@ -52,6 +52,12 @@ pub struct EventMark {
 }
 
 impl EventMark {
+    /// Returns a mark that asks for the fingerprint of an event.
+    #[must_use]
+    pub fn at(room: RoomId, position: Position) -> EventMark {
+        EventMark { room, position, fingerprint: None }
+    }
+
     #[must_use]
     pub fn new(room: RoomId, position: Position, lamport: Lamport, time_ms: u64) -> EventMark {
         EventMark { room, position, fingerprint: Some(EventTime { time_ms, lamport }) }

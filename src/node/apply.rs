@@ -283,10 +283,9 @@ impl Node {
                         self.connections.applied(self.now.tick, conn, seq);
                         self.acks.entry(conn).or_default().push(Ack { seq, outcome });
                     }
-                    // The client has an outcome for an operation that precedes this one in no log but a replaced one.
-                    // Resending could never close the gap.
+                    // The cluster was restored to a point before this client's earlier operations. No resend can close the gap.
                     OperationStatus::Gap { expected }
-                        if command.head().is_some_and(|head| head.unacknowledged > expected) =>
+                        if command.head().is_some_and(|head| self.connections.is_ahead(conn, &head, expected)) =>
                     {
                         self.connections.forget_session(conn);
                         self.send_acks(conn);

@@ -54,6 +54,8 @@ pub(super) struct BoundSession {
     pub session: SessionId,
     /// The expected sequence number of the next command. Zero means that any number is accepted.
     next: ClientSeq,
+    /// The sequence number of the first command on this connection, or zero before it.
+    first: ClientSeq,
     /// Whether out-of-order commands arrived, in which case the client may have missed a resend request.
     saw_out_of_order: bool,
 }
@@ -228,7 +230,8 @@ impl Connections {
         self.unbind(conn);
         self.end_opening(conn);
         if let Some(entry) = self.conns.get_mut(&conn) {
-            entry.bound = Some(BoundSession { session, next: ClientSeq(0), saw_out_of_order: false });
+            entry.bound =
+                Some(BoundSession { session, next: ClientSeq(0), first: ClientSeq(0), saw_out_of_order: false });
             self.by_session.insert(session, conn);
             self.presence_changes.insert(session);
         }
@@ -270,6 +273,14 @@ impl Connections {
         self.set_timer(conn, None);
     }
 
+    /// Returns whether a command shows that its client has outcomes that the log lacks, given the sequence number that the
+    /// log expects. Only a connection's first command counts, because a careless client may overstate `unacknowledged`
+    /// while it has others in flight.
+    pub fn is_ahead(&self, conn: ConnId, head: &OperationHeader, expected: ClientSeq) -> bool {
+        let bound = self.conns.get(&conn).and_then(|entry| entry.bound);
+        head.unacknowledged > expected && bound.is_some_and(|bound| bound.first == head.seq)
+    }
+
     /// Unbinds a session that no longer exists.
     pub fn forget_session(&mut self, conn: ConnId) {
         self.unbind(conn);
@@ -292,6 +303,9 @@ impl Connections {
         if !expected {
             bound.saw_out_of_order |= seq > next;
             return SequenceCheck::Ignored;
+        }
+        if next == ClientSeq(0) {
+            bound.first = seq;
         }
         bound.next = seq.next();
         bound.saw_out_of_order = false;

@@ -6,12 +6,12 @@ use std::net::TcpStream;
 
 use syncnet::limits;
 use syncnet::model::{
-    Amendment, KeySecret, Operation, OperationHeader, Outcome, Request, Response, RoomChange, RoomRole, Search,
-    SequencedOperation, StartAt, StopAt,
+    Amendment, EventMark, KeySecret, Operation, OperationHeader, Outcome, Request, Response, RoomChange, RoomRole,
+    Search, SequencedOperation, StartAt, StopAt,
 };
 use syncnet::protocol::native::{ResponseFrame, decode_response};
 use syncnet::protocol::wire::frame::{Split, split};
-use syncnet::types::{Lamport, RoomId, Seq};
+use syncnet::types::{Lamport, Position, RoomId, Seq};
 
 use super::hostile::{frame_of, hello};
 use crate::support::TIMEOUT;
@@ -103,6 +103,8 @@ impl RawClient {
             Request::Lookup { id: 1, name: format!("{name}~{room}"), fresh: true },
             Request::Who { id: 1, room },
             Request::Subscribe { id: 1, room, from: StartAt::Last(9), until: StopAt::Forever },
+            Request::Subscribe { id: 1, room, from: StartAt::AfterSeq(Seq(999)), until: StopAt::Forever },
+            Request::CheckHistory { id: 1, mark: EventMark::new(room, Position(1), Lamport(1), 1) },
             Request::Search { id: 1, search, before: None },
             Request::NotificationSettings { id: 1, room: Some(room) },
         ];

@@ -7,6 +7,8 @@ use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::Instant;
 
+use rustix::process::{Pid, Signal, kill_process};
+
 use super::TIMEOUT;
 
 /// The result of a finished program.
@@ -157,6 +159,10 @@ impl Running {
     /// Returns the complete lines written to standard error so far.
     pub fn errors(&self) -> String {
         text(&self.stderr)
+    }
+
+    pub fn signal(&self, signal: Signal) {
+        kill_process(Pid::from_child(&self.child), signal).expect("a valid child process");
     }
 
     /// Returns the arrival time of each output line.

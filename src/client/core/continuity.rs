@@ -168,7 +168,7 @@ impl Continuity {
         let is_known = self.marks.iter().chain(&self.incomplete).any(|mark| mark.room == room);
         if !is_known && position > Position(0) {
             self.incomplete.truncate(limits::CLIENT_HISTORY_MARKS_MAX - 1);
-            self.incomplete.push_front(EventMark { room, position, fingerprint: None });
+            self.incomplete.push_front(EventMark::at(room, position));
         }
     }
 

@@ -1,5 +1,6 @@
 //! Tests of the client core against scripted server behavior.
 
+mod continuity;
 mod notifications;
 
 use super::calls::Query;

@@ -302,6 +302,37 @@ fn requests_match_the_golden_bytes() {
 }
 
 #[test]
+fn cluster_information_and_history_checks_match_the_golden_bytes() {
+    use crate::model::{ClusterInfo, EventMark, EventTime, HistoryCheck, MemberRole, ServerInfo};
+    use crate::types::{ClusterId, LogIndex};
+    let applied = EventTime { time_ms: 3, lamport: Lamport(4) };
+    let (address, http_address) = ("a:1".to_string(), Some("a:2".to_string()));
+    let servers = vec![ServerInfo { id: server().id, address, http_address, role: MemberRole::Replica }];
+    let checked = |result| Response::HistoryChecked { id: 5, result };
+    for (response, golden) in [
+        (
+            Response::Cluster(ClusterInfo { id: ClusterId(1), version: LogIndex(2), servers, applied }),
+            "20 01 02 0304 01 0d 027331 03613a31 0103613a32 02",
+        ),
+        (checked(HistoryCheck::Unknown), "21 05 00"),
+        (checked(HistoryCheck::Intact(applied)), "21 05 01 0304"),
+        (checked(HistoryCheck::Changed), "21 05 02"),
+    ] {
+        let body = body(2, &response);
+        assert_eq!(hex::encode(&body), golden.replace(' ', ""));
+        assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
+    }
+    let mark = EventMark::new(RoomId(1), Position(2), Lamport(4), 3);
+    for (request, golden) in [(Request::WatchCluster, "1b"), (Request::CheckHistory { id: 5, mark }, "1c050102010304")]
+    {
+        let mut out = Vec::new();
+        encode_request(&request, &mut out);
+        assert_eq!(hex::encode(&out[LENGTH_BYTES..]), golden);
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]), Ok(RequestFrame::Ask(request)));
+    }
+}
+
+#[test]
 fn cluster_history_and_leadership_transfer_need_version_2() {
     let id = server().id;
     let past = ClusterHistory {

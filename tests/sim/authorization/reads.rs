@@ -27,6 +27,8 @@ pub enum Disclosure {
     History(RoomId, Vec<RoomEvent<'static>>),
     /// A non-empty response to `who`.
     Members,
+    /// A history check has found its event.
+    Fingerprint,
     Identity {
         name: String,
         is_administrator: bool,
@@ -86,6 +88,11 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
         Disclosure::Members => {
             let may_read = |request| matches!(request, &Request::Who { room, .. } if permits(Permission::Read(room)));
             ("member lists read", requests.any(may_read))
+        }
+        Disclosure::Fingerprint => {
+            let may_read =
+                |it| matches!(it, &Request::CheckHistory { mark, .. } if permits(Permission::Read(mark.room)));
+            ("fingerprints read", requests.any(may_read))
         }
         Disclosure::Identity { name, is_administrator } => {
             let is_own = |model: &Model, credential| match model.key(credential, context) {

@@ -2,9 +2,9 @@
 //! only to bias the choice toward requests that can succeed; any client may send any request.
 
 use syncnet::model::{
-    AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, GroupMember, IdempotencyKey,
-    KeySecret, KeySpec, Notice, NotificationLevel, Operation, Report, Request, RoomChange, RoomRole, Scope, Search,
-    SecretString, StartAt, StopAt, TokenScope,
+    AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
+    IdempotencyKey, KeySecret, KeySpec, Notice, NotificationLevel, Operation, Report, Request, RoomChange, RoomRole,
+    Scope, Search, SecretString, StartAt, StopAt, TokenScope,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, Position, RoomId, Seq};
@@ -342,6 +342,7 @@ impl Workload<'_> {
         match self.rng.below(12) {
             0 => Request::Rooms { id, after: RoomId(0) },
             1 => Request::OwnRooms { id },
+            3 if id.is_multiple_of(2) => Request::CheckHistory { id, mark: EventMark::at(room, Position(1)) },
             2 | 3 => Request::Who { id, room },
             4..7 => Request::Lookup { id, name, fresh: self.rng.chance(50) },
             7 => {

@@ -7,12 +7,9 @@ use crate::model::{InboxPage, OpenAlert, Watched};
 impl ClientFixture {
     /// Completes the handshake with a server that supports accounts.
     fn connected_with_accounts(&mut self) -> Vec<String> {
-        self.step(Input::Connected);
-        let mut response = welcome(true);
-        if let Response::Welcome { auth, .. } = &mut response {
-            *auth = Some(AuthMode::Open);
-        }
-        self.receive(response)
+        let mut requests = self.handshake().split_off(1);
+        requests.extend(self.receive(continuity::cluster_info(1, 1, &[])));
+        requests
     }
 
     fn asking(query: NotificationQuery) -> ClientFixture {

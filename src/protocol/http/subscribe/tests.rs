@@ -120,6 +120,15 @@ fn started(since: &str, fresh: bool) -> (HttpSubscriber, Option<StartAt>) {
 }
 
 #[test]
+fn the_open_event_says_if_the_id_is_from_another_history() {
+    for (since, is_changed) in [("000000000500", false), ("000000000501", true)] {
+        let mut out = Vec::new();
+        started(since, true).0.write_open(NOW_MS, &mut out);
+        assert_eq!(String::from_utf8(out).unwrap().contains(r#","history_changed":true}"#), is_changed, "{since}");
+    }
+}
+
+#[test]
 fn the_open_event_tells_an_sse_client_where_to_resume() {
     for (since, from, id) in [
         ("none", StartAt::Position(Position(10)), Some("000000000500")),
