@@ -59,10 +59,10 @@ mod rejections;
 mod remembered;
 #[path = "processes/restore.rs"]
 mod restore;
-#[path = "processes/settings.rs"]
-mod settings;
 #[path = "processes/restored_history.rs"]
 mod restored_history;
+#[path = "processes/settings.rs"]
+mod settings;
 #[path = "processes/setup.rs"]
 mod setup;
 #[path = "processes/subscribers.rs"]

@@ -17,6 +17,9 @@ pub struct ClusterInfo {
     pub servers: Vec<ServerInfo>,
     /// The time of the last command that the server has applied.
     pub applied: EventTime,
+    /// The last entry with commands that the server has applied since it started. It covers the room ids and positions that
+    /// a client knows without having seen an event.
+    pub mark: Option<EventMark>,
 }
 
 /// A member and its public addresses.
@@ -47,20 +50,16 @@ pub struct EventTime {
 pub struct EventMark {
     pub room: RoomId,
     pub position: Position,
-    /// `None` if the client only knows that the position exists.
-    pub fingerprint: Option<EventTime>,
+    pub fingerprint: EventTime,
 }
 
 impl EventMark {
-    /// Returns a mark that asks for the fingerprint of an event.
-    #[must_use]
-    pub fn at(room: RoomId, position: Position) -> EventMark {
-        EventMark { room, position, fingerprint: None }
-    }
+    /// Stands for the log itself: its positions are log indexes, and an entry has the time of its first command.
+    pub const LOG: RoomId = RoomId(0);
 
     #[must_use]
     pub fn new(room: RoomId, position: Position, lamport: Lamport, time_ms: u64) -> EventMark {
-        EventMark { room, position, fingerprint: Some(EventTime { time_ms, lamport }) }
+        EventMark { room, position, fingerprint: EventTime { time_ms, lamport } }
     }
 }
 
@@ -82,8 +81,7 @@ impl InboxItem {
 pub enum HistoryCheck {
     /// The server cannot tell: the event is no longer retained or is unreadable, or its room is deleted or hidden.
     Unknown,
-    /// It has the event, with this fingerprint.
-    Intact(EventTime),
+    Intact,
     /// It has another event in that place, or none although it is up to date.
     Changed,
 }

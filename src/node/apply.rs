@@ -197,6 +197,7 @@ impl Node {
         // Decode everything first: clients must never see the state of a partly applied entry.
         let commands: Vec<_> = entry::parse_commands(payload)?.collect::<Result<_, _>>()?;
         self.state.begin(index);
+        commands.first().into_iter().for_each(|(stamp, _)| self.continuity.on_applied(index, stamp));
         for (part, (stamp, command)) in (0..).zip(commands) {
             self.apply_command((index, Part(part)), &stamp, &command, iteration);
             iteration.applied += 1;
@@ -285,7 +286,7 @@ impl Node {
                     }
                     // The cluster was restored to a point before this client's earlier operations. No resend can close the gap.
                     OperationStatus::Gap { expected }
-                        if command.head().is_some_and(|head| self.connections.is_ahead(conn, &head, expected)) =>
+                        if command.head().is_some_and(|head| self.connections.is_ahead(conn, head, expected)) =>
                     {
                         self.connections.forget_session(conn);
                         self.send_acks(conn);

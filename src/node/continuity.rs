@@ -12,14 +12,16 @@ use super::inbox::EventKey;
 use super::requests::{FreshQuery, QUERY_RETRY_INTERVAL};
 use super::{Effect, Node, PendingRead};
 use crate::chat::authorization::Permission;
+use crate::chat::command::Stamp;
 use crate::config::{Config, ServerConfig};
+use crate::consensus::message::EntryKind;
 use crate::limits;
 use crate::model::{
     ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, MemberRole, Response, ServerInfo, StartAt, StopAt,
 };
 use crate::protocol::wire::entry;
-use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest};
-use crate::types::{ConnId, LogIndex, Position, RoomId, Tick};
+use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
+use crate::types::{ConnId, GroupId, LogIndex, Part, Position, RoomId, Tick};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Continuity {
@@ -38,11 +40,17 @@ pub(super) struct Continuity {
     /// Subscriptions beyond the end of their room that no fresh read has decided yet, with their ids and starts.
     held: BTreeMap<(ConnId, RoomId), (u64, StartAt)>,
     retry_at: Option<Tick>,
+    /// See [`ClusterInfo::mark`].
+    last_entry: Option<EventMark>,
 }
 
 impl Continuity {
     pub fn deadline(&self) -> Option<Tick> {
         self.retry_at
+    }
+
+    pub fn on_applied(&mut self, index: LogIndex, first: &Stamp) {
+        self.last_entry = Some(EventMark::new(EventMark::LOG, Position(index.0), first.lamport, first.time_ms));
     }
 
     pub fn forget(&mut self, conn: ConnId) {
@@ -95,6 +103,7 @@ impl Node {
             let clock = self.state.clock();
             (info.version, info.servers) = (version, self.config.servers.iter().map(describe).collect());
             info.applied = EventTime { time_ms: clock.time_ms, lamport: clock.lamport };
+            info.mark = self.continuity.last_entry;
         }
         self.reply(conn, Response::Cluster(info));
     }
@@ -109,8 +118,13 @@ impl Node {
             self.continuity.watchers.clone().into_iter().for_each(|conn| self.send_cluster_info(conn));
         }
         while let Some(key @ (room, position)) = self.continuity.next_read() {
-            let (token, from) = (self.register_read(PendingRead::Check(key)), ReadFrom::Position(position));
-            self.effects.push_back(Effect::Read(ReadRequest::Items { token, room, from, bytes_max: 1 }));
+            let (token, index, bytes_max) = (self.register_read(PendingRead::Check(key)), LogIndex(position.0), 1);
+            self.effects.push_back(Effect::Read(match room {
+                EventMark::LOG => {
+                    ReadRequest::Entries { token, group: GroupId::ROOT, from: index, to: index, bytes_max }
+                }
+                _ => ReadRequest::Items { token, room, from: ReadFrom::Position(position), bytes_max },
+            }));
         }
     }
 
@@ -119,10 +133,20 @@ impl Node {
         if self.reject_if_stale(conn, id) {
             return;
         }
-        let may_read = self.authorize_any_read(conn).is_ok();
-        // A hidden room takes the same path as a missing one, so that neither the result nor its timing reveals it.
-        let end = self.room_for(conn, mark.room).ok().flatten().map(|room| room.position);
-        let is_future = mark.fingerprint.is_some_and(|seen| seen.lamport > self.state.clock().lamport);
+        let (may_read, end) = match mark.room {
+            EventMark::LOG => {
+                let is_retained = LogIndex(mark.position.0) >= self.first_offered_entry();
+                (
+                    is_retained && self.authorize(conn, Permission::ViewCluster).is_ok(),
+                    Some(Position(self.state.applied().0)),
+                )
+            }
+            // A hidden room takes the same path as a missing one, so that neither the result nor its timing reveals it.
+            room => {
+                (self.authorize_any_read(conn).is_ok(), self.room_for(conn, room).ok().flatten().map(|it| it.position))
+            }
+        };
+        let is_future = mark.fingerprint.lamport > self.state.clock().lamport;
         let result = match fresh {
             _ if !may_read || mark.position == Position(0) => HistoryCheck::Unknown,
             _ if end.is_some_and(|end| mark.position <= end) => return self.queue_check(conn, id, mark),
@@ -142,25 +166,27 @@ impl Node {
         self.continuity.by_event.insert(((mark.room, mark.position), conn));
     }
 
-    /// Answers the checks of an event. `read` has the position at which the log read started and the events, or is `None`
-    /// if they are unreadable.
-    pub(super) fn on_check_read(&mut self, key: EventKey, read: Option<(Position, &[FoundEvent])>) {
+    /// Answers the checks of an event. `read` is `None` if the event is unreadable.
+    pub(super) fn on_check_read(&mut self, key: EventKey, read: Option<&ReadResponse>) {
         self.continuity.reading.remove(&key);
-        let event = read.and_then(|(_, events)| events.first()).filter(|event| event.position == key.1);
-        let stored = event.and_then(|event| entry::timestamps(&event.entry.payload, event.part));
-        let stored = stored.map(|(lamport, time_ms)| EventTime { time_ms, lamport });
-        // The leader can apply an entry before it has written it.
-        let is_unwritten = event.is_none() && read.is_some_and(|(start, _)| start <= key.1);
+        let found = match read {
+            Some(ReadResponse::Items { items, .. }) => items.first().map(|it| (it.position, &it.entry, it.part)),
+            Some(ReadResponse::Entries { entries, .. }) => {
+                entries.first().map(|it| (Position(it.index.0), it, Part(0)))
+            }
+            _ => None,
+        };
+        // An entry without commands has no time, and matches no mark.
+        let stored = found.filter(|(position, ..)| *position == key.1).map(|(_, stored, part)| {
+            let time = entry::timestamps(&stored.payload, part).filter(|_| stored.kind == EntryKind::Command);
+            time.map(|(lamport, time_ms)| EventTime { time_ms, lamport })
+        });
         let waiting = self.continuity.by_event.extract_if((key, ConnId(0))..=(key, ConnId(u64::MAX)), |_| true);
         for (_, conn) in waiting.collect::<Vec<_>>() {
             let Some((id, mark)) = self.continuity.checks.remove(&conn) else { continue };
             let result = match stored {
-                None if is_unwritten => {
-                    self.reject(conn, id, ErrorCode::Busy);
-                    continue;
-                }
                 None => HistoryCheck::Unknown,
-                Some(stored) if mark.fingerprint.is_none_or(|seen| seen == stored) => HistoryCheck::Intact(stored),
+                Some(time) if time == Some(mark.fingerprint) => HistoryCheck::Intact,
                 Some(_) => HistoryCheck::Changed,
             };
             self.reply(conn, Response::HistoryChecked { id, result });

@@ -613,9 +613,7 @@ impl Node {
             (PendingRead::Inbox(conn, key), ReadResponse::Items { start, items, .. }) => {
                 self.on_inbox_read(conn, key, Some(&items[..]).filter(|items| start > key.1 || !items.is_empty()))
             }
-            (PendingRead::Check(key), ReadResponse::Items { start, items, .. }) => {
-                self.on_check_read(key, Some((start, &items)))
-            }
+            (PendingRead::Check(key), response) => self.on_check_read(key, Some(&response)),
             (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }
     }

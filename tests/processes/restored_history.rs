@@ -90,6 +90,9 @@ fn tail_shows_every_new_message_after_a_restore_from_copies() {
 fn a_writer_never_posts_into_the_room_that_has_its_old_id() {
     let mut cluster = Cluster::start(SINGLE);
     copy_data(&cluster);
+    // The restored cluster elects its leader with an entry. With this one, both histories go on at the same index.
+    cluster.kill_all();
+    cluster.launch_all();
     let mut writer = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     writer.write_stdin("lost\n");
     await_output(&writer, "seq");
@@ -150,6 +153,23 @@ fn the_chat_and_the_library_find_their_room_in_another_cluster() {
     assert_eq!(next(), "from the library");
     assert_eq!(subscription.next_timeout(Duration::from_millis(100)).unwrap(), None);
     assert_eq!(cluster.messages("server1", "first").texts("text"), ["first1"]);
+}
+
+#[test]
+fn tail_waits_for_a_room_that_the_copies_do_not_have() {
+    let mut cluster = Cluster::start(SINGLE);
+    copy_data(&cluster);
+    send(&cluster, "ops", &numbered("old", 1));
+    let tail = cluster.spawn_syncnet(&["tail", "--json", "--count", "2", "ops"]);
+    await_output(&tail, "old1");
+    tail.signal(Signal::STOP);
+    cluster.kill_all();
+    put_copies_back(&mut cluster);
+    send(&cluster, "lobby", &numbered("other", 20));
+    tail.signal(Signal::CONT);
+    await_output(&tail, "history_changed");
+    send(&cluster, "ops", &numbered("new", 1));
+    assert_eq!(tail.wait().code(0).json()[2]["text"], "new1");
 }
 
 #[test]

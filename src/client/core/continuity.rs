@@ -4,7 +4,7 @@
 //! connection, the client also has the server check the newest event that it has seen. Cursors and operations wait for the
 //! result. After a change, a room id may mean another room, so only ids that the client has learned since are accepted.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 
 use super::calls::{Event, Ticket};
 use super::notifications::NotificationEvent;
@@ -12,7 +12,7 @@ use super::subscriptions::{Hold, ResumePoint};
 use super::{ClientCore, INTERNAL_TICKET};
 use crate::limits;
 use crate::model::{ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, Outcome, Request};
-use crate::types::{ClientSeq, ClusterId, LogIndex, Position, RoomId, SessionId, Tick};
+use crate::types::{ClientSeq, ClusterId, LogIndex, RoomId, SessionId, Tick};
 
 /// The contents of [`Event::HistoryChanged`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -43,17 +43,17 @@ pub(super) struct Continuity {
     cluster: Option<(ClusterId, LogIndex)>,
     /// The cluster's time when the client first reached it. A reader that has seen no event resumes from here.
     first_contact: Option<EventTime>,
-    /// The newest known event of a few rooms. One would suffice if its room could not be deleted.
+    /// The newest known event of a few rooms, and of the log. One would suffice if its room could not be deleted.
     marks: Vec<EventMark>,
-    /// The last positions of rooms whose ids were looked up. The server supplies their fingerprints.
-    incomplete: VecDeque<EventMark>,
+    /// Whether the client has learned of a room that is newer than the server's last mark of the log.
+    needs_mark: bool,
     /// The marks from earlier connections that are not decided yet, newest last.
     unverified: Vec<EventMark>,
     /// The room ids that were learned since the history changed. `None` if it never has.
     relearned: Option<BTreeSet<RoomId>>,
     server: ServerStage,
-    /// The check in flight.
-    request: Option<(u64, EventMark)>,
+    /// The id of the check in flight.
+    request: Option<u64>,
     /// Set if this server could not decide a check: when to repeat it.
     retry_at: Option<Tick>,
 }
@@ -63,7 +63,7 @@ impl Continuity {
     pub fn connected(&mut self, is_supported: bool) {
         (self.server, self.request, self.retry_at) = (ServerStage::NotAsked, None, None);
         if self.unverified.is_empty() {
-            self.unverified.extend(self.incomplete.iter().chain(&self.marks));
+            self.unverified.extend(&self.marks);
             self.unverified.sort_by_key(|mark| mark.fingerprint);
         }
         if !is_supported || self.is_disabled {
@@ -89,7 +89,7 @@ impl Continuity {
 
     fn next_mark(&self) -> Option<EventMark> {
         let is_ready = self.server == ServerStage::Identified && self.request.is_none();
-        self.unverified.last().or(self.incomplete.front()).copied().filter(|_| is_ready)
+        self.unverified.last().copied().filter(|_| is_ready)
     }
 
     pub fn deadline(&self) -> Option<Tick> {
@@ -102,8 +102,11 @@ impl Continuity {
             self.server = ServerStage::Asked;
             return Some(Request::WatchCluster);
         }
+        if self.server == ServerStage::Identified && std::mem::take(&mut self.needs_mark) {
+            return Some(Request::WatchCluster);
+        }
         let mark = self.next_mark().filter(|_| self.retry_at.is_none_or(|at| at <= now))?;
-        self.request = Some((id, mark));
+        self.request = Some(id);
         Some(Request::CheckHistory { id, mark })
     }
 
@@ -118,7 +121,7 @@ impl Continuity {
 
     /// Handles a rejection. Returns whether it belongs to a check, which is then repeated.
     pub fn on_rejected(&mut self, now: Tick, id: u64) -> bool {
-        let is_own = self.request.take_if(|(sent, _)| *sent == id).is_some();
+        let is_own = self.request.take_if(|sent| *sent == id).is_some();
         if is_own {
             self.retry_at = Some(now.after(limits::CLIENT_BUSY_RETRY_DELAY));
         }
@@ -137,8 +140,8 @@ impl Continuity {
             &Event::Done { outcome: Outcome::Posted { room, position, lamport, time_ms, .. }, .. } => {
                 self.record(EventMark::new(room, position, lamport, time_ms));
             }
-            &Event::Done { outcome: Outcome::Room { room, position, .. }, .. } => self.record_room(room, position),
-            Event::Room { room: Some(info), .. } | Event::Invited(info) => self.record_room(info.room, info.position),
+            &Event::Done { outcome: Outcome::Room { room, .. }, .. } => self.record_room(room),
+            Event::Room { room: Some(info), .. } | Event::Invited(info) => self.record_room(info.room),
             Event::Rooms { rooms, .. } => rooms.iter().for_each(|info| self.learn(info.room)),
             Event::Found { hits, .. } => hits.hits.iter().for_each(|hit| self.learn(hit.item.room)),
             Event::Notifications(NotificationEvent::Alerts { alerts, .. }) => {
@@ -163,13 +166,12 @@ impl Continuity {
         }
     }
 
-    fn record_room(&mut self, room: RoomId, position: Position) {
+    fn record_room(&mut self, room: RoomId) {
         self.learn(room);
-        let is_known = self.marks.iter().chain(&self.incomplete).any(|mark| mark.room == room);
-        if !is_known && position > Position(0) {
-            self.incomplete.truncate(limits::CLIENT_HISTORY_MARKS_MAX - 1);
-            self.incomplete.push_front(EventMark::at(room, position));
-        }
+        // A room's id is at least the index of the entry that created it.
+        let is_covered =
+            |mark: &EventMark| mark.room == room || (mark.room == EventMark::LOG && mark.position.0 >= room.0);
+        self.needs_mark |= room != RoomId::LOBBY && !self.marks.iter().any(is_covered);
     }
 
     fn record(&mut self, mark: EventMark) {
@@ -203,6 +205,7 @@ impl ClientCore {
             self.continuity.cluster = Some((info.id, info.version));
             return;
         }
+        info.mark.into_iter().for_each(|mark| continuity.record(mark));
         if !info.servers.is_empty() && info.version >= *version {
             *version = info.version;
             continuity.first_contact.get_or_insert(info.applied);
@@ -213,16 +216,14 @@ impl ClientCore {
 
     pub(super) fn on_history_checked(&mut self, now: Tick, id: u64, result: HistoryCheck) {
         let continuity = &mut self.continuity;
-        let Some((_, mark)) = continuity.request.take_if(|(sent, _)| *sent == id) else { return };
+        if continuity.request.take_if(|sent| *sent == id).is_none() {
+            return;
+        }
         continuity.retry_at = None;
-        continuity.incomplete.retain(|other| *other != mark);
         match result {
             HistoryCheck::Changed => self.on_history_changed(now),
             HistoryCheck::Unknown => drop(continuity.unverified.pop()),
-            HistoryCheck::Intact(stored) => {
-                continuity.unverified.clear();
-                continuity.record(EventMark { fingerprint: Some(stored), ..mark });
-            }
+            HistoryCheck::Intact => continuity.unverified.clear(),
         }
     }
 

@@ -52,12 +52,12 @@ fn subscribe(from: StartAt, until: StopAt) -> Request {
 #[test]
 fn checks_of_one_event_share_a_read_and_only_another_event_is_a_change() {
     let (mut server, mark, _) = with_one_message();
-    let stored = mark.fingerprint.unwrap();
+    let stored = mark.fingerprint;
     let other = EventMark::new(mark.room, mark.position, stored.lamport, stored.time_ms + 1);
     let entry = server.node.cluster().entry(server.node.state().applied()).unwrap().clone();
     let found = FoundEvent { position: mark.position, seq: Seq(1), entry, part: crate::types::Part(0) };
     let cases = [
-        (mark.position, vec![found], [HistoryCheck::Intact(stored), HistoryCheck::Changed]),
+        (mark.position, vec![found], [HistoryCheck::Intact, HistoryCheck::Changed]),
         // Retention has removed the event.
         (mark.position.next(), Vec::new(), [HistoryCheck::Unknown; 2]),
     ];
@@ -68,6 +68,21 @@ fn checks_of_one_event_share_a_read_and_only_another_event_is_a_change() {
         let [Effect::Read(ReadRequest::Items { token, room, .. })] = server.effects[..] else { panic!("not one read") };
         server.step(Input::Read(ReadResponse::Items { token, room, start, before: Seq(0), items }));
         assert_eq!(server.take_responses(), expected.map(|result| Response::HistoryChecked { id: 1, result }));
+    }
+}
+
+#[test]
+fn the_mark_of_the_log_is_checked_against_its_entry() {
+    let (mut server, ..) = with_one_message();
+    let [Response::Cluster(info)] = &server.responses_to(BOB, Request::WatchCluster)[..] else { panic!("no info") };
+    let (mark, index) = (info.mark.unwrap(), server.node.state().applied());
+    for (stored, result) in [(index, HistoryCheck::Intact), (index.previous(), HistoryCheck::Changed)] {
+        server.responses_to(BOB, Request::CheckHistory { id: 1, mark });
+        let [Effect::Read(ReadRequest::Entries { token, group, from, .. })] = server.effects[..] else { panic!() };
+        let mut entry = server.node.cluster().entry(stored).unwrap().clone();
+        entry.index = from;
+        server.step(Input::Read(ReadResponse::Entries { token, group, from, entries: vec![entry] }));
+        assert_eq!((from, server.take_responses()), (index, vec![Response::HistoryChecked { id: 1, result }]));
     }
 }
 

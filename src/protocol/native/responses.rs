@@ -133,7 +133,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Found { id, hits } => out.field((FOUND, id, hits.more)).records(&hits.hits, write_hit),
             Response::Subscribed { id, room, exists, fresh } => out.field((SUBSCRIBED, id, room, exists, fresh)),
             Response::Cluster(info) => {
-                out.field((CLUSTER, info.id, info.version, info.applied)).records(&info.servers, write_value)
+                out.field((CLUSTER, info.id, info.version, info.applied, info.mark)).records(&info.servers, write_value)
             }
             Response::HistoryChecked { id, result } => out.field((HISTORY_CHECKED, id, result)),
             Response::End { room } => out.field((END, room)),
@@ -282,8 +282,8 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             Response::Subscribed { id, room, exists, fresh }
         }
         CLUSTER if version >= RECORDS_VERSION => {
-            let (id, version, applied) = fields.field()?;
-            Response::Cluster(ClusterInfo { id, version, applied, servers: fields.records(FieldReader::field)? })
+            let (id, version, applied, mark) = fields.field()?;
+            Response::Cluster(ClusterInfo { id, version, applied, mark, servers: fields.records(FieldReader::field)? })
         }
         HISTORY_CHECKED if version >= RECORDS_VERSION => {
             Response::HistoryChecked { id: fields.field()?, result: fields.field()? }

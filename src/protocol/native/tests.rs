@@ -311,11 +311,11 @@ fn cluster_information_and_history_checks_match_the_golden_bytes() {
     let checked = |result| Response::HistoryChecked { id: 5, result };
     for (response, golden) in [
         (
-            Response::Cluster(ClusterInfo { id: ClusterId(1), version: LogIndex(2), servers, applied }),
-            "20 01 02 0304 01 0d 027331 03613a31 0103613a32 02",
+            Response::Cluster(ClusterInfo { id: ClusterId(1), version: LogIndex(2), servers, applied, mark: None }),
+            "20 01 02 0304 00 01 0d 027331 03613a31 0103613a32 02",
         ),
         (checked(HistoryCheck::Unknown), "21 05 00"),
-        (checked(HistoryCheck::Intact(applied)), "21 05 01 0304"),
+        (checked(HistoryCheck::Intact), "21 05 01"),
         (checked(HistoryCheck::Changed), "21 05 02"),
     ] {
         let body = body(2, &response);
@@ -323,8 +323,7 @@ fn cluster_information_and_history_checks_match_the_golden_bytes() {
         assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
     }
     let mark = EventMark::new(RoomId(1), Position(2), Lamport(4), 3);
-    for (request, golden) in [(Request::WatchCluster, "1b"), (Request::CheckHistory { id: 5, mark }, "1c050102010304")]
-    {
+    for (request, golden) in [(Request::WatchCluster, "1b"), (Request::CheckHistory { id: 5, mark }, "1c0501020304")] {
         let mut out = Vec::new();
         encode_request(&request, &mut out);
         assert_eq!(hex::encode(&out[LENGTH_BYTES..]), golden);

@@ -7,9 +7,9 @@ use serde::Deserialize;
 use super::WebSocketState;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, Amendment, EventMark, EventTime, KeySecret, KeySpec, Name, NotificationLevel,
-    Operation, OperationHeader, Request, RoomChange, RoomRole, Scope, Search, SecretString, SequencedOperation,
-    StartAt, StopAt, TokenScope,
+    AccountRequest, AdminRequest, Amendment, EventMark, KeySecret, KeySpec, Name, NotificationLevel, Operation,
+    OperationHeader, Request, RoomChange, RoomRole, Scope, Search, SecretString, SequencedOperation, StartAt, StopAt,
+    TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -102,8 +102,8 @@ enum WebSocketRequest {
         id: u64,
         room: RoomId,
         position: Position,
-        lamport: Option<Lamport>,
-        time: Option<u64>,
+        lamport: Lamport,
+        time: u64,
     },
     Seen {
         room: RoomId,
@@ -322,11 +322,7 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Unsubscribe { room } => Request::Unsubscribe { room },
         WebSocketRequest::WatchCluster => Request::WatchCluster,
         WebSocketRequest::CheckHistory { id, room, position, lamport, time } => {
-            if lamport.is_some() != time.is_some() {
-                return Err("check_history needs both `lamport` and `time`, or neither".to_string());
-            }
-            let fingerprint = lamport.zip(time).map(|(lamport, time_ms)| EventTime { time_ms, lamport });
-            Request::CheckHistory { id, mark: EventMark { room, position, fingerprint } }
+            Request::CheckHistory { id, mark: EventMark::new(room, position, lamport, time) }
         }
         WebSocketRequest::Seen { room, seq } => Request::Seen { room, seq },
         WebSocketRequest::Search { id, words, user, room, since, until, before } => {

@@ -71,14 +71,11 @@ enum WebSocketResponse<'a> {
         cluster_id: Option<String>,
         version: LogIndex,
         servers: Vec<MemberServerJson<'a>>,
+        mark: Option<MarkJson>,
     },
     HistoryChecked {
         id: u64,
         result: &'a str,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        lamport: Option<Lamport>,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        time: Option<u64>,
     },
     Item(EventJson<'a>),
     Gap {
@@ -183,6 +180,14 @@ struct MemberServerJson<'a> {
     /// `None` if the server has no HTTP port.
     address: Option<&'a str>,
     role: MemberRole,
+}
+
+#[derive(Serialize)]
+struct MarkJson {
+    room: RoomId,
+    position: Position,
+    lamport: Lamport,
+    time: u64,
 }
 
 #[derive(Serialize)]
@@ -300,13 +305,12 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         }
         Response::Cluster(info) => cluster_json(info),
         &Response::HistoryChecked { id, result } => {
-            let (result, stored) = match result {
-                HistoryCheck::Intact(stored) => ("intact", Some(stored)),
-                HistoryCheck::Changed => ("changed", None),
-                HistoryCheck::Unknown => ("unknown", None),
+            let result = match result {
+                HistoryCheck::Intact => "intact",
+                HistoryCheck::Changed => "changed",
+                HistoryCheck::Unknown => "unknown",
             };
-            let (lamport, time) = stored.map(|stored| (stored.lamport, stored.time_ms)).unzip();
-            WebSocketResponse::HistoryChecked { id, result, lamport, time }
+            WebSocketResponse::HistoryChecked { id, result }
         }
         Response::Gap { room, positions, seqs } => {
             WebSocketResponse::Gap { room: *room, positions: *positions, seqs: *seqs }
@@ -379,7 +383,13 @@ fn cluster_json(info: &ClusterInfo) -> WebSocketResponse<'_> {
         role: server.role,
     });
     let cluster_id = (info.id.0 != 0).then(|| format!("{:016x}", info.id.0));
-    WebSocketResponse::Cluster { cluster_id, version: info.version, servers: servers.collect() }
+    let mark = info.mark.map(|mark| MarkJson {
+        room: mark.room,
+        position: mark.position,
+        lamport: mark.fingerprint.lamport,
+        time: mark.fingerprint.time_ms,
+    });
+    WebSocketResponse::Cluster { cluster_id, version: info.version, servers: servers.collect(), mark }
 }
 
 fn ack_json(ack: &Ack) -> AckJson<'_> {

@@ -21,6 +21,8 @@ export class Continuity {
   /** Counts the connections, so that a verification does not outlive its own. */
   #connection = 0;
   #is_verified = false;
+  /** The end of the log at the connected server. It covers rooms that the tab knows but has no events of. @type {Mark | null} */
+  #log_mark = null;
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -37,6 +39,7 @@ export class Continuity {
 
   disconnected() {
     this.#connection += 1;
+    this.#log_mark = null;
     this.#is_verified = false;
   }
 
@@ -45,12 +48,13 @@ export class Continuity {
    * @param {any} message
    * @returns {boolean}
    */
-  hear({ type, id, code, cluster_id, version, servers }) {
+  hear({ type, id, code, cluster_id, version, servers, mark }) {
     if (type === "refused" && id === 0 && code === "malformed" && this.#server === "asked") {
       this.#server = "unsupported";
       return true;
     }
     if (type !== "cluster") return false;
+    this.#log_mark = mark;
     this.#known.id ||= cluster_id ?? "";
     this.#server = cluster_id === this.#known.id ? "same" : cluster_id ? "other" : "empty";
     if (servers.length && (version >= this.#version || this.#server === "other")) {
@@ -86,6 +90,7 @@ export class Continuity {
       if (connection !== this.#connection) return false;
     }
     this.#is_verified = result === "intact";
+    if (this.#log_mark) this.observe(this.#log_mark);
     if (this.#is_verified) this.#save();
     else this.#chat.start_over();
     return this.#is_verified;

@@ -74,8 +74,8 @@ fn native_response(response: Response) -> Decoded {
         Response::Subscribed { id, room, exists: true, .. } => (id, vec![Disclosure::Room(room)]),
         Response::Found { id, hits } => (id, hits.hits.iter().map(|hit| event_disclosure(&hit.item, true)).collect()),
         Response::Who { id, users, away } if users.len() + away.len() > 0 => (id, vec![Disclosure::Members]),
-        Response::HistoryChecked { id, result: HistoryCheck::Intact(_) } => (id, vec![Disclosure::Fingerprint]),
-        Response::HistoryChecked { id, .. } => (id, Vec::new()),
+        Response::HistoryChecked { id, result: HistoryCheck::Unknown } => (id, Vec::new()),
+        Response::HistoryChecked { id, .. } => (id, vec![Disclosure::Fingerprint]),
         Response::Account { id, told: AccountResponse::Done } => (id, vec![Disclosure::Success]),
         Response::Account { id, told: AccountResponse::Account(info) } => (
             id,

@@ -27,7 +27,7 @@ pub enum Disclosure {
     History(RoomId, Vec<RoomEvent<'static>>),
     /// A non-empty response to `who`.
     Members,
-    /// A history check has found its event.
+    /// A history check has compared an event.
     Fingerprint,
     Identity {
         name: String,

@@ -342,7 +342,9 @@ impl Workload<'_> {
         match self.rng.below(12) {
             0 => Request::Rooms { id, after: RoomId(0) },
             1 => Request::OwnRooms { id },
-            3 if id.is_multiple_of(2) => Request::CheckHistory { id, mark: EventMark::at(room, Position(1)) },
+            3 if id.is_multiple_of(2) => {
+                Request::CheckHistory { id, mark: EventMark::new(room, Position(1), Lamport(0), 0) }
+            }
             2 | 3 => Request::Who { id, room },
             4..7 => Request::Lookup { id, name, fresh: self.rng.chance(50) },
             7 => {

@@ -21,7 +21,7 @@ pub(super) fn cluster_info(id: u64, version: u64, addresses: &[&str]) -> Respons
         role: MemberRole::Voter,
     };
     let (servers, applied) = (addresses.iter().map(describe).collect(), time(CONNECTED_MS));
-    Response::Cluster(ClusterInfo { id: ClusterId(id), version: LogIndex(version), servers, applied })
+    Response::Cluster(ClusterInfo { id: ClusterId(id), version: LogIndex(version), servers, applied, mark: None })
 }
 
 fn time(time_ms: u64) -> EventTime {
@@ -94,7 +94,7 @@ impl ClientFixture {
 #[test]
 fn a_cursor_waits_until_its_last_event_is_confirmed_or_cannot_be() {
     let mark = EventMark::new(OPS, Position(9), Lamport(100), 100);
-    for result in [HistoryCheck::Intact(time(100)), HistoryCheck::Unknown] {
+    for result in [HistoryCheck::Intact, HistoryCheck::Unknown] {
         let mut client = ClientFixture::reader();
         assert_eq!(client.handshake(), [WATCH]);
         assert!(client.receive(cluster_info(0, 0, &[])).is_empty(), "the server is still empty");
@@ -147,14 +147,14 @@ fn no_operation_with_an_old_room_id_is_sent() {
     client.handshake();
     client.receive(cluster_info(1, 1, &["a:1"]));
     client.opened();
-    let incomplete = EventMark { room: OPS, position: Position(3), fingerprint: None };
-    assert_eq!(client.look_up(OPS), client.check_of(incomplete), "a writer gets a fingerprint from the server");
-    client.checked(HistoryCheck::Intact(time(70)));
+    assert_eq!(client.look_up(OPS), [WATCH], "the writer has seen no event, so it needs a mark of the log");
+    let mark = EventMark::new(EventMark::LOG, Position(OPS.0), Lamport(70), 70);
+    client.receive(Response::Cluster(ClusterInfo { id: ClusterId(1), mark: Some(mark), ..ClusterInfo::default() }));
+    assert!(client.look_up(OPS).is_empty());
     assert_eq!(client.call(post(1, OPS)), ["post 1/1 ann"]);
     client.step(Input::Lost("reset".into()));
     client.call(post(2, OPS));
     assert_eq!(client.handshake(), [WATCH, "attach"]);
-    let mark = EventMark { fingerprint: Some(time(70)), ..incomplete };
     assert_eq!(client.receive(cluster_info(1, 1, &["a:1"])), client.check_of(mark));
     assert!(client.opened().is_empty());
     client.checked(HistoryCheck::Changed);
@@ -186,7 +186,6 @@ fn an_inbox_whose_cursor_the_cluster_never_reached_continues_by_time() {
         client.receive(Response::Changed(crate::model::Watched::Inbox));
         answer(&mut client, vec![item(10)], 20);
         assert!(client.history_change().is_some());
-        client.wake();
         let resumed = client.handshake();
         assert!(resumed[1].contains(&format!("Time({time_ms})")), "{resumed:?}");
         client.events.clear();
