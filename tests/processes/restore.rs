@@ -38,6 +38,24 @@ fn send(cluster: &Cluster, room: &str, text: &str) {
 }
 
 #[test]
+fn readers_miss_no_message_of_the_restored_cluster() {
+    let mut cluster = start("");
+    send(&cluster, "ops", "kept");
+    ctl(&cluster, "backup create backup").code(0);
+    let tail = cluster.spawn_syncnet(&["tail", "--json", "--count", "3", "ops"]);
+    send(&cluster, "ops", "lost");
+    wait_until("the reader has the message", || tail.output().contains("lost"));
+    let last = tail.output().lines().last().and_then(|line| serde_json::from_str::<Value>(line).ok()).unwrap();
+    restore(&mut cluster, "--keep-credentials");
+    send(&cluster, "ops", "new");
+    let lines = tail.wait().code(0).json();
+    let shown = Vec::from_iter(lines.iter().filter_map(|line| line["text"].as_str().or(line["event"].as_str())));
+    assert_eq!(shown, ["kept", "lost", "history_changed", "new"]);
+    let polled = cluster.get("server1", &format!("/ops/raw?poll=1&since={:012}", last["lamport"].as_u64().unwrap()));
+    assert!(polled.contains("new") && !polled.contains("kept"), "{polled}");
+}
+
+#[test]
 fn lost_ids_never_return_and_an_old_session_posts_nothing_twice() {
     let mut cluster = start("");
     let mut writer = cluster.spawn_syncnet(&["send", "--json", "ops"]);
