@@ -31,6 +31,7 @@ export default async function restore() {
   let replica;
   try {
     const mara = await person("mara", http[0]);
+    /** @type {(id: string, text: string) => Promise<void>} */
     const shows = (id, text) => until(text, async () => (await mara.page.textContent(id)).includes(text));
     await mara.says("kept");
     await mara.sees("kept");
@@ -65,6 +66,7 @@ export default async function restore() {
     await shows("#cluster table", "server4 replica");
     await shows("#cluster", "no further failures until server1 is back");
 
+    /** @type {(...words: string[]) => Buffer} */
     const member = (...words) =>
       execFileSync(join(dirname(syncnetd), "syncnetctl"), ["member", ...words, "--config", "cluster.toml"], {
         cwd: folder,

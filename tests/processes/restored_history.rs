@@ -101,18 +101,13 @@ fn a_writer_never_posts_into_the_room_that_has_its_old_id() {
     put_copies_back(&mut cluster);
     // The same steps give another client the writer's session id, and another room the id of ops.
     send(&cluster, "other", &numbered("other", 1));
-    writer.write_stdin("in between\n");
+    writer.write_stdin("queued1\nqueued2\n");
     writer.signal(Signal::CONT);
-    await_output(&writer, "\"line\":2");
-    wait_until("the writer has noticed", || writer.errors().contains(NOTICE));
-    writer.write_stdin("new\n");
-    let writer = writer.wait();
-    assert_eq!(writer.json()[2]["room"], "ops");
+    let writer = writer.wait().code(0);
+    assert!(writer.stderr.contains(NOTICE), "{writer:?}");
+    assert_eq!(writer.numbers("line"), [1, 2, 3]);
     assert_eq!(cluster.messages("server1", "other").texts("text"), ["other1"]);
-    // Depending on when the second line was read, it is either posted or reported.
-    let is_posted = writer.json()[1]["error"].is_null();
-    assert_eq!(writer.status.success(), is_posted);
-    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["in between", "new"][usize::from(!is_posted)..]);
+    assert_eq!(cluster.messages("server1", "ops").texts("text"), numbered("queued", 2));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The `syncnet send` command, also used by the chat when stdin is not a terminal. Lines are pipelined and acknowledged
 //! in order. The exit code is nonzero if any line was not acknowledged.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::time::{Duration, Instant};
 
@@ -46,7 +46,7 @@ pub struct SendOptions {
 #[derive(Clone, Debug)]
 enum LineStatus {
     /// Submitted and not yet acknowledged.
-    InFlight(Ticket),
+    InFlight(Ticket, InputLine),
     /// Rejected locally as invalid.
     Invalid(InvalidText),
 }
@@ -112,6 +112,10 @@ struct LineSender {
     /// The line that is waiting for the room to be resolved.
     waiting_line: Option<InputLine>,
     pending: VecDeque<PendingLine>,
+    /// Lines that were still queued when the history changed, by number. They precede further input.
+    returned: BTreeMap<u64, InputLine>,
+    /// Whether the history has changed and pending lines may still be returned.
+    awaits_returns: bool,
     /// The most severe exit code so far.
     exit_code: u8,
     connection: ConnectionStatus,
@@ -128,6 +132,8 @@ impl LineSender {
             room: RoomLookup::NotRequested,
             waiting_line: None,
             pending: VecDeque::new(),
+            returned: BTreeMap::new(),
+            awaits_returns: false,
             exit_code: commands::EXIT_OK,
             connection: ConnectionStatus::default(),
             warned_about_sequences: false,
@@ -154,11 +160,16 @@ impl LineSender {
     ) -> Result<(), u8> {
         let nothing = never();
         let mut open = true;
-        while open || self.waiting_line.is_some() || !self.pending.is_empty() {
+        while open || self.waiting() > 0 {
             // Stop reading input while the outbox is full. Every pending operation eventually completes and wakes this
             // loop.
             let is_free = self.pending.len() < limits::SESSION_RESULTS_MAX && self.client.room_in_outbox();
-            let ready = self.waiting_line.is_none() && is_free;
+            self.awaits_returns &= !self.pending.is_empty();
+            let ready = self.waiting_line.is_none() && is_free && !self.awaits_returns;
+            if ready && let Some((_, line)) = self.returned.pop_first() {
+                self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?;
+                continue;
+            }
             let input = if open && ready { input } else { &nothing };
             let give_up = match self.room {
                 RoomLookup::Requested(_, Some(at)) => after(at.saturating_duration_since(Instant::now())),
@@ -219,7 +230,7 @@ impl LineSender {
                     }
                 };
                 let ticket = self.client.submit(operation, deadline).map_err(client_ended)?;
-                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::InFlight(ticket) });
+                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::InFlight(ticket, line) });
             }
             RoomLookup::Requested(ticket, _) => {
                 self.room = RoomLookup::Requested(ticket, deadline);
@@ -317,8 +328,11 @@ impl LineSender {
                 print_error(&commands::unreached_warning(&users));
                 Ok(())
             }
-            // Lines that are already queued are rejected. Later ones go to the room that now has this name.
-            Event::HistoryChanged(_) if requested.is_none() => self.resume_waiting_line(RoomLookup::NotRequested),
+            // The room id is void. Lines that were never sent go to the room that now has this name.
+            Event::HistoryChanged(_) if requested.is_none() => {
+                self.awaits_returns = true;
+                self.resume_waiting_line(RoomLookup::NotRequested)
+            }
             Event::Closed => Err(commands::EXIT_UNKNOWN),
             _ => Ok(()),
         }
@@ -344,8 +358,13 @@ impl LineSender {
 
     /// Handles the outcome of a submitted line. Outcomes arrive in submission order.
     fn on_done(&mut self, ticket: Ticket, outcome: &Outcome) {
-        let Some(line) = self.take_pending(ticket) else { return };
+        let Some(PendingLine { line, status }) = self.take_pending(ticket) else { return };
         match outcome {
+            Outcome::Refused(ErrorCode::HistoryChanged) => {
+                if let LineStatus::InFlight(_, input) = status {
+                    self.returned.insert(line, input);
+                }
+            }
             Outcome::Posted { room, .. } if matches!(self.room, RoomLookup::Resolved(expected) if expected != *room) => {
                 // Idempotency keys are scoped to the sender, not the room. The key was already used in another room, so
                 // the line was treated as a duplicate and not posted to this one.
@@ -367,18 +386,18 @@ impl LineSender {
     }
 
     fn on_unknown(&mut self, ticket: Ticket) {
-        let Some(line) = self.take_pending(ticket) else { return };
+        let Some(PendingLine { line, .. }) = self.take_pending(ticket) else { return };
         self.exit_code = commands::EXIT_UNKNOWN;
         let message = "the session expired; this line may or may not have been posted";
         self.report_rejected(line, "unknown", message);
         self.report_invalid();
     }
 
-    fn take_pending(&mut self, ticket: Ticket) -> Option<u64> {
+    fn take_pending(&mut self, ticket: Ticket) -> Option<PendingLine> {
         let has_ticket =
-            |pending: &PendingLine| matches!(pending.status, LineStatus::InFlight(other) if other == ticket);
+            |pending: &PendingLine| matches!(pending.status, LineStatus::InFlight(other, _) if other == ticket);
         let at = self.pending.iter().position(has_ticket)?;
-        self.pending.remove(at).map(|pending| pending.line)
+        self.pending.remove(at)
     }
 
     /// Reports invalid lines in input order.
@@ -431,7 +450,7 @@ impl LineSender {
     }
 
     fn waiting(&self) -> usize {
-        self.pending.len() + usize::from(self.waiting_line.is_some())
+        self.pending.len() + self.returned.len() + usize::from(self.waiting_line.is_some())
     }
 
     fn print(&mut self, line: &str) {

@@ -195,6 +195,7 @@ impl ClientCore {
             return;
         }
         continuity.server = ServerStage::Identified;
+        info.mark.into_iter().for_each(|mark| continuity.record(mark));
         let (known, version) = continuity.cluster.get_or_insert((info.id, info.version));
         if *known != info.id {
             // Surviving servers of the old cluster must not be mistaken for servers of this one.
@@ -205,7 +206,6 @@ impl ClientCore {
             self.continuity.cluster = Some((info.id, info.version));
             return;
         }
-        info.mark.into_iter().for_each(|mark| continuity.record(mark));
         if !info.servers.is_empty() && info.version >= *version {
             *version = info.version;
             continuity.first_contact.get_or_insert(info.applied);

@@ -55,6 +55,7 @@ export function reload_for_new_servers(link, has_unsaved_input) {
   for (const type of ["keydown", "pointerdown", "input", "wheel"]) {
     addEventListener(type, () => (used_at = performance.now()), { capture: true, passive: true });
   }
+  /** @returns {Promise<void>} */
   const check = async () => {
     // An address becomes part of a header and of the document.
     const servers = link.servers.filter(({ address }) => /^[\w.:[\]-]+$/.test(address));
@@ -71,6 +72,7 @@ export function reload_for_new_servers(link, has_unsaved_input) {
     is_reloading = true;
     location.reload();
   };
+  /** @returns {number} */
   const repeat = () => setTimeout(() => check().finally(() => is_reloading || repeat()), CHECK_EVERY_MS);
   repeat();
 }

@@ -37,6 +37,7 @@ export class Continuity {
     this.#chat.link.send({ type: "watch_cluster" });
   }
 
+  /** Ends the verification for the connection that was lost. */
   disconnected() {
     this.#connection += 1;
     this.#log_mark = null;
@@ -65,8 +66,8 @@ export class Continuity {
     return true;
   }
 
-  /** @param {Mark} event */
-  observe({ room, position, lamport, time }) {
+  /** @param {Omit<Mark, "lamport"> & {lamport?: number}} event */
+  observe({ room, position, lamport = 0, time }) {
     const { marks } = this.#known;
     const is_older = marks.some((mark) => mark.room === room && mark.lamport >= lamport);
     if (!this.#is_verified || is_older) return;
@@ -113,6 +114,7 @@ export class Continuity {
     return (await this.#chat.ask({ type: "check_history", ...mark })).result ?? "";
   }
 
+  /** Stores what is known, for a reload and for new tabs. */
   #save() {
     if (this.#chat.is_left) return;
     here.set("history", this.#known);
