@@ -21,7 +21,7 @@ const ROOT: GroupId = GroupId::ROOT;
 
 /// Why an entry was not imported.
 #[derive(Debug)]
-pub(in crate::storage) enum ImportError {
+pub(crate) enum ImportError {
     /// The entry cannot be applied, for this reason.
     Invalid(String),
     Io(io::Error),
@@ -35,7 +35,7 @@ impl From<io::Error> for ImportError {
 
 /// A log that is being written. All its entries count as committed.
 #[derive(Debug)]
-pub(in crate::storage) struct Import<D: Disk> {
+pub(crate) struct Import<D: Disk> {
     log: Log<D>,
     worker: MaintenanceWorker<D>,
     replay: Replay,

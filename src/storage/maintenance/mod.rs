@@ -14,7 +14,7 @@
 //! the membership encoding and the chain checksum.
 
 mod build;
-pub(in crate::storage) mod import;
+pub(crate) mod import;
 pub mod last_membership;
 pub mod offline;
 pub mod open;

@@ -4,7 +4,7 @@
 
 pub mod dump;
 pub mod fields;
-pub(in crate::storage) mod stored_log;
+pub(crate) mod stored_log;
 pub mod verify;
 
 use std::fmt;

@@ -14,11 +14,11 @@ use crate::storage::maintenance::replay::decode_snapshot;
 use crate::types::{GroupId, LogIndex};
 
 /// A state from which a log can be replayed. `None` is the state before entry 1.
-pub(in crate::storage) type Base = Option<(TransferHeader, State)>;
+pub(crate) type Base = Option<(TransferHeader, State)>;
 
 /// The log and the checkpoints of a data directory. The log includes the entries that are not known to be committed.
 #[derive(Debug)]
-pub(in crate::storage) struct StoredLog<D: Disk> {
+pub(crate) struct StoredLog<D: Disk> {
     reader: LogReader<D>,
     recovered: Recovered,
     checkpoints: Checkpoints<D>,
