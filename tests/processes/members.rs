@@ -55,8 +55,10 @@ fn a_learner_waits_until_it_replaces_the_leader() {
 
     // The configuration still lists server3.
     let status = await_status(&cluster, "HEALTHY").code(0);
-    assert!(!status.stdout.contains("server3") && status.stderr.is_empty(), "{status:?}");
+    assert_has(&status.stdout, "Summary: 3/3 servers online");
+    assert!(!status.stdout.contains("\nserver3") && status.stderr.is_empty(), "{status:?}");
     wait_until("watch shows the removal", || watch.output().contains("member server3 removed"));
+    assert_has(&watch.output(), " before its removal");
     let audit = operate(&cluster, "audit --json").code(0).texts("text");
     let expected = [
         "added server4 (127.0.0.1) as a learner",

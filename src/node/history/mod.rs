@@ -257,6 +257,7 @@ impl HistoryRecorder {
         let reason = match requested {
             Some((_, requester, _)) => format!(" at the request of {requester}"),
             None if is_stopping => " before shutting down".to_string(),
+            None if view.non_voters.contains(&old) => " before its removal".to_string(),
             None if !view.was_transferred => String::new(),
             None if view.ring.get(&leader) > view.ring.get(&old) => ", which has a higher ring position".to_string(),
             None => String::new(),
