@@ -7,7 +7,7 @@ use syncnet::chat::command::{
     AccountCommand, Actor, Change, Command, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash,
     ServerCommand, Settings, Stamp,
 };
-use syncnet::consensus::members::{encode_members, encode_membership, restored_membership};
+use syncnet::consensus::members::{decode_membership, encode_members, encode_membership, restored_membership};
 use syncnet::consensus::message::{
     AppendResult, CheckpointId, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind,
     GroupHeartbeat, HardState, Heartbeat, HeartbeatFlags, LogPosition, PreVoteRejection, RingToken, SenderIdentity,
@@ -15,8 +15,9 @@ use syncnet::consensus::message::{
 use syncnet::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, Ack, ActivityChange, AdminRequest,
     AuthMode, ClusterEvent, ClusterHistory, ErrorCode, EventKind, Hit, Hits, IdempotencyKey, KeyInfo, KeySecret,
-    KeySpec, Name, Operation, OperationHeader, Outcome, Request, Response, RoomEvent, RoomInfo, Sample, Scope, Search,
-    SecretString, SequencedOperation, ServerActivity, ServerAddress, StartAt, StopAt, TokenScope,
+    KeySpec, MemberAddress, MemberChange, MemberList, Name, Operation, OperationHeader, Outcome, Request, Response,
+    RoomEvent, RoomInfo, Sample, Scope, Search, SecretString, SequencedOperation, ServerActivity, ServerAddress,
+    StartAt, StopAt, TokenScope,
 };
 use syncnet::protocol::native;
 use syncnet::protocol::wire::datagram::{DatagramEnvelope, encode_datagram};
@@ -183,9 +184,26 @@ fn requests() -> Vec<Vec<u8>> {
             })
             .into(),
         },
+        Request::ChangeMembers { id: 11, base: LogIndex(9), change: join().into() },
     ];
     let encode = |request| body(|out| native::encode_request(request, out));
     requests.iter().map(encode).collect()
+}
+
+fn join() -> MemberChange {
+    let config = syncnet::config::parse(CONFIGURATION, std::path::Path::new("sample.toml")).unwrap().config;
+    let address = MemberAddress::of(&config.servers[0]);
+    MemberChange::Join { id: id(4), ring: RingPosition(4), directory: DirectoryId(4), address, is_replica: true }
+}
+
+/// Programs cannot construct this type, so it is deserialized.
+fn member_list() -> Box<MemberList> {
+    let membership = decode_membership(&dynamic_members()).unwrap();
+    let states = [serde_json::json!({"id": id(1), "address": membership.members[0].address, "lag": 3})];
+    let list = serde_json::json!({
+        "index": 9, "membership": membership, "states": states, "removed": [id(2)], "leader": id(1), "level": 7,
+    });
+    serde_json::from_str(&list.to_string()).unwrap()
 }
 
 fn responses() -> Vec<Vec<u8>> {
@@ -260,7 +278,8 @@ fn responses() -> Vec<Vec<u8>> {
     let past = Response::Past { id: 5, past };
     let later = told.iter().chain([&found, &past]).map(|told| encode(2, told)).collect::<Vec<_>>();
     let all = (1..=2).flat_map(|version| responses.iter().map(move |response| encode(version, response)));
-    all.chain(later).collect()
+    let members = Response::MembersChanged { id: 6, result: Ok(member_list()) };
+    all.chain(later).chain([body(|out| native::encode_response(2, &members, out))]).collect()
 }
 
 fn commands() -> Vec<Command<'static>> {
@@ -402,6 +421,13 @@ fn messages() -> Vec<Vec<u8>> {
     messages.push(PeerMessage::Heartbeat(heartbeat()));
     messages.push(PeerMessage::ConfiguredAuth(syncnet::model::AuthMode::Closed));
     messages.push(PeerMessage::Presence { is_all: false, here: vec!["ann".into(); 2], gone: vec!["bob".into()] });
+    messages.push(PeerMessage::ChangeMembers {
+        token: 1,
+        base: LogIndex(9),
+        change: join().into(),
+        author: "ann".into(),
+    });
+    messages.push(PeerMessage::MembersChanged { token: 1, result: Ok(member_list()) });
     let encode = |message| body(|out| peer::encode_message(message, out));
     messages.iter().map(encode).collect()
 }

@@ -10,6 +10,7 @@ use syncnet::protocol::native::{VERSIONS, decode_response};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 
+use super::members::MemberResponse;
 use super::notifications;
 use super::reads::Disclosure;
 
@@ -84,6 +85,8 @@ fn native_response(response: Response) -> Decoded {
         Response::Account { id, told: AccountResponse::Keys(_) } => (id, vec![Disclosure::Keys]),
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
         Response::Backup { id, response } => (id, vec![Disclosure::Backup(*response)]),
+        Response::Members { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::List)]),
+        Response::MembersChanged { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::Result(id))]),
         Response::Alerts { id, alerts, .. } => (id, notifications::alerts(alerts)),
         Response::Inbox { id, page } => (id, notifications::inbox(page)),
         Response::NotificationSettings { id, settings } => (id, notifications::settings(settings)),

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `model`, `names`, `timeline` | the reference model: permissions, room names, messages |
 //! | `checker`, `credentials`, `operations` | check each successful command at its log position |
-//! | `reads`, `notifications` | check each response at the serving server's applied position |
+//! | `reads`, `members`, `notifications` | check each response at the serving server's applied position |
 //! | `workload`, `requests` | generate and record requests |
 //! | `client`, `codecs`, `connections` | send the requests through the server's real codecs |
 //!
@@ -17,6 +17,7 @@ mod client;
 mod codecs;
 mod connections;
 mod credentials;
+mod members;
 mod model;
 mod names;
 mod notifications;
@@ -159,6 +160,10 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
         connection.is_streaming = (0..2).any(|_| workload.send_http_request(connection.address.is_loopback()));
     } else {
         Workload { rng, checker, client, time_ms }.send_requests();
+        if rng.chance(if client.sender.credentials.contains(&Credential::Operator) { 25 } else { 5 }) {
+            let (id, request) = members::request(rng, &world.plan.config.servers[0]);
+            client.query(id, request, &mut checker.requests);
+        }
     }
     world.wake_server(at);
     Some(())

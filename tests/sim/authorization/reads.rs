@@ -5,6 +5,7 @@ use syncnet::types::{Lamport, LogIndex, RoomId};
 
 use super::checker::Checker;
 use super::credentials::accepts_password;
+use super::members::{self, MemberResponse};
 use super::model::{Context, Credential, Model, Permission};
 use super::names;
 use super::notifications::Notification;
@@ -36,6 +37,7 @@ pub enum Disclosure {
     Keys,
     /// The list of accounts, invitations or settings.
     Directory,
+    Membership(MemberResponse),
     Notification(Notification),
     Backup(BackupResponse),
     /// An account request has succeeded.
@@ -120,6 +122,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             (notification.counter(), holds(&|model, it| notification.is_permitted(checker, read, model, it)))
         }
         Disclosure::Backup(response) => return checker.backups.check_response(response, read),
+        Disclosure::Membership(response) => return members::check(checker, *response, read),
         Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
         // The effects of account requests are checked through the log. A login or a `user add` with a wrong password
         // must fail even if it would have no effect, so check those two requests here.

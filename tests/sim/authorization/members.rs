@@ -1,0 +1,60 @@
+//! Membership requests in the model. Changes need an administrator or the operator, and a join needs proof of the cluster
+//! secret. The requested changes have no effect, but only a client that is permitted to make them may learn that.
+
+use syncnet::config::ServerConfig;
+use syncnet::model::{AuthMode, MemberAddress, MemberChange, Request};
+use syncnet::types::{DirectoryId, LogIndex, ServerId};
+use syncnet::util::rng::Rng;
+
+use super::checker::Checker;
+use super::model::{Credential, Permission};
+use super::reads::Read;
+
+/// Request ids of their own, so that a response identifies the kind of request.
+const LIST_ID: u64 = 200_001;
+const CHANGE_ID: u64 = 200_002;
+const JOIN_ID: u64 = 200_003;
+
+#[derive(Clone, Copy, Debug)]
+pub enum MemberResponse {
+    List,
+    /// The result of the change with this request id, whether it succeeded or not.
+    Result(u64),
+}
+
+/// Returns a random request with its id. `member` is one of the cluster's servers.
+pub fn request(rng: &mut Rng, member: &ServerConfig) -> (u64, Request) {
+    let (server, ring, address) = (member.id, member.ring, MemberAddress::of(member));
+    let (id, change) = match rng.below(6) {
+        0 => return (LIST_ID, Request::Members { id: LIST_ID }),
+        1 => (CHANGE_ID, MemberChange::Remove(vec![ServerId::new("unknown").expect("an id")])),
+        2 => (CHANGE_ID, MemberChange::Promote(vec![server])),
+        3 => (CHANGE_ID, MemberChange::Replace { old: server, new: server }),
+        4 => (CHANGE_ID, MemberChange::SetAddress { id: server, address }),
+        _ => (JOIN_ID, MemberChange::Join { id: server, ring, directory: DirectoryId(0), address, is_replica: false }),
+    };
+    (id, Request::ChangeMembers { id, base: LogIndex(0), change: change.into() })
+}
+
+pub fn check(checker: &Checker, response: MemberResponse, read: &Read) -> Result<&'static str, String> {
+    // A change is authorized before it is passed to the leader, so any state since the request was sent may have done so.
+    let sent = read.requests.iter().map(|(sent, _)| *sent).min().unwrap_or(read.applied.0).min(read.applied.0);
+    let mut models = checker.models(sent, read.applied.1);
+    let (context, credentials) = (read.context, || read.credentials.iter().copied());
+    let (kind, is_permitted) = match response {
+        MemberResponse::List => (
+            "cluster members listed",
+            models.any(|model| {
+                model.effective_auth(context) == AuthMode::Open
+                    || credentials().any(|it| it == Credential::Operator || model.key(it, context).is_some())
+            }),
+        ),
+        MemberResponse::Result(JOIN_ID) => ("joins permitted", credentials().any(|it| it == Credential::SecretProof)),
+        MemberResponse::Result(_) => (
+            "member changes permitted",
+            models.any(|model| credentials().any(|it| model.permits(it, Permission::Administer, context))),
+        ),
+    };
+    ensure!(is_permitted, "unauthorized membership request");
+    Ok(kind)
+}
