@@ -170,11 +170,6 @@ impl Running {
         self.stdout.lock().expect("an unpoisoned lock").iter().map(|(arrived, _)| *arrived).collect()
     }
 
-    pub fn signal(&self, signal: rustix::process::Signal) {
-        rustix::process::kill_process(rustix::process::Pid::from_child(&self.child), signal)
-            .expect("a valid child process");
-    }
-
     /// Closes standard input and waits for the program to exit.
     #[track_caller]
     pub fn wait(mut self) -> RunOutput {
