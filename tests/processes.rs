@@ -15,6 +15,8 @@ mod backup;
 mod bench;
 #[path = "processes/brute_force.rs"]
 mod brute_force;
+#[path = "torture/checker.rs"]
+mod checker;
 #[path = "processes/completions.rs"]
 mod completions;
 #[path = "processes/contract.rs"]
@@ -39,8 +41,13 @@ mod hostile;
 mod inbox_topic;
 #[path = "processes/invitations.rs"]
 mod invitations;
+#[path = "processes/joining.rs"]
+mod joining;
 #[path = "processes/keys.rs"]
 mod keys;
+#[allow(dead_code, reason = "the resize test uses no one-off writers")]
+#[path = "torture/load.rs"]
+mod load;
 #[path = "processes/local_clients.rs"]
 mod local_clients;
 #[path = "processes/malformed_input.rs"]
@@ -57,6 +64,8 @@ mod readiness;
 mod rejections;
 #[path = "processes/remembered.rs"]
 mod remembered;
+#[path = "processes/resize.rs"]
+mod resize;
 #[path = "processes/restore.rs"]
 mod restore;
 #[path = "processes/restored_history.rs"]

@@ -14,6 +14,7 @@ use rcgen::{
     PKCS_ECDSA_P256_SHA256, PublicKeyData, SerialNumber,
 };
 use time::{Duration, OffsetDateTime};
+use x509_parser::extensions::GeneralName;
 
 use super::identity::{format_date, validity};
 use super::pin::Pin;
@@ -136,6 +137,21 @@ fn names(config: &Config) -> Vec<String> {
         }
     }
     names
+}
+
+/// Returns the host names and addresses of the server certificate in `dir`, if there is a readable one.
+pub(crate) fn issued_names(dir: &Path) -> Option<Vec<String>> {
+    let certificates = super::pem::certificates(read(dir, SERVER_CERTIFICATE).ok()??.as_bytes()).ok()?;
+    let (_, certificate) = x509_parser::parse_x509_certificate(certificates.first()?).ok()?;
+    let name = |name: &GeneralName<'_>| match *name {
+        GeneralName::DNSName(name) => Some(name.to_string()),
+        GeneralName::IPAddress(bytes) => {
+            let address = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+            Some(address.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()?.to_string())
+        }
+        _ => None,
+    };
+    Some(certificate.subject_alternative_name().ok()??.value.general_names.iter().filter_map(name).collect())
 }
 
 /// Loads or creates the CA, and returns it with its expiry time.

@@ -220,6 +220,32 @@ fn install_copies_only_the_server_files_and_replaces_nothing() {
 }
 
 #[test]
+fn a_joiner_gets_a_certificate_from_the_same_ca_and_is_installed_with_its_flags() {
+    let machine = Machine::new();
+    machine.run("syncnetctl init --out c 203.0.113.1").code(0);
+    let (before, first) = (machine.files("c"), fs::read_to_string(machine.path("c/cluster.toml")).unwrap());
+    let joiner = "[[server]]\nid = \"new\"\nring_position = 7\nhost = \"203.0.113.7\"\nlisten = \"127.0.0.1\"\n\
+                  client_port = 8000\nheartbeat_port = 8020\npeer_port = 8030\n";
+    fs::write(machine.path("c/cluster.toml"), first.clone() + joiner).unwrap();
+    assert_eq!(machine.run("syncnetctl cert --config c/cluster.toml").code(0).stderr, "");
+    assert!(["ca.crt", "server.key"].iter().all(|name| machine.files("c")[*name] == before[*name]));
+
+    machine.create_root();
+    let install = "syncnetctl install --root root --server-id new --join 203.0.113.1 --replica c";
+    for _ in 0..2 {
+        assert!(!machine.run(install).code(0).stderr.contains("not valid for"));
+    }
+    let options = "SYNCNETD_OPTIONS=\"--server-id=new --join=203.0.113.1:8000 --replica\"\n";
+    assert_eq!(fs::read_to_string(machine.path("root/etc/default/syncnetd")).unwrap(), options);
+    fs::write(machine.path("root/etc/default/syncnetd"), "SYNCNETD_OPTIONS=--server-id=new\n").unwrap();
+    machine.fails(install, 1, "does not join the cluster");
+
+    fs::write(machine.path("c/cluster.toml"), first).unwrap();
+    let narrowed = machine.run("syncnetctl cert --config c/cluster.toml").code(0);
+    assert!(narrowed.stderr.contains("not valid for 203.0.113.7;"), "{narrowed:?}");
+}
+
+#[test]
 fn install_keeps_a_certificate_private_if_it_contains_the_key() {
     let machine = Machine::new();
     init_with_second_server_here(&machine);

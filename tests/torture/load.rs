@@ -12,10 +12,10 @@ use crate::support::cluster::Cluster;
 use crate::support::run::Running;
 use crate::support::wait_until;
 
-/// The room that all clients use.
+/// The room that clients use by default.
 pub const ROOM: &str = "ops";
-/// The arguments of a writer.
-const SEND: [&str; 5] = ["send", "--json", "--timeout", "0", ROOM];
+/// The arguments of a writer, without the room.
+const SEND: [&str; 4] = ["send", "--json", "--timeout", "0"];
 /// The interval between a writer's lines.
 const INTERVAL: Duration = Duration::from_millis(20);
 
@@ -33,8 +33,8 @@ fn line_of(writer: &str, number: u64) -> String {
 }
 
 impl Writer {
-    fn start(cluster: &Cluster, name: &str) -> Writer {
-        let mut client = cluster.spawn_syncnet(&SEND);
+    fn start(cluster: &Cluster, room: &str, name: &str) -> Writer {
+        let mut client = cluster.spawn_syncnet(&[&SEND[..], &[room]].concat());
         let mut stdin = client.stdin.take().expect("a piped stream");
         let (fed, stop) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicBool::new(false)));
         let (shared, stopped, name) = (Arc::clone(&fed), Arc::clone(&stop), name.to_string());
@@ -80,9 +80,14 @@ pub struct Load {
 impl Load {
     /// Starts the writers and readers.
     pub fn start(cluster: &Cluster, writers: usize, readers: usize) -> Load {
-        let read = |_| cluster.spawn_syncnet(&["tail", "--json", "--wait", "--after", "0", ROOM]);
+        Load::start_in(cluster, ROOM, writers, readers)
+    }
+
+    /// Like [`Load::start`], in another room.
+    pub fn start_in(cluster: &Cluster, room: &str, writers: usize, readers: usize) -> Load {
+        let read = |_| cluster.spawn_syncnet(&["tail", "--json", "--wait", "--after", "0", room]);
         Load {
-            writers: (1..=writers).map(|n| Writer::start(cluster, &format!("writer{n}"))).collect(),
+            writers: (1..=writers).map(|n| Writer::start(cluster, room, &format!("writer{n}"))).collect(),
             readers: (0..readers).map(read).collect(),
             one_off_writers: Vec::new(),
         }
@@ -115,7 +120,7 @@ impl Load {
     /// Sends lines with an idempotency key, kills the sender midway, and resends all lines.
     pub fn send_interrupted(&mut self, cluster: &Cluster, key: &str, count: u64) {
         let texts: Vec<String> = (1..=count).map(|n| line_of(key, n)).collect();
-        let (args, lines) = ([&SEND[..], &["--id", key]].concat(), texts.join("\n") + "\n");
+        let (args, lines) = ([&SEND[..], &[ROOM, "--id", key]].concat(), texts.join("\n") + "\n");
         let mut killed = cluster.spawn_syncnet(&args);
         killed.write_stdin(&lines);
         wait_until("the one-off writer has some acknowledgments", || !killed.times().is_empty());
@@ -128,7 +133,7 @@ impl Load {
     /// Sends `count` lines, each padded with `bytes` bytes.
     pub fn write(&mut self, cluster: &Cluster, writer: &str, count: u64, bytes: usize) {
         let texts: Vec<String> = (1..=count).map(|n| format!("{} {}", line_of(writer, n), "x".repeat(bytes))).collect();
-        cluster.syncnet(&SEND, &(texts.join("\n") + "\n")).code(0);
+        cluster.syncnet(&[&SEND[..], &[ROOM]].concat(), &(texts.join("\n") + "\n")).code(0);
         self.one_off_writers.push(texts);
     }
 

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::{CONFIG_FILE, Report, SetupError};
 use crate::config;
-use crate::tls::issue::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, issue};
+use crate::tls::issue::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, issue, issued_names};
 use crate::tls::trust::TlsMode;
 
 /// Creates or renews the certificate of the configuration `given`, in the directory `out`.
@@ -30,7 +30,19 @@ pub fn cert(given: Option<&Path>, out: Option<&Path>, json: bool) -> Result<Repo
             directory.display()
         )));
     }
+    let mut dropped = issued_names(&directory).unwrap_or_default();
     let issued = issue(&config, &directory, Timestamp::now()).map_err(SetupError::Failed)?;
+    // The file of a server that has joined may list only that server, but all servers share the certificate.
+    let kept = issued_names(&directory).unwrap_or_default();
+    dropped.retain(|old| !kept.iter().any(|name| name.eq_ignore_ascii_case(old)));
+    let narrower = (!dropped.is_empty()).then(|| {
+        format!(
+            "unlike the previous certificate, the new one is not valid for {}; if a server still uses such a name, \
+             list that server in {} and run this command again",
+            dropped.join(", "),
+            path.display()
+        )
+    });
     let difference = |trust| match issued.files.contains(&AUTHORITY_KEY) {
         true => Some("a new CA was created, but the certificate in use was issued by another"),
         false => (trust != TlsMode::Key(issued.pin)).then_some("the certificate in use has another key"),
@@ -44,7 +56,7 @@ pub fn cert(given: Option<&Path>, out: Option<&Path>, json: bool) -> Result<Repo
     });
     Ok(Report {
         text: if json { issued.json() + "\n" } else { issued.text() },
-        warnings: warning.into_iter().collect(),
+        warnings: warning.into_iter().chain(narrower).collect(),
     })
 }
 
