@@ -20,6 +20,7 @@ mod local_clients;
 mod loop_stats;
 mod loopback;
 pub mod membership;
+mod open_data;
 pub mod peers;
 pub mod ready_list;
 pub mod signals;

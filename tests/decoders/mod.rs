@@ -22,7 +22,7 @@ use syncnet::model::{AuthMode, ErrorCode, Response};
 use syncnet::protocol::native::{RequestFrame, ResponseFrame};
 use syncnet::protocol::webhooks::{self, WebhookSender};
 use syncnet::protocol::wire::frame::{Split, split};
-use syncnet::protocol::wire::{backup, checkpoint as portable, command, datagram, entry as wire_entry, peer};
+use syncnet::protocol::wire::{backup, checkpoint as portable, command, datagram, entry as wire_entry, operator, peer};
 use syncnet::protocol::{DecodeResult, http, native};
 use syncnet::storage::backup::manifest::Manifest;
 use syncnet::storage::log::checkpoint::{self, Checkpoints};
@@ -33,6 +33,7 @@ use syncnet::storage::log::index::file::{self, IndexFile};
 use syncnet::storage::log::segment::payload;
 use syncnet::storage::log::segment::record::{self, ParsedRecord};
 use syncnet::storage::log::segment::{DIR_NAME, Segment};
+use syncnet::storage::maintenance::last_membership::LastMembership;
 use syncnet::types::{DirectoryId, LogIndex, Lsn, Origin, RoomId};
 
 /// The id of the data directory that the decoders expect.
@@ -70,11 +71,13 @@ pub const ALL: &[Decoder] = &[
     decoder("command", command, 4 * KIB, 64),
     decoder("entry", entry, 4 * KIB, 64),
     decoder("handshake", handshake, 4 * KIB, 16),
+    decoder("operator_handshake", operator_handshake, 64 * KIB, 16),
     decoder("message", message, 4 * KIB, 512),
     decoder("datagram", open_datagram, 16 * KIB, 512),
     decoder("record", records, 4 * KIB, 8),
     decoder("payload", payloads, 8 * KIB, 512),
     decoder("members", members, 8 * KIB, 8),
+    decoder("membership_file", membership_file, 8 * KIB, 16),
     decoder("portable_checkpoint", portable_checkpoint, 64 * KIB, 512),
     decoder("checkpoint_file", checkpoint_file, 256 * KIB, 64),
     decoder("index_file", index_file, 64 * KIB, 256),
@@ -109,6 +112,20 @@ pub fn frames(bytes: &[u8]) -> bool {
         }
     }
     found
+}
+
+/// Parses an offer on the operator channel. No input that was made without the secret may be accepted.
+pub fn operator_handshake(bytes: &[u8]) -> bool {
+    let Some(Split::Complete { body, consumed }) = operator::split_message(bytes) else { return false };
+    assert!(consumed <= bytes.len());
+    assert!(operator::accept("syncnet", &[Secret(vec![7; 32])], body, &mut Vec::new()).is_none());
+    true
+}
+
+/// Decodes a `membership` file, after appending the right checksum.
+pub fn membership_file(bytes: &[u8]) -> bool {
+    let file = [bytes, &crc32c::crc32c(bytes).to_le_bytes()].concat();
+    LastMembership::decode(&file).inspect(|last| assert_eq!(last.encode(), file)).is_some()
 }
 
 /// Returns the body of the only frame in `bytes`.

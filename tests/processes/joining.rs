@@ -102,7 +102,7 @@ fn a_joiner_is_as_strict_as_the_cluster_before_it_has_any_data() {
     cluster.launch_all();
     await_log(&cluster, "server2", "client limit");
     let response = cluster.http_request("server2", "GET /ops/json?poll=1 HTTP/1.0\r\n");
-    assert!(response.starts_with("HTTP/1.1 401 "), "{response}");
+    assert!(response.contains("authentication required"), "{response}");
     assert!(!cluster.log("server2").contains("established"));
 }
 

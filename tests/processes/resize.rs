@@ -165,6 +165,8 @@ fn resize_release(archive: &str, single_server: bool, old_room: &str) {
     let mut cluster = Cluster::configured(Options { cluster: LOG, secret: true, single_server, ..Options::default() });
     let archive = package_dir().join("tests/release").join(archive);
     assert!(Command::new("tar").arg("-xzf").arg(archive).current_dir(cluster.path("")).status().unwrap().success());
+    // The recorded users still hold their names.
+    cluster.user = "newcomer";
     cluster.launch_all();
     cluster.await_leader(if single_server { "server1" } else { "server3" });
     resize(cluster, old_room);

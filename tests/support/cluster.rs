@@ -132,6 +132,8 @@ pub struct Cluster {
     pub disks: Option<PathBuf>,
     /// Directory of the binaries to start. Defaults to the current build; upgrade tests point it at a release.
     pub programs: PathBuf,
+    /// The user name of clients.
+    pub user: &'static str,
     /// Operator token for `syncnetctl status`, if the configuration sets `auth`.
     token: Option<String>,
 }
@@ -205,6 +207,7 @@ impl Cluster {
             multicast,
             disks: None,
             programs: current_build(),
+            user: "ann",
             token,
         }
     }
@@ -463,7 +466,7 @@ impl Cluster {
             .env_clear()
             .env("HOME", self.dir.path())
             .env("SYNCNET_KEY_FILE", self.path("key"))
-            .env("SYNCNET_USER", "ann");
+            .env("SYNCNET_USER", self.user);
         command
     }
 

@@ -118,9 +118,8 @@ pub fn parse_with_join(
         return Err(table.usage_error("--init cannot be combined with --config or --check-config"));
     }
     let join = join_options(table, &matches, variable)?;
-    if args.init && join.is_some() {
-        return Err(table.usage_error("--init creates a new cluster, so it cannot be combined with --join"));
-    }
+    // The container image always passes `--init`, but a joiner must never get the configuration of a new cluster.
+    let args = Args { init: args.init && join.is_none(), ..args };
     table.reject_extra(matches.positional.into_iter())?;
     Ok(Parsed::Run((args, join)))
 }
@@ -184,7 +183,6 @@ mod tests {
             ("--confg x", "did you mean --config?"),
             ("-x", "-x"),
             ("--init --config c.toml", "--init cannot"),
-            ("--init --join a", "--init creates"),
             ("--replica", "requires --join"),
             ("--join=", "--join needs"),
             ("--join http://a:8010/", "omit the scheme"),
@@ -210,6 +208,7 @@ mod tests {
             }
         };
         assert_eq!(join("", "", ""), Ok(None));
+        assert!(matches!(run("--init --join a"), Ok(Parsed::Run(Args { init: false, .. }))));
         assert_eq!(
             join("--join a,b:1, --join ::1 --replica", "c", ""),
             Ok(Some(("a:8000 b:1 [::1]:8000".into(), true)))

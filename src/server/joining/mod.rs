@@ -64,7 +64,8 @@ impl Joining<'_> {
     /// the other members can tell it so.
     fn listen_before_forming(&mut self) -> Result<Option<Admission>, ServerError> {
         let mut probe = MemberProbe::new(self.config, self.own.id, self.dir)?;
-        let deadline = Instant::now() + Duration::from_micros(limits::FORMATION_LISTEN.0);
+        let wait = limits::FORMATION_LISTEN.max(self.config.timing.heartbeat_interval.times(2));
+        let deadline = Instant::now() + Duration::from_micros(wait.0);
         while Instant::now() < deadline {
             if self.signals.is_stop_requested() {
                 return Ok(None);
