@@ -7,6 +7,7 @@ use super::quantity::format_size;
 use super::tls::plain_by_default;
 use super::{Config, Setting, SettingSet, edit_distance, parse};
 use crate::limits;
+use crate::model::AuthMode;
 
 /// Reads each cluster-wide setting.
 const CLUSTER_WIDE: [fn(&Config) -> Setting; 12] = [
@@ -106,15 +107,20 @@ impl Config {
         for logged in recorded.iter() {
             logged.in_force(&written).write_to(&mut config);
         }
-        if self.omitted.contains(PLAIN) {
-            config.tls.plain = plain_by_default(config.chat.auth);
-        }
+        config.set_default_plain(config.chat.auth);
         // The interval and the timeouts may come from different places, which were validated separately.
         let minimum = config.timing.heartbeat_interval.times(limits::TIMEOUT_HEARTBEATS_MIN);
         for timeout in [&mut config.timing.failure_timeout, &mut config.timing.election_timeout] {
             *timeout = minimum.max(*timeout);
         }
         config
+    }
+
+    /// Sets `tls.plain` to the default for `auth`, unless the file has a value.
+    pub(crate) fn set_default_plain(&mut self, auth: AuthMode) {
+        if self.omitted.contains(PLAIN) {
+            self.tls.plain = plain_by_default(auth);
+        }
     }
 
     /// Returns the configuration of a running server after it has reloaded its file and found `new`.

@@ -45,12 +45,18 @@ impl Node {
     /// shows only how open the cluster once was, and its file may not mention `auth` at all.
     pub(crate) fn require_auth_until_caught_up(&mut self, auth: AuthMode, index: LogIndex) {
         self.access.mode.at_startup = Some((auth, index));
+        self.refresh_config();
+    }
+
+    /// Returns the mode from [`Node::require_auth_until_caught_up`] while it applies.
+    pub(super) fn auth_before_catch_up(&self) -> AuthMode {
+        self.access.mode.at_startup.map_or(AuthMode::Open, |(auth, _)| auth)
     }
 
     fn auth_at_startup(&self) -> AuthMode {
         // A server with an empty or old data directory may not have reached the entry that restricts access.
         let of_peers = (!self.apply_progress.is_caught_up()).then(|| self.settings.logged_auth_of_peers()).flatten();
-        self.access.mode.at_startup.map(|(auth, _)| auth).max(of_peers).unwrap_or_default()
+        self.auth_before_catch_up().max(of_peers.unwrap_or_default())
     }
 
     fn strictest_configured(&self) -> AuthMode {
@@ -102,6 +108,7 @@ impl Node {
     pub(super) fn enforce_auth(&mut self) {
         if self.access.mode.at_startup.is_some_and(|(_, index)| self.state.applied() >= index) && self.is_serving() {
             self.access.mode.at_startup = None;
+            self.refresh_config();
         }
         let auth = self.auth();
         let before = self.access.mode.enforced.replace(auth).unwrap_or(self.config.chat.auth);

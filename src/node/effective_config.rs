@@ -8,7 +8,8 @@ use crate::config::Config;
 impl Node {
     /// Recomputes the effective configuration, and announces it if it has changed.
     pub(super) fn refresh_config(&mut self) {
-        let config = Config { servers: self.cluster.servers(), ..self.file.with_recorded(self.state.recorded()) };
+        let mut config = Config { servers: self.cluster.servers(), ..self.file.with_recorded(self.state.recorded()) };
+        config.set_default_plain(config.chat.auth.max(self.auth_before_catch_up()));
         self.settings.invalidate();
         if config != *self.config {
             let old = std::mem::replace(&mut self.config, Arc::new(config));

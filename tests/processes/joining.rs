@@ -2,6 +2,7 @@
 
 use std::fs;
 
+use crate::local_clients::{GATEWAY, SERVER, configure, network};
 use crate::resize::{await_voters, member};
 use crate::support::cluster::{Cluster, Options, tcp_port};
 use crate::support::run::run;
@@ -104,6 +105,22 @@ fn a_joiner_is_as_strict_as_the_cluster_before_it_has_any_data() {
     let response = cluster.http_request("server2", "GET /ops/json?poll=1 HTTP/1.0\r\n");
     assert!(response.contains("authentication required"), "{response}");
     assert!(!cluster.log("server2").contains("established"));
+}
+
+#[test]
+fn a_server_joins_without_a_certificate_where_plaintext_is_rejected_and_rejects_it_too() {
+    let Some((inside, outside)) = network() else { return };
+    let mut cluster = configure(&inside, &[SERVER], &inside, "[chat]\nauth = \"closed\"");
+    cluster.configure_joiner_on(outside.host(GATEWAY), "server2", "server1", &[]);
+    edit(&cluster, "server2.toml", "closed", "open");
+    // No link comes up, so the joiner never receives the cluster's settings.
+    for (file, host) in [("cluster.toml", SERVER), ("server2.toml", GATEWAY)] {
+        edit(&cluster, file, &format!("host = \"{host}\""), &format!("host = \"10.77.0.4\"\nlisten = \"{host}\""));
+    }
+    cluster.launch_all();
+    await_log(&cluster, "server2", "client limit");
+    let login = cluster.syncnet(&["tail", "--only", "--timeout", "2", "-s", &cluster.address("server2"), "ops"], "");
+    assert!(login.stderr.contains("no TLS certificate"), "{login:?}");
 }
 
 #[test]

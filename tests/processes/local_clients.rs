@@ -12,14 +12,14 @@ use crate::support::run::run;
 use crate::support::{TIMEOUT, wait_until};
 
 const LOOPBACK: &str = "127.0.0.1";
-const GATEWAY: &str = "10.77.0.1";
-const SERVER: &str = "10.77.0.2";
+pub const GATEWAY: &str = "10.77.0.1";
+pub const SERVER: &str = "10.77.0.2";
 const NEIGHBOR: &str = "10.77.0.3";
 const LISTED: &str = "10.77.0.4";
 const PROXIED: &str = "Host: x\r\nX-Forwarded-For: 192.0.2.7\r\n";
 
 /// Returns a namespace with the address `SERVER`, and one with its gateway and two more clients.
-fn network() -> Option<(Namespace, Namespace)> {
+pub fn network() -> Option<(Namespace, Namespace)> {
     let (inside, outside) = (Namespace::create()?, Namespace::create()?);
     outside.ip(&format!("link add eth0 type veth peer name eth0 netns {}\nlink set eth0 up", inside.pid));
     outside.ip(&[GATEWAY, NEIGHBOR, LISTED].map(|address| format!("address add {address}/24 dev eth0")).join("\n"));
@@ -27,7 +27,7 @@ fn network() -> Option<(Namespace, Namespace)> {
     Some((inside, outside))
 }
 
-fn configure(servers: &Namespace, hosts: &[&str], clients: &Namespace, settings: &'static str) -> Cluster {
+pub fn configure(servers: &Namespace, hosts: &[&str], clients: &Namespace, settings: &'static str) -> Cluster {
     let options = Options { cluster: settings, secret: true, unicast: true, ..Options::default() };
     let hosts: Vec<_> = hosts.iter().map(|host| servers.host(host)).collect();
     Cluster::configured_on(options, &hosts, clients.host(""), &std::env::temp_dir())

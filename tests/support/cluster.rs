@@ -272,7 +272,12 @@ impl Cluster {
     /// Adds a server that will join through the server `via`, without starting it. It gets the highest ring position,
     /// and the file `ID.toml`, which has the cluster's settings and only its own `[[server]]`. The cluster needs a secret.
     pub fn configure_joiner(&mut self, id: &str, via: &str, extra_args: &[&str]) {
-        let mut server = Server::new(id.to_string(), Host::localhost());
+        self.configure_joiner_on(Host::localhost(), id, via, extra_args);
+    }
+
+    /// Like [`Cluster::configure_joiner`], on another host.
+    pub fn configure_joiner_on(&mut self, host: Host, id: &str, via: &str, extra_args: &[&str]) {
+        let mut server = Server::new(id.to_string(), host);
         let shared = fs::read_to_string(self.path("cluster.toml")).expect("a readable file");
         let settings = shared.split("[[server]]").next().unwrap_or_default();
         server.config = format!("{id}.toml");
