@@ -35,6 +35,9 @@ pub(super) struct MemberRequests {
     /// The changes that this server has passed to a leader, which may be itself. At most one per connection.
     forwarded: BTreeMap<ConnId, ForwardedChange>,
     last_token: u64,
+    /// Those that it has passed to itself. They wait for the next iteration, because this one may already have collected
+    /// its log records.
+    own: Vec<OwnChange>,
     /// The change that this server has proposed as the leader.
     proposed: Option<ProposedChange>,
 }
@@ -46,6 +49,14 @@ struct ForwardedChange {
     leader: ServerId,
 }
 
+#[derive(Clone, Debug)]
+struct OwnChange {
+    token: u64,
+    base: LogIndex,
+    change: Box<MemberChange>,
+    author: String,
+}
+
 #[derive(Clone, Copy, Debug)]
 struct ProposedChange {
     /// The client's server, and its token for the request.
@@ -55,6 +66,10 @@ struct ProposedChange {
 }
 
 impl MemberRequests {
+    pub fn has_work(&self) -> bool {
+        !self.own.is_empty()
+    }
+
     pub fn forget(&mut self, conn: ConnId) {
         self.forwarded.remove(&conn);
     }
@@ -132,7 +147,7 @@ impl Node {
         let token = self.members.last_token;
         self.members.forwarded.insert(conn, ForwardedChange { id, token, leader });
         if leader == self.me {
-            self.on_member_change((leader, token), base, &change, &author);
+            self.members.own.push(OwnChange { token, base, change, author });
         } else {
             self.effects.push_back(Effect::Peer(leader, PeerMessage::ChangeMembers { token, base, change, author }));
         }
@@ -188,9 +203,12 @@ impl Node {
         self.cluster.membership().filter(|(index, membership)| membership.is_dynamic() && *index > audited)
     }
 
-    /// Completes the requested change, and proposes an audit entry or an automatic change if one is due. Returns whether
-    /// anything was proposed.
+    /// Starts and completes requested changes, and proposes an audit entry or an automatic change if one is due.
+    /// Returns whether it proposed one of those.
     pub(super) fn advance_membership(&mut self) -> bool {
+        for OwnChange { token, base, change, author } in std::mem::take(&mut self.members.own) {
+            self.on_member_change((self.me, token), base, &change, &author);
+        }
         self.finish_proposed_change();
         if self.cluster.role() != ReplicaRole::Leader || self.state.level() < FeatureLevel::MEMBERSHIP {
             return false;

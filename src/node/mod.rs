@@ -498,7 +498,7 @@ impl Node {
         }
         self.deliver();
         // Handling a response may have queued another command.
-        self.dirty = !self.commands.is_empty() || has_waiting_inboxes;
+        self.dirty = !self.commands.is_empty() || has_waiting_inboxes || self.members.has_work();
         if self.stopping && !self.stopped && self.cluster.stopped(self.now) {
             self.stopped = true;
             self.effects.push_back(Effect::Stopped);
