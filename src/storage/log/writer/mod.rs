@@ -257,7 +257,14 @@ impl<D: Disk> Log<D> {
                     self.tails.entry(*group).or_default().hard_state(state);
                     self.record_state(*group)?;
                 }
-                Record::Entry { group, entry, chain } => self.record_entry(*group, entry, *chain)?,
+                Record::Entry { group, entry, chain } => {
+                    self.record_entry(*group, entry, *chain)?;
+                    // A head record repeats every membership entry beyond the commit index, and a server that is
+                    // catching up can receive more of them in one append than a segment holds.
+                    if entry.kind == EntryKind::Members && stays_committed(append, number, *group, entry.index) {
+                        self.tails.entry(*group).or_default().committed(entry.index);
+                    }
+                }
                 Record::Fill { group, entry, chain } => self.record_fill(*group, entry, *chain)?,
                 Record::Base { group, at, chain, members } => self.restart_group(*group, *at, *chain, members)?,
             }
@@ -479,4 +486,15 @@ pub(super) fn first_head(directory: DirectoryId, segment: Segment, groups: &[Gro
     let mut bytes = Vec::new();
     record::encode(&mut bytes, &header, &payload::encode_head(&head), directory);
     bytes
+}
+
+/// Returns whether the append commits the entry at `index` that its record `number` holds, rather than a replacement.
+fn stays_committed(append: &Append, number: usize, group: GroupId, index: LogIndex) -> bool {
+    let replaces = |record: &Record| match record {
+        Record::Entry { group: of, entry, .. } => *of == group && entry.index <= index,
+        Record::Base { group: of, .. } => *of == group,
+        Record::State { .. } | Record::Fill { .. } => false,
+    };
+    append.commits.iter().any(|&(of, commit)| of == group && commit >= index)
+        && !append.records.iter().skip(number + 1).any(replaces)
 }
