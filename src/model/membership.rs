@@ -13,7 +13,7 @@ pub struct Membership {
     pub cluster: ClusterId,
     /// Sorted by id. At least one is a voter.
     pub members: Vec<Member>,
-    /// The data directories of the most recently removed members, oldest first.
+    /// The data directories that were most recently removed or replaced, oldest first.
     pub retired: Vec<DirectoryId>,
     /// The change that produced this membership. `None` if the servers are still those that formed the cluster, in
     /// which case all are voters and the configuration files have their addresses.

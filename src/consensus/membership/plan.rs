@@ -33,11 +33,14 @@ pub(super) fn apply(
         MemberChange::Remove(ids) => remove(&mut next, ids),
         MemberChange::Replace { old, new } => replace(&mut next, *old, *new)?,
         MemberChange::Admit { id, directory } => {
-            let is_new = std::mem::replace(&mut find(&mut next, *id)?.directory, *directory) != *directory;
-            Vec::from_iter(is_new.then(|| format!("admitted {id} with a new data directory")))
+            let former = std::mem::replace(&mut find(&mut next, *id)?.directory, *directory);
+            // Otherwise a delayed join with the former directory could undo a later change to this member.
+            next.retired.extend((former != *directory).then_some(former));
+            Vec::from_iter((former != *directory).then(|| format!("admitted {id} with a new data directory")))
         }
         MemberChange::SetAddress { id, address } => set_address(&mut next, *id, address)?,
     };
+    next.retired.drain(..next.retired.len().saturating_sub(limits::RETIRED_DIRECTORIES_MAX));
     if next.voters().next().is_none() {
         return Err("the cluster would have no voter left".to_owned());
     }
@@ -111,7 +114,6 @@ fn remove(next: &mut Membership, ids: &[ServerId]) -> Summary {
         }
     }
     next.members.retain(|member| !dropped.contains(&member.id));
-    next.retired.drain(..next.retired.len().saturating_sub(limits::RETIRED_DIRECTORIES_MAX));
     describe("started to remove", &demoted).chain(describe("removed", &dropped)).collect()
 }
 
