@@ -17,6 +17,8 @@ impl State {
     pub(super) fn restore(&mut self, index: LogIndex, first_id: u64, revokes: bool, events: &mut EventLocations) {
         self.raise_level(FeatureLevel::NOTIFICATIONS);
         self.restores.add(index, first_id);
+        // The backups so far belong to the old cluster.
+        self.last_backup = Default::default();
         // A client's sequence numbers may be ahead of its restored session, which would then report a gap forever.
         for id in self.sessions.ids().collect::<Vec<SessionId>>() {
             self.drop_session(id);

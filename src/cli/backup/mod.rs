@@ -62,6 +62,9 @@ fn create_once(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
              entry {start}; back up more often to avoid such gaps"
         ));
     }
+    if entries == head.index.0 - start.0 && start > head.trimmed {
+        warn(&format!("the backup has no messages up to entry {start}, because no server that responded has them"));
+    }
     if let Err(failure) = &recorded {
         warn(&format!("the backup is complete, but the cluster's metric does not show it: {}", failure.text));
     }

@@ -60,6 +60,9 @@ pub(crate) struct Run<D: Disk> {
     /// The last pack of `draft`, if it has unsynced blocks.
     pack: Option<PackWriter<D::File>>,
     last_number: u32,
+    /// How often a server was passed over because its log starts later than retention requires. Once every server has
+    /// had its turn, such a log is accepted.
+    pub(super) incomplete_sources: usize,
     /// The size at which a pack is closed.
     pub(super) pack_bytes: u64,
 }
@@ -78,7 +81,7 @@ impl<D: Disk> Run<D> {
         directory::remove_unlisted(&disk)?;
         let (continues, draft) = (current.is_some(), current.unwrap_or_default());
         let (chain, last_number, pack_bytes) = (draft.head.chain, committed.last_number(), limits::BACKUP_PACK_BYTES);
-        Ok(Run { disk, committed, draft, continues, chain, pack: None, last_number, pack_bytes })
+        Ok(Run { disk, committed, draft, continues, chain, pack: None, last_number, incomplete_sources: 0, pack_bytes })
     }
 
     /// Returns the last entry that has been copied.
@@ -102,6 +105,10 @@ impl<D: Disk> Run<D> {
         }
         self.draft.head.cluster = head.cluster;
         if self.position().next() < first && self.position() < head.index {
+            if first.previous() > head.trimmed && self.incomplete_sources < limits::SERVERS_MAX {
+                self.incomplete_sources += 1;
+                return Err(CopyError::Source("the server lacks messages that others may still have".to_owned()));
+            }
             self.copy_base(source, head.trimmed.max(first.previous()).min(head.index))?;
         }
         let start = self.position();

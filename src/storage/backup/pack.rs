@@ -98,7 +98,6 @@ impl<F: DiskFile> PackReader<F> {
         info: FileInfo,
         (cluster, first): (ClusterId, LogIndex),
     ) -> Result<Self, BackupError> {
-        check_last_hash(disk, &info)?;
         let file = disk.open(&info.name()).map_err(BackupError::read(&info.name()))?;
         Ok(PackReader { file, info, offset: 0, next: first, hash: seed(cluster, first) })
     }

@@ -54,7 +54,11 @@ impl<D: Disk> Backup<D> {
 
     /// Selects the latest generation that starts at or before a Unix time in milliseconds, or else the oldest one.
     pub fn select(&mut self, until_ms: u64) -> Result<(), BackupError> {
-        while self.selected > 0 && self.base()?.is_some_and(|(_, state)| state.clock().time_ms > until_ms) {
+        // The base is not read if the previous generation reaches that time, so it cannot be in the way if it is corrupt.
+        while self.selected > 0
+            && (self.manifest.generations[self.selected - 1].head.time_ms > until_ms
+                || self.base()?.is_some_and(|(_, state)| state.clock().time_ms > until_ms))
+        {
             self.selected -= 1;
         }
         Ok(())

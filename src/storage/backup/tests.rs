@@ -111,7 +111,7 @@ impl Source for Server {
 
 fn create(disk: &SimDisk, server: &mut Server) -> Result<Created, CopyError> {
     let mut run = Run::begin(disk.clone())?;
-    run.pack_bytes = 500;
+    (run.pack_bytes, run.incomplete_sources) = (500, crate::limits::SERVERS_MAX);
     run.copy(server, &mut |_, _| ())
 }
 
@@ -236,6 +236,26 @@ fn a_base_must_not_hide_messages_that_the_cluster_still_has() {
     let create_at = |checkpoint_offset| create(&disk, &mut Server { base: 18, checkpoint_offset, ..server.clone() });
     assert!(matches!(create_at(3), Err(CopyError::Source(_))));
     assert_eq!(create_at(2).unwrap().start, LogIndex(20));
+}
+
+#[test]
+fn a_server_whose_log_starts_too_late_is_the_last_resort() {
+    let mut server = Server { base: 18, ..Server::with_messages(30) };
+    let mut run = Run::begin(SimDisk::new()).unwrap();
+    for _ in 0..crate::limits::SERVERS_MAX {
+        assert!(matches!(run.copy(&mut server, &mut |_, _| ()), Err(CopyError::Source(_))));
+    }
+    assert_eq!(run.copy(&mut server, &mut |_, _| ()).unwrap().start, LogIndex(18));
+}
+
+#[test]
+fn the_blocks_before_the_end_of_a_short_pack_are_readable() {
+    let disk = SimDisk::new();
+    Run::begin(disk.clone()).unwrap().copy(&mut Server::with_messages(30), &mut |_, _| ()).unwrap();
+    let (name, bytes) = files(&disk).into_iter().find(|(name, _)| name != "manifest").unwrap();
+    disk.open(&name).unwrap().set_size(bytes.len() as u64 - 1).unwrap();
+    let entries: Vec<_> = Backup::on(disk).unwrap().entries().collect();
+    assert!(entries.len() > 25 && entries.last().unwrap().is_err());
 }
 
 #[test]
