@@ -57,6 +57,30 @@ fn the_secret_makes_a_client_the_operator_until_it_is_rotated_out() {
 }
 
 #[test]
+fn a_handshake_does_not_outlive_its_secret() {
+    let cluster = Cluster::start(CLOSED);
+    let relay = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (address, secret) = (relay.local_addr().unwrap().to_string(), Secret(hex::decode(SECRET).unwrap()));
+    let client = std::thread::spawn(move || OperatorChannel::connect(&address, "test", &[secret], TIMEOUT));
+    let (mut near, _) = relay.accept().unwrap();
+    let mut far = TcpStream::connect(cluster.address("server1")).unwrap();
+    let mut offer = vec![0; PREAMBLE.len() + 4 + 48];
+    near.read_exact(&mut offer).unwrap();
+    far.write_all(&offer).unwrap();
+    let (mut from_server, mut to_client) = (far.try_clone().unwrap(), near.try_clone().unwrap());
+    std::thread::spawn(move || std::io::copy(&mut from_server, &mut to_client));
+
+    // The client has completed the handshake once its hello arrives. Hold that back until the secret is replaced.
+    near.peek(&mut [0]).unwrap();
+    std::fs::write(cluster.path("cluster.secret"), "ab".repeat(32)).unwrap();
+    cluster.signal("server1", Signal::HUP);
+    wait_until("the secrets are reloaded", || cluster.log("server1").contains("cluster secret(s)"));
+    std::thread::spawn(move || std::io::copy(&mut near, &mut far));
+    let error = client.join().unwrap().unwrap_err().to_string();
+    assert!(error.contains("secret has changed"), "{error}");
+}
+
+#[test]
 fn wrong_secrets_are_counted_and_limited() {
     let cluster = Cluster::start(CLOSED);
     assert_eq!(connect(&cluster, "other", SECRET).unwrap_err(), ChannelError::WrongSecret);

@@ -101,8 +101,12 @@ pub(super) fn dispatch_next(
             cost
         }
         ClientMessage::Hello(codec) => {
+            let has_proof = conn.stream.operator_channel().map(|it| it.proves_one_of(node.cluster_credentials().1));
+            if has_proof == Some(false) {
+                return Dispatch::Invalid("the cluster secret has changed since the handshake".to_owned());
+            }
             node.step(now, Input::ClientCame(id, codec, origin));
-            if conn.stream.is_operator_channel() {
+            if has_proof == Some(true) {
                 operator::widen(conn.stream.socket());
                 node.step(now, Input::SecretProved(id));
             }

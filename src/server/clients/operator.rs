@@ -7,6 +7,7 @@ use socket2::SockRef;
 
 use super::connection::{Connection, ConnectionState};
 use super::dispatch::Dispatch;
+use crate::config::Secret;
 use crate::limits;
 use crate::node::Node;
 use crate::protocol::ClientProtocol;
@@ -52,7 +53,7 @@ pub(super) fn handshake(conn: &mut Connection<TcpStream>, node: &mut Node, now: 
     conn.input.consume(conn.input.len());
     let dispatch = match accepted {
         Ok(cipher) => {
-            conn.stream.encrypt(RecordLayer::new(cipher, response.len()));
+            conn.stream.encrypt(RecordLayer::new(cipher, response.len(), node.cluster_credentials().1));
             Dispatch::Consumed { cost: HANDSHAKE_COST }
         }
         Err(rejection) => {
@@ -73,6 +74,8 @@ pub(super) fn widen(socket: &TcpStream) {
 #[derive(Debug)]
 pub(super) struct RecordLayer {
     cipher: LinkCipher,
+    /// The secrets at the time of the handshake. The client has proved one of them.
+    secrets: Vec<Secret>,
     /// The number of bytes of the handshake response that are still to be written. They are not encrypted.
     handshake_bytes: usize,
     decrypted: Buffer,
@@ -80,9 +83,14 @@ pub(super) struct RecordLayer {
 }
 
 impl RecordLayer {
-    fn new(cipher: LinkCipher, handshake_bytes: usize) -> RecordLayer {
+    fn new(cipher: LinkCipher, handshake_bytes: usize, secrets: &[Secret]) -> RecordLayer {
         let encrypted = Buffer::retaining(2 * limits::RECORD_BYTES_MAX as u32);
-        RecordLayer { cipher, handshake_bytes, decrypted: Buffer::default(), encrypted }
+        RecordLayer { cipher, secrets: secrets.to_vec(), handshake_bytes, decrypted: Buffer::default(), encrypted }
+    }
+
+    /// Returns whether the proof still holds. A client can delay its hello until after its secret has been removed.
+    pub fn proves_one_of(&self, current: &[Secret]) -> bool {
+        self.secrets.iter().all(|secret| current.contains(secret))
     }
 
     pub fn has_buffered_output(&self) -> bool {

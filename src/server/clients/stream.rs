@@ -87,8 +87,8 @@ impl<S> DetectingStream<S> {
         self.records = Some(records.into());
     }
 
-    pub(super) fn is_operator_channel(&self) -> bool {
-        self.records.is_some()
+    pub(super) fn operator_channel(&self) -> Option<&RecordLayer> {
+        self.records.as_deref()
     }
 
     pub(super) fn is_tls(&self) -> bool {
