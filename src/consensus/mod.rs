@@ -322,7 +322,8 @@ impl Cluster {
             }
             ClusterMessage::Committed { at, .. } => self.on_committed(from, at),
             ClusterMessage::LogLost { term, acknowledged, .. } => self.on_log_lost(from, term, acknowledged),
-            ClusterMessage::Removed { directory } => self.on_removed(directory),
+            ClusterMessage::Removed { directory } if self.accepts_as_leader(from) => self.on_removed(directory),
+            ClusterMessage::Removed { .. } => {}
             ClusterMessage::Form { members } => self.on_form(from, members),
             ClusterMessage::Hello { cluster, members, replaced } => self.on_hello(from, cluster, members, replaced),
         }

@@ -37,6 +37,8 @@ pub(crate) const PEERS_MAX: usize = 2 * SERVERS_MAX;
 /// Maximum data directories of removed servers that a membership entry remembers, at 8 bytes each. A server that was
 /// removed earlier is not told to exit, but cannot affect the cluster either.
 pub(crate) const RETIRED_DIRECTORIES_MAX: usize = 64;
+/// Maximum size of the author of a membership change, in bytes: well above any user name or server id.
+pub(crate) const CHANGE_AUTHOR_BYTES_MAX: usize = 1024;
 /// Maximum length of a server ID, in bytes. IDs are stored inline in every message that names a server.
 pub const SERVER_ID_BYTES_MAX: usize = 23;
 /// Maximum length of a cluster name, in bytes.

@@ -173,6 +173,11 @@ impl Node {
     ) {
         self.finish_proposed_change();
         let started = self.last_audited_membership().and_then(|index| {
+            // Servers that are not members can connect too.
+            if self.config.server(requester.0).is_none() || author.len() > limits::CHANGE_AUTHOR_BYTES_MAX {
+                return Err(ChangeError::NotLeader);
+            }
+            Node::check_member_change(change)?;
             // A joining server has not seen any membership. A delayed join cannot undo a removal, because the removed
             // data directory is retired.
             let base = if matches!(change, MemberChange::Join { .. }) { index } else { base };

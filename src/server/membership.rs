@@ -4,12 +4,14 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::thread;
+use std::time::Duration;
 
 use crossbeam_channel::{Sender, bounded};
 
 use crate::config::Config;
 use crate::consensus::members::config_mismatch;
-use crate::model::{AuthMode, MemberAddress, Membership};
+use crate::limits;
+use crate::model::{AuthMode, Member, MemberAddress, Membership};
 use crate::node::Node;
 use crate::storage::maintenance::last_membership::{LastMembership, find_membership};
 use crate::types::{LogIndex, ServerId};
@@ -45,12 +47,14 @@ pub fn compare_with_data(file: &Config, me: ServerId, data: &Path, has_join: boo
 
 /// Returns what the operator should change, now that the log lists the servers.
 fn warnings(file: &Config, me: ServerId, membership: &Membership, has_join: bool) -> Vec<String> {
-    let other = membership.members.iter().filter(|member| member.id != me).find_map(|member| member.server_config());
-    let could_form = other.filter(|_| file.servers.len() == 1 && !has_join).map(|other| {
+    let unlisted = membership.members.iter().filter(|member| file.server(member.id).is_none());
+    let could_form = unlisted.filter_map(Member::server_config).next().filter(|_| !has_join).map(|other| {
+        let listed: Vec<_> = file.servers.iter().map(|server| server.id.as_str()).collect();
         format!(
-            "the configuration lists only {me}, but the cluster has other members. If this server loses its data \
-             directory while they are unreachable, it forms a new, empty cluster. To prevent that, start it with \
-             --join {0} (or SYNCNETD_JOIN={0})",
+            "the configuration lists only {0}, but the cluster has other members. If the listed servers lose their data \
+             directories, they may form a new, empty cluster. To prevent that, start this one with --join {1} (or \
+             SYNCNETD_JOIN={1})",
+            listed.join(", "),
             other.address(other.client_port)
         )
     });
@@ -90,8 +94,15 @@ impl MembershipRecorder {
     ) -> io::Result<MembershipRecorder> {
         let (writer, updates) = bounded::<LastMembership>(1);
         thread::Builder::new().name("membership".to_owned()).spawn(move || {
-            for error in updates.iter().filter_map(|last| last.write(&data).err()) {
-                log::warn!("cannot record the membership in {}: {error}", data.display());
+            let retry_delay = Duration::from_micros(limits::WARNING_INTERVAL.0);
+            let mut pending = updates.recv().ok();
+            while let Some(last) = pending {
+                let Err(error) = last.write(&data) else {
+                    pending = updates.recv().ok();
+                    continue;
+                };
+                log::warn!("cannot record the membership in {}: {error}; will retry", data.display());
+                pending = updates.recv_timeout(retry_delay).map_or_else(|wait| wait.is_timeout().then_some(last), Some);
             }
         })?;
         let has_peers = has_join || file.servers.len() > 1;

@@ -52,6 +52,11 @@ impl Cluster {
             return Err(ChangeError::Outdated);
         }
         self.check_servers(active, &next, change)?;
+        // A dropped member may be running with a new data directory that was never admitted.
+        let dropped = active.members.iter().filter(|member| next.member(member.id).is_none());
+        let unlisted = dropped.filter_map(|member| self.link_directory(member.id));
+        let unlisted: Vec<_> = unlisted.filter(|directory| !next.retired.contains(directory)).collect();
+        next.retired.extend(unlisted);
         if let MemberChange::Admit { id, directory } = *change
             && !self.prepare_admission(id, directory)
         {

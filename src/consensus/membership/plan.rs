@@ -54,6 +54,11 @@ fn join(next: &mut Membership, joiner: Member, address: &MemberAddress) -> Resul
     }
     match next.member(id) {
         Some(member) if member.directory == joiner.directory => return Ok(Vec::new()),
+        // The newcomer's configuration may list only itself, so the log has to list the servers from now on.
+        Some(_) if !next.is_dynamic() => {
+            set_address(next, id, address)?;
+            return Ok(vec![format!("accepted {id} ({}) with an empty data directory", address.host)]);
+        }
         Some(_) => return set_address(next, id, address),
         None if next.members.len() >= limits::SERVERS_MAX => {
             return Err(format!("the cluster already has the maximum of {} servers", limits::SERVERS_MAX));

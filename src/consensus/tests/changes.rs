@@ -304,6 +304,31 @@ fn member_that_lost_its_disk_is_admitted_again_with_its_role() {
 }
 
 #[test]
+fn joining_in_place_of_a_lost_disk_moves_the_server_list_into_the_log() {
+    let mut world = cluster_of(3);
+    world.config = Arc::new(Config { servers: (1..=3).map(server).collect(), ..Config::clone(&world.config) });
+    (1..=3).for_each(|n| world.kill(id(n)));
+    (2..=3).for_each(|n| world.start(id(n)));
+    world.assert_commits();
+    let address = MemberAddress::of(&server(1));
+    let (ring, directory) = (RingPosition(1), DirectoryId(5));
+    world.change(&MemberChange::Join { id: id(1), ring, directory, address, is_replica: false });
+    assert!(world.cluster(world.leader().unwrap()).membership().unwrap().1.is_dynamic());
+}
+
+#[test]
+fn member_that_is_removed_before_its_new_disk_is_admitted_is_told() {
+    let mut world = cluster_of(3);
+    world.join(4, true);
+    world.kill(id(4));
+    world.replace_disk(id(4));
+    world.start(id(4));
+    world.run_ms(300);
+    world.change(&MemberChange::Remove(ids(&[4])));
+    world.run_until(1000, |world| world.logged("s4 has been removed from the cluster"));
+}
+
+#[test]
 fn conflicting_joins_are_rejected() {
     let mut world = cluster_of(3);
     world.join(4, false);

@@ -114,10 +114,9 @@ impl Joining<'_> {
         Ok(Admission { joined, has_lost_log: false, auth: last.auth, last: Some(last) })
     }
 
-    /// Checks that an existing log belongs to the cluster to join. This never changes the membership, and does not wait
-    /// for an unreachable cluster.
+    /// Checks that an existing log belongs to the cluster to join. This does not wait for an unreachable cluster.
     fn rejoin(
-        &self,
+        &mut self,
         logged: &Membership,
         join: &JoinOptions,
         known: Admission,
@@ -144,7 +143,10 @@ impl Joining<'_> {
             log::info!("{} has been removed from the cluster; to add it again, empty its data directory", self.own.id);
             return Ok(None);
         }
-        let is_listed = membership.is_dynamic() && membership.member(self.own.id).is_some();
-        Ok(Some(Admission { joined: is_listed.then_some((index, membership)), auth, ..known }))
+        if membership.member(self.own.id).is_none() {
+            // A leader may have sent the log, and then have been replaced before the join was committed.
+            return self.join(join, known);
+        }
+        Ok(Some(Admission { joined: membership.is_dynamic().then_some((index, membership)), auth, ..known }))
     }
 }
