@@ -61,9 +61,11 @@ pub(super) struct Continuity {
 impl Continuity {
     /// Starts the verification on a new connection. `is_supported` is false for a server of the first release.
     pub fn connected(&mut self, is_supported: bool) {
+        // An older server was trusted, so what the client has seen there counts too.
+        let is_settled = self.unverified.is_empty() || self.server == ServerStage::Unsupported;
         (self.server, self.request, self.retry_at) = (ServerStage::NotAsked, None, None);
-        if self.unverified.is_empty() {
-            self.unverified.extend(&self.marks);
+        if is_settled {
+            self.unverified.clone_from(&self.marks);
             self.unverified.sort_by_key(|mark| mark.fingerprint);
         }
         if !is_supported || self.is_disabled {

@@ -114,6 +114,12 @@ fn a_server_that_does_not_know_the_request_is_trusted() {
     let unknown = Response::Refused { id: 0, code: ErrorCode::Malformed, text: "upgrade the server".into() };
     assert_eq!(client.receive(unknown), ["subscribe Position(Position(10))"]);
     assert!(!client.events.iter().any(|event| matches!(event, Event::Remark(_))));
+
+    client.receive(message(OPS, 10, 110));
+    client.step(Input::Lost("upgraded".into()));
+    client.handshake();
+    let newest = EventMark::new(OPS, Position(10), Lamport(110), 110);
+    assert_eq!(client.receive(cluster_info(1, 1, &["a:1"])), client.check_of(newest));
 }
 
 #[test]
