@@ -23,6 +23,8 @@ const FIXED_SWARM: u64 = 40;
 const FIXED_AUTHORIZATION: u64 = 50;
 /// The number of fixed seeds of the alerts mix.
 const FIXED_ALERTS: u64 = 50;
+/// The number of fixed seeds of the membership mix.
+const FIXED_MEMBERSHIP: u64 = 60;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
 
@@ -109,6 +111,11 @@ fn alerts_escalations_and_inboxes_match_the_reference_models() {
 }
 
 #[test]
+fn invariants_hold_while_the_membership_changes() {
+    assert_seeds_pass(Mix::Membership, 1, FIXED_MEMBERSHIP, 1, 1);
+}
+
+#[test]
 fn regression_seeds_and_commit_seeds_pass() {
     let drawn = commit_seeds().into_iter();
     let drawn = drawn.flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
@@ -121,7 +128,7 @@ fn regression_seeds_and_commit_seeds_pass() {
 
 #[test]
 fn runs_are_deterministic() {
-    for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts] {
+    for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts, Mix::Membership] {
         let case = Case::new(mix, 7);
         assert_eq!(case.run().coverage, case.run().coverage);
     }
@@ -214,8 +221,10 @@ fn server_reports_live_state_that_diverges_from_the_log() {
 fn case_from_env() -> Option<Case> {
     let seed = env_number("SYNCNET_SEED")?;
     let mix = std::env::var("SYNCNET_MIX").unwrap_or_else(|_| "swarm".to_string());
-    let mut case =
-        Case::new(Mix::from_name(&mix).expect("SYNCNET_MIX: standard, swarm, early, authorization or alerts"), seed);
+    let mut case = Case::new(
+        Mix::from_name(&mix).expect("SYNCNET_MIX: standard, swarm, early, authorization, alerts or membership"),
+        seed,
+    );
     if let Ok(name) = std::env::var("SYNCNET_SABOTAGE") {
         case.sabotage = Some(Sabotage::from_name(&name).expect("SYNCNET_SABOTAGE: the name of a sabotage"));
     }
@@ -260,7 +269,10 @@ fn many() {
     let mixes = match std::env::var("SYNCNET_MIX").as_deref() {
         Ok("both") | Err(_) => vec![Mix::Standard, Mix::Swarm],
         Ok(name) => {
-            vec![Mix::from_name(name).expect("SYNCNET_MIX: standard, swarm, early, authorization, alerts or both")]
+            vec![
+                Mix::from_name(name)
+                    .expect("SYNCNET_MIX: standard, swarm, early, authorization, alerts, membership or both"),
+            ]
         }
     };
     let from = env_number("SYNCNET_FROM").unwrap_or(1);

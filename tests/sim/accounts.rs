@@ -35,7 +35,7 @@ impl World {
         if self.plan.config.chat.auth != AuthMode::Closed {
             return;
         }
-        let servers: Vec<usize> = (0..self.servers.len()).collect();
+        let servers = self.in_service();
         let key = operator_key(&self.plan.config.name, self.plan.config.secrets.first());
         self.operator.at = Some(self.add_client_with_key("operator", &servers, true, key));
         self.schedule_after(Span(PAUSE.0), SimEvent::OperatorAction);

@@ -7,12 +7,12 @@ use syncnet::protocol::ClientProtocol;
 
 use syncnet::client::core::ClientCore;
 use syncnet::client::core::calls::{Call, Event, Input, Options, Output, Ticket};
-use syncnet::model::{AdminRequest, ErrorCode, IdempotencyKey, Outcome, Request, RoomEvent, StartAt};
+use syncnet::model::{AdminRequest, ErrorCode, IdempotencyKey, Outcome, Request, Response, RoomEvent, StartAt};
 use syncnet::protocol::native::encode_request;
 use syncnet::types::{Lamport, Position, RoomId, Seq, ServerId, Tick};
 use syncnet::util::rng::Rng;
 
-use super::plan::server_id;
+use super::plan::{server_id, server_index};
 use super::sabotage::{Sabotage, append_renumbered};
 use super::world::{SimEvent, World};
 
@@ -132,6 +132,8 @@ pub struct SimClient {
     /// The number of acknowledged messages, for scenarios.
     pub acked: u64,
     pub server: Option<ServerId>,
+    /// The servers that it was last told about, or else those that it was started with.
+    pub known_servers: Vec<usize>,
     pub lines: Vec<(RoomId, String)>,
     pub ended: Vec<(RoomId, bool)>,
     pub rejections: Vec<ErrorCode>,
@@ -159,6 +161,17 @@ impl SimClient {
             agent: "simulated".to_string(),
         };
         ClientCore::new(options, rng.draw())
+    }
+
+    pub(super) fn learn_servers(&mut self, response: &Response) {
+        let listed: Vec<usize> = match response {
+            Response::Welcome { servers, .. } => servers.iter().map(|server| server_index(server.id)).collect(),
+            Response::Cluster(cluster) => cluster.servers.iter().map(|server| server_index(server.id)).collect(),
+            _ => return,
+        };
+        if !listed.is_empty() {
+            self.known_servers = listed;
+        }
     }
 
     /// Clears the scheduled wakeup after its time has passed.
@@ -246,6 +259,7 @@ impl World {
             keyed: VecDeque::new(),
             acked: 0,
             server: None,
+            known_servers: servers.to_vec(),
             lines: Vec::new(),
             ended: Vec::new(),
             rejections: Vec::new(),
@@ -259,12 +273,13 @@ impl World {
     /// Restarts a client with a new session and no state.
     pub fn restart_client(&mut self, at: usize) {
         self.disconnect(at);
-        let all: Vec<usize> = (0..self.servers.len()).collect();
+        let all = self.in_service();
         let mut rng = self.clients[at].rng.child();
         let (name, key, scripted) = (self.clients[at].name.clone(), self.clients[at].key, self.clients[at].scripted);
         let core = SimClient::new_core(&mut rng, &name, key, &all, scripted);
         let client = &mut self.clients[at];
         client.core = core;
+        client.known_servers = all;
         client.incarnation += 1;
         client.wake_at = None;
         client.pending_requests.clear();

@@ -16,6 +16,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Early => &[],
         Mix::Authorization => AUTHORIZATION,
         Mix::Alerts => ALERTS,
+        Mix::Membership => MEMBERSHIP,
     };
     let repairs = if SERVERS_REPAIR && !matches!(mix, Mix::Authorization | Mix::Alerts) { REPAIRS } else { &[] };
     let share = |&(name, rate): &(&'static str, u64)| (name, rate * seeds / 1000);
@@ -336,4 +337,40 @@ const ALERTS: &[(&str, u64)] = &[
     ("reads from the log", 65_000),
     ("reports resubmitted", 350),
     ("resolved sites compared", 3_000),
+];
+
+const MEMBERSHIP: &[(&str, u64)] = &[
+    ("addresses changed", 720),
+    ("admissions after a membership change", 170),
+    ("automatic promotions", 1_700),
+    ("changes to five or more voters", 1_200),
+    ("changes to one voter", 370),
+    ("changes to three voters", 1_400),
+    ("changes to two or four voters", 1_700),
+    ("changes without a quorum rejected", 220),
+    ("checkpoint transfers", 300),
+    ("commits by two majorities", 5_900),
+    ("disks lost", 240),
+    ("elections by two majorities", 1_600),
+    ("faults aimed at membership changes", 2_300),
+    ("former voters dropped", 3_000),
+    ("ids added again", 3_100),
+    ("invalid membership changes rejected", 1_100),
+    ("kills", 2_300),
+    ("learners added", 850),
+    ("machines destroyed", 82),
+    ("membership changes committed", 14_000),
+    ("membership requests duplicated", 10_000),
+    ("messages acknowledged", 80_000),
+    ("old disks restored", 37),
+    ("outdated membership changes rejected", 960),
+    ("partitions", 420),
+    ("power cuts", 2_500),
+    ("promotions requested", 560),
+    ("reads by two majorities", 450),
+    ("removals requested", 2_500),
+    ("removed servers switched off", 340),
+    ("removed servers that exited", 3_300),
+    ("replicas added", 360),
+    ("voters replaced", 780),
 ];

@@ -18,6 +18,7 @@ use syncnet::types::{AppendId, DirectoryId, LogIndex, Lsn, Position, ServerId, T
 
 use super::disk::ServerDisk;
 use super::plan::server_id;
+use super::quorums::is_majority;
 use super::server::{Server, read_entries};
 use super::world::World;
 
@@ -455,11 +456,13 @@ impl World {
         }
         // The server may not have announced its own digest yet.
         let agrees = |server: &&Server| server.at == at || server.durability.agreed >= gone;
-        let agree = self.servers.iter().filter(agrees).count();
+        let agree: Vec<_> = self.servers.iter().filter(agrees).map(|server| server.id).collect();
         self.coverage.increment("log trims");
-        if 2 * agree <= self.servers.len() {
+        // The server may have decided under any membership since that entry.
+        let is_agreed = |membership| is_majority(membership, |member| agree.contains(&member.id));
+        if !self.oracle.members.since(gone).any(is_agreed) {
             self.fail(format!(
-                "{} removed entries up to {gone}, but only {agree} servers have announced a digest that far",
+                "{} removed entries up to {gone}, but only {agree:?} have announced a digest that far",
                 server_id(at)
             ));
         }

@@ -2,10 +2,11 @@
 //! (unreadable entries), an interrupted admission of a new data directory, the return of a replaced data directory, a
 //! partly lost burst of commands, and a stale leader that resumes.
 //!
-//! Half of the standard mix's seeds run two sequences. They have their own RNG and fault numbers, so they can be
-//! omitted like other faults.
+//! Half of the seeds of the standard and membership mixes run sequences. They have their own RNG and fault numbers, so
+//! they can be omitted like other faults.
 
 use syncnet::consensus::ReplicaRole;
+use syncnet::consensus::members::decode_membership;
 use syncnet::consensus::message::{ClusterMessage, EntryKind, Record};
 use syncnet::model::StartAt;
 use syncnet::protocol::wire::peer::PeerMessage;
@@ -124,7 +125,7 @@ impl World {
     /// Schedules this seed's fault sequences.
     pub(super) fn schedule_fault_sequences(&mut self) {
         let rng = &mut self.fault_sequences.rng;
-        if !self.plan.standard || !rng.chance(50) {
+        if !(self.plan.standard || self.plan.changes_members()) || !rng.chance(50) {
             return;
         }
         let mut begin = Span::from_ms(rng.between(4_000, 12_000));
@@ -170,6 +171,16 @@ impl World {
         if let Some(at) = self.fault_sequences.detached.as_ref().map(|&(at, _)| at) {
             self.attach_new_disk(at);
         }
+    }
+
+    pub(super) fn has_detached_drive(&self, at: usize) -> bool {
+        self.fault_sequences.detached.as_ref().is_some_and(|&(owner, _)| owner == at)
+    }
+
+    /// Ends the sequence that swaps the drives of a machine that leaves service.
+    pub(super) fn forget_detached_drive(&mut self, at: usize) {
+        self.fault_sequences.detached.take_if(|(owner, _)| *owner == at);
+        self.fault_sequences.awaited.take_if(|(awaited, ..)| *awaited == at);
     }
 
     fn only_leader(&self) -> Option<usize> {
@@ -316,7 +327,12 @@ impl World {
         let Some((at, fault, until)) = self.fault_sequences.awaited else {
             return;
         };
-        let admits = |record: &Record| matches!(record, Record::Entry { entry, .. } if entry.kind == EntryKind::Members && entry.index.0 > 1);
+        let directory = self.servers[at].directory;
+        let admits = |record: &Record| match record {
+            Record::Entry { entry, .. } if entry.kind == EntryKind::Members => decode_membership(&entry.payload)
+                .is_some_and(|listed| listed.members.iter().any(|member| member.directory == directory)),
+            _ => false,
+        };
         let leads = self.servers[leader].node().is_some_and(|node| node.cluster().role() == ReplicaRole::Leader);
         if self.now > until || !self.faults_active {
             self.fault_sequences.awaited = None;

@@ -103,11 +103,11 @@ impl World {
         {
             return leader;
         }
-        let count = self.servers.len() as u64;
-        self.fault_rng().below(count) as usize
+        let machines = self.in_service();
+        *self.fault_rng().pick(&machines).expect("a machine in service")
     }
 
-    fn inject(&mut self, number: usize, fault: Fault, at: usize, span: Span) {
+    pub(super) fn inject(&mut self, number: usize, fault: Fault, at: usize, span: Span) {
         let is_leader = self.servers[at].node().is_some_and(|node| node.cluster().role() == ReplicaRole::Leader);
         self.log_trace(|| {
             format!(
@@ -130,7 +130,7 @@ impl World {
             }
             Fault::PowerCutAll | Fault::KillAll => {
                 self.coverage.increment("whole-cluster crashes");
-                for at in 0..self.servers.len() {
+                for at in self.in_service() {
                     if fault == Fault::PowerCutAll {
                         self.power_cut(at)
                     } else {
@@ -209,19 +209,18 @@ impl World {
     }
 
     fn other_than(&mut self, at: usize) -> usize {
-        let count = self.servers.len();
-        if count == 1 {
-            return at;
-        }
-        (at + self.fault_rng().between(1, count as u64 - 1) as usize) % count
+        let (before, after): (Vec<_>, Vec<_>) =
+            self.in_service().into_iter().filter(|&other| other != at).partition(|&other| other < at);
+        let others = [after, before].concat();
+        if others.is_empty() { at } else { *self.fault_rng().pick(&others).expect("another machine") }
     }
 
     fn partition(&mut self, fault: Fault, at: usize, span: Span) {
         let count = self.servers.len();
-        if count == 1 {
+        let other = self.other_than(at);
+        if other == at {
             return;
         }
-        let other = self.other_than(at);
         let mut cuts = Vec::new();
         match fault {
             Fault::Split => {
@@ -338,12 +337,15 @@ impl World {
         };
         let is_chosen = self.last_transfer_at.is_some_and(|at| self.now.since(at) < limits::MANUAL_LEADER_HOLD);
         if self.plan.config.leader == LeaderMode::Preferred && !is_chosen {
-            let highest = self.plan.config.servers.iter().max_by_key(|server| server.ring)?.id;
+            let highest = self.oracle.members.current()?.voters().max_by_key(|member| member.ring)?.id;
             if server_id(leader) != highest {
                 return Some(format!("{} is the leader, expected {highest}", server_id(leader)));
             }
         }
-        for server in &self.servers {
+        if let Some(text) = self.membership_blocker() {
+            return Some(text);
+        }
+        for server in self.servers.iter().filter(|server| server.is_in_service()) {
             let Some(node) = server.node() else {
                 return Some(format!("{} is not running", server.id));
             };

@@ -41,6 +41,7 @@ impl World {
 
     /// Sends the current message to a random server, for the first time or as a retry.
     pub fn send_http_request(&mut self, at: usize, generation: u64) {
+        let machines = self.in_service();
         let client = &mut self.http_clients[at];
         // After fault injection ends, only finish the message in progress.
         if client.generation != generation || (!self.faults_active && client.pending.is_none()) {
@@ -50,7 +51,7 @@ impl World {
         self.conn_count += 1;
         let conn = ConnId(self.conn_count);
         client.pending = Some(conn);
-        let server = client.rng.below(self.servers.len() as u64) as usize;
+        let server = *client.rng.pick(&machines).expect("a machine in service");
         let running = self.servers[server].process.is_some();
         let wait = if running { RESPONSE_TIMEOUT } else { PAUSE }.draw(&mut client.rng);
         let (next, posting) = (SimEvent::HttpRequest { client: at, generation: client.generation }, client.posting(at));

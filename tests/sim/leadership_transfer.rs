@@ -32,7 +32,7 @@ impl World {
         if !self.faults_active {
             return;
         }
-        let to = server_id(rng.below(self.servers.len() as u64) as usize);
+        let to = server_id(*rng.pick(&self.in_service()).expect("a machine in service"));
         let next = Span(rng.between(TRANSFER_INTERVAL.0, TRANSFER_INTERVAL.1));
         self.schedule_after(next, SimEvent::TransferLeadership { rng });
         let leads =

@@ -1,4 +1,4 @@
-//! A mix is a distribution from which a seed draws its plan. There are five mixes:
+//! A mix is a distribution from which a seed draws its plan. There are six mixes:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
@@ -6,6 +6,7 @@
 //! - `Early` is the original swarm, kept so that the entries of `seeds.txt` without a mix name still reproduce.
 //! - `Authorization` checks requests of many principals against a reference model.
 //! - `Alerts` checks open alerts, escalations and inboxes against reference models.
+//! - `Membership` adds, replaces and removes servers under the workload and faults of the standard mix.
 
 use std::sync::Arc;
 
@@ -31,6 +32,7 @@ pub enum Mix {
     Early,
     Authorization,
     Alerts,
+    Membership,
 }
 
 impl Mix {
@@ -41,11 +43,12 @@ impl Mix {
             Mix::Early => "early",
             Mix::Authorization => "authorization",
             Mix::Alerts => "alerts",
+            Mix::Membership => "membership",
         }
     }
 
     pub fn from_name(name: &str) -> Option<Mix> {
-        [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts]
+        [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts, Mix::Membership]
             .into_iter()
             .find(|mix| mix.name() == name)
     }
@@ -58,6 +61,7 @@ impl Mix {
             Mix::Early => Plan::draw(seed),
             Mix::Authorization => authorization(seed),
             Mix::Alerts => alerts(seed),
+            Mix::Membership => maybe_require_login(membership(seed)),
         }
     }
 }
@@ -104,6 +108,35 @@ fn alerts(seed: u64) -> Plan {
     plan.config = Arc::new(config);
     plan.short_expiry = false;
     plan.faults.extend([Fault::Kill, Fault::Kill, Fault::LostDisk, Fault::LostDisk]);
+    plan
+}
+
+/// Generates a plan for the membership mix. One, three or five servers form the cluster, and up to seven machines take
+/// part. Runs are shorter and faults more frequent than in the standard mix.
+fn membership(seed: u64) -> Plan {
+    let mut plan = standard(seed);
+    let mut rng = Rng::new(seed ^ 0x3E3B_91A9);
+    let (founders, machines) = *rng.pick(&[(1, 3), (1, 4), (1, 6), (3, 4), (3, 5), (3, 7), (5, 6)]).expect("seven");
+    let mut rings: Vec<u16> = (0..16).collect();
+    rng.shuffle(&mut rings);
+    // Joining requires a secret.
+    let Config { servers, secrets, .. } = config(founders, &rings);
+    let mut config = Config { servers, secrets, ..(*plan.config).clone() };
+    if machines > 4 {
+        // The cost of heartbeats grows with the square of the number of servers.
+        config.timing.heartbeat_interval = Span::from_ms(200);
+        (config.timing.failure_timeout, config.timing.election_timeout) = (Span::from_ms(600), Span::from_ms(600));
+    }
+    plan.config = Arc::new(config);
+    plan.spares = machines - founders;
+    plan.standard = false;
+    plan.workload.count = rng.between(2, 4) as usize;
+    plan.workload.interval = Delay::new(20_000, 500_000);
+    plan.workload.window = plan.workload.window.max(8_192);
+    plan.faults.extend([Fault::LostDisk, Fault::FlippedBit, Fault::DeadMachine, Fault::DeadMachine]);
+    plan.fault_interval = Delay::new(200_000, *rng.pick(&[2_000_000, 5_000_000]).expect("two"));
+    plan.fault_span = Delay::new(50_000, *rng.pick(&[1_000_000, 3_000_000]).expect("two"));
+    plan.fault_period = Span::from_ms(15_000);
     plan
 }
 

@@ -13,6 +13,7 @@
 //! - Coverage: `coverage`, `coverage_minimums`.
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
 //! - `authorization` and `alerts` are mixes with their own clients and reference models.
+//! - `membership` adds operators and joining servers to the usual workload, for the mix of that name.
 //!
 //! The standard mix runs three servers with default timeouts for one virtual minute, with at least 500 client
 //! operations and a fault every five seconds. The swarm varies all of these. Both depend only on the seed:
@@ -91,6 +92,7 @@ pub mod fault_sequences;
 pub mod faults;
 pub mod http_clients;
 pub mod leadership_transfer;
+pub mod membership;
 pub mod mixes;
 pub mod more_faults;
 pub mod net;

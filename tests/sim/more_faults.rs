@@ -38,7 +38,8 @@ impl World {
             }
             Fault::OtherConfig => {
                 self.coverage.increment("restarts with another configuration");
-                let config = other_config(&self.plan.config.clone(), self.fault_rng());
+                let Some(file) = self.servers[at].file.clone() else { return };
+                let config = other_config(&file, self.fault_rng());
                 self.other_configs = true;
                 self.kill(at);
                 self.servers[at].config = Some(Arc::new(config));
@@ -66,6 +67,7 @@ impl World {
             }
             Fault::FlippedBit => self.flip_random_bit(at),
             Fault::LostDisk => self.lose_disk(at, span),
+            Fault::DeadMachine => self.destroy_machine(at),
             _ => self.inject_triggered_fault(fault, at, span),
         }
     }
@@ -139,15 +141,17 @@ impl World {
         self.servers[at].durability.corrupted = true;
     }
 
-    /// Returns true if all other servers have every committed entry on disk, so that corrupting this one loses no data.
+    /// Returns true if all other voters have every committed entry on disk and form a quorum, so that corrupting this
+    /// server loses no data.
     pub(super) fn others_hold_everything(&mut self, at: usize) -> bool {
         self.clear_repaired();
         let all = self.oracle.entries().len() as u64;
         let holds = |server: &super::server::Server| {
             let durable = server.node().map(|node| node.cluster().durable().0);
-            server.at == at || (!server.corrupted && durable.is_some_and(|durable| durable >= all))
+            let is_complete = durable.is_some_and(|durable| durable >= all) || !self.may_vote(server.at);
+            server.at == at || (!server.corrupted && is_complete)
         };
-        self.servers.len() > 2 && all > 0 && self.servers.iter().all(holds)
+        all > 0 && self.tolerates_loss_of(at) && self.servers.iter().all(holds)
     }
 
     /// Flips a synced bit in one of the server's files, or makes its page unreadable.
@@ -217,6 +221,13 @@ impl World {
     pub(super) fn lose_disk_for(&mut self, at: usize, directory: DirectoryId, span: Span) {
         self.coverage.increment("disks lost");
         self.kill(at);
+        self.mark_corrupted(at);
+        self.install_empty_disk(at, directory);
+        self.rejoin_after_disk_loss(at);
+        self.schedule_after(span, SimEvent::Heal(Healing::Start(at)));
+    }
+
+    pub(super) fn install_empty_disk(&mut self, at: usize, directory: DirectoryId) {
         let server = &mut self.servers[at];
         server.disk = ServerDisk::default();
         server.directory = directory;
@@ -224,10 +235,8 @@ impl World {
         server.last_recovery = None;
         server.reached = Lsn(0);
         server.replaced = false;
-        self.mark_corrupted(at);
         self.oracle.forget_server(at);
         self.reset_durability_model(at);
-        self.schedule_after(span, SimEvent::Heal(Healing::Start(at)));
     }
 }
 

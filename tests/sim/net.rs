@@ -1,10 +1,14 @@
-//! The simulated network between servers. Each pair of servers has one link, which is a reliable, ordered stream. The
-//! server with the lower ring position dials, and the link starts with a handshake. Cutting a link (a partition) delays
-//! its data until the cut heals or one end times out. Resetting a link loses the data in flight. Datagrams can be lost,
-//! delayed, duplicated and reordered.
+//! The simulated network between servers. Each pair of servers has one link, which is a reliable, ordered stream. A
+//! server can dial only those in its effective configuration, at the address listed there. While the files list the
+//! servers, only the server with the lower ring position dials. A link starts with a handshake. Cutting a link (a
+//! partition) delays its data until the cut heals or one end times out. Resetting a link loses the data in flight.
+//! Datagrams can be lost, delayed, duplicated and reordered.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use syncnet::config::{Config, ServerConfig};
+use syncnet::consensus::members::ANY_SERVERS;
 use syncnet::consensus::message::SenderIdentity;
 use syncnet::limits;
 use syncnet::node::Input;
@@ -147,9 +151,31 @@ impl World {
 
     // --- Links ----------------------------------------------------------------------------------
 
+    /// Returns what the process of `at` knows about server `of`.
+    fn known(&self, at: usize, of: usize) -> Option<&ServerConfig> {
+        self.servers[at].process.as_ref()?.config.server(server_id(of))
+    }
+
+    pub fn has_address(&self, at: usize, of: usize) -> bool {
+        let known = self.known(at, of).zip(self.servers[of].own_config());
+        known.is_some_and(|(known, actual)| known.peer_port == actual.peer_port)
+    }
+
     fn dials(&self, from: usize, to: usize) -> bool {
-        let ring = |at: usize| self.plan.config.servers[at].ring;
-        ring(from) < ring(to)
+        let follows_log = self.servers[from].node().is_some_and(|node| node.sender().members == ANY_SERVERS);
+        let rings = self.known(from, from).zip(self.known(from, to));
+        rings.is_some_and(|(own, other)| own.ring < other.ring || follows_log)
+    }
+
+    /// Adopts a server's new effective configuration, and dials the servers that are new in it.
+    pub fn on_config(&mut self, at: usize, config: Arc<Config>) {
+        let Some(process) = &mut self.servers[at].process else { return };
+        process.config = config;
+        for other in (0..self.servers.len()).filter(|&other| other != at) {
+            if self.dials(at, other) && self.net.end(at, other).open.is_none() {
+                self.schedule_dial(at, other, Span(0));
+            }
+        }
     }
 
     /// Handles a process start. The server dials the peers with a higher ring position. The other peers dial it once
@@ -192,13 +218,14 @@ impl World {
 
     pub fn dial(&mut self, from: usize, to: usize) {
         self.net.dialing.remove(&(from, to));
-        if !self.servers[from].is_running() || self.net.end(from, to).open.is_some() {
+        if !self.servers[from].is_running() || self.net.end(from, to).open.is_some() || !self.dials(from, to) {
             return;
         }
         let pair = self.net.pair(from, to);
         let backoff = self.net.last_dial[pair].1;
         self.net.last_dial[pair] = (self.now, backoff.times(2).min(Span::from_ms(1_000)));
-        let reached = self.servers[to].is_running() && !self.net.is_cut(from, to) && !self.net.is_cut(to, from);
+        let is_cut = self.net.is_cut(from, to) || self.net.is_cut(to, from);
+        let reached = self.servers[to].is_running() && self.has_address(from, to) && !is_cut;
         // Always schedule a retry. It does nothing if this attempt succeeds.
         let silent = !reached && !self.servers[to].powered;
         let wait = if silent { self.plan.config.timing.connect_timeout } else { Span(0) };
@@ -324,7 +351,7 @@ impl World {
                 let silence = self.plan.link_idle_timeout();
                 self.schedule_after(silence, SimEvent::IdleCheck { at, of: from, epoch });
                 // Some seeds simulate one server with an older protocol version.
-                let is_old = self.plan.seed.is_multiple_of(8) && at.min(from) == 0;
+                let is_old = self.plan.seed.is_multiple_of(8) && at.min(from) == 0 && !self.plan.changes_members();
                 let is_old =
                     is_old && self.operator.at.is_none() && self.authorization.is_none() && self.responses.is_none();
                 let version = if is_old { VERSIONS.0 } else { VERSIONS.1 };
@@ -419,6 +446,10 @@ impl World {
         }
         self.sample_datagram(at, bytes);
         for to in (0..self.servers.len()).filter(|&to| to != at) {
+            let is_multicast = self.plan.config.multicast.is_some();
+            if !self.servers[to].is_in_service() || !(is_multicast || self.has_address(at, to)) {
+                continue;
+            }
             let copies = if self.rng.chance(self.plan.repeat) { 2 } else { 1 };
             for copy in 0..copies {
                 let cut = self.net.multicast_dead || self.net.datagrams_cut[self.net.pair(at, to)];

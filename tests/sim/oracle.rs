@@ -18,6 +18,7 @@ use syncnet::types::{ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, Server
 use super::accounts::{PrivateRoomAccess, check_author};
 use super::coverage::Coverage;
 use super::expiry::{self, ExpiryChecker};
+use super::membership::history::MembershipHistory;
 use super::plan::server_id;
 use super::sequences::SequenceChecker;
 
@@ -74,6 +75,7 @@ pub struct Oracle {
     expiry: ExpiryChecker,
     sequences: SequenceChecker,
     pub private_access: PrivateRoomAccess,
+    pub members: MembershipHistory,
 }
 
 impl Oracle {
@@ -97,6 +99,7 @@ impl Oracle {
             expiry: ExpiryChecker::default(),
             sequences: SequenceChecker::default(),
             private_access: PrivateRoomAccess::default(),
+            members: MembershipHistory::default(),
         }
     }
 
@@ -296,6 +299,9 @@ impl Oracle {
     }
 
     fn apply(&mut self, entry: &Entry, coverage: &mut Coverage) -> Result<(), String> {
+        if entry.kind == EntryKind::Members {
+            self.members.committed(entry, coverage)?;
+        }
         if entry.kind != EntryKind::Command {
             self.model.skip(entry.index);
             return Ok(());
@@ -335,6 +341,9 @@ impl Oracle {
         }
         self.private_access.record(command, &self.model);
         let logged = !applied.items.is_empty();
+        if logged && let Command::Leader(LeaderCommand::AuditMembers { entry, text, .. }) = command {
+            self.members.audited(*entry, text)?;
+        }
         self.expiry.after(&before, (stamp, command), &self.model, logged, coverage)?;
         self.sequences.check_applied((index, command), has_session, logged, &self.model)?;
         let keyed = match command.operation().map(|operation| &operation.act) {

@@ -12,6 +12,9 @@ use syncnet::model::AuthMode;
 use syncnet::types::{RingPosition, ServerId, Span, Tick};
 use syncnet::util::rng::Rng;
 
+/// The peer port of a server that has never moved.
+pub const PEER_PORT: u16 = 8030;
+
 /// A range of microseconds from which delays are drawn.
 #[derive(Clone, Copy, Debug)]
 pub struct Delay {
@@ -69,12 +72,19 @@ pub enum Fault {
     OldDiskVotes,
     BrokenBurst,
     StaleLeader,
+    /// A machine fails for good, and an operator has to remove it.
+    DeadMachine,
     /// This and the following faults are injected only by `triggers`, never by a plan.
     KillAfterOverwrite,
     IsolateNewLeader,
     TornBatch,
     PowerAfterRestart,
     SyncFailsTwice,
+    /// This and the following faults are injected only by `membership::triggers`.
+    OldVotersOnly,
+    NewVotersOnly,
+    OneFollowerOnly,
+    MissedChanges,
 }
 
 /// Faults that `Mix::Early` does not include.
@@ -141,7 +151,10 @@ pub struct WorkloadPlan {
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub seed: u64,
+    /// The configuration file of the servers that form the cluster.
     pub config: Arc<Config>,
+    /// The number of further machines, which may join later. If there are none, the membership never changes.
+    pub spares: usize,
     /// The latency between servers.
     pub link: Delay,
     pub datagram: Delay,
@@ -187,6 +200,11 @@ pub fn server_id(at: usize) -> ServerId {
     ids[at]
 }
 
+/// Returns the zero-based index of a server.
+pub fn server_index(id: ServerId) -> usize {
+    (0..limits::SERVERS_MAX).find(|&at| server_id(at) == id).expect("the id of a simulated server")
+}
+
 /// Returns a valid configuration with default timeouts.
 pub fn config(servers: usize, rings: &[u16]) -> Config {
     let ms = Span::from_ms;
@@ -223,19 +241,21 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
             touch_interval: limits::TOUCH_INTERVAL,
             auth: AuthMode::Open,
         },
-        servers: (0..servers)
-            .map(|at| ServerConfig {
-                id: server_id(at),
-                ring: RingPosition(rings[at]),
-                host: server_id(at).to_string(),
-                listen: None,
-                client_port: 8000,
-                http_port: None,
-                heartbeat_port: 8020,
-                peer_port: 8030,
-                public: Default::default(),
-            })
-            .collect(),
+        servers: (0..servers).map(|at| server_config(at, RingPosition(rings[at]))).collect(),
+    }
+}
+
+pub fn server_config(at: usize, ring: RingPosition) -> ServerConfig {
+    ServerConfig {
+        id: server_id(at),
+        ring,
+        host: server_id(at).to_string(),
+        listen: None,
+        client_port: 8000,
+        http_port: None,
+        heartbeat_port: 8020,
+        peer_port: PEER_PORT,
+        public: Default::default(),
     }
 }
 
@@ -246,6 +266,7 @@ impl Plan {
         Plan {
             seed: 1,
             config: Arc::new(config(servers, &rings)),
+            spares: 0,
             link: Delay::new(200, 300),
             datagram: Delay::new(200, 300),
             loss: 0,
@@ -322,6 +343,7 @@ impl Plan {
         let mut plan = Plan {
             seed,
             config: Arc::new(config),
+            spares: 0,
             link: Delay { low: quick, high: quick * rng.between(1, 20), slow: rng.below(4) },
             datagram: Delay { low: quick, high: quick * rng.between(1, 40), slow: rng.below(4) },
             loss: if rng.chance(50) { rng.between(0, 30) } else { 0 },
@@ -364,8 +386,17 @@ impl Plan {
         plan
     }
 
+    /// Returns the number of servers that form the cluster.
     pub fn servers(&self) -> usize {
         self.config.servers.len()
+    }
+
+    pub fn machines(&self) -> usize {
+        self.servers() + self.spares
+    }
+
+    pub fn changes_members(&self) -> bool {
+        self.spares > 0
     }
 
     /// Returns the idle timeout of a link, computed as in the real server.

@@ -1,15 +1,15 @@
 //! Quorum invariants, checked only from disk writes and link traffic, never from a server's own bookkeeping. The
 //! checker tracks each data directory's log, vote and membership entries. Every leader, commit and read must be backed
-//! by a majority of the member directories. A server must not acknowledge an entry that it cannot read, and must not
-//! become a candidate while its log has such an entry.
+//! by a majority of the voters' directories, in both memberships while a change is pending. A leader proposes one
+//! change at a time, after a commit in its own term, and only if it is connected to a majority of the new voters. A
+//! server must not acknowledge an entry that it cannot read, and must not become a candidate while its log has one.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use syncnet::consensus::members::decode_members;
-use syncnet::consensus::message::{
-    AppendResult, ClusterMember, ClusterMembers, ClusterMessage, Entry, EntryKind, Record, Recovered,
-};
+use syncnet::consensus::members::decode_membership;
+use syncnet::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind, Record, Recovered};
 use syncnet::consensus::{Cluster, ReplicaRole};
+use syncnet::model::{Member, Membership};
 use syncnet::node::Input;
 use syncnet::protocol::wire::peer::PeerMessage;
 use syncnet::storage::log::Append;
@@ -17,6 +17,9 @@ use syncnet::types::{AppendId, DirectoryId, LogIndex, ServerId, Term};
 
 use super::coverage::Coverage;
 use super::plan::server_id;
+
+/// An index beyond the end of any log.
+const LOG_END: LogIndex = LogIndex(u64::MAX);
 
 /// A term and the vote cast in it: the candidate and its data directory.
 type Vote = (Term, Option<(ServerId, DirectoryId)>);
@@ -31,7 +34,7 @@ struct Directory {
     /// Entries up to this index are covered by a checkpoint.
     base: LogIndex,
     /// The log's membership entries.
-    members: BTreeMap<LogIndex, ClusterMembers>,
+    members: BTreeMap<LogIndex, Membership>,
     /// The durable vote.
     vote: Vote,
     /// Appends waiting for a sync.
@@ -64,7 +67,7 @@ impl Directory {
 
     fn learn_members(&mut self, entry: &Entry) {
         if entry.kind == EntryKind::Members
-            && let Some(members) = decode_members(&entry.payload)
+            && let Some(members) = decode_membership(&entry.payload)
         {
             self.members.insert(entry.index, members);
         }
@@ -117,20 +120,45 @@ impl Directory {
         index <= self.base || self.durable.get(&index) == Some(&term)
     }
 
-    /// Returns the voters as of `commit`, and the total number of members. The voters are the members listed in the
-    /// last committed membership entry, excluding any member whose data directory is changed by a later entry.
-    fn voters(&self, commit: LogIndex) -> (Vec<ClusterMember>, usize) {
-        let committed = self.members.range(..=commit).next_back();
-        let Some((&at, members)) = committed.or(self.members.first_key_value()) else {
-            return (Vec::new(), 0);
+    /// Returns the memberships that must agree if the log is committed up to `commit` and ends at `last`: the last
+    /// one and, while that is pending, its predecessor. Earlier ones were superseded before the last was proposed.
+    fn quorum(&self, commit: LogIndex, last: LogIndex) -> Quorum<'_> {
+        let mut newest_first = self.members.range(..=last).rev();
+        let Some((&index, newest)) = newest_first.next() else { return Quorum(Vec::new()) };
+        let previous = newest_first.next().filter(|_| index > commit).map(|(_, membership)| membership);
+        Quorum(previous.into_iter().chain([newest]).collect())
+    }
+
+    fn last_membership_index(&self) -> LogIndex {
+        self.members.last_key_value().map_or(LogIndex(0), |(&index, _)| index)
+    }
+}
+
+/// Returns true if more than half of the voters satisfy the condition.
+pub fn is_majority(membership: &Membership, condition: impl Fn(&Member) -> bool) -> bool {
+    2 * membership.voters().filter(|member| condition(member)).count() > membership.voters().count()
+}
+
+/// The memberships of which a decision needs a majority each, oldest first.
+struct Quorum<'a>(Vec<&'a Membership>);
+
+impl Quorum<'_> {
+    /// While a member's data directory is being replaced, neither the old nor the new one counts.
+    fn is_met(&self, agrees: impl Fn(ServerId, DirectoryId) -> bool) -> bool {
+        let counts = |member: &Member| {
+            let mut listed = self.0.iter().filter_map(|membership| membership.member(member.id));
+            listed.all(|other| other.directory == member.directory) && agrees(member.id, member.directory)
         };
-        let same = |member: &ClusterMember, later: &ClusterMembers| {
-            let found = later.members.iter().find(|other| other.id == member.id);
-            found.is_some_and(|other| other.directory == member.directory)
-        };
-        let certain = |member: &&ClusterMember| self.members.range(at..).all(|(_, later)| same(member, later));
-        let eligible = members.members.iter().filter(certain).copied().collect();
-        (eligible, members.members.len())
+        !self.0.is_empty() && self.0.iter().all(|membership| is_majority(membership, counts))
+    }
+
+    fn voters(&self) -> Vec<Vec<ServerId>> {
+        self.0.iter().map(|membership| membership.voters().map(|member| member.id).collect()).collect()
+    }
+
+    /// Returns true if the voters differ between the memberships.
+    fn is_joint(&self) -> bool {
+        matches!(self.0[..], [old, new] if !old.voters().map(|voter| voter.id).eq(new.voters().map(|voter| voter.id)))
     }
 }
 
@@ -150,6 +178,22 @@ struct ServerView {
     /// The server's pending read index requests. Maps (peer, request id) to the global commit index at the time the
     /// request was sent.
     read_requests: BTreeMap<(ServerId, u64), LogIndex>,
+    /// The links that were up at any time during the current iteration.
+    recent_links: Vec<(ServerId, DirectoryId)>,
+    /// The number of inputs so far.
+    inputs: u64,
+    /// The input number of each peer's last append response.
+    append_responses: BTreeMap<(ServerId, DirectoryId), u64>,
+    /// The read index requests that peers have sent to this server, by (peer, request id).
+    unconfirmed_reads: BTreeMap<(ServerId, u64), ReceivedRead>,
+}
+
+/// The moment at which a read index request arrived.
+#[derive(Debug)]
+struct ReceivedRead {
+    input: u64,
+    /// The index of the last membership entry in the log.
+    last_membership: LogIndex,
 }
 
 /// Checks the quorum invariants.
@@ -159,6 +203,8 @@ pub struct QuorumChecker {
     servers: Vec<ServerView>,
     /// The highest commit index that any server has reached.
     committed: LogIndex,
+    /// The number of reads that needed two majorities.
+    pub joint_reads: u64,
 }
 
 impl QuorumChecker {
@@ -200,12 +246,6 @@ impl QuorumChecker {
         self.directories.get(&self.servers[at].directory)
     }
 
-    /// Returns true if the server's log has an uncommitted membership change.
-    pub fn has_pending_admission(&self, at: usize) -> bool {
-        let last = self.directory(at).and_then(|directory| directory.members.last_key_value());
-        last.is_some_and(|(&index, _)| index.0 > 1 && index > self.committed)
-    }
-
     /// Returns true if `directory` is the data directory of member `server`. Uses the latest membership entry found on
     /// any disk, whether or not that entry is committed.
     pub fn is_member(&self, server: ServerId, directory: DirectoryId) -> bool {
@@ -219,9 +259,20 @@ impl QuorumChecker {
 
     /// Checks and records an input before the server processes it.
     pub fn on_input(&mut self, at: usize, input: &Input) -> Result<(), String> {
+        let last_membership = self.directory(at).map_or(LogIndex(0), Directory::last_membership_index);
         let view = &mut self.servers[at];
+        view.inputs += 1;
         match input {
+            Input::Peer(from, PeerMessage::Cluster(ClusterMessage::AppendAnswer { .. })) => {
+                view.append_responses.extend(view.links.get(from).map(|&directory| ((*from, directory), view.inputs)));
+            }
+            Input::Peer(from, PeerMessage::Cluster(ClusterMessage::ReadIndex { id, .. })) => {
+                // A peer that has restarted reuses its ids, and the response may be for the earlier request.
+                let read = ReceivedRead { input: view.inputs, last_membership };
+                view.unconfirmed_reads.entry((*from, *id)).or_insert(read);
+            }
             Input::LinkUp { server, directory, .. } => {
+                view.recent_links.push((*server, *directory));
                 view.links.insert(*server, *directory);
                 view.read_requests.retain(|(to, _), _| to != server);
             }
@@ -262,6 +313,7 @@ impl QuorumChecker {
                 let committed = self.committed;
                 self.servers[at].read_requests.insert((to, *id), committed);
             }
+            ClusterMessage::ReadIndexAnswer { id, index: Some(_), .. } => self.check_read(at, (to, *id), cluster)?,
             ClusterMessage::PreVote { .. } | ClusterMessage::Vote { .. } if self.servers[at].has_holes => {
                 if let Some(hole) = cluster.first_hole() {
                     return Err(format!("{name} became a candidate, but cannot read entry {hole}"));
@@ -294,25 +346,27 @@ impl QuorumChecker {
     pub fn observe(&mut self, at: usize, cluster: &Cluster, coverage: &mut Coverage) -> Result<(), String> {
         let (term, commit) = (cluster.term(), cluster.commit());
         if cluster.role() == ReplicaRole::Leader && self.servers[at].led < term {
-            self.check_election(at, cluster)?;
+            self.check_election(at, cluster, coverage)?;
             self.servers[at].led = term;
             if self.servers.iter().any(|view| view.has_holes) {
                 coverage.increment("elections while a log has holes");
             }
         }
-        if cluster.role() == ReplicaRole::Leader && commit > self.committed {
-            self.check_commit(at, term, commit)?;
+        if cluster.role() == ReplicaRole::Leader {
+            self.check_commit(at, cluster, coverage)?;
         }
         let holes = cluster.holes() > 0;
         let view = &mut self.servers[at];
         (view.commit, view.has_holes) = (commit, holes);
+        view.recent_links.clear();
+        view.recent_links.extend(view.links.iter().map(|(&server, &directory)| (server, directory)));
         self.committed = self.committed.max(commit);
         Ok(())
     }
 
     /// Checks that a new leader has the votes of a majority of member directories. The leader's own vote counts only if
     /// it is durable.
-    fn check_election(&self, at: usize, cluster: &Cluster) -> Result<(), String> {
+    fn check_election(&self, at: usize, cluster: &Cluster, coverage: &mut Coverage) -> Result<(), String> {
         let (me, term, view) = (server_id(at), cluster.term(), &self.servers[at]);
         let Some(directory) = self.directory(at) else {
             return Ok(());
@@ -329,25 +383,20 @@ impl QuorumChecker {
         }
         // Try both the previous and the current commit index, because the leader may have learned during this iteration
         // that a membership change was committed.
-        let elected = [view.commit, cluster.commit()].into_iter().any(|commit| {
-            let (eligible, members) = directory.voters(commit);
-            let voted = eligible.iter().filter(|member| votes.contains(&(member.id, member.directory)));
-            2 * voted.count() > members
-        });
-        if elected {
-            return Ok(());
-        }
-        let (eligible, members) = directory.voters(view.commit);
-        Err(format!(
-            "{me} leads term {term} without a majority: votes {votes:?}, {members} members, voters {eligible:?}"
-        ))
+        let quorums = [view.commit, cluster.commit()].map(|commit| directory.quorum(commit, LOG_END));
+        let Some(quorum) = quorums.iter().find(|quorum| quorum.is_met(|id, held| votes.contains(&(id, held)))) else {
+            let voters = quorums[0].voters();
+            return Err(format!("{me} leads term {term} without a majority: votes {votes:?}, voters {voters:?}"));
+        };
+        coverage.add("elections by two majorities", u64::from(quorum.is_joint()));
+        Ok(())
     }
 
-    /// Checks a leader that advances the global commit index. The entry must be from the leader's term and durable on a
-    /// majority. A membership change needs a majority of the previous membership.
-    fn check_commit(&self, at: usize, term: Term, commit: LogIndex) -> Result<(), String> {
-        let (me, view) = (server_id(at), &self.servers[at]);
-        let Some(directory) = self.directory(at) else {
+    /// Checks a leader that may have advanced the global commit index. The entry must be from the leader's term and
+    /// durable on a majority. While a membership change is pending, that takes a majority of both memberships.
+    fn check_commit(&mut self, at: usize, cluster: &Cluster, coverage: &mut Coverage) -> Result<(), String> {
+        let (me, term, commit) = (server_id(at), cluster.term(), cluster.commit());
+        let Some(directory) = self.directory(at).filter(|_| commit > self.committed) else {
             return Ok(());
         };
         let Some(&last) = directory.log.get(&commit) else {
@@ -358,22 +407,67 @@ impl QuorumChecker {
                 "{me} leads term {term}, but committed entry {commit} of term {last} by counting replicas"
             ));
         }
-        let before = view.commit.max(self.committed);
-        let changes = directory.members.range(before.next()..commit).map(|(&index, _)| index);
+        let changes = directory.members.range(self.committed.next()..commit).map(|(&index, _)| index);
         for index in changes.chain([commit]) {
             let of = directory.log.get(&index).copied().unwrap_or_default();
-            let (eligible, members) = directory.voters(index.previous());
-            let holds = |member: &&ClusterMember| {
-                let other = self.directories.get(&member.directory);
-                other.is_some_and(|other| other.has_held(index, of))
-            };
-            let holders: Vec<_> = eligible.iter().filter(holds).map(|member| member.id).collect();
-            if 2 * holders.len() <= members {
+            let holds = |held| self.directories.get(&held).is_some_and(|other| other.has_held(index, of));
+            let quorum = directory.quorum(index.previous(), LOG_END);
+            if !quorum.is_met(|_, held| holds(held)) {
+                let members = quorum.0.iter().flat_map(|membership| &membership.members);
+                let holders: BTreeSet<_> = members.filter(|it| holds(it.directory)).map(|it| it.id).collect();
                 return Err(format!(
-                    "{me} committed entry {index}, but of {members} members only {holders:?} have it on disk"
+                    "{me} committed entry {index} without a majority: on the disks of {holders:?}, voters {:?}",
+                    quorum.voters()
                 ));
             }
+            coverage.add("commits by two majorities", u64::from(quorum.is_joint()));
         }
+        self.committed = commit;
+        Ok(())
+    }
+
+    /// Checks a leader's response to a read index request. A majority must have responded since the request arrived.
+    fn check_read(&mut self, at: usize, request: (ServerId, u64), cluster: &Cluster) -> Result<(), String> {
+        let Some(read) = self.servers[at].unconfirmed_reads.remove(&request) else { return Ok(()) };
+        let (me, view) = (server_id(at), &self.servers[at]);
+        let Some(directory) = self.directory(at) else { return Ok(()) };
+        // A change that was proposed after the request may also have been proposed after the response was decided.
+        let quorum = directory.quorum(cluster.commit(), read.last_membership.max(cluster.commit()));
+        let responded = view.append_responses.iter().filter(|(_, number)| **number > read.input);
+        let responded: Vec<_> = responded.map(|(peer, _)| *peer).chain([(me, view.directory)]).collect();
+        ensure!(
+            quorum.is_met(|id, held| responded.contains(&(id, held))),
+            "{me} served a read without a majority: responses from {responded:?}, voters {:?}",
+            quorum.voters()
+        );
+        self.joint_reads += u64::from(quorum.is_joint());
+        Ok(())
+    }
+
+    /// Checks a membership entry that a leader has just created, before its append is recorded.
+    pub fn check_proposal(
+        &mut self,
+        at: usize,
+        (index, proposed): (LogIndex, &Membership),
+        cluster: &Cluster,
+        coverage: &mut Coverage,
+    ) -> Result<(), String> {
+        // The entry has no bearing on what the leader committed earlier in this iteration.
+        self.check_commit(at, cluster, coverage)?;
+        let (me, view, commit) = (server_id(at), &self.servers[at], cluster.commit());
+        let Some(directory) = self.directory(at) else { return Ok(()) };
+        let Some((&previous, before)) = directory.members.last_key_value() else { return Ok(()) };
+        ensure!(
+            directory.log.get(&commit) == Some(&cluster.term()),
+            "{me} proposed membership entry {index} before it committed an entry of its own term"
+        );
+        ensure!(previous <= commit, "{me} proposed membership entry {index} while entry {previous} is pending");
+        let is_live = |member: &Member| member.id == me || view.recent_links.contains(&(member.id, member.directory));
+        ensure!(
+            !Quorum(vec![before, proposed]).is_joint() || is_majority(proposed, is_live),
+            "{me} proposed membership entry {index} without a live majority: links {:?}, {proposed:?}",
+            view.recent_links
+        );
         Ok(())
     }
 }

@@ -22,6 +22,9 @@ use super::world::{SimEvent, World};
 const CONVERGENCE_TIMEOUT: Span = Span::from_ms(10_000);
 /// Extra time for the clients' own timeouts.
 const CLIENT_GRACE: Span = Span::from_ms(5_000);
+/// Replaces `CLIENT_GRACE` if the membership changes. Operators finish their changes, and a client may time out at
+/// every machine that was switched off.
+const MEMBERSHIP_GRACE: Span = Span::from_ms(20_000);
 
 /// How many times to poll for presence to converge.
 const PRESENCE_TRIES: usize = 100;
@@ -77,7 +80,7 @@ impl Case {
         let run = match self.mix {
             Mix::Authorization => super::authorization::run,
             Mix::Alerts => super::alerts::run,
-            Mix::Standard | Mix::Swarm | Mix::Early => simulate,
+            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership => simulate,
         };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
         let virtual_ms = world.now.since(started).as_ms();
@@ -121,7 +124,7 @@ impl Failure {
 }
 
 fn simulate(world: &mut World) {
-    for server in 0..world.servers.len() {
+    for server in world.in_service() {
         let after = Span(world.rng.between(0, 300_000));
         world.schedule_after(after, SimEvent::Start { server });
     }
@@ -131,6 +134,7 @@ fn simulate(world: &mut World) {
     }
     world.start_clients();
     world.start_operator();
+    world.start_member_operators();
     world.schedule_leadership_transfers();
     if world.plan.independent_faults {
         let callers = Rng::new(world.plan.seed ^ 0xCA11).below(4);
@@ -160,7 +164,8 @@ fn simulate(world: &mut World) {
     }
     world.heal_all();
     let slower = world.plan.config.timing.election_timeout.0 / 500_000;
-    let timeout = Span(CONVERGENCE_TIMEOUT.0 * slower.max(1) + CLIENT_GRACE.0);
+    let grace = if world.plan.changes_members() { MEMBERSHIP_GRACE } else { CLIENT_GRACE };
+    let timeout = Span(CONVERGENCE_TIMEOUT.0 * slower.max(1) + grace.0);
     match world.await_convergence(timeout) {
         Ok(took) => {
             world.coverage.record_max("longest recovery in ms", took.as_ms());
@@ -190,7 +195,7 @@ fn simulate(world: &mut World) {
     }
     let result = world.check_presence();
     world.check(result);
-    for at in 0..world.servers.len() {
+    for at in world.in_service() {
         let result = compare_logs(world, at, world.servers[at].corrupted);
         world.check(result);
     }
@@ -201,7 +206,8 @@ fn simulate(world: &mut World) {
         world.fail(format!("the workload ran only {operations} operations"));
     }
     world.coverage.increment("worlds");
-    if world.servers.len() == 7 {
+    world.coverage.add("reads by two majorities", world.quorums.joint_reads);
+    if world.plan.servers() == 7 {
         world.coverage.increment("worlds of seven servers");
     }
     world.coverage.add("entries committed", world.oracle.entries().len() as u64);

@@ -1,8 +1,8 @@
 //! Runs text scenarios on the simulator. Each line is one command, and `#` starts a comment. Only `wait`, `create` and
 //! `expect` advance virtual time. `expect` waits up to 1 s for its condition, unless `within` sets another timeout.
 //!
-//! - Setup, before any other command: `servers N`, `rings 2 0 1`, `election highest|lcr`, `leader preferred|sticky`,
-//!   `routing forward|redirect`.
+//! - Setup, before any other command: `servers N`, `spares N` (machines that can join), `rings 2 0 1`, `election
+//!   highest|lcr`, `leader preferred|sticky`, `routing forward|redirect`.
 //! - Processes: `start|kill|power-cut|pause|resume|stop` with `all` or server names, `hang-disk server1 2s`, `fill-disk
 //!   server1 5s`, `clock server1 -1h`.
 //! - Network: `partition server1 | server2 server3`, `cut server1 server2`, `one-way server1 -> server2`, `reset
@@ -11,6 +11,8 @@
 //! - Clients: `client ann server1 server2` (the servers to try, in order; an undeclared client knows all), `create ann
 //!   ops`, `create-again ann ops`, `join ann ops`, `say ann ops hello world` (two messages), `follow ann ops`, `read
 //!   ann ops`, `rename ann bea`.
+//! - Membership: `member add server4`, `member add server4 replica`, `member promote|remove server1 server2`, `member
+//!   replace server1 server4`, `switch-off server1` (for good).
 //! - Expectations: see [`Script::expect`].
 
 use std::collections::BTreeMap;
@@ -19,7 +21,7 @@ use std::sync::Arc;
 use syncnet::client::core::calls::{Input, room_name, user_name};
 use syncnet::config::{Config, Election, LeaderMode, Routing};
 use syncnet::consensus::ReplicaRole;
-use syncnet::model::{EventKind, Operation, StartAt};
+use syncnet::model::{EventKind, MemberChange, MemberRole, Operation, StartAt};
 use syncnet::types::{RingPosition, RoomId, Seq, Span, Tick};
 
 use super::faults::Healing;
@@ -106,13 +108,13 @@ impl Script {
     }
 
     fn server(&self, name: &str) -> Result<usize, String> {
-        let found = (0..self.plan.servers()).find(|&at| server_id(at).as_str() == name);
+        let found = (0..self.plan.machines()).find(|&at| server_id(at).as_str() == name);
         found.ok_or_else(|| format!("unknown server {name}"))
     }
 
     fn servers(&self, names: &[&str]) -> Result<Vec<usize>, String> {
         match names {
-            [] | ["all"] => Ok((0..self.plan.servers()).collect()),
+            [] | ["all"] => Ok((0..self.plan.machines()).collect()),
             names => names.iter().map(|name| self.server(name)).collect(),
         }
     }
@@ -126,7 +128,7 @@ impl Script {
         if let Some(&at) = self.clients.get(name) {
             return at;
         }
-        let all: Vec<usize> = (0..self.plan.servers()).collect();
+        let all = self.world().in_service();
         let at = self.world().add_client_with_random_key(name, &all, true);
         self.clients.insert(name.to_string(), at);
         at
@@ -139,6 +141,11 @@ impl Script {
                 self.plan = Plan::fault_free(count);
                 Ok(())
             }
+            ["spares", count] => {
+                self.plan.spares = count.parse().map_err(|_| "invalid number of spares")?;
+                Ok(())
+            }
+            ["member", rest @ ..] => self.member_command(rest),
             ["rings", rings @ ..] => {
                 let rings: Vec<u16> = rings.iter().filter_map(|ring| ring.parse().ok()).collect();
                 self.configure(|config| {
@@ -156,7 +163,7 @@ impl Script {
                 self.world().run_for(time);
                 Ok(())
             }
-            [what @ ("start" | "kill" | "power-cut" | "pause" | "resume" | "stop"), names @ ..] => {
+            [what @ ("start" | "kill" | "power-cut" | "pause" | "resume" | "stop" | "switch-off"), names @ ..] => {
                 let servers = self.servers(names)?;
                 let world = self.world();
                 for at in servers {
@@ -166,6 +173,7 @@ impl Script {
                         "power-cut" => world.power_cut(at),
                         "pause" => world.pause(at),
                         "resume" => world.resume(at),
+                        "switch-off" => world.switch_off(at),
                         _ => {
                             world.step(at, syncnet::node::Input::Stop);
                             world.wake_server(at);
@@ -234,7 +242,7 @@ impl Script {
             }
             ["multicast", state @ ("dead" | "works")] => self.world().net.multicast_dead = *state == "dead",
             ["heal"] => {
-                let count = self.plan.servers();
+                let count = self.plan.machines();
                 let world = self.world();
                 (0..count * count).for_each(|pair| world.uncut(pair / count, pair % count));
             }
@@ -243,6 +251,25 @@ impl Script {
         for (from, to) in cuts {
             self.world().cut(from, to, true, true);
         }
+        Ok(())
+    }
+
+    fn member_command(&mut self, words: &[&str]) -> Result<(), String> {
+        let ids = |names| self.servers(names).map(|servers| servers.into_iter().map(server_id).collect());
+        let change = match words {
+            ["add", name, role @ ..] => {
+                let at = self.server(name)?;
+                self.world().add_machine(at, RingPosition(at as u16), role == ["replica"]);
+                return Ok(());
+            }
+            ["promote", names @ ..] => MemberChange::Promote(ids(names)?),
+            ["remove", names @ ..] => MemberChange::Remove(ids(names)?),
+            ["replace", old, new] => {
+                MemberChange::Replace { old: server_id(self.server(old)?), new: server_id(self.server(new)?) }
+            }
+            _ => return Err("unknown command".into()),
+        };
+        self.world().request_change(change);
         Ok(())
     }
 
@@ -323,6 +350,8 @@ impl Script {
     /// - `leads NAME`: the server considers itself the leader.
     /// - `history ROOM = a b c`, `rooms a b c`, `people ROOM a b`: true on every running server.
     /// - `said TEXT …`: some server has logged the text.
+    /// - `members server1 server2:learner`: the committed membership. A name without a role is a voter.
+    /// - `rejected TEXT …`: the reason for rejecting the last membership change contains the text.
     /// - `hops A B C A`: the ring election token of A took this path.
     /// - `role NAME ROLE`, `acked NAME N`, `shown NAME = a b c`, `read NAME fresh|stale`, `connected NAME SERVER`,
     ///   `refused NAME Code`, `redirects`, `stopped NAME`, `healthy`.
@@ -433,6 +462,19 @@ impl Script {
                 let codes: Vec<String> =
                     self.world().clients[at].rejections.iter().map(|code| format!("{code:?}")).collect();
                 equal(&format!("{name} to be rejected with {code}"), codes.iter().any(|c| c == code), true, &codes)
+            }
+            ["members", expected @ ..] => {
+                let members = self.world().oracle.members.current().into_iter().flat_map(|current| &current.members);
+                let describe = |id, role| match role {
+                    MemberRole::Voter => format!("{id}"),
+                    role => format!("{id}:{}", role.name()),
+                };
+                let actual: Vec<String> = members.map(|member| describe(member.id, member.role)).collect();
+                equal(&format!("members {expected:?}"), actual.join(" "), expected.join(" "), &actual)
+            }
+            ["rejected", text @ ..] => {
+                let (text, reason) = (text.join(" "), &self.world().membership.last_rejection);
+                equal(&format!("a change to be rejected with \"{text}\""), reason.contains(&text), true, reason)
             }
             ["redirects"] => {
                 let redirects = self.world().coverage.get("redirects");

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use syncnet::chat::command::PasswordHash;
 use syncnet::client::core::proxy_pool::ProxyPool;
+use syncnet::config::{Config, ServerConfig};
 use syncnet::consensus::message::Entry;
 use syncnet::limits;
 use syncnet::model::{Response, SecretString};
@@ -27,6 +28,7 @@ use syncnet::util::rng::Rng;
 use super::clock::Clock;
 use super::disk::ServerDisk;
 use super::durability::DurabilityModel;
+use super::membership::machines::JoinState;
 use super::net::LinkData;
 use super::plan::server_id;
 use super::storage_workers::DiskStep;
@@ -58,8 +60,12 @@ pub struct Server {
     /// Whether the data directory replaced an earlier one.
     pub replaced: bool,
     pub(super) boot: Boot,
-    /// Overrides the plan's configuration.
-    pub config: Option<Arc<syncnet::config::Config>>,
+    /// Its configuration file. `None` if the machine is out of service: it is a spare, or was switched off for good.
+    pub file: Option<Arc<Config>>,
+    /// Overrides `file` for the duration of a fault.
+    pub config: Option<Arc<Config>>,
+    /// Set if the server is started with `--join`.
+    pub join: Option<JoinState>,
     /// Incremented on every process start and exit. Events for an earlier incarnation are ignored.
     pub incarnation: u64,
     pub process: Option<Box<Process>>,
@@ -101,6 +107,8 @@ pub struct Server {
 /// A running process.
 pub struct Process {
     pub node: Node,
+    /// The effective configuration, which lists the servers that this one can dial.
+    pub config: Arc<Config>,
     pub(super) log: Log<ServerDisk>,
     pub(super) reader: LogReader<ServerDisk>,
     pub(super) appends: VecDeque<Append>,
@@ -120,7 +128,7 @@ pub struct Process {
 }
 
 impl Server {
-    pub fn new(at: usize, rng: &mut Rng) -> Server {
+    pub fn new(at: usize, file: Option<Arc<Config>>, rng: &mut Rng) -> Server {
         Server {
             at,
             id: server_id(at),
@@ -129,10 +137,12 @@ impl Server {
             first_kept: LogIndex(1),
             replaced: false,
             boot: Boot(0),
+            powered: file.is_some(),
+            file,
             config: None,
+            join: None,
             incarnation: 0,
             process: None,
-            powered: true,
             paused: false,
             deferred: Vec::new(),
             inbox: VecDeque::new(),
@@ -157,6 +167,15 @@ impl Server {
 
     pub fn node(&self) -> Option<&Node> {
         self.process.as_ref().map(|process| &process.node)
+    }
+
+    pub fn is_in_service(&self) -> bool {
+        self.file.is_some()
+    }
+
+    /// Returns the server's own section of its configuration file.
+    pub fn own_config(&self) -> Option<&ServerConfig> {
+        self.file.as_ref()?.server(self.id)
     }
 
     pub fn is_running(&self) -> bool {
@@ -193,15 +212,16 @@ pub fn read_entries(reader: &mut LogReader<ServerDisk>, from: LogIndex, to: LogI
 impl World {
     // --- The process lifecycle ------------------------------------------------------------------
 
-    /// Starts the server's process unless it is already running.
+    /// Starts the server's process unless it is already running or out of service.
     pub fn start(&mut self, at: usize) {
-        if self.servers[at].process.is_some() {
-            return;
-        }
+        let server = &self.servers[at];
+        let Some(file) = server.file.as_ref().filter(|_| server.process.is_none()) else { return };
+        let config = Arc::clone(server.config.as_ref().unwrap_or(file));
         self.check_syncs(at, false, false);
         let mut opened = match open_log(self, at, self.servers[at].disk.clone()) {
             Ok(opened) => opened,
-            Err(OpenError::Io { .. }) => {
+            Err(error @ OpenError::Io { .. }) => {
+                self.log_trace(|| format!("the disk of {} failed at startup: {error}", server_id(at)));
                 self.check_syncs(at, false, true);
                 // The disk failed again. A supervisor restarts the server.
                 self.coverage.increment("failed disks");
@@ -219,6 +239,11 @@ impl World {
             }
             Err(error) => return self.fail(format!("{} cannot start: {error}", server_id(at))),
         };
+        let has_log = !opened.recovered.members.is_empty();
+        let accepted = self.membership_at_start(at, has_log);
+        if self.servers[at].join.is_some() && accepted.is_none() && !has_log {
+            return self.request_join(at);
+        }
         if opened.report.cut_bytes > 0 {
             self.coverage.increment("torn writes truncated");
             self.coverage.add("torn bytes truncated", opened.report.cut_bytes);
@@ -235,7 +260,6 @@ impl World {
         }
         let result = self.oracle.restarted(at, &recovered);
         self.check(result);
-        let config = Arc::clone(self.servers[at].config.as_ref().unwrap_or(&self.plan.config));
         let config = self.authorization.as_ref().map(|it| it.config(at, &config)).unwrap_or(config);
         self.quorums.started(at, self.servers[at].directory, &recovered);
         let server = &mut self.servers[at];
@@ -248,7 +272,7 @@ impl World {
         server.last_recovery = Some(recovered.clone());
         server.inbox.clear();
         let setup = Setup {
-            config,
+            config: Arc::clone(&config),
             me: server.id,
             directory: server.directory,
             boot: server.boot,
@@ -257,7 +281,11 @@ impl World {
             replaced: server.replaced,
             seed: server.rng.draw(),
         };
-        let node = match Node::new(setup, server.now(self.now)) {
+        let node = match accepted {
+            Some(accepted) => Node::joining(setup, accepted, server.now(self.now)),
+            None => Node::new(setup, server.now(self.now)),
+        };
+        let node = match node {
             Ok(node) => node,
             Err(text) => return self.fail(format!("{} cannot start: {text}", server_id(at))),
         };
@@ -267,6 +295,7 @@ impl World {
         maintenance.set_scrub_period(SCRUB_PERIOD);
         server.process = Some(Box::new(Process {
             node,
+            config,
             log: opened.log,
             reader: opened.reader,
             appends: VecDeque::new(),
@@ -293,6 +322,7 @@ impl World {
 
     /// Ends the process and discards its memory. Its peers and clients are notified only if the machine stays up.
     pub fn end_process(&mut self, at: usize, machine_stays_up: bool) {
+        self.cancel_join(at);
         let server = &mut self.servers[at];
         if server.process.take().is_none() {
             return;
@@ -339,8 +369,8 @@ impl World {
                 let _ = process.log.flush();
             }
             self.log_trace(|| format!("{} is killed", server_id(at)));
-            self.end_process(at, true);
         }
+        self.end_process(at, true);
         self.servers[at].disk.disk.kill();
     }
 
@@ -551,6 +581,7 @@ impl World {
                 let Some(response) = process.proxy_sessions.on_response(now, conn, response) else { return };
                 self.answer_workload(conn, &response);
                 self.queue_response(at, conn, &response);
+                self.route_member_response(conn, &response);
                 match &response {
                     Response::Redirect { .. } => self.coverage.increment("redirects"),
                     Response::Resend { .. } => self.coverage.increment("resends requested"),
@@ -621,8 +652,8 @@ impl World {
                 None => self.step(at, Input::Hashed(job, fake_hash(work))),
             },
             Effect::Renounce(reason) => self.renounce(at, &reason),
-            Effect::Config(_) => {}
-            Effect::Removed(text) => self.fail(text),
+            Effect::Config(config) => self.on_config(at, config),
+            Effect::Removed(_) => self.on_removed(at),
             Effect::Misconfigured(text) => self.fail(format!("{}: misconfigured: {text}", server_id(at))),
         }
     }
@@ -638,18 +669,22 @@ impl World {
     }
 
     /// Runs the invariant checks after an iteration.
-    fn observe(&mut self, at: usize) {
+    pub(super) fn observe(&mut self, at: usize) {
         let Some(process) = &mut self.servers[at].process else {
             return;
         };
         let leads = process.node.cluster().role() == syncnet::consensus::ReplicaRole::Leader;
         let in_flight = leads && self.clients.iter().any(|client| client.core.unacknowledged() > 0);
+        let membership_index = self.oracle.members.current_index();
         let reader = &mut process.reader;
         let mut read_older = |from, to| read_entries(reader, from, to);
         let result = self.oracle.observe(at, &process.node, in_flight, &mut self.coverage, &mut read_older);
         let counted = self.quorums.observe(at, process.node.cluster(), &mut self.coverage);
         let authorized = self.check_authorization();
         self.check(authorized.and(result).and(counted));
+        if self.oracle.members.current_index() != membership_index {
+            self.aim_fault_at_commit(at);
+        }
     }
 
     /// Returns the server's applied index, or 0 if it is not running.

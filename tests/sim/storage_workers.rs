@@ -52,6 +52,8 @@ impl World {
         }
         let fills = append.records.iter().filter(|record| matches!(record, Record::Fill { .. }));
         self.coverage.add("repairs", fills.count() as u64);
+        let result = self.watch_proposal(at, &append);
+        self.check(result);
         self.quorums.on_write(at, &append);
         self.watch_admission(at, &append);
         let Some(process) = &mut self.servers[at].process else {

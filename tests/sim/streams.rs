@@ -146,6 +146,7 @@ impl World {
                         conn.version = version;
                     }
                     if let Some(response) = decoded.into_response().filter(|_| self.clients[client].conn == Some(id)) {
+                        self.clients[client].learn_servers(&response);
                         self.step_client(client, ClientInput::Answer(response));
                     }
                 }

@@ -65,7 +65,7 @@ impl World {
         let leader = self.leaders().last().copied();
         let at = match (fault, leader) {
             (Fault::KillAfterOverwrite | Fault::IsolateNewLeader, Some(leader)) => leader,
-            _ => rng.below(self.servers.len() as u64) as usize,
+            _ => *rng.pick(&self.in_service()).expect("a machine in service"),
         };
         self.record_fault(number, fault, at, span);
         self.log_trace(|| format!("triggered fault {number}: {fault:?} on {} for {} ms", server_id(at), span.as_ms()));
@@ -79,7 +79,7 @@ impl World {
             Fault::KillAfterOverwrite => {
                 // The entries that the leader appends while isolated are not replicated, and the other servers continue
                 // without it.
-                self.isolate(at, span);
+                self.separate(&[at], span);
                 Trigger::KillAfterOverwrite { synced }
             }
             Fault::IsolateNewLeader => {
@@ -112,9 +112,11 @@ impl World {
         self.servers[at].trigger = Some(trigger);
     }
 
-    fn isolate(&mut self, at: usize, span: Span) {
-        let others = (0..self.servers.len()).filter(|&other| other != at);
-        let cuts: Vec<_> = others.flat_map(|other| [(at, other), (other, at)]).collect();
+    /// Cuts the given servers off from all others.
+    pub(super) fn separate(&mut self, side: &[usize], span: Span) {
+        let others = (0..self.servers.len()).filter(|other| !side.contains(other));
+        let cuts: Vec<_> =
+            others.flat_map(|other| side.iter().flat_map(move |&at| [(at, other), (other, at)])).collect();
         cuts.iter().for_each(|&(from, to)| self.cut(from, to, true, true));
         self.schedule_after(span, SimEvent::Heal(Healing::Uncut(cuts)));
     }
@@ -131,7 +133,7 @@ impl World {
             }
             self.coverage.increment("new leaders isolated");
             // Isolate the server long enough for the other servers to elect a new leader.
-            self.isolate(at, Span(span.0 + 2_500_000));
+            self.separate(&[at], Span(span.0 + 2_500_000));
             self.arm_trigger(at, Trigger::KillAfterOverwrite { synced: true });
         }
     }

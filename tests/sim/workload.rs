@@ -220,7 +220,7 @@ impl World {
 
     /// Creates the plan's clients and schedules their first actions.
     pub fn start_clients(&mut self) {
-        let servers: Vec<usize> = (0..self.servers.len()).collect();
+        let servers = self.in_service();
         for client in 0..self.plan.workload.count {
             let mut known = servers.clone();
             self.rng.shuffle(&mut known);

@@ -3,6 +3,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::sync::Arc;
 
 use syncnet::model::Response;
 use syncnet::node::{HashResult, Input};
@@ -18,6 +19,7 @@ use super::coverage::Coverage;
 use super::fault_sequences::{FaultSequences, Step};
 use super::faults::{Healing, InjectedFault};
 use super::http_clients::HttpClient;
+use super::membership::{MembershipEvent, MembershipWorkload};
 use super::net::{LinkData, Net};
 use super::oracle::Oracle;
 use super::plan::{Plan, format_time};
@@ -77,6 +79,8 @@ pub enum SimEvent {
     Heal(Healing),
     /// The next step of a fault sequence.
     SequenceStep(Step),
+    /// A step of a membership change, or a fault aimed at one.
+    Membership(MembershipEvent),
 }
 
 /// The event queue, ordered by time and then by insertion. The heap holds only keys; the events stay in their slots.
@@ -127,6 +131,7 @@ pub struct World {
     pub authorization: Option<Authorization>,
     /// Present in the alerts mix only.
     pub responses: Option<Vec<Received>>,
+    pub membership: MembershipWorkload,
     pub quorums: QuorumChecker,
     pub coverage: Coverage,
     pub sabotage: Option<Sabotage>,
@@ -162,8 +167,9 @@ impl World {
     /// Creates a world in which no server is running yet.
     pub fn new(plan: Plan) -> World {
         let mut rng = Rng::new(plan.seed ^ 0x5EED);
-        let count = plan.servers();
-        let servers = (0..count).map(|at| Server::new(at, &mut rng)).collect();
+        let count = plan.machines();
+        let file = |at| (at < plan.servers()).then(|| Arc::clone(&plan.config));
+        let servers = (0..count).map(|at| Server::new(at, file(at), &mut rng)).collect();
         World {
             now: Tick::from_ms(1_000),
             queue: EventQueue::default(),
@@ -177,6 +183,7 @@ impl World {
             oracle: Oracle::new(count),
             authorization: None,
             responses: None,
+            membership: MembershipWorkload::new(plan.seed),
             quorums: QuorumChecker::new(count),
             coverage: Coverage::default(),
             sabotage: None,
@@ -269,6 +276,7 @@ impl World {
             SimEvent::PowerCut { .. } => {}
             SimEvent::Heal(healing) => self.heal(&healing),
             SimEvent::SequenceStep(step) => self.run_sequence_step(step),
+            SimEvent::Membership(event) => self.on_membership_event(event),
         }
     }
 
@@ -282,6 +290,11 @@ impl World {
             _ => return None,
         };
         self.servers[server].paused.then_some(server)
+    }
+
+    /// Returns the machines that are in service, whether or not their servers are running.
+    pub fn in_service(&self) -> Vec<usize> {
+        self.servers.iter().filter(|server| server.is_in_service()).map(|server| server.at).collect()
     }
 
     /// Records an invariant violation. Only the first is kept.
