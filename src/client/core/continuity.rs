@@ -41,6 +41,8 @@ pub(super) struct Continuity {
     pub is_disabled: bool,
     /// The cluster's id, and the version of the newest server list.
     cluster: Option<(ClusterId, LogIndex)>,
+    /// The id that the cluster had before its last restore. A surviving server may still report it.
+    replaced: Option<ClusterId>,
     /// The cluster's time when the client first reached it. A reader that has seen no event resumes from here.
     first_contact: Option<EventTime>,
     /// The newest known event of a few rooms, and of the log. One would suffice if its room could not be deleted.
@@ -138,6 +140,7 @@ impl Continuity {
     /// Records the events and room ids that the application is about to learn.
     pub fn observe(&mut self, event: &Event) {
         match event {
+            _ if self.is_disabled => {}
             Event::Item(item) => self.record(EventMark::new(item.room, item.position, item.lamport, item.time_ms)),
             &Event::Done { outcome: Outcome::Posted { room, position, lamport, time_ms, .. }, .. } => {
                 self.record(EventMark::new(room, position, lamport, time_ms));
@@ -196,10 +199,16 @@ impl ClientCore {
             continuity.server = ServerStage::Empty;
             return;
         }
+        // The address of a removed server may have been given to an unrelated cluster.
+        let is_other = continuity.cluster.is_some_and(|(known, _)| known != info.id);
+        if continuity.replaced == Some(info.id) || (is_other && self.servers.is_current_retired()) {
+            return self.disconnect_with_reason(now, "the server belongs to another cluster");
+        }
         continuity.server = ServerStage::Identified;
         info.mark.into_iter().for_each(|mark| continuity.record(mark));
         let (known, version) = continuity.cluster.get_or_insert((info.id, info.version));
         if *known != info.id {
+            continuity.replaced = Some(*known);
             // Surviving servers of the old cluster must not be mistaken for servers of this one.
             if !info.servers.is_empty() {
                 self.servers.update(&info.servers);
@@ -232,7 +241,8 @@ impl ClientCore {
     /// Drops everything that refers to the old history, and tells the application.
     pub(super) fn on_history_changed(&mut self, now: Tick) {
         let first_contact = self.continuity.first_contact.unwrap_or_default();
-        self.continuity = Continuity { relearned: Some(BTreeSet::new()), ..Continuity::default() };
+        let replaced = self.continuity.replaced;
+        self.continuity = Continuity { relearned: Some(BTreeSet::new()), replaced, ..Continuity::default() };
         self.read_markers.0.clear();
         self.queries.restart_inboxes(first_contact);
         let subscriptions = self.subscriptions.end_all(first_contact);

@@ -125,7 +125,10 @@ impl ServerList {
         self.unreported_failures = 0;
         if let Some(known) = self.current.and_then(|at| self.known.get_mut(at)) {
             (known.id, known.is_confirmed, known.has_failed) = (Some(server), true, false);
-            known.is_retired = false;
+            if known.is_retired {
+                // It may belong to another cluster by now. If not, `update` follows.
+                return;
+            }
             if known.is_given {
                 self.is_mapped |= all.iter().any(|other| other.id == server && other.address != known.address);
                 self.forget_advertised(server);
@@ -159,6 +162,8 @@ impl ServerList {
                 (known.id, known.is_retired) = (Some(member.id), false);
             } else if !is_valid {
                 (known.id, known.is_confirmed, known.is_retired) = (None, false, true);
+            } else if known.id.is_some() {
+                known.is_retired = false;
             }
         }
         for at in (0..self.known.len()).rev() {
@@ -261,6 +266,11 @@ impl ServerList {
         self.attempts += 1;
         self.current = Some(at);
         self.known.get(at).map(|known| known.address.as_str())
+    }
+
+    /// Returns whether the current address is one that the cluster no longer lists.
+    pub(crate) fn is_current_retired(&self) -> bool {
+        self.current.and_then(|at| self.known.get(at)).is_some_and(|known| known.is_retired)
     }
 
     /// Resets the backoff, because the current server works.

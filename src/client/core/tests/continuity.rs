@@ -108,6 +108,36 @@ fn a_cursor_waits_until_its_last_event_is_confirmed_or_cannot_be() {
 }
 
 #[test]
+fn a_survivor_of_the_replaced_cluster_is_not_another_restore() {
+    let mut client = ClientFixture::reader();
+    client.handshake();
+    client.receive(cluster_info(2, 1, &["a:1"]));
+    assert!(client.history_change().is_some());
+    client.events.clear();
+    client.handshake();
+    client.receive(cluster_info(1, 1, &["a:1"]));
+    assert_eq!(client.history_change(), None);
+    assert!(matches!(client.events.last(), Some(Event::Disconnected { reason, .. }) if reason.contains("another")));
+}
+
+#[test]
+fn another_cluster_at_the_address_of_a_removed_server_is_not_a_restore() {
+    let mut client = ClientFixture::with(&["a:1"], false);
+    client.call(Call::Subscribe { room: OPS, from: StartAt::Last(1), until: StopAt::Forever, stale: false });
+    client.handshake();
+    client.receive(cluster_info(1, 1, &["a:1"]));
+    client.receive(cluster_info(1, 2, &["b:1"]));
+    client.core.servers.reset_backoff();
+    assert_eq!(client.step(Input::Lost("removed".into())), ["connect b:1"]);
+    assert_eq!(client.step(Input::ConnectFailed("refused".into())), ["connect a:1"]);
+    client.events.clear();
+    client.handshake();
+    client.receive(cluster_info(2, 1, &["a:1"]));
+    assert_eq!(client.history_change(), None);
+    assert!(client.events.iter().any(|event| matches!(event, Event::Disconnected { .. })));
+}
+
+#[test]
 fn a_server_that_does_not_know_the_request_is_trusted() {
     let mut client = ClientFixture::reader();
     client.handshake();
