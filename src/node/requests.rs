@@ -451,12 +451,11 @@ impl Node {
         {
             return false;
         }
-        let Some(leader) = self.cluster.leader() else {
+        // A server that has missed the leader's join does not have its address yet, and forwards in the meantime.
+        let Some(leader) = self.addresses().into_iter().find(|server| Some(server.id) == self.cluster.leader()) else {
             return false;
         };
-        if let Some(leader) = self.addresses().into_iter().find(|server| server.id == leader) {
-            self.reply(conn, Response::Redirect { leader });
-        }
+        self.reply(conn, Response::Redirect { leader });
         true
     }
 
