@@ -251,6 +251,9 @@ impl ClientCore {
         // Even if the session still exists, it may be behind this client.
         if self.session.id().is_some() {
             self.expire();
+        } else if self.session.is_rejected() {
+            // The rejection came from the other history.
+            self.session.forget();
         }
         for ticket in unsent {
             match ticket {

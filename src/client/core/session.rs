@@ -84,6 +84,10 @@ impl ClientSession {
         self.stage == SessionStage::Requested
     }
 
+    pub(crate) fn is_rejected(&self) -> bool {
+        matches!(self.stage, SessionStage::Rejected { .. })
+    }
+
     /// Returns when the open or attach request should be sent.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {

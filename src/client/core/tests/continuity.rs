@@ -108,6 +108,18 @@ fn a_cursor_waits_until_its_last_event_is_confirmed_or_cannot_be() {
 }
 
 #[test]
+fn a_session_that_another_history_rejected_is_requested_again() {
+    let mut client = ClientFixture::new(&["a:1"]);
+    client.call(post(1, RoomId::LOBBY));
+    client.handshake();
+    client.receive(cluster_info(1, 1, &["a:1"]));
+    client.receive(Response::OpenRefused { code: ErrorCode::LoginNeeded, text: String::new() });
+    assert!(!client.core.session.pending());
+    client.receive(cluster_info(2, 1, &["a:1"]));
+    assert!(client.core.session.pending());
+}
+
+#[test]
 fn a_survivor_of_the_replaced_cluster_is_not_another_restore() {
     let mut client = ClientFixture::reader();
     client.handshake();
