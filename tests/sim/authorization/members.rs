@@ -25,13 +25,15 @@ pub enum MemberResponse {
 /// Returns a random request with its id. `member` is one of the cluster's servers.
 pub fn request(rng: &mut Rng, member: &ServerConfig) -> (u64, Request) {
     let (server, ring, address) = (member.id, member.ring, MemberAddress::of(member));
+    let unknown = ServerId::new("unknown").expect("an id");
     let (id, change) = match rng.below(6) {
         0 => return (LIST_ID, Request::Members { id: LIST_ID }),
-        1 => (CHANGE_ID, MemberChange::Remove(vec![ServerId::new("unknown").expect("an id")])),
+        1 => (CHANGE_ID, MemberChange::Remove(vec![unknown])),
         2 => (CHANGE_ID, MemberChange::Promote(vec![server])),
         3 => (CHANGE_ID, MemberChange::Replace { old: server, new: server }),
         4 => (CHANGE_ID, MemberChange::SetAddress { id: server, address }),
-        _ => (JOIN_ID, MemberChange::Join { id: server, ring, directory: DirectoryId(0), address, is_replica: false }),
+        // The leader rejects this, because the ring position is taken.
+        _ => (JOIN_ID, MemberChange::Join { id: unknown, ring, directory: DirectoryId(0), address, is_replica: false }),
     };
     (id, Request::ChangeMembers { id, base: LogIndex(0), change: change.into() })
 }
