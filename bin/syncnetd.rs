@@ -26,7 +26,7 @@ fn main() -> ExitCode {
             return exit_code(print(&text));
         }
         Err(usage_error) => {
-            print_error(&usage_error.to_string());
+            print_error(usage_error.text.trim_start_matches("syncnetd: "));
             return ExitCode::from(usage_error.code);
         }
     };

@@ -119,7 +119,10 @@ fn until_takes_a_time_from_tail_and_reports_what_it_left_out() {
     ctl(&cluster, "backup create backup").code(0);
     let text =
         ctl(&cluster, &format!("restore --from backup --data-dir other --keep-credentials --until {time}")).code(0);
-    assert!(text.stdout.contains("Left out: everything up to") && text.stdout.contains("messages: 2;"), "{text:?}");
+    assert!(
+        text.stdout.contains("Left out: everything after that, up to") && text.stdout.contains("messages: 2;"),
+        "{text:?}"
+    );
     assert!(text.stdout.contains("--data-dir other") && text.stdout.contains("--join 127.0.0.1:"), "{text:?}");
     assert!(["must be stopped", "are undone", "are lost"].iter().all(|part| text.stderr.contains(part)), "{text:?}");
     let restored = restore(&mut cluster, &format!("--keep-credentials --until {time}"));

@@ -168,7 +168,9 @@ fn to_text(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)]) 
         ((entries, messages), Some(end)) => {
             let more = if end.problem.is_some() { ", and the unreadable rest" } else { "" };
             let time = format_utc(end.time_ms.max(restored.time_ms));
-            text += &format!("Left out: everything up to {time}{more}; messages: {messages}; entries: {entries}.\n");
+            text += &format!(
+                "Left out: everything after that, up to {time}{more}; messages: {messages}; entries: {entries}.\n"
+            );
         }
         (_, None) => {}
     }
