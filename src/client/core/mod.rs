@@ -451,6 +451,8 @@ impl ClientCore {
             ErrorCode::Busy => self.session.retry_later(now),
             ErrorCode::NoSuchSession | ErrorCode::WrongSecret if self.session.id().is_some() => self.expire(),
             _ if self.closing.is_some() => self.shut_down(),
+            // This is about the previous session, whose end an acknowledgment has already reported.
+            ErrorCode::NoSuchSession => self.session.retry_later(now),
             _ => {
                 self.session.reject(code == ErrorCode::Suspended);
                 self.emit(Event::OpenRefused { code, text });
