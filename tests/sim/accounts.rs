@@ -206,7 +206,7 @@ impl World {
         }
     }
 
-    /// Handles a rejected operator request. An earlier attempt whose response was lost may still have taken effect.
+    /// Handles a rejected or abandoned operator request. An earlier attempt whose response was lost may still have taken effect.
     pub(super) fn on_operator_rejected(&mut self, request: &AdminRequest) {
         if let AdminRequest::Change { name, change: AccountChange::Suspended(true) } = request {
             self.operator.suspended = name.trim_start_matches("person").parse().ok();

@@ -273,6 +273,11 @@ impl World {
     /// Restarts a client with a new session and no state.
     pub fn restart_client(&mut self, at: usize) {
         self.disconnect(at);
+        for pending in std::mem::take(&mut self.clients[at].pending_requests).into_values() {
+            if let PendingRequest::Admin(request) = pending {
+                self.on_operator_rejected(&request);
+            }
+        }
         let all = self.in_service();
         let mut rng = self.clients[at].rng.child();
         let (name, key, scripted) = (self.clients[at].name.clone(), self.clients[at].key, self.clients[at].scripted);
@@ -282,7 +287,6 @@ impl World {
         client.known_servers = all;
         client.incarnation += 1;
         client.wake_at = None;
-        client.pending_requests.clear();
         client.subscriptions.clear();
         client.calls.clear();
         client.closed = false;

@@ -336,7 +336,9 @@ impl World {
             return Some(format!("{} leaders", leaders.len()));
         };
         let is_chosen = self.last_transfer_at.is_some_and(|at| self.now.since(at) < limits::MANUAL_LEADER_HOLD);
-        if self.plan.config.leader == LeaderMode::Preferred && !is_chosen {
+        // An administrator may have changed the setting.
+        let mode = self.servers[leader].process.as_ref().map(|process| process.config.leader);
+        if mode == Some(LeaderMode::Preferred) && !is_chosen {
             let highest = self.oracle.members.current()?.voters().max_by_key(|member| member.ring)?.id;
             if server_id(leader) != highest {
                 return Some(format!("{} is the leader, expected {highest}", server_id(leader)));

@@ -161,7 +161,7 @@ impl World {
         known.is_some_and(|(known, actual)| known.peer_port == actual.peer_port)
     }
 
-    fn dials(&self, from: usize, to: usize) -> bool {
+    pub fn dials(&self, from: usize, to: usize) -> bool {
         let follows_log = self.servers[from].node().is_some_and(|node| node.sender().members == ANY_SERVERS);
         let rings = self.known(from, from).zip(self.known(from, to));
         rings.is_some_and(|(own, other)| own.ring < other.ring || follows_log)

@@ -164,10 +164,11 @@ impl World {
         }
     }
 
-    /// Returns false for a server that had lost its disk when it was removed, or that knows none of today's members.
+    /// Returns false for a server that had lost its disk when it was removed, or that dials none of today's members.
     fn can_learn_of_removal(&self, at: usize) -> bool {
-        let mut members = self.oracle.members.current().into_iter().flat_map(|current| &current.members);
-        self.is_retired(at) && members.any(|member| self.has_address(at, server_index(member.id)))
+        let members = self.oracle.members.current().into_iter().flat_map(|current| &current.members);
+        self.is_retired(at)
+            && members.map(|it| server_index(it.id)).any(|to| self.dials(at, to) && self.has_address(at, to))
     }
 
     /// Edits a server's file after `set-address`, and restarts the server.
