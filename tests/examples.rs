@@ -15,7 +15,9 @@ fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
     build.current_dir(package_dir()).args(["build", "--locked", "--profile", "test", "--message-format", "json"]);
     // Build scripts track the variables that Cargo sets for a test, so inheriting them would rebuild dependencies.
     for (name, _) in std::env::vars_os() {
-        if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
+        let is_tracked =
+            |name: &str| ["CARGO_PKG_", "CARGO_MANIFEST_", "OUT_DIR"].iter().any(|it| name.starts_with(it));
+        if name.to_str().is_some_and(is_tracked) {
             build.env_remove(name);
         }
     }
