@@ -94,7 +94,8 @@ impl Node {
     pub(super) fn record_peer_auth(&mut self, server: ServerId, auth: AuthMode) {
         let (own, config, cluster) = (self.file.chat.auth, &self.config, &self.cluster);
         self.access.mode.peers.retain(|id, _| config.server(*id).is_some() || cluster.links().any(|link| link == *id));
-        if self.access.mode.peers.insert(server, auth) != Some(auth) && auth != own && self.file_counts(server) {
+        let is_news = self.access.mode.peers.insert(server, auth) != Some(auth);
+        if is_news && auth != own && self.file_counts(server) && self.cluster.membership_at_join().is_none() {
             let (theirs, own) = (auth.name(), own.name());
             let text = format!(
                 "{server} has auth = \"{theirs}\", but this server has \"{own}\": the stricter setting applies; \

@@ -13,7 +13,9 @@ fn issue(kind: ConfigIssueKind, key: &str, predicate: &str) -> ConfigIssue {
 impl Node {
     pub(super) fn find_config_issues(&self) -> Vec<ConfigIssue> {
         let latest = self.settings.reloaded.as_deref().unwrap_or(&self.file);
-        let mut issues = if self.follows_files() { self.differences() } else { self.conflicts_with_log() };
+        // A joining server has yet to receive the entries with which the log takes over.
+        let follows_files = self.follows_files() && self.cluster.membership_at_join().is_none();
+        let mut issues = if follows_files { self.differences() } else { self.conflicts_with_log() };
         if self.settings.is_file_invalid {
             let text = "was rejected by the last reload, and is not in force: the server's log says why";
             issues.push(issue(ConfigIssueKind::Problem, "the configuration file", text));
