@@ -194,7 +194,7 @@ impl Server {
                         Outcome::Room { room, .. } => self.room = room,
                         Outcome::Posted { room, seq, .. } => self.message = (room, seq),
                         Outcome::Refused(code) => panic!("rejected: {code}"),
-                        Outcome::Done => {}
+                        Outcome::Done | Outcome::Reserved { .. } => {}
                     }
                 }
             }

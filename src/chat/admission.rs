@@ -17,6 +17,7 @@ use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Report, RoomCh
 pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<bool, ErrorCode> {
     let fold = |name: &mut Name, folded: Name| std::mem::replace(name, folded) != *name;
     match operation {
+        Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => Ok(false), // STUB(state)
         Operation::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
         Operation::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
         Operation::Report { notice, report, .. } => {

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::mentions::Mentions;
 use crate::config::{Setting, SettingSet};
 use crate::limits;
@@ -316,6 +317,8 @@ pub enum ServerCommand {
     /// Records that a backup up to `index` has succeeded. Ignored unless `index` is later than that of the last backup.
     /// Requires feature level 7.
     BackedUp { index: LogIndex },
+    /// Reports on the server's copies of files. Requires feature level 7.
+    Files(ServerFileCommand),
 }
 
 /// A command that only the leader submits.
@@ -352,6 +355,8 @@ pub enum LeaderCommand<'a> {
     /// Ends a restore: closes all sessions, makes new room, session and account ids continue at `first_id`, and writes
     /// `text` to the audit log as `user`. Only `syncnetctl restore` writes it. Raises the feature level to 7.
     Restored { first_id: u64, revokes_credentials: bool, user: Cow<'a, str>, text: Cow<'a, str> },
+    /// Changes the file table. Requires feature level 7.
+    Files(LeaderFileCommand),
 }
 
 impl<'a> Command<'a> {
@@ -375,7 +380,10 @@ impl<'a> Command<'a> {
             Command::Mentioning(mentioning) => Some(&mentioning.0.head),
             Command::Open(_)
             | Command::Server(
-                ServerCommand::Touch { .. } | ServerCommand::Seen { .. } | ServerCommand::BackedUp { .. },
+                ServerCommand::Touch { .. }
+                | ServerCommand::Seen { .. }
+                | ServerCommand::BackedUp { .. }
+                | ServerCommand::Files(_),
             )
             | Command::Leader(_)
             | Command::Account(_) => None,
@@ -409,6 +417,7 @@ impl<'a> Command<'a> {
             Command::Leader(
                 LeaderCommand::Expire { .. }
                 | LeaderCommand::ForgetKeys
+                | LeaderCommand::Files(_)
                 | LeaderCommand::Settings(_)
                 | LeaderCommand::RecordSettings(_)
                 | LeaderCommand::Trim { .. }

@@ -96,6 +96,10 @@ impl Digest {
                 self.number(u64::from(*created));
             }
             Outcome::Done => self.number(2),
+            Outcome::Reserved { file, size_max } => {
+                self.number(4);
+                self.pair(file.0, *size_max);
+            }
             Outcome::Refused(code) => self.pair(3, code_number(*code)),
         }
     }

@@ -19,6 +19,7 @@ mod deletions;
 pub mod digest;
 mod editable;
 mod event_locations;
+pub(crate) mod files;
 mod grants;
 pub mod groups;
 pub(crate) mod inbox;
@@ -45,6 +46,7 @@ mod versions;
 
 pub use applied::{Applied, OperationStatus, Reply};
 pub use event_locations::{EventLocation, EventLocations};
+pub use files::{LeaderFileCommand, ServerFileCommand};
 pub use mentions::Mentions;
 pub use rooms::Room;
 pub use sessions::Session;

@@ -40,6 +40,7 @@ use super::deletions::Deletions;
 use super::digest::Digest;
 use super::editable::Editable;
 use super::event_locations::EventLocations;
+use super::files::Files;
 use super::inbox::Inbox;
 use super::names::Names;
 use super::notification_settings::NotificationTable;
@@ -98,6 +99,7 @@ pub struct State {
     pub(super) names: Names,
     pub(super) idempotency_keys: IdempotencyKeys,
     pub(super) last_backup: LastBackup,
+    pub(super) files: Files,
 }
 
 /// The latest successful backup. Both fields are 0 if there has been none.
@@ -152,6 +154,7 @@ impl State {
             names: Names::default(),
             idempotency_keys: IdempotencyKeys::default(),
             last_backup: LastBackup::default(),
+            files: Files::default(),
         }
     }
 
@@ -307,6 +310,10 @@ impl State {
 
     pub(crate) fn notification_settings(&self) -> &NotificationTable {
         &self.notification_settings
+    }
+
+    pub(crate) fn files(&self) -> &Files {
+        &self.files
     }
 
     pub(crate) fn last_backup(&self) -> LastBackup {

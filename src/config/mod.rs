@@ -27,7 +27,7 @@ use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
-use crate::model::AuthMode;
+use crate::model::{AuthMode, FileLimits};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub use http::HttpTrust;
@@ -63,6 +63,7 @@ pub struct Config {
     pub interface: Option<std::net::Ipv4Addr>,
     pub log: LogConfig,
     pub chat: ChatConfig,
+    pub files: FileLimits,
     pub http: HttpConfig,
     pub tls: TlsConfig,
     pub local: LocalConfig,

@@ -172,6 +172,7 @@ impl Validator<'_> {
         let mut config = Config {
             name: name.into_inner(),
             secrets: Vec::new(),
+            files: Default::default(), // STUB(ops)
             election: match election {
                 None | Some(RawElection::Highest) => Election::Highest,
                 Some(RawElection::Lcr) => Election::Lcr,

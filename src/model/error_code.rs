@@ -118,6 +118,22 @@ pub enum ErrorCode {
     LevelsFull,
     /// The request refers to a history that the cluster does not have, for example because it was restored.
     HistoryChanged,
+    /// The file or upload does not exist, or the caller cannot see it.
+    NoSuchFile,
+    /// The file is larger than `files.size_max`, or than its reservation.
+    FileTooLarge,
+    /// The file does not fit into the caller's `files.user_quota`.
+    FileQuotaExceeded,
+    /// The file does not fit into `files.total_quota` or the file table.
+    FilesFull,
+    /// The caller or the cluster has the maximum number of uploads in progress.
+    TooManyUploads,
+    /// A majority does not have the file, or it differs from the attachment.
+    FileNotStored,
+    /// This server, or so many others that no majority remains, cannot store the file.
+    FileDiskFull,
+    /// No reachable server has an intact copy of the file.
+    FileUnavailable,
     /// A code from a newer release. Only its number is known.
     Other(u32),
 }
@@ -136,7 +152,7 @@ impl From<u32> for ErrorCode {
 
 impl ErrorCode {
     /// All known codes, indexed by number.
-    const ALL: [ErrorCode; 53] = [
+    const ALL: [ErrorCode; 61] = [
         ErrorCode::NoSuchRoom,
         ErrorCode::RoomExists,
         ErrorCode::NameTaken,
@@ -190,6 +206,14 @@ impl ErrorCode {
         ErrorCode::NotReader,
         ErrorCode::LevelsFull,
         ErrorCode::HistoryChanged,
+        ErrorCode::NoSuchFile,
+        ErrorCode::FileTooLarge,
+        ErrorCode::FileQuotaExceeded,
+        ErrorCode::FilesFull,
+        ErrorCode::TooManyUploads,
+        ErrorCode::FileNotStored,
+        ErrorCode::FileDiskFull,
+        ErrorCode::FileUnavailable,
     ];
 
     /// Returns the number used in the binary formats.
@@ -282,6 +306,14 @@ impl ErrorCode {
             ErrorCode::NotReader => "not_reader",
             ErrorCode::LevelsFull => "levels_full",
             ErrorCode::HistoryChanged => "history_changed",
+            ErrorCode::NoSuchFile => "no_such_file",
+            ErrorCode::FileTooLarge => "file_too_large",
+            ErrorCode::FileQuotaExceeded => "file_quota_exceeded",
+            ErrorCode::FilesFull => "files_full",
+            ErrorCode::TooManyUploads => "too_many_uploads",
+            ErrorCode::FileNotStored => "file_not_stored",
+            ErrorCode::FileDiskFull => "file_disk_full",
+            ErrorCode::FileUnavailable => "file_unavailable",
             ErrorCode::Other(_) => "unknown",
         }
     }
@@ -402,6 +434,20 @@ impl ErrorCode {
                 "this refers to history that the cluster does not have; if it was restored from a backup, open the room \
                  again, and read it by time instead of by message number"
             }
+            ErrorCode::NoSuchFile => "no such file: it was deleted or has expired, or its upload was abandoned",
+            ErrorCode::FileTooLarge => {
+                "the file is larger than files.size_max; send a smaller file, or ask an administrator to raise the limit"
+            }
+            ErrorCode::FileQuotaExceeded => {
+                "the file exceeds your quota (files.user_quota); delete some of your messages with files"
+            }
+            ErrorCode::FilesFull => {
+                "the file exceeds the cluster's quota (files.total_quota); ask an administrator to delete files or raise it"
+            }
+            ErrorCode::TooManyUploads => "too many uploads are in progress; try again when one has finished",
+            ErrorCode::FileNotStored => "a majority of the servers does not have the file yet; finish the upload first",
+            ErrorCode::FileDiskFull => "the servers have no disk space for the file; ask an administrator to free some",
+            ErrorCode::FileUnavailable => "no reachable server has an intact copy of the file; try again later",
             ErrorCode::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
         }
     }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::{Amendment, Notice, RoomRole};
+use super::{Amendment, FileMessage, Notice, RoomRole};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 
 /// An event in a room's history. Clients receive identical events whether they follow the room live or read its history
@@ -34,6 +34,7 @@ impl RoomEvent<'_> {
         let kind = match kind {
             EventKind::Message(text) => EventKind::Message(to_owned(text)),
             EventKind::Notice(notice) => EventKind::Notice(notice.into_owned().into()),
+            EventKind::File(message) => EventKind::File(message.into_owned().into()),
             EventKind::Created => EventKind::Created,
             EventKind::Joined => EventKind::Joined,
             EventKind::Left => EventKind::Left,
@@ -71,6 +72,10 @@ impl RoomEvent<'_> {
             EventKind::Notice(notice) if !notice.key.is_empty() => {
                 **notice = Notice { text: DELETED, key: std::mem::take(&mut notice.key), ..Notice::default() };
             }
+            EventKind::File(message) if !message.notice.key.is_empty() => {
+                let key = std::mem::take(&mut message.notice.key);
+                self.what = EventKind::Notice(Notice { text: DELETED, key, ..Notice::default() }.into());
+            }
             message => *message = EventKind::Message(DELETED),
         }
         self
@@ -104,6 +109,8 @@ pub enum EventKind<'a> {
     Archived(bool),
     /// The message with this number was amended, for example edited, deleted or reacted to.
     Amended(Seq, Box<Amendment<'a>>),
+    /// A message with a file.
+    File(Box<FileMessage<'a>>),
 }
 
 impl EventKind<'_> {
@@ -113,6 +120,7 @@ impl EventKind<'_> {
         match self {
             EventKind::Message(text) => Some(text),
             EventKind::Notice(notice) => Some(&notice.text),
+            EventKind::File(message) => Some(&message.notice.text),
             EventKind::Amended(_, amendment) => match &**amendment {
                 Amendment::Text(text) => Some(text),
                 _ => None,
@@ -125,7 +133,7 @@ impl EventKind<'_> {
     #[must_use]
     pub fn is_message(&self) -> bool {
         match self {
-            EventKind::Message(_) | EventKind::Notice(_) => true,
+            EventKind::Message(_) | EventKind::Notice(_) | EventKind::File(_) => true,
             EventKind::Created
             | EventKind::Joined
             | EventKind::Left

@@ -8,6 +8,7 @@
 //! - [`Operation`]: a replicated operation in a session, sent as one kind of request.
 //! - [`RoomEvent`]: an event in a room's history.
 //! - [`Notice`]: a structured message.
+//! - [`Attachment`] and [`FileRequest`]: a file in a message, and its transfer.
 //! - [`OpenAlert`] and [`InboxItem`]: what needs a user's attention.
 //! - [`ErrorCode`]: why a request was rejected.
 //! - [`AccountRequest`]: account management.
@@ -22,6 +23,7 @@ mod backup;
 mod continuity;
 mod error_code;
 mod event;
+mod file;
 mod health;
 mod history;
 mod inbox;
@@ -47,6 +49,8 @@ pub use backup::{BackupHead, BackupRequest, BackupResponse};
 pub use continuity::{ClusterInfo, EventMark, EventTime, HistoryCheck, ServerInfo};
 pub use error_code::ErrorCode;
 pub use event::{EventKind, RoomEvent};
+pub(crate) use file::format_bytes;
+pub use file::{Attachment, FileContent, FileHash, FileLimits, FileMessage, FileRequest, FileResponse};
 pub use health::{CertificateStatus, CertificateValidity, ServerHealth};
 pub(crate) use health::{describe_missing_link, format_date};
 pub use history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};

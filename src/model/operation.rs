@@ -4,8 +4,11 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Amendment, EventKind, Name, Notice, NotificationLevel, Report, RoomChange, RoomRole, format_delay};
-use crate::types::{ClientSeq, FeatureLevel, Lamport, RoomId, Seq, SessionId};
+use super::{
+    Amendment, Attachment, EventKind, FileMessage, Name, Notice, NotificationLevel, Report, RoomChange, RoomRole,
+    format_delay,
+};
+use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, RoomId, Seq, SessionId};
 
 /// An idempotency key. The client derives it by hashing a user-supplied id and the input line number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -94,6 +97,25 @@ pub enum Operation<'a> {
         after_ms: u64,
         users: Vec<Name>,
     },
+    /// Starts the upload of a file for a room. `size` is in bytes, or `None` if it is not known yet. The outcome is
+    /// `Reserved`, or `Posted` if a message with the idempotency key `dedup` exists.
+    ReserveFile {
+        room: RoomId,
+        size: Option<u64>,
+        dedup: Option<IdempotencyKey>,
+    },
+    /// Posts a message with an uploaded file. `attachment` is that of `FileResponse::Stored`, with a name. The notice may
+    /// be empty. Otherwise the same as `Notify`.
+    PostFile {
+        room: RoomId,
+        notice: Box<Notice<'a>>,
+        attachment: Box<Attachment>,
+        dedup: Option<IdempotencyKey>,
+    },
+    /// Abandons an upload of the caller's key. The outcome is `Done`, also if there is no such upload.
+    CancelFile {
+        file: FileId,
+    },
 }
 
 impl Operation<'_> {
@@ -109,6 +131,9 @@ impl Operation<'_> {
             | Operation::Rename { .. }
             | Operation::Close => FeatureLevel::RELEASED,
             Operation::Notify { .. } => FeatureLevel(4),
+            Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => {
+                FeatureLevel::FILES
+            }
             Operation::Report { .. }
             | Operation::SetNotificationLevel { .. }
             | Operation::SetEscalation { .. }
@@ -131,11 +156,14 @@ impl Operation<'_> {
             | Operation::Amend { room, .. }
             | Operation::Report { room, .. }
             | Operation::SetNotificationLevel { room, .. }
+            | Operation::ReserveFile { room, .. }
+            | Operation::PostFile { room, .. }
             | Operation::SetEscalation { room, .. } => Some(room),
             Operation::Create { .. }
             | Operation::Join { .. }
             | Operation::Rename { .. }
             | Operation::Gather { .. }
+            | Operation::CancelFile { .. }
             | Operation::Close => None,
         }
     }
@@ -145,7 +173,9 @@ impl Operation<'_> {
     pub fn message_text(&self) -> Option<&str> {
         match self {
             Operation::Post { text, .. } => Some(text),
-            Operation::Notify { notice, .. } | Operation::Report { notice, .. } => Some(&notice.text),
+            Operation::Notify { notice, .. }
+            | Operation::Report { notice, .. }
+            | Operation::PostFile { notice, .. } => Some(&notice.text),
             _ => None,
         }
     }
@@ -156,9 +186,9 @@ impl Operation<'_> {
             Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
                 Some((*room, ["", text]))
             }
-            Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => {
-                Some((*room, [&notice.title, &notice.text]))
-            }
+            Operation::Notify { room, notice, .. }
+            | Operation::Report { room, notice, .. }
+            | Operation::PostFile { room, notice, .. } => Some((*room, [&notice.title, &notice.text])),
             _ => None,
         }
     }
@@ -172,6 +202,10 @@ impl Operation<'_> {
             Operation::Notify { notice, .. } | Operation::Report { notice, .. } => {
                 EventKind::Notice(notice.by_ref().into())
             }
+            Operation::PostFile { notice, attachment, .. } => {
+                let (notice, attachment) = (notice.by_ref(), (**attachment).clone());
+                EventKind::File(FileMessage { notice, attachment, url: String::new() }.into())
+            }
             // These texts are part of the replicated history, so they must not change.
             Operation::SetEscalation { users, .. } if users.is_empty() => {
                 EventKind::Message("turned off the escalation of alerts".into())
@@ -182,7 +216,9 @@ impl Operation<'_> {
                 EventKind::Message(format!("set alerts to escalate to {names} if no one takes them for {delay}").into())
             }
             // Never delivered: the operation produces no event.
-            Operation::SetNotificationLevel { .. } => EventKind::Joined,
+            Operation::SetNotificationLevel { .. } | Operation::ReserveFile { .. } | Operation::CancelFile { .. } => {
+                EventKind::Joined
+            }
             Operation::Create { .. } => EventKind::Created,
             Operation::Join { .. } => EventKind::Joined,
             Operation::Leave { .. } | Operation::Close => EventKind::Left,

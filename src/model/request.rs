@@ -1,6 +1,8 @@
 //! Requests from a client to a server.
 
-use super::{AccountRequest, BackupRequest, EventMark, KeySecret, MemberChange, Search, SequencedOperation};
+use super::{
+    AccountRequest, BackupRequest, EventMark, FileRequest, KeySecret, MemberChange, Search, SequencedOperation,
+};
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A client request. If the request has an `id`, the response carries the same `id`.
@@ -77,6 +79,8 @@ pub enum Request {
     NotificationSettings { id: u64, room: Option<RoomId> },
     /// Copies a part of the log. The connection must have proved the cluster secret. The response is `Backup`.
     Backup { id: u64, request: BackupRequest },
+    /// Uploads or downloads a part of a file. The response is `File`.
+    File { id: u64, request: FileRequest },
 }
 
 /// Where a subscription starts.

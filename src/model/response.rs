@@ -5,10 +5,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode, HistoryCheck, Hits,
-    InboxPage, MemberList, MemberRole, NotificationSettings, OpenAlert, Privacy, RoomEvent, RoomRole, ServerHealth,
+    AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode, FileResponse,
+    HistoryCheck, Hits, InboxPage, MemberList, MemberRole, NotificationSettings, OpenAlert, Privacy, RoomEvent,
+    RoomRole, ServerHealth,
 };
-use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
+use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
 /// The response to a [`Request`](super::Request), with the same `id`, or an unsolicited notification.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -172,6 +173,11 @@ pub enum Response {
         id: u64,
         response: Box<BackupResponse>,
     },
+    /// The response to `File`.
+    File {
+        id: u64,
+        response: Box<FileResponse>,
+    },
     /// Something that the client watches may have changed. To keep watching, it must repeat its request.
     Changed(Watched),
     /// A message that the client has just sent mentions users who cannot read its room.
@@ -225,6 +231,11 @@ pub enum Outcome {
     /// The operation succeeded and has no result value.
     Done,
     Refused(ErrorCode),
+    /// The file may be uploaded, with at most `size_max` bytes.
+    Reserved {
+        file: FileId,
+        size_max: u64,
+    },
 }
 
 /// The address at which clients reach a server.

@@ -9,6 +9,7 @@ use crate::consensus::message::{Datagram, Recovered};
 use crate::model::{Request, Response};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
+use crate::storage::files::{FileJob, FileReport};
 use crate::storage::log::{Append, EventRef, ReadRequest, ReadResponse};
 use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport};
 use crate::types::{AppendId, Boot, ConnId, DirectoryId, LogIndex, LogLevel, Origin, Position, RoomId, Seq, ServerId};
@@ -75,6 +76,8 @@ pub enum Input {
     Read(ReadResponse),
     /// A report from the maintenance worker.
     Kept(MaintenanceReport),
+    /// A report from the file store.
+    File(FileReport),
     /// The reloaded cluster secrets. A client that knows one of them is an operator.
     Secrets(Vec<Secret>),
     /// The configuration file was read again. `None` if it is invalid.
@@ -103,6 +106,8 @@ pub enum Effect {
     Trim(LogIndex),
     /// Pass this job to the maintenance worker.
     Keep(MaintenanceJob),
+    /// Pass this job to the file store.
+    File(FileJob),
     /// Run a password job on another thread, and report the result with [`Input::Hashed`]. At most `limits::HASHES_MAX`
     /// are in flight.
     Hash(u64, HashJob),

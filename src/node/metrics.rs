@@ -36,7 +36,7 @@ impl NodeCounters {
                     match &ack.outcome {
                         Outcome::Refused(code) if is_native => self.count_rejection(code.name()),
                         Outcome::Posted { .. } => self.acknowledged += 1,
-                        Outcome::Refused(_) | Outcome::Room { .. } | Outcome::Done => {}
+                        Outcome::Refused(_) | Outcome::Room { .. } | Outcome::Done | Outcome::Reserved { .. } => {}
                     }
                 }
                 return;

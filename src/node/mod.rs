@@ -18,6 +18,7 @@
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - `maintenance`: checkpoints and corruption.
 //! - `backup`: copying the log to a client.
+//! - `files`: uploads, downloads and the copies of files.
 //! - `history`, `health`: cluster history, and problems to report to operators.
 //! - `presence`: who is connected.
 //! - `proposer`: what the leader adds.
@@ -37,6 +38,7 @@ mod effective_config;
 mod fairness;
 pub mod fanout;
 mod feature_levels;
+mod files;
 mod health;
 mod history;
 mod identity;
@@ -175,6 +177,7 @@ pub struct Node {
     access: identity::AccessControl,
     watchers: watchers::Watchers,
     continuity: continuity::Continuity,
+    files: files::FileService,
 }
 
 impl Node {
@@ -252,6 +255,7 @@ impl Node {
             access: identity::AccessControl { contact, ..Default::default() },
             watchers: watchers::Watchers::default(),
             continuity: continuity::Continuity::default(),
+            files: files::FileService::new(now.tick, seed),
         };
         node.refresh_config();
         Ok(node)
@@ -295,6 +299,7 @@ impl Node {
             }
             Input::Read(response) => self.on_read_result(response),
             Input::Kept(kept) => self.on_maintenance_report(kept),
+            Input::File(report) => self.on_file_report(report),
             Input::Hashed(ticket, hashed) => self.on_hash_result(ticket, hashed),
             Input::Secrets(secrets) => self.replace_secrets(secrets),
             Input::Reload(file) => self.reload(file),
@@ -345,6 +350,7 @@ impl Node {
             stuck,
             self.maintenance.deadline(),
             self.backups.deadline(),
+            self.files_deadline(),
             self.queries.deadline(),
             self.continuity.deadline(),
             self.pending_auth.deadline(),
@@ -435,6 +441,7 @@ impl Node {
             PeerMessage::MembersChanged { token, result } => self.on_member_change_result(from, token, result),
             PeerMessage::Heartbeat(heartbeat) => self.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.on_presence(from, is_all, here, &gone),
+            PeerMessage::File(message) => self.on_file_message(from, message),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
         }
@@ -492,6 +499,7 @@ impl Node {
         self.issue_backup_reads();
         self.effects.append(&mut iteration.deferred);
         self.advance_continuity();
+        self.advance_files();
         let has_waiting_inboxes = self.continue_inboxes();
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);

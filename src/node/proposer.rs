@@ -107,7 +107,7 @@ impl Proposer {
     pub fn enqueue_forwarded(&mut self, command: Blob, level: FeatureLevel) {
         let metadata = match command::decode(&command) {
             Ok(Command::Act(operation)) if operation.act.level() > level => return,
-            Ok(Command::Mentioning(_) | Command::Server(ServerCommand::BackedUp { .. }))
+            Ok(Command::Mentioning(_) | Command::Server(ServerCommand::BackedUp { .. } | ServerCommand::Files(_)))
                 if level < FeatureLevel::NOTIFICATIONS =>
             {
                 return;

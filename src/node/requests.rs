@@ -18,8 +18,8 @@ use crate::config::{Routing, ServerConfig};
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AuthMode, ErrorCode, EventMark, KeySecret, MemberChange, Name, Request, Response, Role, RoomInfo,
-    ServerAddress, StartAt, StatusRow, StopAt,
+    AccountRequest, AuthMode, ErrorCode, EventMark, FileRequest, KeySecret, MemberChange, Name, Request, Response,
+    Role, RoomInfo, ServerAddress, StartAt, StatusRow, StopAt,
 };
 use crate::protocol::Codec;
 use crate::protocol::wire::{auth, command};
@@ -61,6 +61,10 @@ pub(super) enum FreshQuery {
     Identify(KeyId),
     BackupHead {
         id: u64,
+    },
+    File {
+        id: u64,
+        request: FileRequest,
     },
     Account(Box<DeferredRequest>),
     ChangeMembers {
@@ -210,6 +214,7 @@ impl Node {
             },
             Request::HandOver { id, to } => self.transfer_leadership(conn, id, to),
             Request::Backup { id, request } => self.handle_backup_request(conn, id, request),
+            Request::File { id, request } => self.handle_file_request(conn, id, request, None),
             Request::Members { id } => self.list_members(conn, id),
             Request::ChangeMembers { id, base, change } => self.request_member_change(conn, id, base, change),
             Request::Identify { key } => self.identify(conn, &key),
@@ -330,6 +335,7 @@ impl Node {
         self.watchers.forget(conn);
         self.continuity.forget(conn);
         self.backups.forget(conn);
+        self.files.forget(conn);
         self.members.forget(conn);
         self.queries.cancel_confirmed(|(owner, _)| *owner == conn);
     }
@@ -684,6 +690,7 @@ impl Node {
             FreshQuery::Alerts { id, after, watch } => self.list_alerts(conn, id, after, (watch, fresh)),
             FreshQuery::Inbox { id, from, watch } => self.read_inbox(conn, id, from, (watch, fresh)),
             FreshQuery::NotificationSettings { id, room } => self.send_notification_settings(conn, id, room),
+            FreshQuery::File { id, request } => self.handle_file_request(conn, id, request, Some(fresh)),
             FreshQuery::BackupHead { id } => self.send_backup_head(conn, id, fresh),
             FreshQuery::Identify(key) => {
                 let is_http_codec = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));

@@ -45,6 +45,7 @@ pub(super) fn config(retention: Retention) -> Config {
         },
         multicast: None,
         interface: None,
+        files: Default::default(),
         http: Default::default(),
         tls: Default::default(),
         local: Default::default(),

@@ -23,6 +23,7 @@ use super::signals::{SignalAction, Signals};
 use super::startup::http_access;
 use super::timers::Timers;
 use super::warnings::WarningLimiter;
+use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
 use super::workers::secrets::{ReloadedSecrets, SecretReloader};
@@ -98,6 +99,7 @@ pub struct Server {
     node: Node,
     disk: StorageWorkers,
     hashing: HashWorker,
+    files: FileWorker,
     listeners: Listeners,
     local_clients: LocalClients,
     clients: Clients,
@@ -138,6 +140,7 @@ pub(super) struct ServerParts {
     pub(super) node: Node,
     pub(super) disk: StorageWorkers,
     pub(super) hashing: HashWorker,
+    pub(super) files: FileWorker,
     pub(super) listeners: Listeners,
     pub(super) local_clients: LocalClients,
     pub(super) clients: Clients,
@@ -182,6 +185,7 @@ impl Server {
             node: parts.node,
             disk: parts.disk,
             hashing: parts.hashing,
+            files: parts.files,
             listeners: parts.listeners,
             local_clients: parts.local_clients,
             clients: parts.clients,
@@ -450,6 +454,7 @@ impl Server {
             }
         }
         self.has_storage_results = reads == limits::LOG_RESPONSES_MAX;
+        self.files.reports().for_each(|report| self.node.step(self.now, Input::File(report)));
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
@@ -528,6 +533,7 @@ impl Server {
             self.sync_http_auth();
             self.clients.wake_subscribers(&self.node);
             self.disk.submit_queued();
+            self.files.submit_waiting();
             self.peers.flush(context!(self));
             let sender = self.node.sender();
             self.clients.flush(&mut self.node, &mut budget, context!(self, sender));
@@ -643,6 +649,7 @@ impl Server {
             Effect::Seed(rooms) => self.disk.seed(rooms),
             Effect::Trim(index) => self.disk.trim(index),
             Effect::Keep(job) => self.disk.maintain(job),
+            Effect::File(job) => self.files.push(job),
             Effect::Hash(ticket, job) => self.hashing.push(ticket, job),
             Effect::Renounce(reason) => {
                 log::error!("{reason}");

@@ -28,6 +28,7 @@ use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
 use super::signals::Signals;
 use super::workers::certificates::Certificates;
+use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
 use super::workers::resolve::{resolve, resolve_all, resolve_within};
@@ -38,7 +39,9 @@ use crate::config::{Config, JoinOptions, ServerConfig};
 use crate::limits;
 use crate::node::{Node, Setup};
 use crate::protocol::http;
+use crate::storage::files::FileStore;
 use crate::storage::log::data_loss::DataLoss;
+use crate::storage::log::disk::RealDisk;
 use crate::storage::log::threads::spawn;
 use crate::storage::maintenance::thread as keeper_thread;
 use crate::tls::trust::TlsMode;
@@ -133,6 +136,8 @@ impl Server {
         let maintenance = keeper_thread::spawn(opened.keeper, notify.clone())
             .map_err(system_error("cannot spawn maintenance thread"))?;
         let secrets = SecretReloader::new(path, notify.clone());
+        let store = FileStore::new(RealDisk::new(dir.path()), config.log.segment_size);
+        let files = FileWorker::spawn(store, notifier(&waker)).map_err(system_error("cannot spawn file thread"))?;
         let hashing =
             HashWorker::spawn(move || notify()).map_err(system_error("cannot spawn password hashing thread"))?;
         let addresses = AddressBook::new(&config, own, hosts.by_host(&config), waker)
@@ -146,6 +151,7 @@ impl Server {
             node,
             disk: StorageWorkers::new(workers, maintenance),
             hashing,
+            files,
             listeners,
             local_clients: LocalClients::load(&config.local),
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),

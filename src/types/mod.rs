@@ -111,6 +111,10 @@ number!(
     RoomId(u64)
 );
 number!(
+    /// Identifies a file by the Lamport time of the command that reserved it.
+    FileId(u64)
+);
+number!(
     /// The position of an event (message, join, topic change and so on) in its room. Starts at 1 and has no gaps.
     Position(u64)
 );
@@ -146,6 +150,8 @@ impl FeatureLevel {
     pub(crate) const MEMBERSHIP: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, the log can override the cluster-wide settings of the configuration files.
     pub(crate) const SETTINGS: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, messages can have files.
+    pub(crate) const FILES: FeatureLevel = FeatureLevel(7);
 }
 
 impl Lamport {

@@ -568,6 +568,7 @@ fn owned(kind: EventKind<'_>) -> EventKind<'static> {
             let (title, text, link) = (own(title), own(text), own(link));
             EventKind::Notice(Notice { title, text, link, tags: own(tags), key: own(key), priority }.into())
         }
+        EventKind::File(message) => EventKind::File(message.into_owned().into()),
         EventKind::Created => EventKind::Created,
         EventKind::Joined => EventKind::Joined,
         EventKind::Left => EventKind::Left,

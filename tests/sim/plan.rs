@@ -222,6 +222,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
         },
         multicast: Some(std::net::SocketAddrV4::new(std::net::Ipv4Addr::new(239, 255, 83, 78), 8020)),
         interface: None,
+        files: Default::default(),
         http: Default::default(),
         tls: Default::default(),
         local: Default::default(),

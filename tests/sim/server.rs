@@ -641,6 +641,7 @@ impl World {
             Effect::Seed(rooms) => self.reader_job(at, ReaderJob::Seed(rooms)),
             Effect::Trim(index) => self.reader_job(at, ReaderJob::Trim(index)),
             Effect::Keep(job) => self.maintenance_job(at, job),
+            Effect::File(_) => {} // STUB(sim)
             Effect::Hash(job, work) => match self.authorization.as_mut().map(|it| it.hash_delay()) {
                 Some(delay) => {
                     let incarnation = self.servers[at].incarnation;

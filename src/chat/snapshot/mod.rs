@@ -29,7 +29,7 @@ use crate::config::SettingSet;
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{
-    AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, SessionId,
+    AccountId, ClientSeq, FeatureLevel, FileId, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, SessionId,
 };
 
 /// One row of a snapshot. The order of variants and fields is part of the serialized format.
@@ -155,6 +155,7 @@ enum OutcomeFields {
     Room { room: RoomId, name: Arc<str>, topic: Arc<str>, position: Position, created: bool },
     Done,
     Refused(ErrorCode),
+    Reserved { file: FileId, size_max: u64 },
 }
 
 impl SnapshotRow {

@@ -12,6 +12,7 @@ use crate::types::{LogIndex, SessionId};
 impl State {
     pub(super) fn server_command(&mut self, command: &ServerCommand) -> Reply {
         match command {
+            ServerCommand::Files(_) => Reply::None, // STUB(state)
             ServerCommand::Skip { head, code } => self.skip_operation(head, *code),
             ServerCommand::Touch { sessions, .. } => {
                 for session in sessions {
@@ -47,6 +48,7 @@ impl State {
     ) -> Reply {
         match command {
             LeaderCommand::Release { session, user } => self.release_idle_session(*session, user, events),
+            LeaderCommand::Files(_) => {} // STUB(state)
             LeaderCommand::Expire { session } => self.expire(*session),
             LeaderCommand::ForgetKeys => {
                 if let Some(until_ms) = self.clock.age_ms.checked_sub(self.settings.session_expiry_ms) {

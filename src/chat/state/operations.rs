@@ -115,6 +115,9 @@ impl State {
             | Operation::Report { room, dedup, .. } => {
                 self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)
             }
+            Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => {
+                Err(ErrorCode::NotYet)
+            } // STUB(state)
             Operation::SetNotificationLevel { room, level } => self.set_notification_level(id, *room, *level),
             Operation::SetEscalation { room, after_ms, users } => {
                 self.set_escalation(id, *room, (*after_ms, users), events)
@@ -309,6 +312,8 @@ fn authorize_operation<'a>(
         | Operation::Notify { room, .. }
         | Operation::Report { room, .. }
         | Operation::Topic { room, .. }
+        | Operation::ReserveFile { room, .. }
+        | Operation::PostFile { room, .. }
         | Operation::Amend { room, .. } => Permission::Write(room_ref(*room)?),
         // A token that is pinned to a room may look that room up, but may not create another room with the same name.
         Operation::Create { room, .. } if rooms.private.tracks_history => Permission::Create(named(room)),
@@ -347,7 +352,7 @@ fn authorize_operation<'a>(
             Permission::ManageOwnAccount
         }
         Operation::Change { room, .. } => Permission::Govern(room_ref(*room)?),
-        Operation::Leave { .. } | Operation::Close => return Ok(()),
+        Operation::Leave { .. } | Operation::CancelFile { .. } | Operation::Close => return Ok(()),
     };
     authorize(auth, principal, permission)
 }
@@ -368,8 +373,10 @@ fn needs_name(operation: &Operation<'_>) -> bool {
         | Operation::Amend { .. }
         | Operation::Report { .. }
         | Operation::SetNotificationLevel { .. }
+        | Operation::ReserveFile { .. }
+        | Operation::PostFile { .. }
         | Operation::SetEscalation { .. } => true,
-        Operation::Rename { .. } | Operation::Close => false,
+        Operation::Rename { .. } | Operation::CancelFile { .. } | Operation::Close => false,
     }
 }
 

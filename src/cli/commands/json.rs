@@ -83,6 +83,7 @@ pub fn room_event(room: &str, item: &RoomEvent) -> String {
     let (seq, lamport, user) = (item.seq, item.lamport, &*item.user);
     let named = |event| EventJson { room, event, user, time: time.clone(), ..EventJson::default() };
     to_json(&match &item.what {
+        EventKind::File(_) => named("file"), // STUB(cli)
         EventKind::Message(body) => {
             return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more: None });
         }

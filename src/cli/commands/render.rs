@@ -125,6 +125,7 @@ impl Style {
         let _ = match &event.what {
             EventKind::Message(text) => write!(line, " {name}: {}", sanitize_lines(text)),
             EventKind::Notice(notice) => write!(line, " {name}: {}", self.notice(notice)),
+            EventKind::File(message) => write!(line, " {name}: {}", self.notice(&message.text_form())),
             EventKind::Created => write!(line, " * {name} made the room"),
             EventKind::Joined => write!(line, " * {name} joined"),
             EventKind::Left => write!(line, " * {name} left"),

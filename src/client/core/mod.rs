@@ -298,6 +298,7 @@ impl ClientCore {
             return;
         }
         match response {
+            Response::File { .. } => {} // STUB(client)
             Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
                 let is_first = self.auth.is_none();
                 self.auth = auth;

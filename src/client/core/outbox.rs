@@ -226,7 +226,10 @@ fn earlier(a: Option<Tick>, b: Option<Tick>) -> Option<Tick> {
 fn text_bytes(operation: &Operation<'_>) -> usize {
     match operation {
         Operation::Post { text, .. } | Operation::Topic { text, .. } => text.len(),
-        Operation::Notify { notice, .. } | Operation::Report { notice, .. } => notice.len(),
+        Operation::Notify { notice, .. } | Operation::Report { notice, .. } | Operation::PostFile { notice, .. } => {
+            notice.len()
+        }
+        Operation::ReserveFile { .. } | Operation::CancelFile { .. } => 0,
         Operation::Create { room, .. } | Operation::Join { room } => room.shown.len(),
         Operation::Rename { name } => name.shown.len(),
         Operation::Amend { amendment: Amendment::Text(text), .. } => text.len(),

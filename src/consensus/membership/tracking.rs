@@ -142,7 +142,7 @@ impl Cluster {
         self.membership_at_join().or(self.roster.active()).map(|membership| membership.cluster)
     }
 
-    pub(in crate::consensus) fn link_directory(&self, server: ServerId) -> Option<DirectoryId> {
+    pub(crate) fn link_directory(&self, server: ServerId) -> Option<DirectoryId> {
         Some(self.peer(server)?.link.as_ref()?.directory)
     }
 

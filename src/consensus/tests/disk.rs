@@ -193,6 +193,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
         },
         multicast: None,
         interface: None,
+        files: Default::default(),
         http: Default::default(),
         tls: Default::default(),
         local: Default::default(),

@@ -35,6 +35,7 @@ const CHANGE_MEMBERS: u8 = 24;
 const BACKUP: u8 = 26;
 const WATCH_CLUSTER: u8 = 27;
 const CHECK_HISTORY: u8 = 28;
+const FILE: u8 = 29;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -96,6 +97,7 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Alerts { id, after, watch } => out.field(ALERTS).field((id, after, watch)),
             Request::Inbox { id, from, watch } => out.field(INBOX).field((id, start_fields(*from), watch)),
             Request::NotificationSettings { id, room } => out.field(NOTIFICATION_SETTINGS).field((id, room)),
+            Request::File { id, request } => out.field(FILE).field((id, request)),
             Request::Backup { id, request } => out.field(BACKUP).field((id, request)),
             Request::Identify { key } => out.field(IDENTIFY).field(key),
             Request::Account { id, once, ask: request } => {
@@ -182,6 +184,7 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
             Request::NotificationSettings { id: fields.field()?, room: fields.field()? }
         }
+        FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },
         BACKUP if version >= RECORDS_VERSION => Request::Backup { id: fields.field()?, request: fields.field()? },
         IDENTIFY => Request::Identify { key: fields.field()? },
         ACCOUNT if version >= RECORDS_VERSION => Request::Account {

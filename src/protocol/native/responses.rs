@@ -8,11 +8,11 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
-    Ack, Amendment, ClusterInfo, ErrorCode, EventKind, Hit, Hits, InboxPage, Notice, Outcome, Response, Role,
-    RoomEvent, RoomInfo, ServerAddress, StatusRow,
+    Ack, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage, Notice, Outcome,
+    Response, Role, RoomEvent, RoomInfo, ServerAddress, StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
-use crate::types::{FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, Usage};
+use crate::types::{FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, Usage};
 
 const WELCOME: u8 = 0;
 const OPENED: u8 = 1;
@@ -48,6 +48,7 @@ const MESSAGE_LIMIT: u8 = 30;
 const BACKUP: u8 = 31;
 const CLUSTER: u8 = 32;
 const HISTORY_CHECKED: u8 = 33;
+const FILE: u8 = 34;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,6 +79,7 @@ enum OutcomeFields {
     Room { room: RoomId, name: Arc<str>, topic: Arc<str>, position: Position, created: bool },
     Done,
     Refused(ErrorCode),
+    Reserved { file: FileId, size_max: u64 },
 }
 
 #[derive(Serialize)]
@@ -155,6 +157,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Members { id, list } => out.field((MEMBERS, id, list)),
             Response::MembersChanged { id, result } => out.field((MEMBERS_CHANGED, id, result)),
             Response::Done { id } => out.field((DONE, id)),
+            Response::File { id, response } => out.field((FILE, id, response)),
             Response::Backup { id, response } => out.field((BACKUP, id, response)),
             Response::Alerts { id, alerts, more, fresh } => {
                 out.field((ALERTS, id, more, fresh)).records(alerts, write_value)
@@ -176,10 +179,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
 
 /// Appends an event frame in the given protocol version.
 pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
-    if version < RECORDS_VERSION
-        && !matches!(event.what, EventKind::Notice(_))
-        && !VERSION_1_KINDS.contains(&kind_tag(&event.what))
-    {
+    if version < RECORDS_VERSION && !event.what.is_message() && !VERSION_1_KINDS.contains(&kind_tag(&event.what)) {
         // Version 1 cannot decode this event, so send a gap that only advances the position.
         let positions = (event.position, event.position);
         return encode_response(version, &Response::Gap { room: event.room, positions, seqs: (Seq(1), Seq(0)) }, out);
@@ -193,6 +193,13 @@ pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
             let Notice { title, text, link, tags, key, priority } = &**notice;
             write_frame(version, (head, kind, text, title, link, tags, key, priority), out);
         }
+        // Released clients show the notice, and skip the fields after it. The author's text starts the notice's.
+        EventKind::File(message) if version >= RECORDS_VERSION => {
+            let Notice { title, text, link, tags, key, priority } = message.text_form();
+            let file = (&message.attachment, &message.url, message.notice.text.len(), !message.notice.link.is_empty());
+            write_frame(version, (head, kind, text, title, link, tags, key, priority, Some(file)), out);
+        }
+        EventKind::File(message) => write_frame(version, (head, 0u8, message.text_form().plain()), out),
         EventKind::Notice(notice) => write_frame(version, (head, 0u8, notice.plain()), out),
         EventKind::Message(text) | EventKind::Topic(text) | EventKind::Renamed(text) | EventKind::Titled(text) => {
             write_frame(version, (head, kind, text), out);
@@ -226,7 +233,7 @@ fn kind_tag(what: &EventKind<'_>) -> u8 {
         EventKind::Left => 3,
         EventKind::Topic(_) => 4,
         EventKind::Renamed(_) => 5,
-        EventKind::Notice(_) => 6,
+        EventKind::Notice(_) | EventKind::File(_) => 6,
         EventKind::Placed(..) => 7,
         EventKind::Titled(_) => 8,
         EventKind::Archived(_) => 9,
@@ -312,6 +319,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             Response::MembersChanged { id, result }
         }
         DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
+        FILE if version >= RECORDS_VERSION => Response::File { id: fields.field()?, response: fields.field()? },
         BACKUP if version >= RECORDS_VERSION => Response::Backup { id: fields.field()?, response: fields.field()? },
         ALERTS if version >= RECORDS_VERSION => {
             let (id, more, fresh) = fields.field()?;
@@ -357,7 +365,11 @@ fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
             let (body, title, link, tags, key): (String, String, String, String, String) = fields.field()?;
             let (title, body, link) = (title.into(), body.into(), link.into());
             let (tags, key, priority) = (tags.into(), key.into(), fields.field()?);
-            EventKind::Notice(Notice { title, text: body, link, tags, key, priority }.into())
+            let notice = Notice { title, text: body, link, tags, key, priority };
+            match fields.field()? {
+                Some(file) => EventKind::File(file_message(notice, file).into()),
+                None => EventKind::Notice(notice.into()),
+            }
         }
         7 if fields.version >= RECORDS_VERSION => {
             let (principal, standing): (String, _) = fields.field()?;
@@ -376,6 +388,16 @@ fn read_event(fields: &mut FieldReader<'_>) -> Result<Response, Error> {
         other => return Err(Error::Malformed { what: "event", why: format!("unknown kind {other}") }),
     };
     Ok(Response::Item(RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what }))
+}
+
+/// Restores a message with a file from its text form.
+fn file_message(
+    notice: Notice<'static>,
+    (attachment, url, text_bytes, has_link): (Attachment, String, usize, bool),
+) -> FileMessage<'static> {
+    let text = notice.text.get(..text_bytes).unwrap_or_default().to_owned().into();
+    let link = if has_link { notice.link.clone() } else { Cow::default() };
+    FileMessage { notice: Notice { text, link, ..notice }, attachment, url }
 }
 
 fn write_value(value: &impl Serialize, out: &mut FieldWriter<'_>) {

@@ -270,6 +270,7 @@ struct NoticeJson<'a> {
 /// not use are dropped.
 pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
     let message = match response {
+        Response::File { .. } => return, // STUB(web)
         Response::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => {
             WebSocketResponse::Welcome {
                 version: VERSION,
@@ -400,7 +401,7 @@ fn ack_json(ack: &Ack) -> AckJson<'_> {
         Outcome::Room { room, name, topic, position, created } => {
             OutcomeJson::Room { room: *room, name, topic, position: *position, created: *created }
         }
-        Outcome::Done => OutcomeJson::Done {},
+        Outcome::Done | Outcome::Reserved { .. } => OutcomeJson::Done {}, // STUB(web)
         Outcome::Refused(code) => OutcomeJson::Refused { code: code.name(), text: code.to_string() },
     };
     AckJson { n: ack.seq, outcome }
@@ -452,6 +453,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
             let more = NoticeJson { title, link, tags, key, priority: *priority };
             EventJson { event: "notice", text: Some(text), notice: Some(more), ..base }
         }
+        EventKind::File(_) => EventJson { event: "notice", ..base }, // STUB(web)
         EventKind::Created => EventJson { event: "created", ..base },
         EventKind::Joined => EventJson { event: "joined", ..base },
         EventKind::Left => EventJson { event: "left", ..base },

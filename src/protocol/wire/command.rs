@@ -33,6 +33,9 @@ const AMEND: u16 = 13;
 const REPORT: u16 = 20;
 const NOTIFICATION_LEVEL: u16 = 21;
 const ESCALATION: u16 = 22;
+const RESERVE_FILE: u16 = 23;
+const POST_FILE: u16 = 24;
+const CANCEL_FILE: u16 = 25;
 const OPEN: u16 = 16;
 const OPEN_FROM: u16 = 17;
 const TOUCH: u16 = 32;
@@ -51,6 +54,8 @@ const REMIND: u16 = 44;
 const ESCALATE: u16 = 45;
 const MENTIONING: u16 = 46;
 const BACKED_UP: u16 = 47;
+const SERVER_FILES: u16 = 51;
+const LEADER_FILES: u16 = 52;
 const ACCOUNT: u16 = 64;
 
 /// Encodes a command.
@@ -86,7 +91,9 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::Touch { server, sessions }) => write_command(TOUCH, (server, sessions), out),
         Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
         Command::Server(ServerCommand::BackedUp { index }) => write_command(BACKED_UP, index, out),
+        Command::Server(ServerCommand::Files(command)) => write_command(SERVER_FILES, command, out),
         Command::Leader(command) => match command {
+            LeaderCommand::Files(command) => write_command(LEADER_FILES, command, out),
             LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
             LeaderCommand::Escalate { room, alert, seq, user, text } => {
                 write_command(ESCALATE, (room, alert, seq, user, text), out)
@@ -122,6 +129,15 @@ pub fn encode_operation(operation: &SequencedOperation<'_>, out: &mut Vec<u8>) {
             let Notice { title, text, link, tags, key, priority } = &**notice;
             write_command(REPORT, (head, room, user, text, dedup, (title, link, tags, key, priority), report), out);
         }
+        Operation::ReserveFile { room, size, dedup } => {
+            write_command(RESERVE_FILE, (head, user, room, size, dedup), out)
+        }
+        Operation::PostFile { room, notice, attachment, dedup } => {
+            let Notice { title, text, link, tags, key, priority } = &**notice;
+            let details = (title, link, tags, key, priority);
+            write_command(POST_FILE, (head, room, user, text, dedup, details, attachment), out);
+        }
+        Operation::CancelFile { file } => write_command(CANCEL_FILE, (head, user, file), out),
         Operation::SetNotificationLevel { room, level } => {
             write_command(NOTIFICATION_LEVEL, (head, user, room, level), out)
         }
@@ -200,6 +216,8 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
         BACKED_UP => Command::Server(ServerCommand::BackedUp { index: read_body(body, "backed up")? }),
+        SERVER_FILES => Command::Server(ServerCommand::Files(read_body(body, "file report")?)),
+        LEADER_FILES => Command::Leader(LeaderCommand::Files(read_body(body, "file decision")?)),
         REMIND => {
             let (room, seq, user, text): (_, _, &str, &str) = read_body(body, "remind")?;
             Command::Leader(LeaderCommand::Remind { room, seq, user: user.into(), text: text.into() })
@@ -275,6 +293,18 @@ fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'
         REPORT => {
             let (head, room, user, text, dedup, details, report) = read_body(body, "report")?;
             (head, user, Operation::Report { room, notice: notice(text, details), report, dedup })
+        }
+        RESERVE_FILE => {
+            let (head, user, room, size, dedup) = read_body(body, "reserve file")?;
+            (head, user, Operation::ReserveFile { room, size, dedup })
+        }
+        POST_FILE => {
+            let (head, room, user, text, dedup, details, attachment) = read_body(body, "post file")?;
+            (head, user, Operation::PostFile { room, notice: notice(text, details), attachment, dedup })
+        }
+        CANCEL_FILE => {
+            let (head, user, file) = read_body(body, "cancel file")?;
+            (head, user, Operation::CancelFile { file })
         }
         NOTIFICATION_LEVEL => {
             let (head, user, room, level) = read_body(body, "notification level")?;

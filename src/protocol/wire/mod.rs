@@ -14,6 +14,7 @@ pub mod command;
 pub mod datagram;
 pub mod encryption;
 pub mod entry;
+pub mod files;
 pub mod frame;
 mod no_prealloc;
 pub mod operator;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::files::FilePeerMessage;
 use super::{Error, append, decode, encode, frame};
 use crate::config::SettingSet;
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
@@ -107,6 +108,8 @@ pub enum PeerMessage {
     MembersChanged { token: u64, result: Result<Box<MemberList>, ChangeError> },
     /// The cluster-wide settings of the sender. Sent on every link of version 7 or later, and again when they change.
     Settings(Box<AnnouncedSettings>),
+    /// A message about the bytes of a file.
+    File(FilePeerMessage),
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -155,6 +158,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::MembersChanged { .. }
             | PeerMessage::ConfiguredAuth(_)
             | PeerMessage::Settings(_)
+            | PeerMessage::File(_)
             | PeerMessage::Presence { .. } => false,
         };
         if !used_fast_path {

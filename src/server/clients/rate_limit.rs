@@ -47,9 +47,12 @@ pub fn weight_of_text(bytes: usize) -> u64 {
 pub fn weight(operation: &Operation<'_>, bytes: usize) -> u64 {
     match operation {
         Operation::Post { .. } | Operation::Notify { .. } => weight_of_text(bytes),
-        Operation::Report { .. } | Operation::SetNotificationLevel { .. } | Operation::SetEscalation { .. } => {
-            CHANGE_WEIGHT.max(weight_of_text(bytes))
-        }
+        Operation::ReserveFile { .. }
+        | Operation::PostFile { .. }
+        | Operation::CancelFile { .. }
+        | Operation::Report { .. }
+        | Operation::SetNotificationLevel { .. }
+        | Operation::SetEscalation { .. } => CHANGE_WEIGHT.max(weight_of_text(bytes)),
         Operation::Create { .. }
         | Operation::Join { .. }
         | Operation::Leave { .. }

@@ -227,9 +227,11 @@ fn command(command: &Command) -> Fields {
     let from =
         |name: &str, head: &OperationHeader| of(name).number("session", head.session.0).number("seq", head.seq.0);
     match command {
+        Command::Server(ServerCommand::Files(_)) => of("files"), // STUB(ops)
         Command::Act(SequencedOperation { head, user, act: operation }) => {
             let by = |name: &str| from(name, head).text("user", &**user);
             match operation {
+                Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => by("file"), // STUB(ops)
                 Operation::Post { room, text, dedup } => {
                     let fields = by("post").number("room", room.0).text("text", &**text);
                     dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
@@ -320,6 +322,7 @@ fn command(command: &Command) -> Fields {
             of("seen").with("marks", FieldValue::Rows(marks.iter().map(mark).collect()))
         }
         Command::Leader(command) => match command {
+            LeaderCommand::Files(_) => of("files"), // STUB(ops)
             LeaderCommand::Release { session, user } => {
                 of("release").number("session", session.0).text("user", &**user)
             }

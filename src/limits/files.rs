@@ -1,0 +1,81 @@
+//! Limits of files and their transfers.
+
+use super::{CLIENT_FRAME_BYTES_MAX, DISK_MARGIN_BYTES};
+use crate::types::tick::Span;
+
+// --- The file table -----------------------------------------------------------------------------
+
+/// The default of `files.size_max`, in bytes.
+pub(crate) const FILE_BYTES_DEFAULT: u64 = 100 << 20;
+/// The default of `files.user_quota`, in bytes.
+pub(crate) const FILE_USER_QUOTA_DEFAULT: u64 = 2 << 30;
+/// The default of `files.total_quota`, in bytes. Every server needs this much disk space for files.
+pub(crate) const FILE_TOTAL_QUOTA_DEFAULT: u64 = 10 << 30;
+/// Maximum length of a media type, in bytes. The longest that is detected has 73.
+pub(crate) const MEDIA_TYPE_BYTES_MAX: usize = 96;
+/// Maximum uploads in progress in the cluster. Each takes a file descriptor and a window on every server.
+pub(crate) const FILE_UPLOADS_MAX: usize = 64;
+/// How long an upload may be idle before it is abandoned. This covers a client's failover.
+pub(crate) const FILE_UPLOAD_TIMEOUT: Span = Span::from_ms(120_000);
+/// Maximum files that one command names. A report of a copy takes up to 160 bytes.
+pub(crate) const FILES_PER_COMMAND_MAX: usize = 256;
+
+// --- Transfers ----------------------------------------------------------------------------------
+
+/// The unit in which files are hashed and transferred, in bytes. It is part of the file format. Encrypting one piece
+/// holds the event loop for about 0.2 ms.
+pub(crate) const FILE_PIECE_BYTES: u64 = 256 * 1024;
+/// Maximum bytes of one file that a server has received or requested, but not written.
+pub(crate) const FILE_WINDOW_BYTES: u64 = 8 * FILE_PIECE_BYTES;
+/// Maximum unanswered writes of one upload, which bounds the cost of tiny writes.
+pub(crate) const FILE_WRITES_MAX: usize = 64;
+/// Maximum bytes of all files that wait for the disk. It is reached only with many uploads and a slow disk.
+pub(crate) const FILE_QUEUE_BYTES_MAX: u64 = FILE_UPLOADS_MAX as u64 * FILE_WINDOW_BYTES;
+/// Maximum posted files that a server starts to fetch at the same time.
+pub(crate) const FILE_REPAIRS_MAX: usize = 4;
+/// Maximum incomplete copies on a server, each with an open file.
+pub(crate) const FILE_TRANSFERS_MAX: usize = FILE_UPLOADS_MAX + FILE_REPAIRS_MAX;
+/// Maximum unanswered reads of one client. Their responses fill `OUTPUT_BYTES_MAX`.
+pub(crate) const FILE_READS_PER_CLIENT_MAX: usize = 2;
+/// Maximum pieces that a server reads for clients at the same time. Further clients wait their turn.
+pub(crate) const FILE_CLIENT_READS_MAX: usize = 16;
+/// Maximum pieces that a server requests from other servers at the same time for its own copies. Their responses may
+/// wait in the sender's memory.
+pub(crate) const FILE_FETCHES_MAX: usize = 32;
+/// Maximum pieces that a server reads for other servers at the same time. Further requests are dropped and repeated.
+pub(crate) const FILE_PEER_READS_MAX: usize = 256;
+/// How long a server waits for a piece while its source sends nothing, before it asks the next source.
+pub(crate) const FILE_FETCH_TIMEOUT: Span = Span::from_ms(4_000);
+/// How long a server holds back the response to `Finish` while it waits for a majority. Well below the timeouts of
+/// clients.
+pub(crate) const FILE_FINISH_WAIT: Span = Span::from_ms(1_000);
+/// The interval at which a server repeats offers and reports that have had no effect.
+pub(crate) const FILE_RETRY_INTERVAL: Span = Span::from_ms(500);
+/// The first and the longest delay before a server fetches a file again after a failure. It doubles each time.
+pub(crate) const FILE_FAILURE_DELAY: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(30_000));
+
+// --- The disk -----------------------------------------------------------------------------------
+
+/// The capacity of the channels to and from the file thread. Further jobs wait in the event loop.
+pub(crate) const FILE_JOBS_MAX: usize = 256;
+/// Bytes written to a file between syncs. A sync of the log may have to wait for this many.
+pub(crate) const FILE_SYNC_BYTES: u64 = 4 << 20;
+/// The minimum interval between comparisons of the file table with the disk's contents. With a full table, one takes a
+/// few milliseconds.
+pub(crate) const FILE_SWEEP_INTERVAL: Span = Span::from_ms(1_000);
+/// Maximum files that a comparison visits per iteration of the event loop.
+pub(crate) const FILE_SWEEP_STEP: usize = 2_048;
+/// The interval at which a server checks that its files still exist.
+pub(crate) const FILE_SCAN_INTERVAL: Span = Span::from_ms(5_000);
+/// The pause between two pieces that the scrubber verifies, which limits it to about 8 MB/s.
+pub(crate) const FILE_SCRUB_PAUSE: Span = Span::from_ms(30);
+/// The delay before the first pass of the scrubber, and the pause between passes.
+pub(crate) const FILE_SCRUB_DELAY: (Span, Span) = (Span::from_ms(10_000), Span::from_ms(6 * 3_600_000));
+
+/// Returns the disk space that files leave free for the log, in bytes: a tenth of the disk up to 1 GiB, and at least
+/// what a leader needs with two more segments.
+pub(crate) fn file_disk_reserve(capacity: u64, segment_size: u64) -> u64 {
+    (capacity / 10).min(1 << 30).max(4 * segment_size + 2 * DISK_MARGIN_BYTES)
+}
+
+const _: () = assert!(FILE_PIECE_BYTES as usize + 64 <= CLIENT_FRAME_BYTES_MAX);

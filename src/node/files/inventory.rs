@@ -1,0 +1,223 @@
+//! Makes the disk follow the file table: fetches what is listed and missing, removes what is no longer listed, and
+//! reports to the log where the table is wrong about this server.
+//!
+//! Uploads and incomplete copies are compared in every iteration. A periodic sweep compares all other files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+
+use crate::chat::command::{Command, ServerCommand};
+use crate::chat::{ServerFileCommand, State};
+use crate::limits;
+use crate::model::FileContent;
+use crate::node::Node;
+use crate::storage::files::FileJob;
+use crate::types::{FileId, LogIndex, Tick};
+
+/// What the file store has reported about a copy.
+#[derive(Clone, Debug)]
+enum LocalCopy {
+    Intact(FileContent),
+    Corrupt,
+    /// Its removal has been requested.
+    Removing,
+}
+
+/// A comparison of all files that is in progress.
+#[derive(Clone, Debug, Default)]
+struct Sweep {
+    /// The last file that was compared.
+    cursor: FileId,
+    /// The files so far of which this server lacks an intact copy.
+    missing: Vec<FileId>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Inventory {
+    copies: BTreeMap<FileId, LocalCopy>,
+    is_scanned: bool,
+    /// When to scan the directory again. `None` while a scan is running.
+    scan_at: Option<Tick>,
+    sweep: Option<Sweep>,
+    /// The earliest time for the next sweep.
+    sweep_at: Tick,
+    /// The applied index at the start of the last sweep, unless the disk has differed from the table since.
+    swept: Option<LogIndex>,
+    /// The files about which the table is wrong, and that are reported at the end of this iteration.
+    unreported: BTreeSet<FileId>,
+    /// The files that were reported recently, and when they may be reported again.
+    reported: BTreeMap<FileId, Tick>,
+}
+
+impl Inventory {
+    pub fn is_scanned(&self) -> bool {
+        self.is_scanned
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.copies.is_empty()
+    }
+
+    /// Returns the content of an intact copy.
+    pub fn content(&self, file: FileId) -> Option<&FileContent> {
+        if let LocalCopy::Intact(content) = self.copies.get(&file)? { Some(content) } else { None }
+    }
+
+    /// Returns whether there is a copy of which some pieces may be intact.
+    pub fn has_pieces(&self, file: FileId) -> bool {
+        matches!(self.copies.get(&file), Some(LocalCopy::Intact(_) | LocalCopy::Corrupt))
+    }
+
+    /// Returns the files with an id above `file` of which there is a copy, in ascending order.
+    pub fn after(&self, file: FileId) -> impl Iterator<Item = FileId> {
+        self.copies.range((Bound::Excluded(file), Bound::Unbounded)).map(|(file, _)| *file)
+    }
+
+    pub fn on_scanned(&mut self, now: Tick, found: Vec<(FileId, Option<FileContent>)>, missing: &[FileId]) {
+        (self.is_scanned, self.scan_at) = (true, Some(now.after(limits::FILE_SCAN_INTERVAL)));
+        missing.iter().for_each(|file| self.on_removed(*file));
+        for (file, content) in found {
+            self.set(file, content.map_or(LocalCopy::Corrupt, LocalCopy::Intact));
+        }
+    }
+
+    pub fn on_finished(&mut self, file: FileId, content: FileContent) {
+        self.set(file, LocalCopy::Intact(content));
+    }
+
+    pub fn on_corrupt(&mut self, file: FileId) {
+        self.set(file, LocalCopy::Corrupt);
+    }
+
+    pub fn on_removed(&mut self, file: FileId) {
+        self.copies.remove(&file);
+        self.swept = None;
+    }
+
+    fn set(&mut self, file: FileId, copy: LocalCopy) {
+        self.copies.insert(file, copy);
+        self.reported.remove(&file);
+        self.swept = None;
+    }
+
+    /// Returns when the next scan and the next step of a sweep are due. Without any files, neither is.
+    fn due(&self, state: &State) -> [Option<Tick>; 2] {
+        let has_files = !self.copies.is_empty() || state.files().len() > 0;
+        let has_changed = self.swept.is_none() || (has_files && self.swept != Some(state.applied()));
+        [self.scan_at.filter(|_| has_files), (self.sweep.is_some() || has_changed).then_some(self.sweep_at)]
+    }
+
+    pub fn deadline(&self, state: &State) -> Option<Tick> {
+        self.due(state).into_iter().flatten().min()
+    }
+}
+
+impl Node {
+    pub(super) fn advance_inventory(&mut self) {
+        let active: BTreeSet<FileId> = self.state.files().uploads().chain(self.files.transfers.files()).collect();
+        for file in active {
+            if self.reconcile_file(file) && self.is_serving() {
+                self.start_fetch(file);
+            }
+        }
+        let [scan, sweep] = self.files.inventory.due(&self.state).map(|at| at.is_some_and(|at| at <= self.now.tick));
+        if scan {
+            self.files.inventory.scan_at = None;
+            self.submit_file_job(FileJob::Scan);
+        }
+        if sweep {
+            self.continue_sweep();
+        }
+    }
+
+    fn continue_sweep(&mut self) {
+        let inventory = &mut self.files.inventory;
+        let mut sweep = inventory.sweep.take().unwrap_or_else(|| {
+            inventory.swept = Some(self.state.applied());
+            Sweep::default()
+        });
+        for _ in 0..limits::FILE_SWEEP_STEP {
+            let listed = self.state.files().after(sweep.cursor).next().map(|(file, _)| file);
+            let Some(file) = listed.into_iter().chain(self.files.inventory.after(sweep.cursor).next()).min() else {
+                return self.end_sweep(sweep);
+            };
+            sweep.cursor = file;
+            if self.reconcile_file(file) {
+                sweep.missing.push(file);
+            }
+        }
+        self.files.inventory.sweep = Some(sweep);
+    }
+
+    fn end_sweep(&mut self, Sweep { mut missing, .. }: Sweep) {
+        self.files.inventory.sweep_at = self.now.tick.after(limits::FILE_SWEEP_INTERVAL);
+        if !missing.is_empty() {
+            self.files.inventory.swept = None;
+        }
+        // While the log is being replayed, the table lists files that were removed long ago.
+        let is_current = self.apply_progress.is_caught_up();
+        missing.retain(|file| is_current && self.files.transfers.get(*file).is_none());
+        self.files.transfers.set_wanted(missing, |file| self.state.files().get(file).is_some());
+    }
+
+    /// Compares a file's copy with the table. Returns whether this server lacks a file that it could fetch.
+    pub(super) fn reconcile_file(&mut self, file: FileId) -> bool {
+        let Some(record) = self.state.files().get(file) else {
+            // A higher id is that of a reservation that this server has not applied since it started.
+            if file.0 <= self.state.clock().lamport.0 {
+                self.abort_transfer(file);
+                self.remove_copy(file);
+            }
+            return false;
+        };
+        let (listed, own) = (record.hash(), self.files.inventory.content(file).map(|content| content.hash));
+        let is_holder = record.holders.contains(&self.cluster.sender().directory);
+        // Two servers can receive different bytes from a client that fails over. The first report decides.
+        let is_wrong = own.is_some() && listed.is_some() && own != listed;
+        if is_wrong {
+            self.remove_copy(file);
+        }
+        let has_copy = own.is_some() && !is_wrong;
+        if has_copy {
+            self.abort_transfer(file);
+        }
+        if has_copy != is_holder {
+            self.files.inventory.unreported.insert(file);
+            self.files.inventory.swept = None;
+        }
+        !has_copy && listed.is_some()
+    }
+
+    fn remove_copy(&mut self, file: FileId) {
+        if self.files.inventory.has_pieces(file) {
+            self.files.inventory.copies.insert(file, LocalCopy::Removing);
+            self.submit_file_job(FileJob::Remove { file });
+        }
+    }
+
+    /// Reports the copies about which the table is wrong. A report that is lost is repeated by a later comparison.
+    pub(super) fn send_copy_reports(&mut self) {
+        let (now, is_serving) = (self.now.tick, self.is_serving());
+        let Inventory { unreported, reported, .. } = &mut self.files.inventory;
+        let mut files = std::mem::take(unreported);
+        if files.is_empty() || !is_serving {
+            return;
+        }
+        reported.retain(|_, until| now < *until);
+        files.retain(|file| !reported.contains_key(file));
+        reported.extend(files.iter().map(|file| (*file, now.after(limits::FILE_RETRY_INTERVAL))));
+        let (mut stored, mut lost) = (Vec::new(), Vec::new());
+        for file in files {
+            match self.files.inventory.content(file) {
+                Some(content) => stored.push((file, content.clone())),
+                None => lost.push(file),
+            }
+        }
+        let (directory, max) = (self.cluster.sender().directory, limits::FILES_PER_COMMAND_MAX);
+        let stored = stored.chunks(max).map(|copies| ServerFileCommand::Stored { directory, copies: copies.to_vec() });
+        let lost = lost.chunks(max).map(|files| ServerFileCommand::Lost { directory, files: files.to_vec() });
+        for report in stored.chain(lost) {
+            self.push_command(&Command::Server(ServerCommand::Files(report)));
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! Reads pieces of files. A request tries this server's disk and then the other servers, one after the other, until one
+//! has an intact copy of the piece.
+
+use std::collections::BTreeMap;
+
+use crate::limits;
+use crate::model::FileHash;
+use crate::node::Node;
+use crate::protocol::wire::files::{FilePeerMessage, PieceRequest};
+use crate::storage::files::FileJob;
+use crate::types::{Blob, ConnId, ServerId, Tick};
+use crate::util::rng::mix;
+
+/// How often the timeout of a request is extended because its source is sending other pieces over a slow link.
+const EXTENSIONS_MAX: u8 = 8;
+
+/// Who needs a piece.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Recipient {
+    /// The incomplete copy with this token.
+    Transfer(u64),
+    Client(ConnId),
+    /// Another server, with the token of its request.
+    Peer(ServerId, u64),
+    Scrubber,
+}
+
+#[derive(Clone, Debug)]
+struct PendingPiece {
+    recipient: Recipient,
+    request: PieceRequest,
+    /// The servers that have not failed yet. The last is being asked.
+    sources: Vec<ServerId>,
+    /// `None` while this server's disk is being read.
+    deadline: Option<Tick>,
+    extensions: u8,
+}
+
+/// The pieces that are being read. Each kind of recipient limits its own requests.
+#[derive(Clone, Debug)]
+pub(super) struct Pieces {
+    pending: BTreeMap<u64, PendingPiece>,
+    /// Starts at a random value, so that a response to an earlier process matches no request.
+    last_token: u64,
+    /// When each server last sent a piece.
+    delivered: BTreeMap<ServerId, Tick>,
+    /// When each server last failed to respond, if it has sent no piece since.
+    timed_out: BTreeMap<ServerId, Tick>,
+}
+
+impl Pieces {
+    pub fn new(seed: u64) -> Pieces {
+        let (pending, delivered, timed_out) = Default::default();
+        Pieces { pending, last_token: mix(seed) >> 2, delivered, timed_out }
+    }
+
+    pub fn count(&self, matches: impl Fn(Recipient) -> bool) -> usize {
+        self.pending.values().filter(|pending| matches(pending.recipient)).count()
+    }
+
+    pub fn deadline(&self) -> Option<Tick> {
+        self.pending.values().filter_map(|pending| pending.deadline).min()
+    }
+}
+
+impl Node {
+    /// Reads a piece from the first of `sources` that has it.
+    pub(super) fn read_piece(&mut self, recipient: Recipient, request: PieceRequest, mut sources: Vec<ServerId>) {
+        sources.reverse();
+        self.files.pieces.last_token += 1;
+        let pending = PendingPiece { recipient, request, sources, deadline: None, extensions: 0 };
+        self.ask_for_piece(self.files.pieces.last_token, pending);
+    }
+
+    /// Returns the servers to ask for a piece, best first. One that is not a holder may have a partly corrupt copy.
+    pub(super) fn piece_sources(&self, request: PieceRequest) -> Vec<ServerId> {
+        let holders = self.state.files().get(request.file).map_or(&[][..], |record| &record.holders);
+        let mut sources = self.linked_members();
+        sources.sort_by_key(|server| {
+            let is_holder = self.cluster.link_directory(*server).is_some_and(|directory| holders.contains(&directory));
+            (self.files.pieces.timed_out.get(server).copied(), !is_holder)
+        });
+        if self.files.inventory.has_pieces(request.file) {
+            sources.insert(0, self.me);
+        }
+        sources
+    }
+
+    fn ask_for_piece(&mut self, token: u64, mut pending: PendingPiece) {
+        let Some(&source) = pending.sources.last() else { return self.deliver_piece(&pending, None) };
+        if source == self.me {
+            // Only another server can find out later that the piece was corrupt, and ask again.
+            let is_verified = pending.request.is_verified || !matches!(pending.recipient, Recipient::Peer(..));
+            pending.deadline = None;
+            self.submit_file_job(FileJob::Read { token, piece: PieceRequest { is_verified, ..pending.request } });
+        } else {
+            pending.deadline = Some(self.now.tick.after(limits::FILE_FETCH_TIMEOUT));
+            self.send_file_message(source, FilePeerMessage::Fetch { token, piece: pending.request });
+        }
+        self.files.pieces.pending.insert(token, pending);
+    }
+
+    fn deliver_piece(&mut self, pending: &PendingPiece, piece: Option<(FileHash, Blob)>) {
+        match pending.recipient {
+            Recipient::Transfer(token) => self.on_transfer_piece(token, pending.request, piece),
+            Recipient::Client(conn) => self.on_download_piece(conn, piece.map(|(_, bytes)| bytes)),
+            Recipient::Peer(server, token) => {
+                let message = piece.map_or(FilePeerMessage::Unavailable { token }, |(hash, bytes)| {
+                    FilePeerMessage::Piece { token, piece: pending.request, hash, bytes }
+                });
+                self.send_file_message(server, message);
+            }
+            Recipient::Scrubber => self.files.scrubber.on_verified(self.now.tick),
+        }
+    }
+
+    pub(super) fn read_piece_for_peer(&mut self, from: ServerId, token: u64, request: PieceRequest) {
+        if self.files.pieces.count(|it| matches!(it, Recipient::Peer(..))) < limits::FILE_PEER_READS_MAX {
+            self.read_piece(Recipient::Peer(from, token), request, vec![self.me]);
+        }
+    }
+
+    pub(super) fn on_local_piece(&mut self, token: u64, piece: Option<(FileHash, Blob)>) {
+        if piece.is_none() {
+            self.on_piece_unavailable(self.me, token);
+        } else if let Some(pending) = self.files.pieces.pending.remove(&token) {
+            self.deliver_piece(&pending, piece);
+        }
+    }
+
+    /// Accepts a piece, also from a server that has already timed out.
+    pub(super) fn on_peer_piece(&mut self, from: ServerId, token: u64, request: PieceRequest, piece: (FileHash, Blob)) {
+        let pieces = &mut self.files.pieces;
+        pieces.delivered.insert(from, self.now.tick);
+        pieces.timed_out.remove(&from);
+        let is_awaited = |pending: &PendingPiece| pending.request == request && pending.deadline.is_some();
+        if let Some((_, pending)) = pieces.pending.extract_if(token..=token, |_, pending| is_awaited(pending)).next() {
+            self.deliver_piece(&pending, Some(piece));
+        }
+    }
+
+    pub(super) fn on_piece_unavailable(&mut self, from: ServerId, token: u64) {
+        let is_asked = |_: &u64, pending: &mut PendingPiece| pending.sources.last() == Some(&from);
+        let failed = self.files.pieces.pending.extract_if(token..=token, is_asked).next();
+        if let Some((_, mut pending)) = failed {
+            pending.sources.pop();
+            self.ask_for_piece(token, pending);
+        }
+    }
+
+    /// Moves on from sources that have not responded in time, or to which there is no link.
+    pub(super) fn expire_piece_requests(&mut self) {
+        let (now, mut failed) = (self.now.tick, Vec::new());
+        let Pieces { pending, delivered, timed_out, .. } = &mut self.files.pieces;
+        let is_linked = |server: ServerId| self.cluster.links().any(|link| link == server);
+        for (token, pending) in pending {
+            let (Some(deadline), Some(&source)) = (pending.deadline, pending.sources.last()) else { continue };
+            let extended = delivered.get(&source).map(|at| at.after(limits::FILE_FETCH_TIMEOUT));
+            if !is_linked(source) {
+                failed.push((source, *token));
+            } else if now < deadline {
+            } else if extended > Some(now) && pending.extensions < EXTENSIONS_MAX {
+                (pending.deadline, pending.extensions) = (extended, pending.extensions + 1);
+            } else {
+                timed_out.insert(source, now);
+                failed.push((source, *token));
+            }
+        }
+        [delivered, timed_out].into_iter().for_each(|times| times.retain(|server, _| is_linked(*server)));
+        failed.into_iter().for_each(|(source, token)| self.on_piece_unavailable(source, token));
+    }
+}

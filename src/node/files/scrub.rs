@@ -1,0 +1,48 @@
+//! Slowly reads and verifies every piece of every copy, so that corruption is repaired before the other copies fail too.
+
+use super::pieces::Recipient;
+use crate::limits;
+use crate::node::Node;
+use crate::protocol::wire::files::PieceRequest;
+use crate::types::{FileId, Tick};
+
+#[derive(Clone, Debug)]
+pub(super) struct Scrubber {
+    /// The file that is being verified, and its next piece.
+    cursor: (FileId, u64),
+    /// When to verify the next piece. `None` while one is being read.
+    next_at: Option<Tick>,
+}
+
+impl Scrubber {
+    pub fn new(now: Tick) -> Scrubber {
+        Scrubber { cursor: Default::default(), next_at: Some(now.after(limits::FILE_SCRUB_DELAY.0)) }
+    }
+
+    pub fn deadline(&self) -> Option<Tick> {
+        self.next_at
+    }
+
+    /// Records that a piece was read. If it is corrupt, the file store reports that separately.
+    pub fn on_verified(&mut self, now: Tick) {
+        self.next_at = Some(now.after(limits::FILE_SCRUB_PAUSE));
+    }
+}
+
+impl Node {
+    pub(super) fn advance_scrubber(&mut self) {
+        let (now, inventory, scrubber) = (self.now.tick, &self.files.inventory, &mut self.files.scrubber);
+        if scrubber.next_at.is_none_or(|at| now < at) {
+            return;
+        }
+        let has_piece = |(file, index): &(FileId, u64)| inventory.content(*file).is_some_and(|it| *index < it.pieces());
+        let later = inventory.after(scrubber.cursor.0).map(|file| (file, 0));
+        let Some((file, index)) = [scrubber.cursor].into_iter().chain(later).find(has_piece) else {
+            *scrubber = Scrubber { cursor: Default::default(), next_at: Some(now.after(limits::FILE_SCRUB_DELAY.1)) };
+            return;
+        };
+        *scrubber = Scrubber { cursor: (file, index + 1), next_at: None };
+        let request = PieceRequest { file, index, content: None, is_verified: true };
+        self.read_piece(Recipient::Scrubber, request, vec![self.me]);
+    }
+}

@@ -1,0 +1,297 @@
+//! Incomplete copies. A copy grows from its start, with bytes from the uploading client or with pieces from other
+//! servers, and may switch between the two. A client that fails over can therefore continue where its new server is.
+
+use std::collections::BTreeMap;
+
+use super::Rejection;
+use super::pieces::Recipient;
+use crate::limits::{self, FILE_PIECE_BYTES};
+use crate::model::{ErrorCode, FileContent, FileHash};
+use crate::node::{LogLevel, Node};
+use crate::protocol::wire::files::{FilePeerMessage, PieceRequest};
+use crate::storage::files::{FileJob, StoreError};
+use crate::types::{Blob, FileId, ServerId, Span, Tick};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Transfer {
+    token: u64,
+    /// The bytes that were passed to the file store.
+    pub accepted: u64,
+    /// The bytes that the file store has written.
+    pub written: u64,
+    pub is_finishing: bool,
+    /// The server that receives the upload, and the number of pieces that it has.
+    offer: Option<(ServerId, u64)>,
+    /// The first piece that has not been requested.
+    next_piece: u64,
+    /// Pieces that have arrived before an earlier one. They are within the window.
+    early: BTreeMap<u64, (FileHash, Blob)>,
+}
+
+/// The last failure to copy a file.
+#[derive(Clone, Debug)]
+struct Failure {
+    retry_at: Tick,
+    delay: Span,
+    /// `None` if no server had the next piece.
+    error: Option<StoreError>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Transfers {
+    active: BTreeMap<FileId, Transfer>,
+    /// At most one for each file in the table.
+    failures: BTreeMap<FileId, Failure>,
+    /// Posted files that this server lacks, oldest first.
+    wanted: Vec<FileId>,
+    /// No fetch of a posted file starts before this time, after the disk has failed.
+    paused_until: Tick,
+    /// No failure is logged before this time.
+    quiet_until: Tick,
+    /// The bytes that wait for the file store, including those of aborted copies.
+    queued: u64,
+    last_token: u64,
+}
+
+impl Transfers {
+    pub fn get(&self, file: FileId) -> Option<&Transfer> {
+        self.active.get(&file)
+    }
+
+    pub fn files(&self) -> impl Iterator<Item = FileId> {
+        self.active.keys().copied()
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.active.is_empty() && self.wanted.is_empty()
+    }
+
+    pub fn has_queue_space(&self) -> bool {
+        self.queued < limits::FILE_QUEUE_BYTES_MAX
+    }
+
+    /// Replaces the list of posted files to fetch, and forgets the failures of files that no longer exist.
+    pub fn set_wanted(&mut self, wanted: Vec<FileId>, exists: impl Fn(FileId) -> bool) {
+        self.wanted = wanted;
+        self.failures.retain(|file, _| exists(*file));
+    }
+
+    /// Returns why the disk has recently rejected a file.
+    pub fn disk_error(&self, now: Tick, file: FileId) -> Option<&StoreError> {
+        self.delaying_failure(now, file)?.error.as_ref().filter(|error| **error != StoreError::Mismatch)
+    }
+
+    fn delaying_failure(&self, now: Tick, file: FileId) -> Option<&Failure> {
+        self.failures.get(&file).filter(|failure| now < failure.retry_at)
+    }
+
+    fn record_failure(&mut self, now: Tick, file: FileId, error: Option<StoreError>) {
+        let (first, longest) = limits::FILE_FAILURE_DELAY;
+        let before = self.failures.remove(&file);
+        let delay = before.as_ref().map_or(first, |failure| failure.delay.times(2).min(longest));
+        // Keep verifying at the source after a mismatch.
+        let error = error.or(before.and_then(|failure| failure.error).filter(|error| *error == StoreError::Mismatch));
+        self.failures.insert(file, Failure { retry_at: now.after(delay), delay, error });
+    }
+
+    pub fn on_written(&mut self, file: FileId, bytes: u64, copy: Option<(u64, u64)>) {
+        self.queued = self.queued.saturating_sub(bytes);
+        if let Some(((token, length), transfer)) = copy.zip(self.active.get_mut(&file))
+            && transfer.token == token
+        {
+            transfer.written = length;
+        }
+    }
+
+    pub fn on_finished(&mut self, file: FileId) {
+        self.failures.remove(&file);
+    }
+}
+
+/// Returns what the uploading client is told about a failure of this server's copy.
+pub(super) fn rejection_of(server: ServerId, error: &StoreError) -> Rejection {
+    match error {
+        StoreError::Full { .. } => {
+            Rejection::new(ErrorCode::FileDiskFull, format!("{server} cannot store the file: {error}"))
+        }
+        StoreError::Mismatch => {
+            Rejection::new(ErrorCode::Malformed, "the file has changed during its upload; upload it again")
+        }
+        StoreError::Io(_) => Rejection::new(ErrorCode::Busy, format!("{server} cannot store the file: {error}")),
+    }
+}
+
+impl Node {
+    /// Starts a copy of a listed file, unless one is in progress.
+    pub(super) fn start_transfer(&mut self, file: FileId) {
+        let Some(record) = self.state.files().get(file).filter(|_| self.files.transfers.get(file).is_none()) else {
+            return;
+        };
+        let stated = record.reservation().filter(|it| it.is_size_known).map(|it| it.size_max);
+        let size = record.content.as_ref().map(|content| content.size).or(stated).unwrap_or(0);
+        if self.files.transfers.active.len() >= limits::FILE_TRANSFERS_MAX {
+            // Uploads go first. A posted file is fetched again later.
+            let least_advanced = self.repairs().min_by_key(|(_, transfer)| transfer.accepted).map(|(file, _)| file);
+            least_advanced.into_iter().for_each(|file| self.abort_transfer(file));
+        }
+        let transfers = &mut self.files.transfers;
+        transfers.last_token += 1;
+        let token = transfers.last_token;
+        transfers.active.insert(file, Transfer { token, ..Transfer::default() });
+        self.submit_file_job(FileJob::Begin { file, token, size });
+    }
+
+    /// Starts to fetch a file, unless that has failed recently.
+    pub(super) fn start_fetch(&mut self, file: FileId) {
+        if self.files.transfers.delaying_failure(self.now.tick, file).is_none() {
+            self.start_transfer(file);
+        }
+    }
+
+    pub(super) fn abort_transfer(&mut self, file: FileId) {
+        if self.files.transfers.active.remove(&file).is_some() {
+            self.submit_file_job(FileJob::Abort { file });
+        }
+    }
+
+    /// Returns the transfers of files that are not being uploaded.
+    fn repairs(&self) -> impl Iterator<Item = (FileId, &Transfer)> {
+        self.files.transfers.active.iter().map(|(file, it)| (*file, it)).filter(|(file, _)| !self.is_upload(*file))
+    }
+
+    fn is_upload(&self, file: FileId) -> bool {
+        self.state.files().get(file).is_some_and(|record| record.reservation().is_some())
+    }
+
+    /// Appends the bytes that a copy lacks. `offset` must not be beyond its end.
+    pub(super) fn write_transfer(&mut self, file: FileId, offset: u64, bytes: Blob, hash: Option<FileHash>) {
+        let transfers = &mut self.files.transfers;
+        let end = offset + bytes.len() as u64;
+        if let Some(transfer) = transfers.active.get_mut(&file).filter(|it| it.accepted < end && !it.is_finishing) {
+            transfer.accepted = end;
+            transfers.queued += bytes.len() as u64;
+            self.submit_file_job(FileJob::Write { file, offset, bytes, hash });
+        }
+    }
+
+    pub(super) fn finish_transfer(&mut self, file: FileId) {
+        if let Some(transfer) = self.files.transfers.active.get_mut(&file).filter(|it| !it.is_finishing) {
+            transfer.is_finishing = true;
+            let expected = self.state.files().get(file).and_then(|record| record.hash());
+            self.submit_file_job(FileJob::Finish { file, expected });
+        }
+    }
+
+    pub(super) fn on_offer(&mut self, from: ServerId, file: FileId, pieces: u64) {
+        if !self.is_upload(file) || self.files.inventory.content(file).is_some() {
+            return;
+        }
+        if self.files.transfers.disk_error(self.now.tick, file).is_some() {
+            return self.send_file_message(from, FilePeerMessage::Declined { file });
+        }
+        self.start_fetch(file);
+        if let Some(transfer) = self.files.transfers.active.get_mut(&file)
+            && transfer.offer.is_none_or(|(_, offered)| offered <= pieces)
+        {
+            transfer.offer = Some((from, pieces));
+        }
+    }
+
+    pub(super) fn on_transfer_failed(&mut self, file: FileId, token: u64, error: &StoreError) {
+        let (now, transfers) = (self.now.tick, &mut self.files.transfers);
+        if transfers.active.extract_if(file..=file, |_, transfer| transfer.token == token).next().is_none() {
+            return;
+        }
+        transfers.record_failure(now, file, Some(error.clone()));
+        let is_logged = now >= transfers.quiet_until;
+        if is_logged {
+            transfers.quiet_until = now.after(limits::FILE_FAILURE_DELAY.1);
+            self.log_event(LogLevel::Warn, format!("cannot store file {file}: {error}"));
+        }
+        if *error != StoreError::Mismatch {
+            self.files.transfers.paused_until = now.after(limits::FILE_FAILURE_DELAY.0);
+            if self.is_upload(file) {
+                self.broadcast_file_message(&FilePeerMessage::Declined { file });
+            }
+        }
+        self.fail_upload(file, &rejection_of(self.me, error));
+    }
+
+    pub(super) fn on_transfer_piece(&mut self, token: u64, request: PieceRequest, piece: Option<(FileHash, Blob)>) {
+        let (PieceRequest { file, index, .. }, now) = (request, self.now.tick);
+        let is_upload = self.is_upload(file);
+        let size = self.state.files().get(file).and_then(|record| Some(record.content.as_ref()?.size));
+        let length = size.map_or(u64::MAX, |size| size.saturating_sub(index * FILE_PIECE_BYTES)).min(FILE_PIECE_BYTES);
+        let transfers = &mut self.files.transfers;
+        let Some(transfer) = transfers.active.get_mut(&file).filter(|transfer| transfer.token == token) else { return };
+        if let Some(piece) = piece.filter(|(_, bytes)| bytes.len() as u64 == length) {
+            transfer.early.insert(index, piece);
+            return;
+        }
+        // Keep the bytes so far for the client or another source, unless they hold up other files.
+        (transfer.offer, transfer.next_piece) = (None, 0);
+        let is_in_the_way = !is_upload && (transfer.accepted == 0 || !transfers.wanted.is_empty());
+        if transfers.delaying_failure(now, file).is_none() {
+            transfers.record_failure(now, file, None);
+        }
+        if is_in_the_way {
+            self.abort_transfer(file);
+        }
+    }
+
+    /// Starts repairs, writes the pieces that have arrived, and requests more.
+    pub(super) fn advance_transfers(&mut self) {
+        while self.now.tick >= self.files.transfers.paused_until
+            && !self.files.transfers.wanted.is_empty()
+            && self.repairs().count() < limits::FILE_REPAIRS_MAX
+            && let Some(file) = self.files.transfers.wanted.pop()
+        {
+            if self.files.inventory.content(file).is_none() {
+                self.start_fetch(file);
+            }
+        }
+        for file in self.files.transfers.files().collect::<Vec<_>>() {
+            while let Some(transfer) = self.files.transfers.active.get_mut(&file)
+                && let Some(first) = transfer.early.first_entry()
+                && *first.key() <= transfer.accepted / FILE_PIECE_BYTES
+            {
+                let (index, (hash, bytes)) = first.remove_entry();
+                self.write_transfer(file, index * FILE_PIECE_BYTES, bytes, Some(hash));
+            }
+            if !self.files.uploads.is_receiving(self.now.tick, file) {
+                self.fetch_pieces(file);
+            }
+        }
+    }
+
+    /// Requests the next pieces of a copy from other servers, or finishes it.
+    fn fetch_pieces(&mut self, file: FileId) {
+        let content = self.state.files().get(file).and_then(|record| record.content.as_ref());
+        let (size, hash, pieces) =
+            (content.map(|it| it.size), content.map(|it| it.hash), content.map(FileContent::pieces));
+        // An equal share for each copy, so that a small upload does not wait for large ones.
+        let share = (limits::FILE_FETCHES_MAX / self.files.transfers.active.len().max(1)).max(1) as u64;
+        let window = limits::FILE_WINDOW_BYTES.min(share * FILE_PIECE_BYTES);
+        while self.files.transfers.delaying_failure(self.now.tick, file).is_none()
+            && self.files.transfers.has_queue_space()
+            && let Some(transfer) = self.files.transfers.active.get_mut(&file)
+        {
+            if size.is_some_and(|size| transfer.accepted >= size) {
+                return self.finish_transfer(file);
+            }
+            let index = transfer.next_piece.max(transfer.accepted / FILE_PIECE_BYTES);
+            let available = pieces.or(transfer.offer.map(|(_, pieces)| pieces)).unwrap_or(0);
+            if transfer.is_finishing || index >= available || index * FILE_PIECE_BYTES >= transfer.written + window {
+                return;
+            }
+            transfer.next_piece = index + 1;
+            let (token, offer) = (transfer.token, transfer.offer.filter(|_| hash.is_none()));
+            // After a mismatch, the source finds out whether its own copy is corrupt.
+            let error = self.files.transfers.failures.get(&file).and_then(|failure| failure.error.as_ref());
+            let request =
+                PieceRequest { file, index, content: hash, is_verified: error == Some(&StoreError::Mismatch) };
+            let sources = offer.map_or_else(|| self.piece_sources(request), |(server, _)| vec![server]);
+            self.read_piece(Recipient::Transfer(token), request, sources);
+        }
+    }
+}

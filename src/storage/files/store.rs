@@ -1,0 +1,247 @@
+//! Runs the jobs of the file store.
+
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+
+use super::copy::{CopyReader, CopyWriter, is_piece};
+use super::{CopyKind, FILES_DIR, FileJob, FileReport, StoreError};
+use crate::limits;
+use crate::model::{FileContent, FileHash};
+use crate::protocol::wire::files::PieceRequest;
+use crate::storage::log::disk::{Disk, is_unreadable};
+use crate::types::{Blob, FileId};
+
+/// A server's copies of files.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct FileStore<D: Disk> {
+    disk: D,
+    /// The size of a log segment, which determines the space that files must leave free.
+    segment_size: u64,
+    /// The complete and corrupt copies that have been reported.
+    known: BTreeMap<FileId, CopyKind>,
+    partial: BTreeMap<FileId, PartialCopy<D::File>>,
+    buffer: Vec<u8>,
+    reports: Vec<FileReport>,
+}
+
+#[derive(Debug)]
+struct PartialCopy<F> {
+    token: u64,
+    /// The size for which disk space is set aside.
+    size: u64,
+    writer: CopyWriter<F>,
+}
+
+/// Returns whether a failed read shows that the copy is bad, rather than that the process lacks a resource.
+fn is_corruption(error: &io::Error) -> bool {
+    is_unreadable(error) || matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
+}
+
+impl<D: Disk> FileStore<D> {
+    /// Creates the store of a data directory, without touching the disk.
+    #[must_use]
+    pub fn new(disk: D, segment_size: u64) -> FileStore<D> {
+        let (known, partial, buffer, reports) = Default::default();
+        FileStore { disk, segment_size, known, partial, buffer, reports }
+    }
+
+    /// Runs a job, and returns its reports in order.
+    pub fn run(&mut self, job: FileJob) -> Vec<FileReport> {
+        match job {
+            FileJob::Scan => self.scan(),
+            FileJob::Begin { file, token, size } => {
+                self.abort(file);
+                if let Err(error) = self.begin(file, token, size) {
+                    self.fail(file, token, error);
+                }
+            }
+            FileJob::Write { file, offset, bytes, hash } => {
+                if let Err(error) = self.write(file, offset, &bytes, hash) {
+                    self.fail_partial(file, error);
+                }
+                let copy = self.partial.get(&file).map(|copy| (copy.token, copy.writer.length()));
+                self.reports.push(FileReport::Written { file, bytes: bytes.len() as u64, copy });
+            }
+            FileJob::Finish { file, expected } => {
+                if let Some(PartialCopy { token, writer, .. }) = self.partial.remove(&file) {
+                    match writer.finish(expected).and_then(|content| Ok(self.publish(file).map(|()| content)?)) {
+                        Ok(content) => self.reports.push(FileReport::Finished { file, content }),
+                        Err(error) => self.fail(file, token, error),
+                    }
+                }
+            }
+            FileJob::Abort { file } => self.abort(file),
+            FileJob::Read { token, piece } => {
+                let piece = self.read(piece).map(|hash| (hash, Blob::new(&self.buffer)));
+                self.reports.push(FileReport::Piece { token, piece });
+            }
+            FileJob::Remove { file } => {
+                // If this fails or a crash undoes it, a scan finds the copy again.
+                if let Some(kind) = self.known.remove(&file) {
+                    let _ = self.disk.remove(&kind.path(file));
+                }
+                self.reports.push(FileReport::Removed { file });
+            }
+        }
+        std::mem::take(&mut self.reports)
+    }
+
+    fn scan(&mut self) {
+        let (mut found, mut missing) = (Vec::new(), Vec::new());
+        if let Some(listed) = self.list() {
+            let gone = self.known.extract_if(.., |file, kind| listed.get(file) != Some(kind));
+            missing.extend(gone.map(|(file, _)| file));
+            let new: Vec<_> = listed.into_iter().filter(|(file, _)| !self.known.contains_key(file)).collect();
+            // A process that was killed may have renamed a copy without syncing the directory.
+            if !new.is_empty() && self.disk.sync_dir(FILES_DIR).is_ok() {
+                found.extend(new.into_iter().filter_map(|(file, kind)| Some((file, self.load(file, kind)?))));
+            }
+        }
+        self.reports.push(FileReport::Scanned { found, missing });
+    }
+
+    /// Lists the complete and corrupt copies, and removes leftovers. Returns `None` if the directory cannot be read.
+    fn list(&self) -> Option<BTreeMap<FileId, CopyKind>> {
+        let names = match self.disk.list(FILES_DIR) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+            names => names.ok()?,
+        };
+        let mut copies: Vec<_> = names.iter().filter_map(|name| CopyKind::parse(name)).collect();
+        // A complete copy comes before a corrupt one of the same file, and supersedes it.
+        copies.sort_unstable_by(|a, b| b.cmp(a));
+        let mut listed = BTreeMap::new();
+        for (file, kind) in copies {
+            let is_used = match kind {
+                CopyKind::Partial => self.partial.contains_key(&file),
+                CopyKind::Corrupt | CopyKind::Complete => *listed.entry(file).or_insert(kind) == kind,
+            };
+            if !is_used {
+                let _ = self.disk.remove(&kind.path(file));
+            }
+        }
+        Some(listed)
+    }
+
+    /// Returns the content of a copy that a scan has found, which is `None` if it is corrupt. Returns nothing if that
+    /// cannot be decided now.
+    fn load(&mut self, file: FileId, kind: CopyKind) -> Option<Option<FileContent>> {
+        let opened = (kind == CopyKind::Complete).then(|| self.open(file, kind));
+        if matches!(&opened, Some(Err(error)) if !is_corruption(error)) {
+            return None;
+        }
+        self.known.insert(file, kind);
+        match opened {
+            Some(Ok(reader)) => return Some(Some(reader.content().clone())),
+            Some(Err(error)) => self.mark_corrupt(file, &error),
+            None => {}
+        }
+        Some(None)
+    }
+
+    fn open(&self, file: FileId, kind: CopyKind) -> io::Result<CopyReader<D::File>> {
+        CopyReader::open(file, self.disk.open(&kind.path(file))?)
+    }
+
+    fn begin(&mut self, file: FileId, token: u64, size: u64) -> Result<(), StoreError> {
+        self.check_space(size)?;
+        // This also syncs the data directory, in case a killed process has created the folder.
+        self.disk.create_folder(FILES_DIR)?;
+        let writer = CopyWriter::new(file, self.disk.create(&CopyKind::Partial.path(file))?);
+        self.partial.insert(file, PartialCopy { token, size, writer });
+        Ok(())
+    }
+
+    /// Checks that `more` bytes fit beside the log's reserve and the rest of all incomplete copies.
+    fn check_space(&self, more: u64) -> Result<(), StoreError> {
+        let space = self.disk.space()?;
+        let promised: u64 = self.partial.values().map(|copy| copy.size.saturating_sub(copy.writer.length())).sum();
+        let reserve = limits::file_disk_reserve(space.all, self.segment_size);
+        match space.free.checked_sub(reserve.saturating_add(promised)) {
+            Some(available) if available >= more => Ok(()),
+            available => Err(StoreError::Full { available: available.unwrap_or(0) }),
+        }
+    }
+
+    fn write(&mut self, file: FileId, offset: u64, bytes: &[u8], hash: Option<FileHash>) -> Result<(), StoreError> {
+        let Some(copy) = self.partial.get(&file) else { return Ok(()) };
+        let (length, end) = (copy.writer.length(), offset.saturating_add(bytes.len() as u64));
+        let skipped = length.checked_sub(offset).ok_or(StoreError::Mismatch)?;
+        // The log and other programs use the disk too, so what was set aside may be gone.
+        self.check_space(end.saturating_sub(copy.size.max(length)))?;
+        let Some(PartialCopy { writer, .. }) = self.partial.get_mut(&file) else { return Ok(()) };
+        writer.append(bytes.get(skipped as usize..).unwrap_or_default())?;
+        // A short last piece is verified with the hash of the whole file.
+        match hash.zip(writer.hash_of(offset / limits::FILE_PIECE_BYTES)) {
+            Some((expected, written)) if expected != written => Err(StoreError::Mismatch),
+            _ => Ok(()),
+        }
+    }
+
+    /// Durably gives a finished copy its name.
+    fn publish(&mut self, file: FileId) -> io::Result<()> {
+        let path = CopyKind::Complete.path(file);
+        self.disk.rename(&CopyKind::Partial.path(file), &path)?;
+        self.disk.sync_dir(FILES_DIR).inspect_err(|_| drop(self.disk.remove(&path)))?;
+        if self.known.insert(file, CopyKind::Complete) == Some(CopyKind::Corrupt) {
+            let _ = self.disk.remove(&CopyKind::Corrupt.path(file));
+        }
+        Ok(())
+    }
+
+    fn abort(&mut self, file: FileId) {
+        self.partial.remove(&file);
+        // If this fails, the next scan tries again.
+        let _ = self.disk.remove(&CopyKind::Partial.path(file));
+    }
+
+    fn fail(&mut self, file: FileId, token: u64, error: StoreError) {
+        self.abort(file);
+        self.reports.push(FileReport::Failed { file, token, error });
+    }
+
+    fn fail_partial(&mut self, file: FileId, error: StoreError) {
+        if let Some(token) = self.partial.get(&file).map(|copy| copy.token) {
+            self.fail(file, token, error);
+        }
+    }
+
+    /// Reads a piece into the buffer, and returns its hash.
+    fn read(&mut self, request: PieceRequest) -> Option<FileHash> {
+        let PieceRequest { file, index, content, is_verified } = request;
+        let verify = |hash: Option<FileHash>, bytes: &[u8]| match hash {
+            Some(hash) if is_verified && !is_piece(file, index, bytes, hash) => {
+                Err(io::Error::new(ErrorKind::InvalidData, format!("piece {index} does not match its checksum")))
+            }
+            hash => Ok(hash),
+        };
+        if let Some(copy) = self.partial.get(&file).filter(|_| content.is_none()) {
+            let read = copy.writer.read_piece(index, &mut self.buffer).and_then(|hash| verify(hash, &self.buffer));
+            return read.map_err(|error| self.fail_partial(file, error.into())).ok()?;
+        }
+        let read = self.open(file, *self.known.get(&file)?).and_then(|reader| {
+            if content.is_some_and(|hash| hash != reader.content().hash) {
+                return Ok(None);
+            }
+            verify(reader.read_piece(index, &mut self.buffer)?, &self.buffer)
+        });
+        match &read {
+            Err(error) if error.kind() == ErrorKind::NotFound => self.scan(),
+            Err(error) if is_corruption(error) => self.mark_corrupt(file, error),
+            Ok(_) | Err(_) => {}
+        }
+        read.ok()?
+    }
+
+    fn mark_corrupt(&mut self, file: FileId, cause: &io::Error) {
+        if self.known.get(&file) != Some(&CopyKind::Complete) {
+            return;
+        }
+        // The new name makes the next process remember it.
+        if self.disk.rename(&CopyKind::Complete.path(file), &CopyKind::Corrupt.path(file)).is_ok() {
+            self.known.insert(file, CopyKind::Corrupt);
+            let _ = self.disk.sync_dir(FILES_DIR);
+        }
+        self.reports.push(FileReport::Corrupt { file, cause: cause.to_string() });
+    }
+}
