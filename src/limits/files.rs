@@ -11,13 +11,27 @@ pub(crate) const FILE_BYTES_DEFAULT: u64 = 100 << 20;
 pub(crate) const FILE_USER_QUOTA_DEFAULT: u64 = 2 << 30;
 /// The default of `files.total_quota`, in bytes. Every server needs this much disk space for files.
 pub(crate) const FILE_TOTAL_QUOTA_DEFAULT: u64 = 10 << 30;
+/// The highest value of `files.size_max`, in bytes. A server keeps 2 MiB of hashes in memory while it writes such a file.
+pub(crate) const FILE_BYTES_CEILING: u64 = 16 << 30;
+/// The lowest value of `files.retention`.
+pub(crate) const FILE_RETENTION_MIN: Span = Span::from_ms(1_000);
+/// Maximum reserved and posted files. Each takes up to 1 KiB of memory.
+pub(crate) const FILES_MAX: usize = 65_536;
+/// Maximum length of a file's name, in bytes. Common file systems allow no more.
+pub(crate) const FILE_NAME_BYTES_MAX: usize = 255;
+/// Maximum length of the extension that a shortened name keeps, in bytes.
+pub(crate) const FILE_EXTENSION_BYTES_MAX: usize = 16;
+/// Maximum data directories that are recorded for a file. This leaves room for a replacement of every server.
+pub(crate) const FILE_HOLDERS_MAX: usize = 2 * super::SERVERS_MAX;
 /// Maximum length of a media type, in bytes. The longest that is detected has 73.
 pub(crate) const MEDIA_TYPE_BYTES_MAX: usize = 96;
 /// Maximum uploads in progress in the cluster. Each takes a file descriptor and a window on every server.
 pub(crate) const FILE_UPLOADS_MAX: usize = 64;
+/// Maximum uploads in progress of one user.
+pub(crate) const FILE_UPLOADS_PER_USER_MAX: usize = 8;
 /// How long an upload may be idle before it is abandoned. This covers a client's failover.
 pub(crate) const FILE_UPLOAD_TIMEOUT: Span = Span::from_ms(120_000);
-/// Maximum files that one command names. A report of a copy takes up to 160 bytes.
+/// Maximum files that one command names or removes. A report of a copy takes up to 160 bytes.
 pub(crate) const FILES_PER_COMMAND_MAX: usize = 256;
 
 // --- Transfers ----------------------------------------------------------------------------------
@@ -78,4 +92,8 @@ pub(crate) fn file_disk_reserve(capacity: u64, segment_size: u64) -> u64 {
     (capacity / 10).min(1 << 30).max(4 * segment_size + 2 * DISK_MARGIN_BYTES)
 }
 
+const _: () = assert!(
+    super::SNAPSHOT_RECORDS_MAX * (FILE_NAME_BYTES_MAX + MEDIA_TYPE_BYTES_MAX + 10 * FILE_HOLDERS_MAX + 256)
+        < super::SNAPSHOT_ROW_BYTES_MAX
+);
 const _: () = assert!(FILE_PIECE_BYTES as usize + 64 <= CLIENT_FRAME_BYTES_MAX);

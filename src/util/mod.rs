@@ -1,6 +1,7 @@
 //! Small utilities that know nothing about chat or consensus.
 
 pub mod build;
+pub(crate) mod file_name;
 pub mod machine;
 pub mod mailbox;
 pub mod ordered_table;
