@@ -35,7 +35,9 @@ impl Node {
         if scrubber.next_at.is_none_or(|at| now < at) {
             return;
         }
-        let has_piece = |(file, index): &(FileId, u64)| inventory.content(*file).is_some_and(|it| *index < it.pieces());
+        // An empty file has no piece, but an attempt to read one checks its footer.
+        let has_piece =
+            |(file, index): &(FileId, u64)| inventory.content(*file).is_some_and(|it| *index < it.pieces().max(1));
         let later = inventory.after(scrubber.cursor.0).map(|file| (file, 0));
         let Some((file, index)) = [scrubber.cursor].into_iter().chain(later).find(has_piece) else {
             *scrubber = Scrubber { cursor: Default::default(), next_at: Some(now.after(limits::FILE_SCRUB_DELAY.1)) };

@@ -105,6 +105,8 @@ impl Transfers {
 
     pub fn on_finished(&mut self, file: FileId) {
         self.failures.remove(&file);
+        // If the table lists another content, the file needs a new transfer.
+        self.active.extract_if(file..=file, |_, transfer| transfer.is_finishing).for_each(drop);
     }
 }
 
@@ -163,11 +165,12 @@ impl Node {
         self.state.files().get(file).is_some_and(|record| record.reservation().is_some())
     }
 
-    /// Appends the bytes that a copy lacks. `offset` must not be beyond its end.
+    /// Appends the bytes that a copy lacks, unless they start beyond its end.
     pub(super) fn write_transfer(&mut self, file: FileId, offset: u64, bytes: Blob, hash: Option<FileHash>) {
         let transfers = &mut self.files.transfers;
         let end = offset + bytes.len() as u64;
-        if let Some(transfer) = transfers.active.get_mut(&file).filter(|it| it.accepted < end && !it.is_finishing) {
+        let continues = |transfer: &&mut Transfer| (offset..end).contains(&transfer.accepted) && !transfer.is_finishing;
+        if let Some(transfer) = transfers.active.get_mut(&file).filter(continues) {
             transfer.accepted = end;
             transfers.queued += bytes.len() as u64;
             self.submit_file_job(FileJob::Write { file, offset, bytes, hash });
