@@ -80,7 +80,7 @@ pub fn file(name: &str) -> Option<(&'static str, &'static str)> {
 }
 
 /// Returns the content security policy, which allows only the UI's own scripts and connections to the cluster's
-/// servers.
+/// servers. Attached images arrive over the WebSocket, and are shown from `blob:` URLs.
 #[must_use]
 pub fn policy(servers: &[(ServerId, String)]) -> String {
     let hosts =
@@ -88,7 +88,7 @@ pub fn policy(servers: &[(ServerId, String)]) -> String {
     let hosts: String = hosts.collect();
     let [style, boot] = &*HASHES;
     format!(
-        "default-src 'none'; script-src 'self' 'sha256-{boot}'; style-src 'sha256-{style}'; img-src 'self'; \
+        "default-src 'none'; script-src 'self' 'sha256-{boot}'; style-src 'sha256-{style}'; img-src 'self' blob:; \
          worker-src 'self'; connect-src 'self'{hosts}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
     )
 }

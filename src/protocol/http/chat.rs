@@ -33,8 +33,16 @@ impl ChatSocket {
         let mut rejections = Vec::new();
         match response {
             Response::Fatal { .. } => out.extend_from_slice(&frame::close_frame(frame::NORMAL)),
-            // This rejection is reported again as the operation's outcome.
-            Response::Refused { code: ErrorCode::NotYet, .. } => {}
+            // These rejections are reported again as the operation's outcome.
+            Response::Refused {
+                code:
+                    ErrorCode::NotYet
+                    | ErrorCode::FileTooLarge
+                    | ErrorCode::FileQuotaExceeded
+                    | ErrorCode::FilesFull
+                    | ErrorCode::TooManyUploads,
+                ..
+            } => {}
             Response::Refused { code, .. } | Response::OpenRefused { code, .. } => rejections.push(rejection(*code)),
             Response::Acks(acks) => rejections.extend(acks.iter().filter_map(|ack| match ack.outcome {
                 Outcome::Refused(code) => Some(rejection(code)),

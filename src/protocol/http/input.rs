@@ -10,6 +10,7 @@ use super::source::{self, Gate, RequestSource};
 use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat, proxy};
 use crate::limits;
 use crate::model::{KeySecret, Request};
+use crate::protocol::websocket::files;
 use crate::protocol::websocket::frame::{self, Incoming, Violation};
 use crate::protocol::{ClientMessage, Codec, DecodeResult};
 
@@ -83,11 +84,15 @@ impl HttpProtocol {
                 let message = chat.read(&text, out).map_err(|rejection| self.record(rejection));
                 return DecodeResult::Complete(message.ok(), used);
             }
-            (Ok(Incoming::Binary(_)), HttpStage::Chatting(_)) => {
-                Err(Violation { status: frame::UNSUPPORTED_DATA, reason: "requests must be text messages" })
-            }
+            (Ok(Incoming::Binary(message, used)), HttpStage::Chatting(_)) => match files::read_write(&message) {
+                Some(request) => return DecodeResult::Complete(Some(ClientMessage::Ask(request)), used),
+                None => {
+                    let reason = "requests must be text messages, except for the bytes of a file";
+                    Err(Violation { status: frame::UNSUPPORTED_DATA, reason })
+                }
+            },
             // A subscriber's messages are ignored.
-            (Ok(Incoming::Control(used) | Incoming::Text(_, used) | Incoming::Binary(used)), _) => {
+            (Ok(Incoming::Control(used) | Incoming::Text(_, used) | Incoming::Binary(_, used)), _) => {
                 return DecodeResult::Complete(None, used);
             }
             (Ok(Incoming::Close(status)), _) => Ok(status),

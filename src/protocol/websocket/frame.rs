@@ -26,7 +26,7 @@ pub enum Incoming {
     /// A ping, which has been answered, or a pong.
     Control(usize),
     Text(String, usize),
-    Binary(usize),
+    Binary(Vec<u8>, usize),
     /// The client is closing the connection with this status code.
     Close(u16),
 }
@@ -67,30 +67,38 @@ impl MessageReader {
     /// Fails if the client violated the protocol or a size limit.
     pub fn read(&mut self, bytes: &[u8], bytes_max: usize, out: &mut Vec<u8>) -> Result<Incoming, Violation> {
         let answered = std::mem::take(&mut self.answered) as usize;
-        let (mut message, mut kind, mut at, mut valid) = (Vec::new(), None, 0, 0);
+        let (mut text, mut kind, mut at, mut valid) = (Vec::new(), None, 0, 0);
+        // An incomplete message is read again and again, so binary fragments are not unmasked before the last arrives.
+        let (mut fragments, mut length) = (Vec::new(), 0);
         for _ in 0..limits::WEBSOCKET_FRAGMENTS_MAX {
-            let Some(next) = read_frame(&bytes[at..], kind.is_some(), bytes_max - message.len())? else {
+            let Some(next) = read_frame(&bytes[at..], kind.is_some(), bytes_max - length)? else {
                 self.answered = at as u32;
                 return Ok(Incoming::Incomplete);
             };
             at += next.used;
             match next.opcode {
-                CLOSE => return close_status(&Vec::from_iter(next.payload())).map(Incoming::Close),
+                CLOSE => return close_status(&unmask(&[next])).map(Incoming::Close),
                 PING | PONG => {
                     if next.opcode == PING && at > answered {
-                        frame(PONG, &Vec::from_iter(next.payload()), out);
+                        frame(PONG, &unmask(&[next]), out);
                     }
                     if kind.is_none() {
                         return Ok(Incoming::Control(at));
                     }
                 }
                 opcode => {
-                    message.extend(next.payload());
-                    match (*kind.get_or_insert(opcode), next.is_last) {
-                        (TEXT, false) => valid += valid_prefix(&message[valid..])?,
-                        (_, false) => {}
-                        (TEXT, true) => return utf8(message).map(|text| Incoming::Text(text, at)),
-                        (_, true) => return Ok(Incoming::Binary(at)),
+                    length += next.masked.len();
+                    let is_text = *kind.get_or_insert(opcode) == TEXT;
+                    if is_text {
+                        next.append_payload(&mut text);
+                    } else {
+                        fragments.push(next);
+                    }
+                    match (is_text, next.is_last) {
+                        (true, false) => valid += valid_prefix(&text[valid..])?,
+                        (false, false) => {}
+                        (true, true) => return utf8(text).map(|text| Incoming::Text(text, at)),
+                        (false, true) => return Ok(Incoming::Binary(unmask(&fragments), at)),
                     }
                 }
             }
@@ -125,6 +133,7 @@ fn close_status(payload: &[u8]) -> Result<u16, Violation> {
 }
 
 /// A client frame.
+#[derive(Clone, Copy)]
 struct WebSocketFrame<'a> {
     opcode: u8,
     is_last: bool,
@@ -135,9 +144,24 @@ struct WebSocketFrame<'a> {
 }
 
 impl WebSocketFrame<'_> {
-    fn payload(&self) -> impl Iterator<Item = u8> {
-        self.masked.iter().enumerate().map(|(n, byte)| byte ^ self.mask[n % 4])
+    /// Appends the payload, which is unmasked 16 bytes at a time.
+    fn append_payload(&self, out: &mut Vec<u8>) {
+        let start = out.len();
+        out.extend_from_slice(self.masked);
+        let mask: [u8; 16] = std::array::from_fn(|n| self.mask[n % 4]);
+        let (words, rest) = out[start..].as_chunks_mut();
+        for word in words {
+            *word = (u128::from_ne_bytes(*word) ^ u128::from_ne_bytes(mask)).to_ne_bytes();
+        }
+        rest.iter_mut().zip(mask).for_each(|(byte, mask)| *byte ^= mask);
     }
+}
+
+/// Returns the joined payloads of frames.
+fn unmask(frames: &[WebSocketFrame<'_>]) -> Vec<u8> {
+    let mut payload = Vec::with_capacity(frames.iter().map(|frame| frame.masked.len()).sum());
+    frames.iter().for_each(|frame| frame.append_payload(&mut payload));
+    payload
 }
 
 /// Parses the first frame. Returns `None` if it is incomplete. `is_continued` is whether a message has been started.
@@ -195,13 +219,24 @@ pub fn text(payload: &[u8], out: &mut Vec<u8>) {
     frame(TEXT, payload, out);
 }
 
+/// Appends a binary message that consists of `parts`.
+pub fn binary(parts: &[&[u8]], out: &mut Vec<u8>) {
+    header(BINARY, parts.iter().map(|part| part.len()).sum(), out);
+    parts.iter().for_each(|part| out.extend_from_slice(part));
+}
+
 pub fn ping(out: &mut Vec<u8>) {
     frame(PING, b"", out);
 }
 
 fn frame(kind: u8, payload: &[u8], out: &mut Vec<u8>) {
+    header(kind, payload.len(), out);
+    out.extend_from_slice(payload);
+}
+
+fn header(kind: u8, length: usize, out: &mut Vec<u8>) {
     out.push(FIN | kind);
-    match payload.len() {
+    match length {
         short @ 0..=125 => out.push(short as u8),
         middle @ 126..=0xffff => {
             out.push(126);
@@ -212,7 +247,6 @@ fn frame(kind: u8, payload: &[u8], out: &mut Vec<u8>) {
             out.extend_from_slice(&(long as u64).to_be_bytes());
         }
     }
-    out.extend_from_slice(payload);
 }
 
 #[cfg(test)]

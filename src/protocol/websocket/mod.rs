@@ -1,7 +1,8 @@
 //! The WebSocket protocol used by the web UI and by bots. Messages are JSON objects. Sessions, sequence numbers,
 //! positions and permissions work as in the native protocol. [`requests`] decodes requests and [`responses`] encodes
-//! responses.
+//! responses. Only the bytes of files are binary messages, which `files` defines.
 
+pub(crate) mod files;
 pub(crate) mod frame;
 pub mod requests;
 pub mod responses;

@@ -5,16 +5,17 @@ use std::borrow::Cow;
 use serde::Deserialize;
 
 use super::WebSocketState;
+use super::files::AttachmentJson;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, Amendment, EventMark, KeySecret, KeySpec, Name, NotificationLevel, Operation,
-    OperationHeader, Request, RoomChange, RoomRole, Scope, Search, SecretString, SequencedOperation, StartAt, StopAt,
-    TokenScope,
+    AccountRequest, AdminRequest, Amendment, EventMark, FileRequest, KeySecret, KeySpec, Name, Notice,
+    NotificationLevel, Operation, OperationHeader, Request, RoomChange, RoomRole, Scope, Search, SecretString,
+    SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
 use crate::protocol::wire::command;
-use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId};
+use crate::types::{ClientSeq, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A client request, tagged by `type`.
 #[derive(Deserialize)]
@@ -152,6 +153,21 @@ enum WebSocketRequest {
         id: u64,
         room: Option<RoomId>,
     },
+    FinishFile {
+        id: u64,
+        file: FileId,
+        size: u64,
+    },
+    FileInfo {
+        id: u64,
+        file: FileId,
+    },
+    ReadFile {
+        id: u64,
+        file: FileId,
+        offset: u64,
+        length: u32,
+    },
 }
 
 #[derive(Deserialize)]
@@ -212,6 +228,9 @@ enum WebSocketOperation {
     Release { room: RoomId, seq: Seq },
     NotificationLevel { room: RoomId, level: Option<NotificationLevel> },
     Escalation { room: RoomId, after_ms: u64, users: Vec<String> },
+    ReserveFile { room: RoomId, size: Option<u64> },
+    PostFile { room: RoomId, text: Option<String>, attachment: AttachmentJson },
+    CancelFile { file: FileId },
     Close,
 }
 
@@ -251,6 +270,12 @@ impl WebSocketOperation {
             WebSocketOperation::Escalation { room, after_ms, users } => {
                 Operation::SetEscalation { room, after_ms, users: users.into_iter().map(name).collect() }
             }
+            WebSocketOperation::ReserveFile { room, size } => Operation::ReserveFile { room, size, dedup: None },
+            WebSocketOperation::PostFile { room, text, attachment } => {
+                let notice = Box::new(Notice { text: text.unwrap_or_default().into(), ..Notice::default() });
+                Operation::PostFile { room, notice, attachment: Box::new(attachment.into()), dedup: None }
+            }
+            WebSocketOperation::CancelFile { file } => Operation::CancelFile { file },
             WebSocketOperation::Close => Operation::Close,
         })
     }
@@ -342,6 +367,13 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
             Request::Inbox { id, from, watch }
         }
         WebSocketRequest::NotificationSettings { id, room } => Request::NotificationSettings { id, room },
+        WebSocketRequest::FinishFile { id, file, size } => {
+            Request::File { id, request: FileRequest::Finish { file, size } }
+        }
+        WebSocketRequest::FileInfo { id, file } => Request::File { id, request: FileRequest::Info { file } },
+        WebSocketRequest::ReadFile { id, file, offset, length } => {
+            Request::File { id, request: FileRequest::Read { file, offset, length } }
+        }
     }))
 }
 

@@ -1,14 +1,17 @@
 //! Encodes responses and room events of the WebSocket protocol, each as one JSON object tagged by `type`.
 
+use std::borrow::Cow;
+
 use serde::Serialize;
 
+use super::files::{self, AttachmentJson, PostedFileJson};
 use crate::model::{
-    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, HistoryCheck,
-    Hit, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent,
-    RoomInfo, RoomRole, Watched,
+    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse,
+    HistoryCheck, Hit, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response,
+    RoomEvent, RoomInfo, RoomRole, Watched,
 };
 use crate::protocol::websocket::frame;
-use crate::types::{ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
+use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// The protocol version. Later versions only add types and fields; existing ones keep their meaning.
 const VERSION: u8 = 1;
@@ -160,6 +163,26 @@ enum WebSocketResponse<'a> {
         room: RoomId,
         users: &'a [String],
     },
+    FileWritten {
+        id: u64,
+        offset: u64,
+    },
+    FileExpected {
+        id: u64,
+        offset: u64,
+    },
+    FileReplicating {
+        id: u64,
+        copied: u64,
+    },
+    FileStored {
+        id: u64,
+        attachment: AttachmentJson,
+    },
+    FileInfo {
+        id: u64,
+        attachment: AttachmentJson,
+    },
 }
 
 #[derive(Serialize)]
@@ -202,6 +225,7 @@ struct AckJson<'a> {
 enum OutcomeJson<'a> {
     Posted { room: RoomId, seq: Seq, position: Position, lamport: Lamport, time: u64 },
     Room { room: RoomId, name: &'a str, topic: &'a str, position: Position, created: bool },
+    Reserved { file: FileId, size_max: u64 },
     Done {},
     Refused { code: &'a str, text: String },
 }
@@ -243,7 +267,7 @@ struct EventJson<'a> {
     user: &'a str,
     event: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    text: Option<&'a str>,
+    text: Option<Cow<'a, str>>,
     /// The sequence number of the message that this event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     of: Option<Seq>,
@@ -255,14 +279,16 @@ struct EventJson<'a> {
     on: Option<bool>,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     notice: Option<NoticeJson<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attachment: Option<Box<PostedFileJson<'a>>>,
 }
 
 #[derive(Serialize)]
 struct NoticeJson<'a> {
-    title: &'a str,
-    link: &'a str,
-    tags: &'a str,
-    key: &'a str,
+    title: Cow<'a, str>,
+    link: Cow<'a, str>,
+    tags: Cow<'a, str>,
+    key: Cow<'a, str>,
     priority: u8,
 }
 
@@ -270,7 +296,6 @@ struct NoticeJson<'a> {
 /// not use are dropped.
 pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
     let message = match response {
-        Response::File { .. } => return, // STUB(web)
         Response::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => {
             WebSocketResponse::Welcome {
                 version: VERSION,
@@ -362,6 +387,14 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::MessageLimit { bytes } => WebSocketResponse::MessageLimit { text_bytes_max: *bytes },
         Response::Changed(watched) => WebSocketResponse::Changed { watched: *watched },
         Response::Unreached { room, users } => WebSocketResponse::Unreached { room: *room, users },
+        &Response::File { id, ref response } => match &**response {
+            &FileResponse::Written { offset } => WebSocketResponse::FileWritten { id, offset },
+            &FileResponse::Expected { offset } => WebSocketResponse::FileExpected { id, offset },
+            &FileResponse::Replicating { copied } => WebSocketResponse::FileReplicating { id, copied },
+            FileResponse::Stored(attachment) => WebSocketResponse::FileStored { id, attachment: attachment.into() },
+            FileResponse::Info(attachment) => WebSocketResponse::FileInfo { id, attachment: attachment.into() },
+            FileResponse::Data { offset, bytes } => return files::encode_data(id, *offset, bytes, out),
+        },
         Response::End { .. } | Response::Usage { .. } | Response::Backup { .. } | Response::Redirect { .. } => return,
     };
     frame(&message, out);
@@ -401,7 +434,8 @@ fn ack_json(ack: &Ack) -> AckJson<'_> {
         Outcome::Room { room, name, topic, position, created } => {
             OutcomeJson::Room { room: *room, name, topic, position: *position, created: *created }
         }
-        Outcome::Done | Outcome::Reserved { .. } => OutcomeJson::Done {}, // STUB(web)
+        &Outcome::Reserved { file, size_max } => OutcomeJson::Reserved { file, size_max },
+        Outcome::Done => OutcomeJson::Done {},
         Outcome::Refused(code) => OutcomeJson::Refused { code: code.name(), text: code.to_string() },
     };
     AckJson { n: ack.seq, outcome }
@@ -445,38 +479,44 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
         standing: None,
         on: None,
         notice: None,
+        attachment: None,
     };
+    let some = |text: &'a str| Some(Cow::Borrowed(text));
     match what {
-        EventKind::Message(text) => EventJson { event: "message", text: Some(text), ..base },
-        EventKind::Notice(notice) => {
-            let Notice { title, text, link, tags, key, priority } = &**notice;
-            let more = NoticeJson { title, link, tags, key, priority: *priority };
-            EventJson { event: "notice", text: Some(text), notice: Some(more), ..base }
+        EventKind::Message(text) => EventJson { event: "message", text: some(text), ..base },
+        EventKind::Notice(notice) => notice_json(notice.by_ref(), base),
+        EventKind::File(message) => {
+            notice_json(message.text_form(), EventJson { attachment: Some(Box::new((&**message).into())), ..base })
         }
-        EventKind::File(_) => EventJson { event: "notice", ..base }, // STUB(web)
         EventKind::Created => EventJson { event: "created", ..base },
         EventKind::Joined => EventJson { event: "joined", ..base },
         EventKind::Left => EventJson { event: "left", ..base },
-        EventKind::Topic(text) => EventJson { event: "topic", text: Some(text), ..base },
+        EventKind::Topic(text) => EventJson { event: "topic", text: some(text), ..base },
         EventKind::Renamed(name) => EventJson { event: "renamed", person: Some(name), ..base },
         EventKind::Placed(principal, standing) => {
             EventJson { event: "placed", person: Some(principal), standing: standing.map(RoomRole::name), ..base }
         }
-        EventKind::Titled(name) => EventJson { event: "titled", text: Some(name), ..base },
+        EventKind::Titled(name) => EventJson { event: "titled", text: some(name), ..base },
         EventKind::Archived(on) => EventJson { event: "archived", on: Some(*on), ..base },
         EventKind::Amended(of, amendment) => {
             let base = EventJson { of: Some(*of), ..base };
             match &**amendment {
-                Amendment::Text(text) => EventJson { event: "edited", text: Some(text), ..base },
+                Amendment::Text(text) => EventJson { event: "edited", text: some(text), ..base },
                 Amendment::Deleted => EventJson { event: "deleted", ..base },
                 Amendment::Reaction(emoji, on) => {
-                    EventJson { event: "reacted", text: Some(emoji), on: Some(*on), ..base }
+                    EventJson { event: "reacted", text: some(emoji), on: Some(*on), ..base }
                 }
                 Amendment::Taken => EventJson { event: "taken", ..base },
                 Amendment::Released => EventJson { event: "released", ..base },
                 Amendment::Settled => EventJson { event: "settled", ..base },
-                Amendment::Reminder { text, .. } => EventJson { event: "reminder", text: Some(text), ..base },
+                Amendment::Reminder { text, .. } => EventJson { event: "reminder", text: some(text), ..base },
             }
         }
     }
+}
+
+fn notice_json<'a>(notice: Notice<'a>, base: EventJson<'a>) -> EventJson<'a> {
+    let Notice { title, text, link, tags, key, priority } = notice;
+    let more = NoticeJson { title, link, tags, key, priority };
+    EventJson { event: "notice", text: Some(text), notice: Some(more), ..base }
 }

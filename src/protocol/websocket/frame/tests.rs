@@ -96,7 +96,7 @@ fn tungstenite_reads(bytes: &[u8]) -> Vec<String> {
     loop {
         let last = match socket.read() {
             Ok(Message::Text(text)) => Ok(format!("text {text}")),
-            Ok(Message::Binary(_)) => Ok("binary".to_string()),
+            Ok(Message::Binary(bytes)) => Ok(format!("binary {:?}", &bytes[..])),
             Ok(Message::Close(close)) => Err(match close.map_or(NORMAL, |close| close.code.into()) {
                 // tungstenite reports a reserved status as this one.
                 PROTOCOL_ERROR => "failed".to_string(),
@@ -122,8 +122,8 @@ fn reader_reads(mut bytes: &[u8]) -> Vec<String> {
                 seen.push(format!("text {text}"));
                 bytes = &bytes[used..];
             }
-            Ok(Incoming::Binary(used)) => {
-                seen.push("binary".to_string());
+            Ok(Incoming::Binary(payload, used)) => {
+                seen.push(format!("binary {payload:?}"));
                 bytes = &bytes[used..];
             }
             Ok(Incoming::Close(status)) => break format!("close {status}"),
