@@ -252,6 +252,7 @@ fn the_man_page_lists_every_kind_of_message_and_record() {
     let listed = [
         ("src/protocol/wire/peer.rs", "Handshake", "SERVERS"),
         ("src/consensus/message.rs", "ClusterMessage", "SERVERS"),
+        ("src/protocol/wire/files.rs", "FilePeerMessage", "SERVERS"),
     ];
     for (path, name, heading) in listed {
         for (number, variant) in variants(path, name) {

@@ -1,6 +1,6 @@
 //! Limits of files and their transfers.
 
-use super::{CLIENT_FRAME_BYTES_MAX, DISK_MARGIN_BYTES};
+use super::{CLIENT_FRAME_BYTES_MAX, DISK_MARGIN_BYTES, SERVERS_MAX, UNLISTED_LINKS_MAX};
 use crate::types::tick::Span;
 
 // --- The file table -----------------------------------------------------------------------------
@@ -67,6 +67,30 @@ pub(crate) const FILE_FINISH_WAIT: Span = Span::from_ms(1_000);
 pub(crate) const FILE_RETRY_INTERVAL: Span = Span::from_ms(500);
 /// The first and the longest delay before a server fetches a file again after a failure. It doubles each time.
 pub(crate) const FILE_FAILURE_DELAY: (Span, Span) = (Span::from_ms(1_000), Span::from_ms(30_000));
+
+// --- Connections --------------------------------------------------------------------------------
+
+/// Maximum bytes that all file links together read per iteration, and that they write: about a millisecond each.
+pub(crate) const FILE_LINK_BYTES_PER_ITERATION: usize = 512 * 1024;
+/// Maximum size of a frame on a file link, in bytes: a piece and its fields.
+pub(crate) const FILE_LINK_FRAME_BYTES_MAX: usize = FILE_PIECE_BYTES as usize + 256;
+/// Maximum pieces that wait for one file link, which is 21 MiB. The other server requests no more than this at a time.
+pub(crate) const FILE_LINK_PIECES_MAX: usize = FILE_TRANSFERS_MAX + FILE_CLIENT_READS_MAX;
+/// Maximum other messages that wait for one file link, at about 150 bytes each: several for each transfer.
+pub(crate) const FILE_LINK_MESSAGES_MAX: usize = 512;
+/// The interval at which an idle file link carries a keepalive, and a failed one is dialed again.
+pub(crate) const FILE_LINK_INTERVAL: Span = Span::from_ms(500);
+/// The shortest silence after which a file link is closed. Otherwise it has the timeout of the main link.
+pub(crate) const FILE_LINK_SILENCE_MIN: Span = Span(4 * FILE_LINK_INTERVAL.0);
+/// Send and receive buffer size of a client socket that transfers a file, in bytes, if `net.core.wmem_max` and
+/// `net.core.rmem_max` allow it. That is 10 MB/s at a round-trip time of 100 ms.
+pub(crate) const FILE_SOCKET_BYTES: usize = 1024 * 1024;
+/// Maximum client sockets with such buffers. Linux doubles the size, so they take up to 128 MiB of socket memory.
+pub(crate) const FILE_SOCKETS_MAX: usize = 32;
+/// A read or write of a file counts as one query per this many bytes, so an iteration copies at most 2 MiB of them.
+pub(crate) const FILE_BYTES_PER_QUERY: usize = 32 * 1024;
+/// File descriptors for files: the incomplete copies, one more file or directory, and the file links.
+pub(crate) const FILE_DESCRIPTORS: usize = FILE_TRANSFERS_MAX + 1 + SERVERS_MAX + UNLISTED_LINKS_MAX;
 
 // --- The disk -----------------------------------------------------------------------------------
 

@@ -484,9 +484,9 @@ pub const CONNECTIONS_WARNING_THRESHOLD: usize = 256;
 pub const CONNECTIONS_PER_ADDRESS_MAX: usize = 1_000;
 /// Maximum client connections per IPv6 /64 network, which may be a single machine or many.
 pub const CONNECTIONS_PER_NETWORK_MAX: usize = 5_000;
-/// File descriptors reserved for peers, the log and the process's own needs. They are never used for clients, so a
-/// server at its connection limit can still replicate and write.
-pub const DESCRIPTORS_RESERVED: usize = 192;
+/// File descriptors reserved for peers, the log, files and the process's own needs. They are never used for clients, so
+/// a server at its connection limit can still replicate and write.
+pub const DESCRIPTORS_RESERVED: usize = 280;
 /// The reserved descriptors not used by links or the two readers: standard streams, listeners, poll, wakers, signals,
 /// the lock file, the current and next segment, the maintenance worker's output, and clients being rejected.
 pub const DESCRIPTORS_FIXED: usize = 40;
@@ -617,5 +617,9 @@ const _: () = assert!(CLIENT_FRAME_BYTES_MAX > PAYLOAD_BYTES_MAX);
 const _: () = assert!(PEER_ACCEPTS_PER_ITERATION * 2 < HANDSHAKES_MAX);
 const _: () = assert!(
     DESCRIPTORS_RESERVED
-        >= HANDSHAKES_MAX + 2 * SERVERS_MAX + 2 * (READ_FILES_MAX + READ_INDEXES_MAX) + DESCRIPTORS_FIXED
+        >= HANDSHAKES_MAX
+            + 2 * SERVERS_MAX
+            + 2 * (READ_FILES_MAX + READ_INDEXES_MAX)
+            + FILE_DESCRIPTORS
+            + DESCRIPTORS_FIXED
 );

@@ -1,7 +1,7 @@
 //! The event loop. The server's correctness depends on the order of steps within an iteration:
 //!
 //! - Heartbeats and peer messages are read before the failure detector runs.
-//! - Peers are served before clients.
+//! - Peers are served before clients, and file links last.
 //! - All of the node's effects are collected before anything is sent.
 
 use std::io::ErrorKind;
@@ -214,6 +214,7 @@ impl Server {
     /// Returns the fatal error. The process must then exit without attempting further writes.
     pub fn run(mut self) -> Result<ExitReason, ServerError> {
         let error = self.run_loop().err();
+        self.files.stop(WORKER_STOP_TIMEOUT);
         // A reader may stumble over deleted files first, so let the writer finish its last check.
         let last_error = self.disk.stop(WORKER_STOP_TIMEOUT).map(ServerError::from_storage);
         match DataLoss::root_cause(error.into_iter().chain(last_error)) {
@@ -263,7 +264,10 @@ impl Server {
             let sender = self.node.sender();
             self.clients.read(&mut self.node, &mut self.scratch, context!(self, sender));
         }
+        self.peers.read_files(&mut self.scratch, context!(self));
+        self.forward_peer_inputs();
         self.settle()?;
+        self.peers.files.flush(context!(self));
         self.membership.observe(&self.node);
         Ok(keep_running && self.quarantine_reason.is_none() && !self.is_done())
     }
@@ -275,6 +279,7 @@ impl Server {
 
     fn is_busy(&self) -> bool {
         self.peers.is_busy()
+            || self.peers.files.is_busy()
             || self.has_storage_results
             || self.clients.has_unsent()
             || self.datagrams.ready
@@ -454,7 +459,7 @@ impl Server {
             }
         }
         self.has_storage_results = reads == limits::LOG_RESPONSES_MAX;
-        self.files.reports().for_each(|report| self.node.step(self.now, Input::File(report)));
+        self.files.reports()?.into_iter().for_each(|report| self.node.step(self.now, Input::File(report)));
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
@@ -502,6 +507,7 @@ impl Server {
             TimerKey::Shake(id) => self.peers.handshake_timeout(id, context!(self)),
             TimerKey::Silence(id) => self.peers.check_idle(id, context!(self)),
             TimerKey::Dial(server) => self.peers.dial(server, context!(self)),
+            TimerKey::FileLink(server) => self.peers.files.on_timer(server, context!(self)),
             TimerKey::RateLimit => self.clients.resume_throttled(),
             TimerKey::Keepalive => {
                 self.clients.keepalive(self.now);

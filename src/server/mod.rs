@@ -126,6 +126,8 @@ pub enum TimerKey {
     AbandonClients,
     /// Deadline for the whole graceful shutdown.
     Stop,
+    /// Check the file link to a server, or dial it again.
+    FileLink(ServerId),
 }
 
 /// Allocates connection ids, which are never reused.

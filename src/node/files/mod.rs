@@ -118,6 +118,8 @@ impl Node {
                 self.on_peer_piece(from, token, piece, (hash, bytes))
             }
             FilePeerMessage::Unavailable { token } => self.on_piece_unavailable(from, token),
+            // The links handle this one.
+            FilePeerMessage::Dial => {}
         }
     }
 

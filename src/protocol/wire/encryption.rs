@@ -10,7 +10,7 @@ use snow::{Builder, HandshakeState, TransportState};
 use crate::config::Secret;
 use crate::limits;
 use crate::protocol::wire::auth::link_key;
-use crate::protocol::wire::frame::{Split, frame, split};
+use crate::protocol::wire::frame::{LENGTH_BYTES, Split, frame, split};
 
 const PATTERN: &str = "Noise_NNpsk0_25519_ChaChaPoly_BLAKE2s";
 /// Size of a record's authentication tag.
@@ -110,16 +110,19 @@ impl LinkCipher {
     ///
     /// # Errors
     /// Returns the reason if the link must be closed.
-    pub fn decrypt(&mut self, bytes: &[u8], out: &mut Vec<u8>) -> Result<(), String> {
-        // Avoid copying: only incomplete records are buffered.
-        if self.partial.is_empty() {
-            let used = decrypt_complete(&mut self.noise, bytes, out)?;
-            self.partial.extend_from_slice(bytes.get(used..).unwrap_or_default());
-        } else {
-            self.partial.extend_from_slice(bytes);
+    pub fn decrypt(&mut self, mut bytes: &[u8], out: &mut Vec<u8>) -> Result<(), String> {
+        // Avoid copying: only incomplete records are buffered. Complete the length first, and then the record.
+        while !self.partial.is_empty() && !bytes.is_empty() {
+            let length = self.partial.first_chunk().map_or(0, |length| u32::from_le_bytes(*length) as usize);
+            let lacking = LENGTH_BYTES.saturating_add(length).saturating_sub(self.partial.len());
+            let (start, rest) = bytes.split_at(lacking.clamp(1, bytes.len()));
+            self.partial.extend_from_slice(start);
             let used = decrypt_complete(&mut self.noise, &self.partial, out)?;
             self.partial.drain(..used);
+            bytes = rest;
         }
+        let used = decrypt_complete(&mut self.noise, bytes, out)?;
+        self.partial.extend_from_slice(bytes.get(used..).unwrap_or_default());
         Ok(())
     }
 }

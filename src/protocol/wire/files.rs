@@ -20,6 +20,8 @@ pub enum FilePeerMessage {
     Piece { token: u64, piece: PieceRequest, hash: FileHash, bytes: Blob },
     /// The sender has no intact copy of the piece that was requested with `token`.
     Unavailable { token: u64 },
+    /// Asks the server that dialed the main link to dial the file link. Only this message is sent on the main link.
+    Dial,
 }
 
 /// Names a piece of a file.

@@ -23,8 +23,12 @@ pub const ENCRYPTED_SINCE: u16 = 5;
 pub(crate) const ANNOUNCES_AUTH: u16 = 6;
 /// The first version in which servers send [`PeerMessage::Settings`].
 pub(crate) const ANNOUNCES_SETTINGS: u16 = 7;
+/// The first version in which servers open file links.
+pub(crate) const FILE_LINK_SINCE: u16 = 7;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
+/// Replaces [`MAGIC`] in the handshake of a file link.
+pub(crate) const FILE_LINK_MAGIC: u32 = u32::from_le_bytes(*b"SYNF");
 
 /// The frames that open a link. Both sides send `Hello`. For an encrypted link, the initiator then sends `Noise` and
 /// the responder replies with `Noise`. Otherwise each side sends `Proof` after receiving the other's hello. The proof
@@ -33,7 +37,7 @@ pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 pub enum Handshake {
     /// Identifies the sender.
     Hello {
-        /// Always [`MAGIC`].
+        /// [`MAGIC`], except on a file link.
         magic: u32,
         /// The lowest and highest version that the sender supports.
         versions: (u16, u16),
@@ -252,6 +256,30 @@ mod tests {
         let body = &out[frame::LENGTH_BYTES..];
         assert_eq!(body, b"\x04\x01\x01\x03ann\x01\x03bob");
         assert_eq!(decode_message(body), Ok(presence));
+    }
+
+    #[test]
+    fn golden_bytes_of_file_messages() {
+        use crate::protocol::wire::files::PieceRequest;
+        let (file, hash) = (crate::types::FileId(7), crate::model::FileHash([0xab; 32]));
+        let piece = PieceRequest { file, index: 2, content: None, is_verified: true };
+        let messages = [
+            (FilePeerMessage::Offer { file, pieces: 3 }, "09000703".to_owned()),
+            (FilePeerMessage::Declined { file }, "090107".to_owned()),
+            (FilePeerMessage::Fetch { token: 5, piece }, "09020507020001".to_owned()),
+            (
+                FilePeerMessage::Piece { token: 5, piece, hash, bytes: Blob::new(b"ab") },
+                format!("09030507020001{}026162", "ab".repeat(32)),
+            ),
+            (FilePeerMessage::Unavailable { token: 5 }, "090405".to_owned()),
+            (FilePeerMessage::Dial, "0905".to_owned()),
+        ];
+        for (message, golden) in messages {
+            let (message, mut out) = (PeerMessage::File(message), Vec::new());
+            encode_message(&message, &mut out);
+            assert_eq!(hex::encode(&out[frame::LENGTH_BYTES..]), golden);
+            assert_eq!(decode_message(&out[frame::LENGTH_BYTES..]), Ok(message));
+        }
     }
 
     #[test]

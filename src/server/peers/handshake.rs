@@ -14,7 +14,8 @@
 //! peer that has no secret either.
 //!
 //! Both the Noise handshake and the MAC authenticate the two hellos, each of which contains a fresh nonce. This
-//! prevents replay on another link as well as version downgrade attacks.
+//! prevents replay on another link as well as version downgrade attacks. It also authenticates the magic number, which
+//! tells a file link from a main link.
 //!
 //! During secret rotation a server holds two secrets. Two servers can connect if they have at least one in common.
 
@@ -24,7 +25,9 @@ use crate::consensus::message::SenderIdentity;
 use crate::protocol::wire::auth::{LinkSide, link_proof, verify_link};
 use crate::protocol::wire::encryption::{LinkCipher, NoiseOffers, accept};
 use crate::protocol::wire::frame::LENGTH_BYTES;
-use crate::protocol::wire::peer::{ENCRYPTED_SINCE, Handshake, MAGIC, decode_handshake, encode_handshake};
+use crate::protocol::wire::peer::{
+    ENCRYPTED_SINCE, FILE_LINK_MAGIC, Handshake, MAGIC, decode_handshake, encode_handshake,
+};
 use crate::protocol::wire::{Error, common_version};
 use crate::types::ServerId;
 
@@ -47,6 +50,8 @@ pub struct HandshakeParams<'a> {
 #[derive(Debug)]
 pub struct PeerHandshake {
     side: LinkSide,
+    /// The magic number of both hellos. The initiator chooses it.
+    magic: u32,
     /// The server that was dialed, if this side is the initiator.
     dialed: Option<ServerId>,
     nonce: [u8; 16],
@@ -89,10 +94,27 @@ impl PeerHandshake {
         nonce: [u8; 16],
         out: &mut Vec<u8>,
     ) -> PeerHandshake {
-        let mut handshake =
-            PeerHandshake { dialed: Some(dialed), side: LinkSide::Caller, ..PeerHandshake::respond(nonce) };
-        handshake.send_hello(identity, out);
-        handshake
+        PeerHandshake::respond(nonce).into_initiator(identity, dialed, out)
+    }
+
+    /// Like [`PeerHandshake::initiate`], for a file link.
+    pub(super) fn initiate_file_link(
+        identity: &HandshakeParams<'_>,
+        dialed: ServerId,
+        nonce: [u8; 16],
+        out: &mut Vec<u8>,
+    ) -> PeerHandshake {
+        PeerHandshake { magic: FILE_LINK_MAGIC, ..PeerHandshake::respond(nonce) }.into_initiator(identity, dialed, out)
+    }
+
+    fn into_initiator(mut self, identity: &HandshakeParams<'_>, dialed: ServerId, out: &mut Vec<u8>) -> PeerHandshake {
+        (self.dialed, self.side) = (Some(dialed), LinkSide::Caller);
+        self.send_hello(identity, out);
+        self
+    }
+
+    pub(super) fn is_file_link(&self) -> bool {
+        self.magic == FILE_LINK_MAGIC
     }
 
     /// Starts a handshake as the responder, which waits for the initiator's hello.
@@ -100,6 +122,7 @@ impl PeerHandshake {
     pub fn respond(nonce: [u8; 16]) -> PeerHandshake {
         PeerHandshake {
             side: LinkSide::Called,
+            magic: MAGIC,
             dialed: None,
             nonce,
             ours: Vec::new(),
@@ -207,7 +230,7 @@ impl PeerHandshake {
     fn send_hello(&mut self, identity: &HandshakeParams<'_>, out: &mut Vec<u8>) {
         let start = out.len();
         let hello = Handshake::Hello {
-            magic: MAGIC,
+            magic: self.magic,
             versions: identity.versions,
             cluster_name: identity.cluster_name.to_owned(),
             sender: identity.sender,
@@ -227,7 +250,9 @@ impl PeerHandshake {
             return Err(reject("expected a hello frame".to_owned()));
         };
         let ours = identity.sender.server;
-        if magic != MAGIC {
+        if self.side == LinkSide::Called && magic == FILE_LINK_MAGIC {
+            self.magic = magic;
+        } else if magic != self.magic {
             return Err(reject(Error::NotOurs.to_string()));
         }
         self.version = common_version(identity.versions, versions).map_err(|error| reject(error.to_string()))?;
@@ -483,6 +508,16 @@ mod tests {
             });
             assert_eq!(rejected.unwrap_err().text, NOT_AUTHENTIC);
         }
+    }
+
+    #[test]
+    fn a_main_link_cannot_be_turned_into_a_file_link() {
+        let rejected = run_tampered(&TestPeer::new(1), &TestPeer::new(2), |from_initiator, body| {
+            if let Some(at) = body.windows(3).position(|it| it == b"SYN").filter(|_| body[0] == 0) {
+                body[at + 3] = if from_initiator { b'F' } else { b'P' };
+            }
+        });
+        assert_eq!(rejected.unwrap_err().text, NOT_AUTHENTIC);
     }
 
     #[test]

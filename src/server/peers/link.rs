@@ -2,15 +2,19 @@
 
 use std::io::{ErrorKind, Read};
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use mio::net::TcpStream;
+use mio::{Interest, Token};
+use socket2::SockRef;
 
-use super::handshake::PeerHandshake;
+use super::handshake::{HandshakeParams, PeerHandshake};
 use crate::limits;
 use crate::protocol::wire::encryption::LinkCipher;
+use crate::server::LoopContext;
 use crate::server::buffer::Buffer;
 use crate::server::clients::connection::{ReadStatus, SendStatus, write};
-use crate::types::{Boot, ConnId, DirectoryId, ServerId, Tick};
+use crate::types::{Boot, ConnId, DirectoryId, ServerId, Span, Tick};
 
 /// The state of a link.
 #[derive(Debug)]
@@ -76,6 +80,40 @@ impl PeerLink {
             writable,
             heard: now,
         }
+    }
+
+    /// Wraps a new connection, and registers it with the poll. It fails if sent data is unacknowledged for `timeout`.
+    pub(super) fn register(
+        mut stream: TcpStream,
+        address: SocketAddr,
+        phase: LinkState,
+        timeout: Span,
+        context: &mut LoopContext<'_>,
+    ) -> std::io::Result<PeerLink> {
+        let id = context.ids.allocate();
+        let token = Token(usize::try_from(id.0).unwrap_or(usize::MAX));
+        context.registry.register(&mut stream, token, Interest::READABLE | Interest::WRITABLE)?;
+        // If the network silently drops packets, a new dial succeeds as soon as it recovers, whereas TCP retransmission
+        // could back off for minutes.
+        let _ = SockRef::from(&stream).set_tcp_user_timeout(Some(Duration::from_micros(timeout.0)));
+        let _ = stream.set_nodelay(true);
+        Ok(PeerLink::new(id, stream, address, phase, context.now.tick))
+    }
+
+    /// Starts the handshake if a pending connect has completed, and returns whether it has.
+    pub(super) fn start_handshake(
+        &mut self,
+        identity: &HandshakeParams<'_>,
+        initiate: fn(&HandshakeParams<'_>, ServerId, [u8; 16], &mut Vec<u8>) -> PeerHandshake,
+    ) -> Result<bool, String> {
+        let LinkState::Connecting(server) = self.phase else { return Ok(false) };
+        if !self.connected().map_err(|error| format!("{}: {error}", self.address))? {
+            return Ok(false);
+        }
+        let nonce = nonce().ok_or("cannot generate random bytes")?;
+        self.phase = LinkState::Shaking(Some(server), initiate(identity, server, nonce, self.output.append_target()));
+        self.writable = true;
+        Ok(true)
     }
 
     /// Returns the dialed server while an outgoing link is being established.
@@ -149,25 +187,29 @@ impl PeerLink {
     /// Writes as much as the socket accepts.
     pub fn send(&mut self) -> SendStatus {
         while self.writable && !self.is_flushed() {
-            let ready = match &mut self.cipher {
-                None => &mut self.output,
-                Some((cipher, record)) => {
-                    if record.is_empty() {
-                        let Some(n) = cipher.encrypt(self.output.pending(), record.append_target()) else {
-                            return SendStatus::Broken;
-                        };
-                        self.output.consume(n);
-                    }
-                    record
-                }
-            };
-            match write(&mut self.stream, ready.pending()) {
-                Ok(n) => ready.consume(n),
-                Err(SendStatus::Blocked) => self.writable = false,
-                Err(sent) => return sent,
+            if self.send_once() == Err(SendStatus::Broken) {
+                return SendStatus::Broken;
             }
         }
         if self.is_flushed() { SendStatus::All } else { SendStatus::Blocked }
+    }
+
+    /// Encrypts at most one record and writes once. There must be output. Returns the number of bytes written.
+    pub(super) fn send_once(&mut self) -> Result<usize, SendStatus> {
+        let ready = match &mut self.cipher {
+            None => &mut self.output,
+            Some((cipher, record)) => {
+                if record.is_empty() {
+                    let n = cipher.encrypt(self.output.pending(), record.append_target()).ok_or(SendStatus::Broken)?;
+                    self.output.consume(n);
+                }
+                record
+            }
+        };
+        let written = write(&mut self.stream, ready.pending());
+        ready.consume(written.unwrap_or(0));
+        self.writable &= written != Err(SendStatus::Blocked);
+        written
     }
 
     /// Returns whether all output has been written to the socket.
@@ -194,5 +236,16 @@ impl PeerLink {
             return Err(ErrorKind::ConnectionRefused.into());
         }
         Ok(true)
+    }
+}
+
+pub(super) fn nonce() -> Option<[u8; 16]> {
+    let mut nonce = [0; 16];
+    match getrandom::fill(&mut nonce) {
+        Ok(()) => Some(nonce),
+        Err(error) => {
+            log::error!("cannot generate random bytes: {error}");
+            None
+        }
     }
 }

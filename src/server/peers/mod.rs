@@ -1,13 +1,15 @@
-//! Links to the other servers. Each pair of servers shares one TCP connection. An unreachable server is redialed with
-//! exponential backoff, starting at one heartbeat interval. It is also redialed as soon as a datagram from it arrives. A
-//! broken link is reported to the node immediately, so a killed process is detected by its connection reset rather than
-//! by a timeout.
+//! Links to the other servers. Each pair of servers shares one TCP connection, and a second one for files (see
+//! `file_links`). An unreachable server is redialed with exponential backoff, starting at one heartbeat interval. It is
+//! also redialed as soon as a datagram from it arrives. A broken link is reported to the node immediately, so a killed
+//! process is detected by its connection reset rather than by a timeout.
 //!
 //! While the files list the servers, the one with the lower ring position dials, as in earlier releases. Once the log
 //! lists them, both dial, because either may not know the other yet.
 
 pub(super) mod addresses;
 pub mod datagrams;
+mod file_links;
+mod file_queue;
 pub mod handshake;
 pub mod link;
 #[cfg(test)]
@@ -19,12 +21,11 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::net::SocketAddr;
 
 use mio::net::TcpStream;
-use mio::{Interest, Token};
-use socket2::SockRef;
 
 use super::clients::connection::{ReadStatus, SendStatus};
+use super::peers::file_links::FileLinks;
 use super::peers::handshake::{EstablishedLink, HandshakeParams, PeerHandshake};
-use super::peers::link::{LinkState, PeerLink};
+use super::peers::link::{LinkState, PeerLink, nonce};
 use super::peers::peer::Peer;
 use super::ready_list::ReadyList;
 use super::warnings::WarningLimiter;
@@ -34,6 +35,7 @@ use crate::consensus::members::ANY_SERVERS;
 use crate::consensus::message::SenderIdentity;
 use crate::limits;
 use crate::node::Input;
+use crate::protocol::wire::files::FilePeerMessage;
 use crate::protocol::wire::frame::{Split, split};
 use crate::protocol::wire::peer::{Handshake, PeerMessage, VERSIONS, decode_message, encode_handshake, encode_message};
 use crate::types::{ConnId, ServerId, Span, Tick};
@@ -58,6 +60,7 @@ pub struct Peers {
     ids: Vec<ServerId>,
     peers: BTreeMap<ServerId, Peer>,
     links: HashMap<ConnId, PeerLink>,
+    pub(super) files: FileLinks,
     unread: ReadyList,
     unsent: ReadyList,
     inputs: VecDeque<Input>,
@@ -81,6 +84,7 @@ impl Peers {
             ids,
             peers: others.into_iter().map(|other| (other.id, peer(other))).collect(),
             links: HashMap::new(),
+            files: FileLinks::default(),
             unread: ReadyList::default(),
             unsent: ReadyList::default(),
             inputs: VecDeque::new(),
@@ -256,23 +260,17 @@ impl Peers {
 
     fn add(
         &mut self,
-        mut stream: TcpStream,
+        stream: TcpStream,
         address: SocketAddr,
         phase: LinkState,
         context: &mut LoopContext<'_>,
     ) -> Option<ConnId> {
-        let id = context.ids.allocate();
-        if let Err(error) = context.registry.register(&mut stream, token(id), Interest::READABLE | Interest::WRITABLE) {
-            log::error!("cannot register the socket of the link to {address}: {error}");
-            return None;
-        }
-        // If the network silently drops packets, fail the link after this timeout. A new dial then succeeds as soon as
-        // the network recovers, whereas TCP retransmission could back off for minutes.
-        let timeout = std::time::Duration::from_micros(self.idle_timeout().0);
-        let _ = SockRef::from(&stream).set_tcp_user_timeout(Some(timeout));
-        let _ = stream.set_nodelay(true);
+        let link = PeerLink::register(stream, address, phase, self.idle_timeout(), context);
+        let link =
+            link.map_err(|error| log::error!("cannot register the socket of the link to {address}: {error}")).ok()?;
+        let id = link.id;
         context.timers.set(TimerKey::Shake(id), context.now.tick.after(self.timing.connect_timeout));
-        self.links.insert(id, PeerLink::new(id, stream, address, phase, context.now.tick));
+        self.links.insert(id, link);
         Some(id)
     }
 
@@ -284,7 +282,7 @@ impl Peers {
     /// Records a readiness event. Returns false if `id` is not a peer link.
     pub fn ready(&mut self, id: ConnId, readable: bool, writable: bool) -> bool {
         let Some(link) = self.links.get_mut(&id) else {
-            return false;
+            return self.files.ready(id, readable, writable);
         };
         link.readable |= readable;
         link.writable |= writable;
@@ -346,18 +344,10 @@ impl Peers {
         let Some(link) = self.links.get_mut(&id) else {
             return Ok(());
         };
-        let LinkState::Connecting(server) = link.phase else {
-            return Ok(());
-        };
-        if !link.connected().map_err(|error| format!("{}: {error}", link.address))? {
-            return Ok(());
-        }
-        link.writable = true;
-        let nonce = nonce().ok_or("cannot generate random bytes")?;
         let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
-        let handshake = PeerHandshake::initiate(&identity, server, nonce, link.output.append_target());
-        link.phase = LinkState::Shaking(Some(server), handshake);
-        self.unsent.push(id);
+        if link.start_handshake(&identity, PeerHandshake::initiate)? {
+            self.unsent.push(id);
+        }
         Ok(())
     }
 
@@ -376,15 +366,17 @@ impl Peers {
             };
             match &mut link.phase {
                 LinkState::Up { server, .. } => {
-                    let message = decode_message(body).map_err(|error| error.to_string())?;
-                    self.inputs.push_back(Input::Peer(*server, message));
+                    match decode_message(body).map_err(|error| error.to_string())? {
+                        PeerMessage::File(FilePeerMessage::Dial) => self.files.on_request(*server, context),
+                        message => self.inputs.push_back(Input::Peer(*server, message)),
+                    }
                     link.input.consume(consumed);
                 }
                 LinkState::Shaking(_, handshake) => {
                     let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
                     let mut response = Vec::new();
                     let mut result = handshake.receive(&identity, body, &mut response).map_err(|r| (r.text, r.tell));
-                    let theirs = handshake.theirs();
+                    let (theirs, is_file_link) = (handshake.theirs(), handshake.is_file_link());
                     link.input.consume(consumed);
                     if theirs.is_some_and(|theirs| self.loses_to_own_dial(id, theirs.server, context.sender.server)) {
                         return Err("both servers dialed at once".to_owned());
@@ -402,8 +394,10 @@ impl Peers {
                                 link.output.extend(&response);
                                 self.unsent.push(id);
                             }
-                            if let Some(established) = up {
-                                self.establish(id, established, context)?;
+                            match up {
+                                Some(established) if is_file_link => self.pass_file_link(id, established, context),
+                                Some(established) => self.establish(id, established, context)?,
+                                None => {}
                             }
                         }
                         Err((text, notify_peer)) => self.reject(id, text, notify_peer, context)?,
@@ -450,13 +444,20 @@ impl Peers {
         Ok(())
     }
 
+    fn pass_file_link(&mut self, id: ConnId, established: EstablishedLink, context: &mut LoopContext<'_>) {
+        context.timers.cancel(TimerKey::Shake(id));
+        if let Some(link) = self.links.remove(&id) {
+            self.files.adopt(link, established, context);
+        }
+    }
+
     fn establish(
         &mut self,
         id: ConnId,
         established: EstablishedLink,
         context: &mut LoopContext<'_>,
     ) -> Result<(), String> {
-        let EstablishedLink { sender, version, seal: cipher } = established;
+        let (sender, version, timeout) = (established.sender, established.version, self.idle_timeout());
         let SenderIdentity { server, directory, boot, .. } = sender;
         let peer = self.peers.entry(server).or_default();
         let old = peer.up.replace(id);
@@ -472,6 +473,7 @@ impl Peers {
             self.inputs.push_back(Input::LinkDown { server });
         }
         if let Some((link, peer)) = self.links.get_mut(&id).zip(self.peers.get_mut(&server)) {
+            self.files.add_peer(link, &established, timeout);
             link.phase = LinkState::Up { server, directory, boot };
             link.heard = context.now.tick;
             log::info!("link to {server} established at {}", link.address);
@@ -481,9 +483,9 @@ impl Peers {
             }
         }
         context.timers.cancel(TimerKey::Shake(id));
-        context.timers.set(TimerKey::Silence(id), context.now.tick.after(self.idle_timeout()));
+        context.timers.set(TimerKey::Silence(id), context.now.tick.after(timeout));
         self.inputs.push_back(Input::LinkUp { server, directory, boot, version });
-        match (cipher, self.links.get_mut(&id)) {
+        match (established.seal, self.links.get_mut(&id)) {
             (Some(cipher), Some(link)) => link.enable_encryption(cipher),
             _ => Ok(()),
         }
@@ -526,6 +528,13 @@ impl Peers {
             return;
         };
         let Some(link) = self.links.get_mut(&id) else { return };
+        let message = match message {
+            PeerMessage::File(file) if self.files.send(server, file, context) => {
+                &PeerMessage::File(FilePeerMessage::Dial)
+            }
+            PeerMessage::File(_) => return,
+            other => other,
+        };
         encode_message(message, link.output.append_target());
         if link.output.len() > limits::PEER_OUTPUT_BYTES_MAX {
             self.drop_link(id, "send buffer limit exceeded", context);
@@ -550,6 +559,12 @@ impl Peers {
         }
     }
 
+    /// Reads a bounded amount from the file links. Call it once per iteration, after the main links were read.
+    pub(super) fn read_files(&mut self, scratch: &mut [u8], context: &mut LoopContext<'_>) {
+        let identity = identity(&self.cluster_name, &self.secrets, &self.ids, context.sender);
+        self.files.read(&identity, scratch, &mut self.inputs, context);
+    }
+
     /// Closes a link whose handshake or linger period has timed out.
     pub fn handshake_timeout(&mut self, id: ConnId, context: &mut LoopContext<'_>) {
         self.drop_link(id, "connection or handshake timed out", context);
@@ -571,6 +586,9 @@ impl Peers {
         let _ = context.registry.deregister(&mut link.stream);
         context.timers.cancel(TimerKey::Shake(id));
         context.timers.cancel(TimerKey::Silence(id));
+        if let Some(server) = link.server() {
+            self.files.remove_peer(server, context);
+        }
         Some(link)
     }
 
@@ -607,19 +625,4 @@ fn identity<'a>(
     sender: SenderIdentity,
 ) -> HandshakeParams<'a> {
     HandshakeParams { versions: VERSIONS, cluster_name: name, secrets, sender, servers }
-}
-
-fn token(id: ConnId) -> Token {
-    Token(usize::try_from(id.0).unwrap_or(usize::MAX))
-}
-
-fn nonce() -> Option<[u8; 16]> {
-    let mut nonce = [0; 16];
-    match getrandom::fill(&mut nonce) {
-        Ok(()) => Some(nonce),
-        Err(error) => {
-            log::error!("cannot generate random bytes: {error}");
-            None
-        }
-    }
 }

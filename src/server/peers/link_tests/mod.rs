@@ -1,5 +1,7 @@
 //! Tests of peer links over loopback sockets. Each server has its own poll, and one thread drives them alternately.
 
+mod files;
+
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,7 +22,7 @@ use crate::server::event_loop::{LAST_FIXED_TOKEN, PEER_LISTENER};
 use crate::server::listener::{Accepted, Listener};
 use crate::server::timers::Timers;
 use crate::server::{ConnIdAllocator, LoopContext, TimerKey};
-use crate::types::{Blob, Boot, ClusterId, ConnId, DirectoryId, GroupId, ServerId, Span, Term};
+use crate::types::{Blob, Boot, ClusterId, ConnId, DirectoryId, GroupId, Now, ServerId, Span, Term};
 use crate::util::rng::Rng;
 
 /// A generous timeout that no passing test reaches.
@@ -42,6 +44,8 @@ struct TestServer {
     timers: Timers<TimerKey>,
     ids: ConnIdAllocator,
     clock: Clock,
+    /// How far the test has moved the time forward.
+    clock_offset: Span,
     sender: SenderIdentity,
     inputs: Vec<Input>,
 }
@@ -64,14 +68,20 @@ impl TestServer {
             timers: Timers::default(),
             ids: ConnIdAllocator::after(LAST_FIXED_TOKEN.0 as u64),
             clock: Clock::start(),
+            clock_offset: Span(0),
             sender,
             inputs: Vec::new(),
         }
     }
 
+    fn now(&self) -> Now {
+        let now = self.clock.now();
+        Now { tick: now.tick.after(self.clock_offset), ..now }
+    }
+
     fn with<T>(&mut self, work: impl FnOnce(&mut Peers, &mut LoopContext<'_>) -> T) -> T {
         let mut context = LoopContext {
-            now: self.clock.now(),
+            now: self.now(),
             sender: self.sender,
             timers: &mut self.timers,
             registry: self.poll.registry(),
@@ -97,15 +107,18 @@ impl TestServer {
             }
         }
         self.with(|peers, context| peers.read(&mut [0; 65536], context));
-        while let Some(timer) = self.timers.due(self.clock.now().tick) {
+        while let Some(timer) = self.timers.due(self.now().tick) {
             match timer {
                 TimerKey::Dial(server) => self.with(|peers, context| peers.dial(server, context)),
                 TimerKey::Shake(id) => self.with(|peers, context| peers.handshake_timeout(id, context)),
                 TimerKey::Silence(id) => self.with(|peers, context| peers.check_idle(id, context)),
+                TimerKey::FileLink(server) => self.with(|peers, context| peers.files.on_timer(server, context)),
                 _ => {}
             }
         }
+        self.with(|peers, context| peers.read_files(&mut [0; 65536], context));
         self.with(|peers, context| peers.flush(context));
+        self.with(|peers, context| peers.files.flush(context));
         self.inputs.extend(std::iter::from_fn(|| self.peers.take_input()));
     }
 
@@ -169,6 +182,8 @@ fn partial_frame_counts_as_liveness() {
 struct TamperingProxy {
     recorded: Arc<Mutex<Vec<u8>>>,
     corrupt_next: Arc<AtomicBool>,
+    /// For each connection so far, whether its bytes and its end are silently discarded.
+    muted: Arc<Mutex<Vec<Arc<AtomicBool>>>>,
 }
 
 impl TamperingProxy {
@@ -179,25 +194,31 @@ impl TamperingProxy {
         let proxy = self.clone();
         std::thread::spawn(move || {
             while let (Ok((initiator, _)), Ok(responder)) = (listener.accept(), TcpStream::connect(target)) {
+                let is_muted = Arc::<AtomicBool>::default();
+                proxy.muted.lock().unwrap().push(Arc::clone(&is_muted));
                 for (from, to) in [(&initiator, &responder), (&responder, &initiator)] {
+                    let is_muted = Arc::clone(&is_muted);
                     let (from, to, proxy) = (from.try_clone().unwrap(), to.try_clone().unwrap(), proxy.clone());
-                    std::thread::spawn(move || proxy.forward(from, to));
+                    std::thread::spawn(move || proxy.forward(from, to, &is_muted));
                 }
             }
         });
         address
     }
 
-    fn forward(&self, mut from: TcpStream, mut to: TcpStream) {
+    fn forward(&self, mut from: TcpStream, mut to: TcpStream, is_muted: &AtomicBool) {
         let mut bytes = [0; 65536];
         while let Ok(n @ 1..) = from.read(&mut bytes) {
             if self.corrupt_next.swap(false, Ordering::Relaxed) {
                 bytes[n - 1] ^= 1;
             }
             self.recorded.lock().unwrap().extend_from_slice(&bytes[..n]);
-            if to.write_all(&bytes[..n]).is_err() {
+            if !is_muted.load(Ordering::Relaxed) && to.write_all(&bytes[..n]).is_err() {
                 break;
             }
+        }
+        if is_muted.load(Ordering::Relaxed) {
+            return;
         }
         // When one side closes, close the other too.
         let _ = (from.shutdown(std::net::Shutdown::Both), to.shutdown(std::net::Shutdown::Both));
