@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Node;
 use crate::limits;
-use crate::model::{AccountRequest, AdminRequest, Operation, Report, Request, RoomChange, RoomRole};
+use crate::model::{AccountRequest, AdminRequest, FileRequest, Operation, Report, Request, RoomChange, RoomRole};
 use crate::types::{AccountId, ConnId, Origin};
 
 /// The user to whom a request is charged.
@@ -112,6 +112,14 @@ impl Node {
                 ) => limits::WHO_QUERY_COST,
                 _ => 1,
             },
+            Request::File { request, .. } => {
+                let bytes = match request {
+                    FileRequest::Write { bytes, .. } => bytes.len(),
+                    FileRequest::Read { length, .. } => u64::from(*length).min(limits::FILE_PIECE_BYTES) as usize,
+                    FileRequest::Finish { .. } | FileRequest::Info { .. } => 0,
+                };
+                1 + bytes / limits::FILE_BYTES_PER_QUERY
+            }
             _ => 1,
         }
     }

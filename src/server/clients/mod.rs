@@ -11,6 +11,7 @@ mod dispatch;
 mod operator;
 mod proxied;
 mod rate_limit;
+mod socket_buffers;
 pub mod stream;
 mod uploads;
 
@@ -43,6 +44,7 @@ use budget::{ClientQuota, ReadBudget};
 use dispatch::{Dispatch, dispatch_next};
 use proxied::{ProxiedClients, RequestGate};
 use rate_limit::ClientRateLimiter;
+use socket_buffers::LargeBuffers;
 use uploads::Uploads;
 
 released_paths!(server::clients);
@@ -84,6 +86,7 @@ pub struct Clients {
     rate_limiter: ClientRateLimiter,
     proxied: ProxiedClients,
     uploads: Uploads,
+    large_buffers: LargeBuffers,
     awaited_rooms: AwaitedRooms,
     /// HTTP connections that were rejected on arrival, and that the node has not counted yet.
     rejected: Vec<http::RejectedRequest>,
@@ -136,6 +139,7 @@ impl Clients {
             rate_limiter: ClientRateLimiter::new(messages_per_second),
             proxied: ProxiedClients::default(),
             uploads: Uploads::default(),
+            large_buffers: LargeBuffers::default(),
             awaited_rooms: AwaitedRooms::default(),
             rejected: Vec::new(),
             output: 0,
@@ -248,7 +252,8 @@ impl Clients {
         for n in 0..waiting + unread {
             let list = if n < waiting { &mut self.deferred } else { &mut self.unread };
             let Some(id) = list.pop() else { break };
-            if budget.frames == 0 {
+            // Parsing a piece of a file copies it, which would be repeated if there were no budget to handle it.
+            if budget.frames == 0 || (budget.queries == 0 && self.large_buffers.contains(id)) {
                 self.deferred.push(id);
             } else {
                 self.read_one(id, &mut budget, node, scratch, context);
@@ -416,6 +421,7 @@ impl Clients {
 
     /// Queues a response for a client.
     pub fn reply(&mut self, id: ConnId, response: &Response) {
+        self.large_buffers.on_response(id, response, &mut self.table);
         self.with_output(id, |conn| conn.queue_response(response));
     }
 
@@ -472,8 +478,9 @@ impl Clients {
         ]
     }
 
-    /// Runs the periodic keepalive of every HTTP connection.
+    /// Runs the periodic keepalive of every HTTP connection, and shrinks the socket buffers of finished transfers.
     pub fn keepalive(&mut self, now: Now) {
+        self.large_buffers.sweep(&mut self.table);
         let http_connections =
             self.table.iter().filter(|(_, conn)| matches!(conn.conversation, ClientProtocol::Web(_)));
         for id in http_connections.map(|(id, _)| *id).collect::<Vec<_>>() {
@@ -601,6 +608,7 @@ impl Clients {
         self.counter.release(conn.address);
         self.proxied.leave(id);
         self.uploads.end(id);
+        self.large_buffers.forget(id);
         self.awaited_rooms.forget(id);
         report_rejected(&mut conn, node, context.now);
         if conn.state != ConnectionState::New {

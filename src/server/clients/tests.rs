@@ -396,3 +396,30 @@ fn a_large_http_request_is_charged_by_size_and_waits_for_the_budget() {
     assert!(matches!(dispatch(true), Dispatch::Consumed { cost: 4 }));
     assert!(matches!(dispatch(true), Dispatch::Consumed { cost: 4 }), "the body is parsed after authentication");
 }
+
+#[test]
+fn a_limited_number_of_transfers_have_large_socket_buffers_while_they_progress() {
+    let mut server = TestServer::new();
+    let clients: Vec<TestClient> = (0..=limits::FILE_SOCKETS_MAX).map(|_| server.connect()).collect();
+    let sizes = |server: &mut TestServer, client: &TestClient| {
+        let socket = SockRef::from(&*server.clients.table.get_mut(&client.id).unwrap().stream.socket());
+        (socket.recv_buffer_size().unwrap(), socket.send_buffer_size().unwrap())
+    };
+    let written = |offset| Response::File { id: 1, response: crate::model::FileResponse::Written { offset }.into() };
+    let (first, last) = (&clients[0], &clients[limits::FILE_SOCKETS_MAX]);
+    let normal = sizes(&mut server, first);
+    let is_large = |(receive, send)| receive > normal.0 && send > normal.1;
+    server.clients.reply(first.id, &written(1000));
+    assert_eq!(sizes(&mut server, first), normal);
+    clients.iter().for_each(|client| server.clients.reply(client.id, &written(1 << 20)));
+    assert!(is_large(sizes(&mut server, first)));
+    assert_eq!(sizes(&mut server, last), normal);
+
+    for _ in 0..2 {
+        server.clients.reply(first.id, &written(2 << 20));
+        server.clients.keepalive(server.now);
+    }
+    server.clients.reply(last.id, &written(2 << 20));
+    assert!(is_large(sizes(&mut server, first)) && is_large(sizes(&mut server, last)));
+    assert_eq!(sizes(&mut server, &clients[1]), normal);
+}
