@@ -143,8 +143,7 @@ impl<F: DiskFile> CopyWriter<F> {
         }
         let mut start = vec![0; self.length.min(FILE_PIECE_BYTES) as usize];
         self.file.read_at(&mut start, 0)?;
-        let media_type = media::media_type(&start);
-        let dimensions = media::dimensions(media_type, &start);
+        let (media_type, dimensions) = media::describe(&start);
         let content = FileContent { size: self.length, hash, media_type: media_type.to_owned(), dimensions };
         encode_footer(self.id, &content, &mut trailer);
         self.file.write_at(&trailer, self.length)?;

@@ -22,7 +22,7 @@ use super::segment::{self, DIR_NAME};
 use crate::storage::log::CORRUPTION_PREFIX;
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 use identity::{read_file, replace_file};
-use quarantine::{move_to_quarantine, resume_quarantine};
+use quarantine::{move_to_quarantine, quarantine_stray_files, resume_quarantine};
 
 const LOCK: &str = "lock";
 /// An open data directory, locked until this is dropped.
@@ -289,13 +289,9 @@ pub(super) fn open_identity<D: Disk>(disk: &D, path: &Path, server: ServerId) ->
             if files.iter().any(|file| segment::base_of(file).is_some()) {
                 return Err(damaged("the identity file is missing, but a log exists"));
             }
-            DirectoryIdentity {
-                server,
-                directory: random_id().map_err(with_path(path))?,
-                boot: Boot(0),
-                log_end: Lsn(0),
-                replaced: false,
-            }
+            let directory = random_id().map_err(with_path(path))?;
+            quarantine_stray_files(disk, directory).map_err(with_path(path))?;
+            DirectoryIdentity { server, directory, boot: Boot(0), log_end: Lsn(0), replaced: false }
         }
         // If the log is unreadable too, the whole disk is unavailable, and the directory must not be quarantined.
         Err(error) if is_unreadable(&error) && is_log_readable(disk) => {

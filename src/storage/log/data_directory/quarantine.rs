@@ -1,9 +1,13 @@
 //! Moves the contents of an untrusted data directory into quarantine, so that the server can start fresh and an
 //! operator can inspect the old data.
+//!
+//! The copies of files stay in place. They do not depend on the directory's id, each is compared with the hash in the
+//! log, and the server returns to the same cluster, so its copies count again without being transferred.
 
 use std::io;
 
 use super::identity::{DirectoryIdentity, IDENTITY, read_file, replace_file};
+use crate::storage::files::FILES_DIR;
 use crate::storage::log::CORRUPTION_PREFIX;
 use crate::storage::log::disk::{Disk, is_unreadable};
 use crate::storage::log::segment::DIR_NAME;
@@ -95,6 +99,19 @@ pub(super) fn resume_quarantine<D: Disk>(disk: &D) -> io::Result<()> {
     disk.sync_dir("")
 }
 
+/// Moves the copies of files away from a directory that has neither an identity nor a log. It may become part of a new
+/// cluster, which would assign their ids again and take an old copy for a new upload.
+pub(super) fn quarantine_stray_files<D: Disk>(disk: &D, directory: DirectoryId) -> io::Result<()> {
+    match disk.list(FILES_DIR) {
+        Ok(names) if !names.is_empty() => {
+            disk.create_folder(QUARANTINE)?;
+            disk.rename_folder(FILES_DIR, &format!("{QUARANTINE}/{FILES_DIR}-{:016x}", directory.0))
+        }
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => Ok(()),
+    }
+}
+
 /// Returns the new identity, the number of the target directory, and the reason.
 fn parse_plan(text: &str) -> Option<(DirectoryIdentity, u64, &str)> {
     let body = text.rfind("check ").map(|at| &text[..at])?;
@@ -156,6 +173,22 @@ mod tests {
                 assert_eq!(disk.contents(&segment::file_name(Lsn(0))).unwrap(), b"records");
             }
         }
+    }
+
+    #[test]
+    fn copies_of_files_survive_a_quarantine_but_never_enter_a_new_cluster() {
+        let disk = SimDisk::new();
+        let open = || open_identity(&disk, Path::new("data"), server("server1")).unwrap();
+        open();
+        disk.create_folder(FILES_DIR).unwrap();
+        disk.create("files/7").unwrap();
+        move_to_quarantine(&disk, server("server1"), DirectoryId(5), "why").unwrap();
+        open();
+        assert_eq!(disk.list(FILES_DIR).unwrap(), ["7"]);
+        disk.remove(IDENTITY).unwrap();
+        let directory = open().directory;
+        assert!(disk.list(FILES_DIR).is_err());
+        assert_eq!(disk.list(&format!("quarantine/files-{:016x}", directory.0)).unwrap(), ["7"]);
     }
 
     #[test]
