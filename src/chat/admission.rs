@@ -9,6 +9,7 @@ use unicode_normalization::char::is_combining_mark;
 
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Report, RoomChange};
+use crate::util::file_name::safe_file_name;
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///
@@ -17,7 +18,15 @@ use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Report, RoomCh
 pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<bool, ErrorCode> {
     let fold = |name: &mut Name, folded: Name| std::mem::replace(name, folded) != *name;
     match operation {
-        Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => Ok(false), // STUB(state)
+        Operation::ReserveFile { .. } | Operation::CancelFile { .. } => Ok(false),
+        Operation::PostFile { notice, attachment, .. } => {
+            check_fields(notice, text_bytes_max.min(limits::FILE_NOTICE_BYTES_MAX), true)?;
+            if attachment.media_type.len() > limits::MEDIA_TYPE_BYTES_MAX {
+                return Err(ErrorCode::Malformed);
+            }
+            let name = safe_file_name(&attachment.name);
+            Ok(std::mem::replace(&mut attachment.name, name) != attachment.name)
+        }
         Operation::Post { text, .. } => check_text(text, text_bytes_max).map(|()| false),
         Operation::Notify { notice, .. } => check_notice(notice, text_bytes_max).map(|()| false),
         Operation::Report { notice, report, .. } => {
@@ -120,6 +129,10 @@ pub fn check_text(text: &str, bytes_max: usize) -> Result<(), ErrorCode> {
 /// # Errors
 /// The same as for [`check_text`].
 pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), ErrorCode> {
+    check_fields(notice, bytes_max, false)
+}
+
+fn check_fields(notice: &Notice<'_>, bytes_max: usize, may_be_empty: bool) -> Result<(), ErrorCode> {
     let Notice { title, text, link, tags, key, priority } = notice;
     let lines: [&str; 4] = [title, link, tags, key];
     let is_long = title.len().max(tags.len()) > limits::NOTICE_LINE_BYTES_MAX
@@ -128,7 +141,7 @@ pub fn check_notice(notice: &Notice<'_>, bytes_max: usize) -> Result<(), ErrorCo
     if notice.len() > bytes_max || is_long {
         return Err(ErrorCode::TextTooLong);
     }
-    if notice.is_empty() {
+    if notice.is_empty() && !may_be_empty {
         return Err(ErrorCode::EmptyText);
     }
     if !text.trim().is_empty() {

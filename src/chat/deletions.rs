@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::shares::{Entry, SharedTable};
 use super::versions::Slot;
-use crate::model::{EventKind, RoomEvent};
+use crate::model::RoomEvent;
 use crate::types::{RoomId, Seq};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -35,7 +35,7 @@ impl Deletions {
             let slot = Slot::of(&event.user, key);
             self.slots.range((event.room, slot, event.seq)..=(event.room, slot, Seq(u64::MAX))).next().is_some()
         };
-        matches!(&event.what, EventKind::Notice(notice) if is_hidden(&notice.key)) || is_hidden(&event.id())
+        event.what.notice().is_some_and(|notice| is_hidden(&notice.key)) || is_hidden(&event.id())
     }
 
     pub fn insert(&mut self, (room, seq): (RoomId, Seq), entry: Entry<Option<Slot>>) {

@@ -50,6 +50,11 @@ impl Digest {
         self.pair(first_id, u64::from(revokes_credentials));
     }
 
+    /// Adds the checksum of the file table, which changes without replies and events.
+    pub(super) fn files(&mut self, checksum: u64) {
+        self.number(checksum);
+    }
+
     fn reply(&mut self, reply: &Reply) {
         match reply {
             Reply::None => self.number(0),

@@ -14,6 +14,7 @@ mod accounts;
 mod alerts;
 mod amendments;
 mod commands;
+mod files;
 mod inbox;
 mod members;
 mod notifications;
@@ -40,7 +41,7 @@ use super::deletions::Deletions;
 use super::digest::Digest;
 use super::editable::Editable;
 use super::event_locations::EventLocations;
-use super::files::Files;
+use super::files::{Files, LeaderFileCommand};
 use super::inbox::Inbox;
 use super::names::Names;
 use super::notification_settings::NotificationTable;
@@ -54,7 +55,7 @@ use super::shares::SharedTable;
 use super::versions::Versions;
 use crate::config::SettingSet;
 use crate::limits;
-use crate::model::{AuthMode, Name, Outcome, Privacy};
+use crate::model::{AuthMode, ErrorCode, Name, Operation, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
 
 // Re-exported because earlier releases of the library exposed this path.
@@ -181,6 +182,10 @@ impl State {
     /// Applies the next command of the current entry.
     pub fn command(&mut self, stamp: &Stamp, command: &Command<'_>) -> Applied {
         let index = self.applied;
+        // A file's id is its Lamport time, and servers delete unlisted files with ids up to the clock.
+        let stale_reservation = command.operation().filter(|operation| {
+            matches!(operation.act, Operation::ReserveFile { .. }) && stamp.lamport <= self.clock.lamport
+        });
         // The leader's timestamps should never decrease. Take the maximum anyway, because expiry relies on a monotonic
         // clock.
         self.clock.lamport = self.clock.lamport.max(stamp.lamport);
@@ -188,21 +193,32 @@ impl State {
         self.clock.age_ms = self.clock.age_ms.max(stamp.age_ms);
 
         let mut events = EventLocations::default();
-        let result = match command {
-            Command::Act(operation) => self.apply_operation(index, stamp, (operation, None), &mut events),
-            Command::Mentioning(mentioning) => {
-                self.apply_operation(index, stamp, (&mentioning.0, Some(&mentioning.1)), &mut events)
-            }
-            Command::Open(open) => Reply::Opened { secret: open.secret, result: self.open_session(index, open) },
-            Command::Server(command) => self.server_command(command),
-            Command::Leader(command) => self.leader_command(index, command, &mut events),
-            Command::Account(command) => self.account_command(index, command, &mut events),
+        let result = match stale_reservation {
+            Some(operation) => self.skip_operation(&operation.head, ErrorCode::Busy),
+            None => self.dispatch(stamp, command, &mut events),
         };
+        if self.files.len() > 0 {
+            self.digest.files(self.files.checksum());
+        }
         self.digest.entry(index, &result, &events);
         if let Command::Account(_) | Command::Leader(_) = command {
             self.seed_topics();
         }
         Applied { result, items: events }
+    }
+
+    fn dispatch(&mut self, stamp: &Stamp, command: &Command<'_>, events: &mut EventLocations) -> Reply {
+        let index = self.applied;
+        match command {
+            Command::Act(operation) => self.apply_operation(index, stamp, (operation, None), events),
+            Command::Mentioning(mentioning) => {
+                self.apply_operation(index, stamp, (&mentioning.0, Some(&mentioning.1)), events)
+            }
+            Command::Open(open) => Reply::Opened { secret: open.secret, result: self.open_session(index, open) },
+            Command::Server(command) => self.server_command(command),
+            Command::Leader(command) => self.leader_command(index, command, events),
+            Command::Account(command) => self.account_command(index, command, events),
+        }
     }
 
     /// Skips an entry that has no commands, advancing the applied index and the digest.
@@ -268,6 +284,8 @@ impl State {
             ("bans", self.bans.all().count(), limits::BANS_MAX),
             ("alerts", self.alerts.open_count(), limits::ALERTS_MAX),
             ("notification_levels", self.notification_settings.level_count(), limits::NOTIFICATION_LEVELS_MAX),
+            ("files", self.files.len(), limits::FILES_MAX),
+            ("uploads", self.files.uploads().count(), limits::FILE_UPLOADS_MAX),
         ])
     }
 
@@ -468,11 +486,13 @@ impl State {
             user: reminder.user.clone().into(),
             text: reminder.text.clone().into(),
         });
+        let expires_files = self.file_expiry_due().is_some_and(|due_ms| due_ms <= age_ms);
         // Repeating the settings changes nothing but the clock.
         let records_age = self.age_record_due().is_some_and(|due_ms| due_ms <= age_ms);
         releases
             .chain(expiries)
             .chain(forget.map(|_| LeaderCommand::ForgetKeys))
+            .chain(expires_files.then_some(LeaderCommand::Files(LeaderFileCommand::Expire)))
             .chain(reminders)
             .chain(self.due_escalations(age_ms))
             .chain(records_age.then_some(LeaderCommand::Settings(self.settings)))
@@ -491,6 +511,7 @@ impl State {
             release.map(|(heard_ms, _)| heard_ms.saturating_add(self.settings.name_release_ms)),
             expiry.map(|(heard_ms, _)| heard_ms.saturating_add(self.settings.session_expiry_ms)),
             self.key_expiry_due(),
+            self.file_expiry_due(),
             self.reminders.next().map(|(at_ms, ..)| at_ms),
             self.alerts.escalations().next().map(|(at_ms, _)| at_ms),
             self.age_record_due(),

@@ -10,13 +10,17 @@ use crate::limits;
 use crate::model::AuthMode;
 
 /// Reads each cluster-wide setting.
-const CLUSTER_WIDE: [fn(&Config) -> Setting; 12] = [
+const CLUSTER_WIDE: [fn(&Config) -> Setting; 16] = [
     |config| Setting::Auth(config.chat.auth),
     |config| Setting::MessageSizeMax(config.chat.message_size_max),
     |config| Setting::MessagesPerSecond(config.chat.messages_per_second),
     |config| Setting::SessionExpiry(config.chat.session_expiry),
     |config| Setting::ReadWithoutQuorum(config.chat.read_without_quorum),
     |config| Setting::Retention(config.log.retention),
+    |config| Setting::FileSizeMax(config.files.size_max),
+    |config| Setting::FileUserQuota(config.files.user_quota),
+    |config| Setting::FileTotalQuota(config.files.total_quota),
+    |config| Setting::FileRetention(config.files.retention),
     |config| Setting::Election(config.election),
     |config| Setting::Leader(config.leader),
     |config| Setting::Routing(config.routing),

@@ -1,6 +1,7 @@
 //! The cluster configuration, one TOML file shared by all servers. `schema` defines its syntax and validation. The
 //! rest of the program sees only the validated [`Config`]. [`parse`] is pure, and [`load`] reads the files.
 
+mod files;
 mod http;
 mod keys;
 mod local;

@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use toml::Spanned;
 
+use super::files::RawFiles;
 use super::http::RawHttp;
 use super::public::public_collision;
 use super::quantity::{self, Duration, Size, format_duration, format_size};
@@ -49,6 +50,8 @@ struct RawConfig {
     log: RawLog,
     #[serde(default)]
     chat: RawChat,
+    #[serde(default)]
+    files: RawFiles,
     #[serde(default)]
     http: RawHttp,
     #[serde(default)]
@@ -172,7 +175,7 @@ impl Validator<'_> {
         let mut config = Config {
             name: name.into_inner(),
             secrets: Vec::new(),
-            files: Default::default(), // STUB(ops)
+            files: raw.files.validate().or_else(|(at, text)| self.error(Some(at), text))?,
             election: match election {
                 None | Some(RawElection::Highest) => Election::Highest,
                 Some(RawElection::Lcr) => Election::Lcr,

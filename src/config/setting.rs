@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::quantity::{format_duration, format_size};
 use super::{Config, Election, LeaderMode, Retention, Routing};
-use crate::model::AuthMode;
+use crate::model::{AuthMode, FileLimits};
 use crate::types::Span;
 
 /// A cluster-wide setting with its value. The order of variants, also of the types in them, is part of the log format.
@@ -26,6 +26,10 @@ pub enum Setting {
     HeartbeatInterval(Span),
     FailureTimeout(Span),
     ElectionTimeout(Span),
+    FileSizeMax(u64),
+    FileUserQuota(u64),
+    FileTotalQuota(u64),
+    FileRetention(Option<Span>),
 }
 
 impl Setting {
@@ -45,6 +49,10 @@ impl Setting {
             Setting::HeartbeatInterval(_) => "timing.heartbeat_interval",
             Setting::FailureTimeout(_) => "timing.failure_timeout",
             Setting::ElectionTimeout(_) => "timing.election_timeout",
+            Setting::FileSizeMax(_) => "files.size_max",
+            Setting::FileUserQuota(_) => "files.user_quota",
+            Setting::FileTotalQuota(_) => "files.total_quota",
+            Setting::FileRetention(_) => "files.retention",
         }
     }
 
@@ -62,6 +70,21 @@ impl Setting {
             Setting::HeartbeatInterval(span) => config.timing.heartbeat_interval = span,
             Setting::FailureTimeout(span) => config.timing.failure_timeout = span,
             Setting::ElectionTimeout(span) => config.timing.election_timeout = span,
+            Setting::FileSizeMax(_)
+            | Setting::FileUserQuota(_)
+            | Setting::FileTotalQuota(_)
+            | Setting::FileRetention(_) => self.write_to_file_limits(&mut config.files),
+        }
+    }
+
+    /// Does nothing unless the setting is one of `[files]`.
+    pub(crate) fn write_to_file_limits(self, limits: &mut FileLimits) {
+        match self {
+            Setting::FileSizeMax(bytes) => limits.size_max = bytes,
+            Setting::FileUserQuota(bytes) => limits.user_quota = bytes,
+            Setting::FileTotalQuota(bytes) => limits.total_quota = bytes,
+            Setting::FileRetention(span) => limits.retention = span,
+            _ => {}
         }
     }
 }
@@ -73,10 +96,16 @@ impl fmt::Display for Setting {
             Setting::Auth(auth) => f.write_str(auth.name()),
             Setting::MessageSizeMax(bytes) => f.write_str(&format_size(bytes as u64)),
             Setting::MessagesPerSecond(rate) => write!(f, "{rate}"),
-            Setting::Retention(Retention::Size(bytes)) => f.write_str(&format_size(bytes)),
-            Setting::Retention(Retention::Forever) | Setting::ReadWithoutQuorum(None) => f.write_str("forever"),
+            Setting::Retention(Retention::Size(bytes))
+            | Setting::FileSizeMax(bytes)
+            | Setting::FileUserQuota(bytes)
+            | Setting::FileTotalQuota(bytes) => f.write_str(&format_size(bytes)),
+            Setting::Retention(Retention::Forever)
+            | Setting::ReadWithoutQuorum(None)
+            | Setting::FileRetention(None) => f.write_str("forever"),
             Setting::Retention(Retention::Age(span))
             | Setting::ReadWithoutQuorum(Some(span))
+            | Setting::FileRetention(Some(span))
             | Setting::SessionExpiry(span)
             | Setting::HeartbeatInterval(span)
             | Setting::FailureTimeout(span)

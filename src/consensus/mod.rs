@@ -158,6 +158,8 @@ pub struct Cluster {
     storing_since: Option<Tick>,
     /// The data directory of the learner that this leader last sought re-election for. See `check_admission`.
     reelected_for: Option<DirectoryId>,
+    /// Whether the caller makes the admissions of `check_admission`, with `admit_if`.
+    is_admission_deferred: bool,
     /// The candidate to send our vote to once the vote is durable.
     pending_vote: Option<ServerId>,
     reads: Reads,
@@ -250,6 +252,7 @@ impl Cluster {
             repair: Repair::default(),
             storing_since: None,
             reelected_for: None,
+            is_admission_deferred: false,
             role: RoleState::Leaderless(Leaderless::at_start(now.tick, jitter)),
             pending_vote: None,
             reads: Reads::default(),

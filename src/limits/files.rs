@@ -21,6 +21,8 @@ pub(crate) const FILES_MAX: usize = 65_536;
 pub(crate) const FILE_NAME_BYTES_MAX: usize = 255;
 /// Maximum length of the extension that a shortened name keeps, in bytes.
 pub(crate) const FILE_EXTENSION_BYTES_MAX: usize = 16;
+/// Maximum size of the notice of a message with a file, in bytes. The rest of a frame is for the attachment and its URL.
+pub(crate) const FILE_NOTICE_BYTES_MAX: usize = super::MESSAGE_BYTES_CEILING - 4096;
 /// Maximum data directories that are recorded for a file. This leaves room for a replacement of every server.
 pub(crate) const FILE_HOLDERS_MAX: usize = 2 * super::SERVERS_MAX;
 /// Maximum length of a media type, in bytes. The longest that is detected has 73.

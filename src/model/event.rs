@@ -113,7 +113,16 @@ pub enum EventKind<'a> {
     File(Box<FileMessage<'a>>),
 }
 
-impl EventKind<'_> {
+impl<'a> EventKind<'a> {
+    /// Returns what the author wrote in a notice or in a message with a file.
+    pub(crate) fn notice(&self) -> Option<&Notice<'a>> {
+        match self {
+            EventKind::Notice(notice) => Some(notice),
+            EventKind::File(message) => Some(&message.notice),
+            _ => None,
+        }
+    }
+
     /// Returns the text of a message or edit.
     #[must_use]
     pub fn text(&self) -> Option<&str> {

@@ -143,6 +143,8 @@ pub enum ChangeError {
     CatchingUp(ServerId),
     /// The change is invalid or would lose the quorum. Carries the reason.
     Rejected(String),
+    /// This many files are not at a majority of the new voters yet. Retry while the servers copy them.
+    CopyingFiles(u64),
 }
 
 impl fmt::Display for ChangeError {
@@ -153,6 +155,9 @@ impl fmt::Display for ChangeError {
             ChangeError::Outdated => f.write_str("the membership has changed since the request was made"),
             ChangeError::CatchingUp(id) => write!(f, "{id} has not caught up yet"),
             ChangeError::Rejected(reason) => f.write_str(reason),
+            ChangeError::CopyingFiles(count) => {
+                write!(f, "{count} file(s) must first be copied to a majority of the new voters")
+            }
         }
     }
 }

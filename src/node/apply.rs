@@ -234,7 +234,7 @@ impl Node {
             iteration.refs.push(EventRef { room, position, seq, group: GroupId::ROOT, index, part });
             self.record_change(command, stamp, (room, position, seq));
             if self.fanout.has_subscribers(room)
-                && let Some(event) = command.event(stamp, (room, position, seq))
+                && let Some(event) = self.event_of(command, stamp, (room, position, seq))
             {
                 self.fanout.publish(&event);
             }
@@ -281,6 +281,9 @@ impl Node {
                 };
                 match fate {
                     OperationStatus::Outcome(outcome) => {
+                        if let Some(operation) = command.operation() {
+                            self.explain_file_limit(conn, operation, &outcome);
+                        }
                         self.connections.applied(self.now.tick, conn, seq);
                         self.acks.entry(conn).or_default().push(Ack { seq, outcome });
                     }
@@ -392,7 +395,7 @@ impl Node {
         let events: Vec<RoomEvent<'_>> = decoded
             .iter()
             .map_while(|(position, seq, stamp, command)| {
-                let event = command.event(stamp, (channel.0, *position, *seq))?;
+                let event = self.event_of(command, stamp, (channel.0, *position, *seq))?;
                 Some(if self.state.is_redacted(command, &event) { event.redacted() } else { event })
             })
             .collect();

@@ -29,6 +29,7 @@ impl Node {
     pub(super) fn handle_operation(&mut self, conn: ConnId, mut operation: SequencedOperation<'_>, bytes: &[u8]) {
         let OperationHeader { session, seq, unacknowledged, .. } = operation.head;
         if let Some(outcome) = self.known_outcome(conn, session, seq) {
+            self.explain_file_limit(conn, &operation, &outcome);
             self.connections.applied(self.now.tick, conn, seq);
             return self.acks.entry(conn).or_default().push(Ack { seq, outcome });
         }
@@ -122,7 +123,9 @@ impl Node {
             return true;
         }
         match operation {
-            Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => {
+            Operation::Notify { room, notice, .. }
+            | Operation::Report { room, notice, .. }
+            | Operation::PostFile { room, notice, .. } => {
                 self.state.qualified_key(session, *room, &notice.key).map(|key| notice.key = key.into()).is_some()
             }
             // Taking an escalation or a reminder takes the alert that it is about.

@@ -51,8 +51,12 @@ impl InboxReads {
 
     pub fn cache(&mut self, key: EventKey, event: Option<&RoomEvent<'_>>) {
         let content = event.map(|event| {
-            let notice = if let EventKind::Notice(notice) = &event.what { notice.by_ref() } else { Notice::default() };
-            let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
+            let notice = match &event.what {
+                EventKind::Notice(notice) => notice.by_ref(),
+                EventKind::File(message) => message.text_form(),
+                other => Notice { text: other.text().unwrap_or_default().into(), ..Notice::default() },
+            };
+            let text = shorten(&notice.text, limits::INBOX_TEXT_BYTES_MAX).into();
             let what = EventKind::Notice(Notice { text, tags: "".into(), ..notice }.into());
             RoomEvent { what, user: event.user.as_ref().into(), ..*event }.into_owned()
         });
@@ -158,7 +162,8 @@ impl Node {
             let command = found.and_then(|event| {
                 entry::parse_commands(&event.entry.payload).ok()?.nth(usize::from(event.part.0))?.ok()
             });
-            let event = command.as_ref().and_then(|(stamp, command)| command.event(stamp, (key.0, key.1, found?.seq)));
+            let event =
+                command.as_ref().and_then(|(stamp, command)| self.event_of(command, stamp, (key.0, key.1, found?.seq)));
             self.watchers.reads.cache(key, event.as_ref());
             self.watchers.reads.queue.push_back(conn);
         } else if let Some(request) = self.watchers.reads.waiting.remove(&conn) {

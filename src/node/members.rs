@@ -181,7 +181,7 @@ impl Node {
             // A joining server has not seen any membership. A delayed join cannot undo a removal, because the removed
             // data directory is retired.
             let base = if matches!(change, MemberChange::Join { .. }) { index } else { base };
-            self.cluster.change_members(self.now, base, change, author)
+            self.change_members_with_files(base, change, author)
         });
         match started {
             Ok(Some(index)) => {
@@ -224,7 +224,7 @@ impl Node {
         let (Ok(base), Some(change)) = (self.last_audited_membership(), self.cluster.due_change()) else {
             return false;
         };
-        matches!(self.cluster.change_members(self.now, base, &change, ""), Ok(Some(_)))
+        matches!(self.change_members_with_files(base, &change, ""), Ok(Some(_)))
     }
 
     fn finish_proposed_change(&mut self) {

@@ -471,6 +471,8 @@ impl Node {
             self.route_commands();
             let mut quiet = !self.run_proposer();
             quiet &= !self.advance_membership();
+            quiet &= !self.admit_with_files();
+            quiet &= !self.propose_file_decision();
             while let Some(output) = self.cluster.poll() {
                 quiet = false;
                 self.on_cluster_output(output, &mut records, &mut iteration);

@@ -219,6 +219,11 @@ impl Proposer {
         true
     }
 
+    /// Returns whether all leader-only commands that this leader has proposed are applied.
+    pub fn is_settled(&self, state: &State) -> bool {
+        self.stamper.as_ref().is_none_or(|stamper| state.applied() >= stamper.proposed)
+    }
+
     /// Returns when the next leader-only command is due.
     pub fn deadline(&self, config: &Config, state: &State, holdings: &RetentionStatus) -> Option<Tick> {
         let stamper = self.stamper.as_ref().filter(|stamper| state.applied() >= stamper.proposed)?;

@@ -97,7 +97,7 @@ impl Node {
         let room = self.room_for(conn, room).ok()??;
         let mut commands = entry::parse_commands(&found.entry.payload).ok()?;
         let (stamp, command) = commands.nth(usize::from(found.part.0))?.ok()?;
-        let event = command.event(&stamp, (room.id, found.position, found.seq))?;
+        let event = self.event_of(&command, &stamp, (room.id, found.position, found.seq))?;
         let is_shown = found.entry.index > self.state.trimmed()
             && !self.state.is_redacted(&command, &event)
             && !self.state.is_outdated(&event);
@@ -116,5 +116,13 @@ impl Node {
 }
 
 fn length(kind: &EventKind<'_>) -> usize {
-    if let EventKind::Notice(notice) = kind { notice.len() } else { kind.text().map_or(0, str::len) }
+    match kind {
+        EventKind::Notice(notice) => notice.len(),
+        // It is sent in its text form, followed by the attachment and the URL.
+        EventKind::File(message) => {
+            let attachment = &message.attachment;
+            message.text_form().len() + attachment.name.len() + attachment.media_type.len() + message.url.len()
+        }
+        _ => kind.text().map_or(0, str::len),
+    }
 }

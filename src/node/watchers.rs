@@ -121,7 +121,8 @@ impl Node {
             }
         }
         if is_added {
-            self.watchers.reads.cache((room, location.1), command.event(stamp, location).as_ref());
+            let event = self.event_of(command, stamp, location);
+            self.watchers.reads.cache((room, location.1), event.as_ref());
         }
     }
 
@@ -136,9 +137,9 @@ impl Node {
 
 fn may_change_alerts(command: &Command<'_>) -> bool {
     match command.operation().map(|operation| &operation.act) {
-        Some(Operation::Notify { notice, .. } | Operation::Report { notice, .. }) => {
-            !notice.key.is_empty() || notice.is_firing()
-        }
+        Some(
+            Operation::Notify { notice, .. } | Operation::Report { notice, .. } | Operation::PostFile { notice, .. },
+        ) => !notice.key.is_empty() || notice.is_firing(),
         Some(Operation::Amend { amendment, .. }) => !matches!(amendment, Amendment::Reaction(..)),
         Some(_) => false,
         None => matches!(command, Command::Leader(LeaderCommand::Escalate { .. })),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::super::accounts::FormerKey;
 use super::super::alerts::{Alert, AlertId};
 use super::super::command::KeyId;
+use super::super::files::{FileRecord, FileStage};
 use super::super::grants::{Grant, waiting_name};
 use super::super::inbox::{Audience, Reference};
 use super::super::notification_settings::EscalationPolicy;
@@ -17,8 +18,8 @@ use super::super::state::{LastBackup, MemberAudit, State};
 use super::super::versions::{Slot, Tenure, Version};
 use super::{SnapshotError, chunks};
 use crate::limits;
-use crate::model::NotificationLevel;
-use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq, SessionId};
+use crate::model::{FileLimits, NotificationLevel};
+use crate::types::{AccountId, FeatureLevel, FileId, Lamport, LogIndex, Position, RoomId, Seq, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -53,6 +54,8 @@ enum Record {
     Escalation(RoomId, EscalationPolicy),
     LastBackup(LogIndex, u64),
     MemberAudit(MemberAudit),
+    FileLimits(FileLimits),
+    File(FileId, Box<FileRecord>),
 }
 
 impl Records {
@@ -87,7 +90,9 @@ impl Records {
             .chain(Some(state.inbox.topic_seed).filter(|seed| *seed != 0).map(Record::TopicSeed))
             .chain(settings.all_levels().map(|(account, room, level)| Record::NotificationLevel(account, room, level)))
             .chain(settings.escalations.iter().map(|(room, policy)| Record::Escalation(*room, policy.clone())))
-            .chain((state.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(state.member_audit.clone())));
+            .chain((state.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(state.member_audit.clone())))
+            .chain(Some(state.files.limits()).filter(|it| *it != FileLimits::default()).map(Record::FileLimits))
+            .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())));
         // An alert can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
         chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
@@ -175,6 +180,10 @@ impl Record {
             }
             Record::MemberAudit(audit) => (audit.is_valid(state.applied) && state.member_audit.audited == LogIndex(0))
                 .then(|| state.member_audit = audit),
+            Record::FileLimits(limits) => {
+                (std::mem::replace(&mut state.files.limits, limits) == FileLimits::default()).then_some(())
+            }
+            Record::File(id, record) => restore_file(state, id, *record),
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;
@@ -190,4 +199,30 @@ impl Record {
             }
         }
     }
+}
+
+fn restore_file(state: &mut State, id: FileId, record: FileRecord) -> Option<()> {
+    let (files, room) = (&state.files, state.rooms.get(record.room));
+    let fits = match &record.stage {
+        FileStage::Uploading(upload) => {
+            room.is_some()
+                && state.sessions.get(upload.session).is_some_and(|session| session.key == upload.key)
+                && upload.active_ms <= state.clock.age_ms
+                && upload.lost_at <= state.applied
+                && files.uploads().count() < limits::FILE_UPLOADS_MAX
+        }
+        FileStage::Posted(post) => {
+            room.is_none_or(|room| post.seq <= room.seq)
+                && post.age_ms <= state.clock.age_ms
+                && post.index <= state.applied
+                && files.of_message(record.room, post.seq).is_none()
+        }
+    };
+    let is_next = (1..=state.clock.lamport.0).contains(&id.0) && files.after(id.previous()).next().is_none();
+    let has_space = files.len() < limits::FILES_MAX && files.bytes().checked_add(record.size()).is_some();
+    let deleted_room = room.is_none().then_some(record.room);
+    (state.level >= FeatureLevel::FILES && fits && is_next && has_space && record.is_valid()).then(|| {
+        state.files.insert(id, record);
+        deleted_room.into_iter().for_each(|room| state.files.mark_room_deleted(room));
+    })
 }

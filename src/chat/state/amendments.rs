@@ -117,6 +117,7 @@ impl State {
             self.reminders.cancel(room, seq);
             self.delete_alert(room, seq);
             self.withdraw_items(room, seq);
+            self.remove_deleted_file(room, seq, slot);
         }
         Ok(())
     }

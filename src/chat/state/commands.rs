@@ -12,7 +12,10 @@ use crate::types::{LogIndex, SessionId};
 impl State {
     pub(super) fn server_command(&mut self, command: &ServerCommand) -> Reply {
         match command {
-            ServerCommand::Files(_) => Reply::None, // STUB(state)
+            ServerCommand::Files(command) => {
+                self.server_file_command(command);
+                Reply::None
+            }
             ServerCommand::Skip { head, code } => self.skip_operation(head, *code),
             ServerCommand::Touch { sessions, .. } => {
                 for session in sessions {
@@ -48,7 +51,7 @@ impl State {
     ) -> Reply {
         match command {
             LeaderCommand::Release { session, user } => self.release_idle_session(*session, user, events),
-            LeaderCommand::Files(_) => {} // STUB(state)
+            LeaderCommand::Files(command) => self.leader_file_command(command),
             LeaderCommand::Expire { session } => self.expire(*session),
             LeaderCommand::ForgetKeys => {
                 if let Some(until_ms) = self.clock.age_ms.checked_sub(self.settings.session_expiry_ms) {
@@ -169,6 +172,7 @@ impl State {
     fn trim(&mut self, index: LogIndex, until: LogIndex) {
         self.trimmed = self.trimmed.max(until.min(index.previous()));
         self.digest.trimmed(self.trimmed);
+        self.expire_files();
     }
 
     pub(super) fn leave_all_rooms(&mut self, id: SessionId, events: &mut EventLocations) {
@@ -196,8 +200,9 @@ impl State {
         self.remove_session(id);
     }
 
-    /// Removes a session and its stored outcomes.
+    /// Removes a session with its stored outcomes and its uploads.
     pub(super) fn remove_session(&mut self, id: SessionId) {
+        self.remove_uploads_of(id);
         self.stored_outcomes -= self.sessions.remove(id).map_or(0, |session| session.outcomes());
     }
 

@@ -115,9 +115,12 @@ impl State {
             | Operation::Report { room, dedup, .. } => {
                 self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)
             }
-            Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => {
-                Err(ErrorCode::NotYet)
-            } // STUB(state)
+            Operation::ReserveFile { room, size, dedup } => self.reserve_file((id, author), *room, *size, *dedup),
+            Operation::PostFile { .. } => self.post_file((id, author), stamp, (operation, mentions), events),
+            Operation::CancelFile { file } => {
+                self.cancel_file(id, *file);
+                Ok(Outcome::Done)
+            }
             Operation::SetNotificationLevel { room, level } => self.set_notification_level(id, *room, *level),
             Operation::SetEscalation { room, after_ms, users } => {
                 self.set_escalation(id, *room, (*after_ms, users), events)

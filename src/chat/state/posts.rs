@@ -10,6 +10,7 @@ use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
 use super::alerts::Urgency;
+use super::files::quoted_notice;
 use super::{EventLocations, State};
 use crate::model::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
 use crate::types::{AccountId, Lamport, RoomId, Seq, SessionId};
@@ -66,7 +67,12 @@ impl State {
                 return Err(ErrorCode::KeysFull);
             }
         }
+        let quoted;
         let (notice, report) = match operation {
+            Operation::PostFile { notice, attachment, .. } => {
+                quoted = quoted_notice(notice, attachment);
+                (Some(&quoted), None)
+            }
             Operation::Notify { notice, .. } => (Some(&**notice), None),
             Operation::Report { notice, report, .. } => (Some(&**notice), Some(&**report)),
             _ => (None, None),
@@ -169,7 +175,7 @@ impl State {
         mentioned.for_each(|account| self.read_markers.add_mention(account.id, room, seq));
     }
 
-    /// Links a message to the earlier messages that it replaces, and updates their reminders.
+    /// Links a message to the earlier messages that it replaces, updates their reminders and removes their files.
     fn add_version(&mut self, user: &str, author: Author, posted: &PostedMessage, notice: &Notice<'_>) {
         let (room, key, rank) = (posted.room, Slot::of(user, &notice.key), self.applied.0);
         let entry =
@@ -186,6 +192,7 @@ impl State {
         if self.has_reminders(room) {
             self.update_reminders((room, posted.seq), (user, author.owner), &notice.plain());
         }
+        self.remove_replaced_files((user, author), posted, &notice.key);
         self.versions.compact(room, key);
     }
 }

@@ -23,6 +23,7 @@ impl State {
         for id in self.sessions.ids().collect::<Vec<SessionId>>() {
             self.drop_session(id);
         }
+        self.forget_holders();
         if revokes {
             self.revoke_credentials(events);
         }

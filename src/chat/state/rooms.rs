@@ -339,6 +339,7 @@ impl State {
         if let Some(room) = self.rooms.remove(id) {
             self.deleted_room_messages += room.seq.0;
             self.forget_messages(id);
+            self.remove_files_of(id);
             self.read_markers.forget_room(id);
             self.reminders.cancel_all(id);
             self.alerts.forget_room(id);

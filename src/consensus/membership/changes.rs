@@ -36,6 +36,17 @@ impl Cluster {
         change: &MemberChange,
         author: &str,
     ) -> Result<Option<LogIndex>, ChangeError> {
+        self.change_members_if(now, base, (change, author), |_, _| Ok(()))
+    }
+
+    /// Like [`change_members`](Cluster::change_members), if `check` also accepts the resulting membership.
+    pub(crate) fn change_members_if(
+        &mut self,
+        now: Now,
+        base: LogIndex,
+        (change, author): (&MemberChange, &str),
+        check: impl FnOnce(&Cluster, &Membership) -> Result<(), ChangeError>,
+    ) -> Result<Option<LogIndex>, ChangeError> {
         self.advance_clock(now);
         let (index, active) = self.changeable()?;
         if let MemberChange::Join { id, directory, .. } = *change
@@ -57,6 +68,7 @@ impl Cluster {
         let unlisted = dropped.filter_map(|member| self.link_directory(member.id));
         let unlisted: Vec<_> = unlisted.filter(|directory| !next.retired.contains(directory)).collect();
         next.retired.extend(unlisted);
+        check(self, &next)?;
         if let MemberChange::Admit { id, directory } = *change
             && !self.prepare_admission(id, directory)
         {
@@ -196,21 +208,41 @@ impl Cluster {
     /// On the leader of a cluster whose servers have never changed, admits a server that has caught up. The entry keeps
     /// the format that earlier releases read. Other clusters use [`due_change`](Cluster::due_change).
     pub(in crate::consensus) fn check_admission(&mut self) {
+        if !self.is_admission_deferred {
+            // Fails only if the check does.
+            let _ = self.admit_if(|_, _| Ok(()));
+        }
+    }
+
+    /// Sets whether the timer leaves admissions to [`admit_if`](Cluster::admit_if).
+    pub(crate) fn defer_admission(&mut self, is_deferred: bool) {
+        self.is_admission_deferred = is_deferred;
+    }
+
+    /// Makes the admission that `check_admission` describes, if `check` accepts the resulting membership. Returns the
+    /// index of the new entry.
+    pub(crate) fn admit_if(
+        &mut self,
+        check: impl FnOnce(&Cluster, &Membership) -> Result<(), ChangeError>,
+    ) -> Result<Option<LogIndex>, ChangeError> {
         let Some((_, active)) = self.changeable().ok().filter(|(_, active)| !active.is_dynamic()) else {
-            return;
+            return Ok(None);
         };
         let Some((server, directory)) = self.due_admission() else {
-            return;
+            return Ok(None);
         };
         let mut next = active.clone();
         next.members.iter_mut().filter(|member| member.id == server).for_each(|member| member.directory = directory);
+        check(self, &next)?;
         if self.prepare_admission(server, directory)
             && let Some(index) = self.propose_members(next)
         {
             let text =
                 format!("{server} has caught up with its new data directory: admission proposed at index {index}");
             self.log_event(LogLevel::Info, text);
+            return Ok(Some(index));
         }
+        Ok(None)
     }
 }
 

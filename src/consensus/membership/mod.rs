@@ -3,6 +3,7 @@
 //! (cluster bootstrap). `topology` derives the missing links that operators are told about.
 
 mod changes;
+mod directories;
 mod formation;
 mod heartbeat;
 pub(super) mod peer;

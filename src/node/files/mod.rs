@@ -5,9 +5,12 @@
 //! - `transfers`: incomplete copies, which a client or other servers fill.
 //! - `pieces`: reading a piece from this server's disk or from another server.
 //! - `inventory`: comparing the disk with the table. `scrub`: finding corruption.
+//! - `leader`: what the leader decides. `messages`: what a server adds to events and outcomes.
 
 mod downloads;
 mod inventory;
+mod leader;
+mod messages;
 mod pieces;
 mod scrub;
 mod transfers;
@@ -30,6 +33,8 @@ pub(super) struct FileService {
     uploads: uploads::Uploads,
     downloads: downloads::Downloads,
     scrubber: scrub::Scrubber,
+    /// Whether the server log says that the next membership change waits for files.
+    has_logged_wait: bool,
 }
 
 impl FileService {
@@ -41,6 +46,7 @@ impl FileService {
             uploads: uploads::Uploads::default(),
             downloads: downloads::Downloads::default(),
             scrubber: scrub::Scrubber::new(now),
+            has_logged_wait: false,
         }
     }
 

@@ -32,7 +32,7 @@ impl Node {
         Ok(vec![describe(config.find_setting(key).map_err(|text| (ErrorCode::BadText, text))?)])
     }
 
-    /// Parses a new value. Rejects one that would shut out remote clients or, unless forced, delete history at once.
+    /// Parses a new value. Rejects one that would shut out remote clients or, unless forced, delete history or files at once.
     pub(in crate::node) fn check_setting(&self, key: &str, value: &str, force: bool) -> Result<Setting, Rejection> {
         let setting = self.logged_config().parse_setting(key, value).map_err(|text| (ErrorCode::BadText, text))?;
         let mut recorded = self.state.recorded().clone();
@@ -50,6 +50,13 @@ impl Node {
         let trim = |retention| trim_due(retention, &self.holdings, self.state.clock().age_ms, &self.state);
         if !force && trim(new.log.retention) > trim(self.config.log.retention) {
             return Err(rejection("older history would be deleted at once, on all servers; to do that, add --force"));
+        }
+        if let Setting::FileRetention(Some(span)) = setting
+            && let Some((_, oldest)) = self.state.files().posts().next()
+            && !force
+            && oldest.age_ms.saturating_add(span.as_ms()) <= self.state.clock().age_ms
+        {
+            return Err(rejection("older files would be deleted at once, on all servers; to do that, add --force"));
         }
         Ok(setting)
     }
@@ -71,6 +78,9 @@ impl Node {
             }
             Setting::Retention(Retention::Size(_)) => {
                 vec![format!("history beyond the newest {setting} will be deleted on all servers")]
+            }
+            Setting::FileRetention(Some(_)) => {
+                vec![format!("files that are older than {setting} will be deleted on all servers")]
             }
             Setting::HeartbeatInterval(_) | Setting::FailureTimeout(_) | Setting::ElectionTimeout(_) => {
                 config.timing.warnings()

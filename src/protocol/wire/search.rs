@@ -119,18 +119,21 @@ pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTe
 struct Searchable<'a> {
     room: RoomId,
     user: &'a str,
-    texts: [&'a str; 3],
+    texts: [&'a str; 4],
 }
 
 /// Returns the searchable content of a command, if it has any.
 fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
     let SequencedOperation { user, act: operation, .. } = command.operation()?;
     let (room, texts) = match operation {
-        Operation::Post { room, text, .. } => (*room, [&**text, "", ""]),
+        Operation::Post { room, text, .. } => (*room, [&**text, "", "", ""]),
         Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => {
-            (*room, [&*notice.title, &*notice.text, &*notice.tags])
+            (*room, [&*notice.title, &*notice.text, &*notice.tags, ""])
         }
-        Operation::Amend { room, amendment: Amendment::Text(text), .. } => (*room, [&**text, "", ""]),
+        Operation::PostFile { room, notice, attachment, .. } => {
+            (*room, [&*notice.title, &*notice.text, &*notice.tags, &*attachment.name])
+        }
+        Operation::Amend { room, amendment: Amendment::Text(text), .. } => (*room, [&**text, "", "", ""]),
         _ => return None,
     };
     Some(Searchable { room, user, texts })

@@ -184,6 +184,7 @@ impl ClusterAccess<'_> {
                 Some(lag) => Attempt::InProgress(format!("{id} is catching up: {}", output::entries_behind(lag))),
                 None => Attempt::Blocked(MemberError::Rejected(error.to_string())),
             },
+            Err(error @ ChangeError::CopyingFiles(_)) => Attempt::InProgress(error.to_string()),
             // A server that has just joined needs a moment to connect.
             Err(ChangeError::Rejected(reason)) if change.candidates(&list).any(|id| lag(id).is_none()) => {
                 Attempt::Blocked(MemberError::Rejected(reason))

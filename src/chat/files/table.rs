@@ -1,0 +1,192 @@
+//! The records of all files, with the indexes that quotas, removals and membership changes need.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+
+use super::super::shares::Owner;
+use super::super::versions::Slot;
+use super::{FileRecord, FileStage, Post, Reservation};
+use crate::model::FileLimits;
+use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
+use crate::util::rng::mix;
+
+/// What a user's files take, including reservations.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct FileUsage {
+    pub files: usize,
+    pub bytes: u64,
+}
+
+/// All fields after `records` are derived from the records and the rooms.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Files {
+    pub(in crate::chat) limits: FileLimits,
+    records: BTreeMap<FileId, FileRecord>,
+    /// The files that are not posted yet. At most `limits::FILE_UPLOADS_MAX`.
+    uploads: BTreeSet<FileId>,
+    by_message: BTreeMap<(RoomId, Seq), FileId>,
+    by_slot: BTreeSet<(RoomId, Slot, FileId)>,
+    /// The posted files, oldest first.
+    by_age: BTreeSet<(LogIndex, FileId)>,
+    /// The number of posted files for each sorted list of holders. There are few distinct lists.
+    holder_sets: BTreeMap<Vec<DirectoryId>, usize>,
+    /// The deleted rooms whose posted files are not all removed yet.
+    deleted_rooms: BTreeSet<RoomId>,
+    usage: BTreeMap<Owner, FileUsage>,
+    bytes: u64,
+    /// The XOR of the records' checksums.
+    checksum: u64,
+}
+
+impl Files {
+    pub fn limits(&self) -> FileLimits {
+        self.limits
+    }
+
+    pub fn len(&self) -> usize {
+        self.records.len()
+    }
+
+    /// Returns the total size of all files and reservations, which counts against `files.total_quota`.
+    pub fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    pub fn usage_of(&self, owner: Owner) -> FileUsage {
+        self.usage.get(&owner).copied().unwrap_or_default()
+    }
+
+    pub fn get(&self, id: FileId) -> Option<&FileRecord> {
+        self.records.get(&id)
+    }
+
+    /// Returns the files with an id above `id`, in ascending order.
+    pub fn after(&self, id: FileId) -> impl Iterator<Item = (FileId, &FileRecord)> {
+        self.records.range((Bound::Excluded(id), Bound::Unbounded)).map(|(id, record)| (*id, record))
+    }
+
+    /// Returns the files that are not posted yet.
+    pub fn uploads(&self) -> impl Iterator<Item = FileId> {
+        self.uploads.iter().copied()
+    }
+
+    /// Returns the files that are not posted yet, with their records and reservations.
+    pub fn reservations(&self) -> impl Iterator<Item = (FileId, &FileRecord, &Reservation)> {
+        self.uploads().filter_map(|id| self.get(id).and_then(|record| Some((id, record, record.reservation()?))))
+    }
+
+    /// Returns each distinct, sorted list of holders with the number of posted files that have it.
+    pub fn holder_sets(&self) -> impl Iterator<Item = (&[DirectoryId], usize)> {
+        self.holder_sets.iter().map(|(holders, count)| (&holders[..], *count))
+    }
+
+    /// Returns the posted files, oldest first.
+    pub fn posts(&self) -> impl Iterator<Item = (FileId, &Post)> {
+        self.by_age.iter().filter_map(|(_, id)| Some((*id, self.get(*id)?.post()?)))
+    }
+
+    pub(in crate::chat) fn checksum(&self) -> u64 {
+        self.checksum
+    }
+
+    pub fn of_message(&self, room: RoomId, seq: Seq) -> Option<FileId> {
+        self.by_message.get(&(room, seq)).copied()
+    }
+
+    /// Returns a room's posted files.
+    pub(in crate::chat) fn in_room(&self, room: RoomId) -> impl Iterator<Item = FileId> {
+        self.by_message.range((room, Seq(0))..=(room, Seq(u64::MAX))).map(|(_, id)| *id)
+    }
+
+    /// Returns the files of the messages that a message with this slot replaces.
+    pub(in crate::chat) fn in_slot(&self, room: RoomId, slot: Slot) -> impl Iterator<Item = FileId> {
+        self.by_slot.range((room, slot, FileId(0))..=(room, slot, FileId(u64::MAX))).map(|(.., id)| *id)
+    }
+
+    pub(in crate::chat) fn in_deleted_rooms(&self) -> impl Iterator<Item = FileId> {
+        self.deleted_rooms.iter().flat_map(|room| self.in_room(*room))
+    }
+
+    pub(in crate::chat) fn mark_room_deleted(&mut self, room: RoomId) {
+        if self.in_room(room).next().is_some() {
+            self.deleted_rooms.insert(room);
+        }
+    }
+
+    /// Adds a file. Its id and its message must not be in the table, and the total size must not overflow.
+    pub(in crate::chat) fn insert(&mut self, id: FileId, record: FileRecord) {
+        match &record.stage {
+            FileStage::Uploading(_) => _ = self.uploads.insert(id),
+            FileStage::Posted(post) => {
+                self.by_message.insert((record.room, post.seq), id);
+                self.by_slot.extend(post.slots.map(|slot| (record.room, slot, id)));
+                self.by_age.insert((post.index, id));
+                *self.holder_sets.entry(sorted(&record.holders)).or_default() += 1;
+            }
+        }
+        let usage = self.usage.entry(record.owner).or_default();
+        *usage = FileUsage { files: usage.files + 1, bytes: usage.bytes + record.size() };
+        self.bytes += record.size();
+        self.checksum ^= checksum(id, &record);
+        self.records.insert(id, record);
+    }
+
+    pub(in crate::chat) fn remove(&mut self, id: FileId) {
+        if let Some(FileRecord { room, .. }) = self.take(id)
+            && self.in_room(room).next().is_none()
+        {
+            self.deleted_rooms.remove(&room);
+        }
+    }
+
+    /// Changes a file's record, if there is one.
+    pub(in crate::chat) fn update(&mut self, id: FileId, change: impl FnOnce(&mut FileRecord)) {
+        if let Some(mut record) = self.take(id) {
+            change(&mut record);
+            self.insert(id, record);
+        }
+    }
+
+    fn take(&mut self, id: FileId) -> Option<FileRecord> {
+        let record = self.records.remove(&id)?;
+        match &record.stage {
+            FileStage::Uploading(_) => _ = self.uploads.remove(&id),
+            FileStage::Posted(post) => {
+                self.by_message.remove(&(record.room, post.seq));
+                for slot in post.slots {
+                    self.by_slot.remove(&(record.room, slot, id));
+                }
+                self.by_age.remove(&(post.index, id));
+                let holders = sorted(&record.holders);
+                match self.holder_sets.get_mut(&holders) {
+                    Some(count) if *count > 1 => *count -= 1,
+                    _ => _ = self.holder_sets.remove(&holders),
+                }
+            }
+        }
+        match self.usage.get_mut(&record.owner) {
+            Some(FileUsage { files, bytes }) if *files > 1 => (*files, *bytes) = (*files - 1, *bytes - record.size()),
+            _ => _ = self.usage.remove(&record.owner),
+        }
+        self.bytes -= record.size();
+        self.checksum ^= checksum(id, &record);
+        Some(record)
+    }
+}
+
+fn sorted(holders: &[DirectoryId]) -> Vec<DirectoryId> {
+    let mut holders = holders.to_vec();
+    holders.sort_unstable();
+    holders
+}
+
+/// Hashes the parts of a record that commands change without a reply.
+fn checksum(id: FileId, record: &FileRecord) -> u64 {
+    let stage = match &record.stage {
+        FileStage::Uploading(reservation) => [0, u64::from(reservation.is_durable), reservation.active_ms],
+        FileStage::Posted(post) => [1, post.seq.0, post.age_ms],
+    };
+    let hash = record.hash().map_or(0, |hash| u64::from_le_bytes(std::array::from_fn(|n| hash.0[n])));
+    let holders = record.holders.iter().map(|holder| holder.0);
+    [record.size(), hash].into_iter().chain(stage).chain(holders).fold(mix(id.0), |sum, value| mix(sum ^ value))
+}
