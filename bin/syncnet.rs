@@ -13,6 +13,7 @@ use syncnet::cli::commands::chat::terminal;
 use syncnet::cli::commands::render::Style;
 use syncnet::cli::commands::search;
 use syncnet::cli::commands::send;
+use syncnet::cli::commands::send_file;
 use syncnet::cli::commands::tail;
 use syncnet::cli::commands::time::LocalClock;
 use syncnet::cli::commands::{self, Output, accounts, print_error};
@@ -74,11 +75,14 @@ fn run(args: Args) -> u8 {
         Command::Chat { room } => run_chat(context, room, environment),
         Command::Send { room, to, text, id, replace, create } => {
             let (json, timeout) = (context.common.json, context.timeout(Some(SEND_TIMEOUT)));
-            send::run(
-                context.options,
-                context.trust,
-                send::SendOptions { room, to, text, id, replace, create, json, timeout },
-            )
+            if text.as_deref().is_some_and(|text| text.split([' ', '=']).next() == Some("--file")) {
+                print_error("--file is sent as text here; to attach a file, put the option before ROOM");
+            }
+            let send = send::SendOptions { room, to, text, id, replace, create, json, timeout };
+            match &args.files.file {
+                Some(path) => send_file::run(context.options, context.trust, &send, path, args.files.name.as_deref()),
+                None => send::run(context.options, context.trust, send),
+            }
         }
         Command::Search { words, count } => run_search(context, &words, count),
         Command::Tail { room, from, count, follow, wait, stale, events, until, markdown } => {
@@ -104,7 +108,10 @@ fn run(args: Args) -> u8 {
                 style,
                 timeout: context.timeout((!follow).then_some(SEND_TIMEOUT)),
             };
-            tail::run(context.options, context.trust, tail)
+            match &args.files.download {
+                Some(directory) => tail::run_with_downloads(context.options, context.trust, tail, directory),
+                None => tail::run(context.options, context.trust, tail),
+            }
         }
     }
 }

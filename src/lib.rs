@@ -57,7 +57,7 @@ pub mod types;
 #[doc(hidden)]
 pub mod util;
 
-pub use client::api::{Client, ClientBuilder, Error, Event, Message, Post, Receipt, Start, Subscription};
+pub use client::api::{Attachment, Client, ClientBuilder, Error, Event, Message, Post, Receipt, Start, Subscription};
 
 released_paths!();
 

@@ -29,6 +29,8 @@ mod disk_full;
 mod drills;
 #[path = "processes/faults.rs"]
 mod faults;
+#[path = "processes/files_cli.rs"]
+mod files_cli;
 #[path = "processes/files_websocket.rs"]
 mod files_websocket;
 #[path = "processes/finding_servers.rs"]

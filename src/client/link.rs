@@ -13,6 +13,7 @@ use mio::{Events, Poll, Token, Waker};
 use super::socket::{CONNECTION, ClientSocket, SocketEvent};
 use crate::client::core::ClientCore;
 use crate::client::core::calls::{Call, Event, Input, Options, Output, Query, Ticket};
+use crate::client::core::files::FileCall;
 use crate::client::core::subscriptions::ResumePoint;
 use crate::limits;
 use crate::model::{Operation, StartAt, StopAt};
@@ -158,6 +159,17 @@ impl Client {
         self.call(Call::Resume(room, point))
     }
 
+    /// Makes a call about files. A new transfer takes its ticket from [`Client::ticket`].
+    pub(crate) fn file_call(&self, call: FileCall) -> Result<(), ClientStopped> {
+        self.call(Call::File(call))
+    }
+
+    /// Makes the events that follow carry attachments instead of their text form.
+    pub(crate) fn show_attachments(&self) {
+        // If the client thread has exited, the caller notices the closed channel of events.
+        let _ = self.file_call(FileCall::ShowAttachments);
+    }
+
     /// Closes the session and the connection. [`Event::Closed`] is the last event.
     ///
     /// # Errors
@@ -187,7 +199,7 @@ impl Client {
         (ticket, call)
     }
 
-    fn ticket(&self) -> Ticket {
+    pub(crate) fn ticket(&self) -> Ticket {
         Ticket(self.last_ticket.fetch_add(1, Ordering::Relaxed) + 1)
     }
 

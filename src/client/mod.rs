@@ -3,6 +3,7 @@
 
 pub(crate) mod api;
 pub mod core;
+pub(crate) mod files;
 pub mod invitation;
 pub mod key;
 pub mod link;

@@ -321,6 +321,9 @@ impl ClientSocket {
         if self.sent == self.output.len() {
             self.output.clear();
             self.sent = 0;
+        } else if self.sent > limits::CLIENT_SENT_BYTES_MAX {
+            // During an upload, the buffer may never become empty.
+            self.output.drain(..std::mem::take(&mut self.sent));
         }
         None
     }

@@ -94,6 +94,32 @@ pub(crate) const FILE_BYTES_PER_QUERY: usize = 32 * 1024;
 /// File descriptors for files: the incomplete copies, one more file or directory, and the file links.
 pub(crate) const FILE_DESCRIPTORS: usize = FILE_TRANSFERS_MAX + 1 + SERVERS_MAX + UNLISTED_LINKS_MAX;
 
+// --- Clients ------------------------------------------------------------------------------------
+
+/// Maximum transfers of one client. Each may hold a window in memory.
+pub(crate) const CLIENT_TRANSFERS_MAX: usize = 16;
+/// The size of the first writes on a connection, in bytes. One takes a second at `CLIENT_LINK_BYTES_PER_S`.
+pub(crate) const CLIENT_FILE_WRITE_BYTES_MIN: u64 = 8 * 1024;
+/// A client doubles its writes while they are answered within the first time, and halves them beyond the second. The
+/// times include the wait behind the rest of the window.
+pub(crate) const CLIENT_FILE_WRITE_LATENCY: (Span, Span) = (Span::from_ms(800), Span::from_ms(2_000));
+/// Silence after which a client pings while writes are unanswered. The ping has to wait behind them, so this is longer
+/// than a write takes on the slowest link.
+pub(crate) const CLIENT_SILENCE_UPLOAD: Span = Span::from_ms(2_500);
+/// Maximum pieces of a download that are requested or received, but not consumed by the application.
+pub(crate) const CLIENT_FILE_PIECES_MAX: usize = 8;
+/// How often a client tries each server before it accepts that none can store or serve a file.
+pub(crate) const CLIENT_FILE_ROUNDS: usize = 2;
+/// Maximum bytes that a client keeps in its send buffer after it has sent them. Removing them moves up to a window.
+pub(crate) const CLIENT_SENT_BYTES_MAX: usize = 4 * FILE_WINDOW_BYTES as usize;
+/// Input up to this size is read into memory before its upload, in bytes. That covers the files in `/sys`, whose
+/// reported size is wrong.
+pub(crate) const CLIENT_FILE_MEMORY_BYTES: u64 = FILE_PIECE_BYTES;
+/// The highest number that a download adds to a name that is taken. Each attempt is a system call.
+pub(crate) const CLIENT_FILE_NUMBER_MAX: u32 = 99_999;
+/// Maximum files that the chat remembers for `/download`.
+pub(crate) const CLIENT_SHOWN_FILES_MAX: usize = 1_000;
+
 // --- The disk -----------------------------------------------------------------------------------
 
 /// The capacity of the channels to and from the file thread. Further jobs wait in the event loop.

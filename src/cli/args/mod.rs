@@ -71,6 +71,9 @@ const CLIENT_OPTIONS: &[Opt] = &[
     Opt::value("config", "FILE", "Client config file [default: $XDG_CONFIG_HOME/syncnet/client.toml]"),
 ];
 
+/// Options that count only before the text can begin. A message that a script passes on must never upload a file.
+const LEADING_OPTIONS: [&str; 2] = ["file", "filename"];
+
 /// Help footer shared by all `syncnet` subcommands.
 const CLIENT_NOTES: &str = "\
 Environment: SYNCNET_SERVERS (like -s; comma- or space-separated), SYNCNET_USER, SYNCNET_KEY_FILE,
@@ -294,7 +297,7 @@ impl Table {
                 }
             },
         };
-        !self.all_options().any(is_option)
+        !self.all_options().filter(|opt| !LEADING_OPTIONS.contains(&opt.long)).any(is_option)
     }
 
     /// Scans the arguments and returns the table of the selected command, along with either the matched arguments or

@@ -39,13 +39,15 @@ pub static CHAT: Table = Table {
 pub static SEND: Table = Table {
     name: "syncnet send",
     summary: "Send TEXT, or each line of stdin; exit with 0 only if every message is acknowledged",
-    usage: &["[OPTIONS] ROOM [TEXT...]", "[OPTIONS] --to NAME [TEXT...]"],
+    usage: &["[OPTIONS] ROOM [TEXT...]", "[OPTIONS] --to NAME [TEXT...]", "[OPTIONS] --file FILE ROOM [TEXT...]"],
     options: &[
         &[
             Opt::value("id", "KEY", "Idempotency key: a rerun with the same KEY never posts a line twice"),
             Opt::value("replace", "KEY", "Replace your last message with the same KEY, for progress or status updates"),
             Opt::flag("no-create", "Fail if the room does not exist instead of creating it"),
             Opt::value("to", "NAME", "Send a direct message to NAME, or to several users: ann,bob"),
+            Opt::value("file", "FILE", "Post one message with FILE attached, or stdin for -; must precede ROOM"),
+            Opt::value("filename", "NAME", "Name of the attached file [default: its own name, or stdin]"),
         ],
         CLIENT_OPTIONS,
     ],
@@ -71,6 +73,7 @@ pub static TAIL: Table = Table {
             Opt::flag("stale", "Read the server's local copy without checking that it is up to date"),
             Opt::flag("events", "Also print joins, topic changes and other room events"),
             Opt::flag("markdown", "Print a Markdown timeline for an incident report"),
+            Opt::value("download", "DIR", "Save attached files in DIR, without overwriting any"),
             Opt::flag("inbox", "Print your mentions, direct messages and alerts from all rooms, instead of a room"),
         ],
         CLIENT_OPTIONS,
@@ -98,6 +101,20 @@ pub struct Args {
     pub common: ExplicitSettings,
     /// The subcommand and its arguments.
     pub command: Command,
+    /// The subcommand's options about files.
+    pub files: FileArgs,
+}
+
+/// The options of `send` and `tail` about files.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FileArgs {
+    /// The file to attach, or `-` for stdin.
+    pub file: Option<PathBuf>,
+    /// The name to give it.
+    pub name: Option<String>,
+    /// The directory for downloads.
+    pub download: Option<PathBuf>,
 }
 
 /// A `syncnet` subcommand.
@@ -213,7 +230,26 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
         table.reject_extra(rest.map(OsString::from))?;
         Command::Chat { room }
     };
-    Ok(Parsed::Run(Args { common, command }))
+    Ok(Parsed::Run(Args { common, command, files: parse_files(table, &matches)? }))
+}
+
+fn parse_files(table: &Table, matches: &Matches) -> Result<FileArgs, UsageError> {
+    if matches.all("file").count() > 1 {
+        return Err(table.usage_error("--file can be given only once: a message has one file"));
+    }
+    if matches.flag("filename") && !matches.flag("file") {
+        return Err(table.usage_error("--filename requires --file"));
+    }
+    let is_empty = |name: &&str| matches.last(name).is_some_and(|value| value.is_empty());
+    if let Some(name) = ["file", "filename", "download"].into_iter().find(is_empty) {
+        return Err(table.usage_error(format!("--{name} must not be empty")));
+    }
+    let name = matches.last("filename").map(|value| table.text("filename", value)).transpose()?;
+    Ok(FileArgs {
+        file: matches.last("file").map(PathBuf::from),
+        name,
+        download: matches.last("download").map(PathBuf::from),
+    })
 }
 
 fn parse_send(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
@@ -248,7 +284,7 @@ fn parse_tail(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
         (Some(_), true) => return Err(table.usage_error("--inbox covers all rooms and takes no ROOM")),
     };
     table.reject_extra(rest.map(OsString::from))?;
-    let room_option = ["wait", "stale", "events", "markdown"].into_iter().find(|name| matches.flag(name));
+    let room_option = ["wait", "stale", "events", "markdown", "download"].into_iter().find(|name| matches.flag(name));
     if let Some(name) = room_option.filter(|_| room == INBOX) {
         return Err(table.usage_error(format!("--{name} applies to a room and cannot be used with --inbox")));
     }
@@ -362,7 +398,7 @@ mod tests {
     #[test]
     fn text_may_start_with_a_dash() {
         let send = |args: &[&str]| match parse(["send", "ops"].iter().chain(args).map(OsString::from)) {
-            Ok(Parsed::Run(Args { common, command: Command::Send { text, id, .. } })) => (text, common.user, id),
+            Ok(Parsed::Run(Args { common, command: Command::Send { text, id, .. }, .. })) => (text, common.user, id),
             other => panic!("{args:?}: {other:?}"),
         };
         for text in ["-uplink of site 2 is down", "- db1 is full", "-5 °C", "--- build ---", "--user=x can't log in"] {
@@ -374,6 +410,16 @@ mod tests {
         let with_options = (Some("disk full".to_string()), Some("ann".to_string()), Some("a b".to_string()));
         assert_eq!(send(&["disk", "-u", "ann", "full", "--id=a b"]), with_options);
         assert_eq!(send(&["--user=ann", "--id", "a b", "disk full"]), with_options);
+    }
+
+    #[test]
+    fn text_never_selects_a_file() {
+        let args = run("send --file a.log --filename b ops --file=/etc/passwd");
+        assert_eq!((args.files.file, args.files.name.as_deref()), (Some("a.log".into()), Some("b")));
+        assert_eq!(run("send ops tar --file x failed").files, FileArgs::default());
+        assert!(usage_error("send --file a --file b ops").contains("only once"));
+        assert!(usage_error("send --filename a ops").contains("requires --file"));
+        assert!(usage_error("tail --inbox --download d").contains("--download applies to a room"));
     }
 
     #[test]

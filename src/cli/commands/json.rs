@@ -1,22 +1,58 @@
 //! The JSON output of `send` and `tail`: one object per line, with keys in a fixed order.
 
+use std::borrow::Cow;
+use std::path::Path;
+
 use serde::Serialize;
 
 use super::time::rfc3339;
-use crate::model::{Amendment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, RoomRole};
-use crate::types::{Lamport, Seq};
+use crate::model::{Amendment, Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, RoomRole};
+use crate::types::{FileId, Lamport, Seq};
+
+/// The file of a message. Fields that are `None` or empty are omitted.
+#[derive(Serialize)]
+struct AttachmentJson<'a> {
+    id: FileId,
+    name: &'a str,
+    size: u64,
+    #[serde(rename = "type")]
+    media_type: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    width: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    height: Option<u32>,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    url: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    path: Option<Cow<'a, str>>,
+}
+
+impl<'a> AttachmentJson<'a> {
+    fn new(attachment: &'a Attachment, url: &'a str, path: Option<&'a Path>) -> AttachmentJson<'a> {
+        let Attachment { id, name, size, media_type, dimensions } = attachment;
+        let ((width, height), path) = (dimensions.unzip(), path.map(Path::to_string_lossy));
+        AttachmentJson { id: *id, name, size: *size, media_type, width, height, url, path }
+    }
+}
 
 /// Formats an acknowledged line of `send`.
 #[must_use]
 pub fn sent(line: u64, room: &str, seq: Seq, lamport: Lamport) -> String {
+    sent_with(line, room, (seq, lamport), None)
+}
+
+/// Like [`sent`], with the file that was uploaded.
+pub(super) fn sent_with(line: u64, room: &str, (seq, lamport): (Seq, Lamport), file: Option<&Attachment>) -> String {
     #[derive(Serialize)]
     struct Sent<'a> {
         line: u64,
         room: &'a str,
         seq: Seq,
         lamport: Lamport,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        attachment: Option<AttachmentJson<'a>>,
     }
-    to_json(&Sent { line, room, seq, lamport })
+    to_json(&Sent { line, room, seq, lamport, attachment: file.map(|file| AttachmentJson::new(file, "", None)) })
 }
 
 /// Formats a rejected line of `send`.
@@ -35,6 +71,11 @@ pub fn rejected(line: u64, room: &str, error: &str, message: &str) -> String {
 /// Formats a room event for `tail`.
 #[must_use]
 pub fn room_event(room: &str, item: &RoomEvent) -> String {
+    room_event_with(room, item, None)
+}
+
+/// Like [`room_event`], with the path at which the message's file was saved.
+pub(super) fn room_event_with(room: &str, item: &RoomEvent, path: Option<&Path>) -> String {
     #[derive(Serialize)]
     struct MessageJson<'a> {
         room: &'a str,
@@ -58,6 +99,8 @@ pub fn room_event(room: &str, item: &RoomEvent) -> String {
         tags: &'a str,
         #[serde(skip_serializing_if = "str::is_empty")]
         key: &'a str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        attachment: Option<AttachmentJson<'a>>,
     }
     /// Fields that are `None` are omitted.
     #[derive(Default, Serialize)]
@@ -82,15 +125,21 @@ pub fn room_event(room: &str, item: &RoomEvent) -> String {
     let time = rfc3339(item.time_ms);
     let (seq, lamport, user) = (item.seq, item.lamport, &*item.user);
     let named = |event| EventJson { room, event, user, time: time.clone(), ..EventJson::default() };
+    let notice_json = |notice: &Notice, attachment: Option<AttachmentJson>| {
+        let Notice { title, text, link, tags, key, priority } = notice;
+        let more = Some(NoticeFields { priority: *priority, title, link, tags, key, attachment });
+        to_json(&MessageJson { room, seq, lamport, time: time.clone(), user, text, more })
+    };
     to_json(&match &item.what {
-        EventKind::File(_) => named("file"), // STUB(cli)
         EventKind::Message(body) => {
             return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more: None });
         }
-        EventKind::Notice(notice) => {
-            let Notice { title, text: body, link, tags, key, priority } = &**notice;
-            let more = Some(NoticeFields { priority: *priority, title, link, tags, key });
-            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more });
+        EventKind::Notice(notice) => return notice_json(notice, None),
+        EventKind::File(message) => {
+            return notice_json(
+                &message.text_form(),
+                Some(AttachmentJson::new(&message.attachment, &message.url, path)),
+            );
         }
         EventKind::Created => named("create"),
         EventKind::Joined => named("join"),

@@ -3,6 +3,7 @@
 pub mod accounts;
 pub mod backlog;
 pub mod chat;
+mod downloads;
 mod inbox;
 pub mod json;
 pub mod lines;
@@ -12,10 +13,12 @@ pub mod render;
 pub mod requester;
 pub mod search;
 pub mod send;
+pub mod send_file;
 pub mod settings;
 pub mod tail;
 pub mod time;
 pub mod timeline;
+mod transfer;
 
 use std::collections::BTreeSet;
 use std::io::{self, Write};
@@ -44,6 +47,8 @@ pub const EXIT_NO_QUORUM: u8 = 4;
 pub const EXIT_AUTH: u8 = 5;
 /// Exit code: a message was sent but not acknowledged in time.
 pub const EXIT_UNKNOWN: u8 = 6;
+/// Exit code: interrupted with nothing unacknowledged. This is the shell convention for SIGINT.
+const EXIT_INTERRUPTED: u8 = 130;
 
 /// The notice that a command prints for [`Event::HistoryChanged`].
 const HISTORY_CHANGED: &str = "the cluster's history has changed, probably because it was restored from a backup; \
@@ -92,6 +97,13 @@ pub fn rejection_code(code: ErrorCode) -> u8 {
     }
 }
 
+/// Returns the exit code and the message for a session that cannot be opened.
+fn open_failure(code: ErrorCode, text: &str) -> (u8, String) {
+    let hint = if code.is_name_conflict() { " (choose another with -u NAME)" } else { "" };
+    let subject = if code == ErrorCode::LoginNeeded { "" } else { "name rejected: " };
+    (rejection_code(code), format!("{subject}{}{hint}", render::sanitize(text)))
+}
+
 /// Prints a line to stderr, ignoring write errors.
 pub fn print_error(text: &str) {
     let _ = writeln!(io::stderr(), "syncnet: {text}");
@@ -138,18 +150,20 @@ impl ConnectionStatus {
     /// # Errors
     /// Returns the exit code and reason if retrying is pointless because every server failed TLS verification.
     pub fn watch(&mut self, event: &Event) -> Result<(), (u8, String)> {
-        remembering::observe(event);
         if let Event::HistoryChanged(_) = event {
             print_error(HISTORY_CHANGED);
         }
-        let warning = self.update(event);
-        if self.outage_reported && !self.can_retry {
-            return Err(self.failure());
-        }
-        if let Some(text) = warning {
+        if let Some(text) = self.check(event)? {
             print_error(&text);
         }
         Ok(())
+    }
+
+    /// Like [`ConnectionStatus::watch`], but returns the report of an outage instead of printing it.
+    fn check(&mut self, event: &Event) -> Result<Option<String>, (u8, String)> {
+        remembering::observe(event);
+        let warning = self.update(event);
+        if self.outage_reported && !self.can_retry { Err(self.failure()) } else { Ok(warning) }
     }
 
     /// Updates the status from an event. Returns a warning once per outage, after all servers have failed, so that the

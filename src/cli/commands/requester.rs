@@ -30,6 +30,7 @@ impl Requester {
     /// Fails if the client thread cannot be started.
     pub fn start(options: Options, trust: TlsConnector, timeout: Option<Duration>) -> Result<Requester, Failure> {
         let (client, events) = Client::start(options, trust).map_err(|error| cannot_start(&error))?;
+        client.show_attachments();
         let deadline = timeout.map(|timeout| Instant::now() + timeout);
         Ok(Requester { client, events, status: ConnectionStatus::default(), deadline, address: String::new() })
     }

@@ -21,6 +21,9 @@ use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
 
+pub(super) const POSTED_ELSEWHERE: &str =
+    "this line was already posted to another room with the same --id; use a different --id";
+
 /// Options of `syncnet send`.
 #[derive(Clone, Debug)]
 pub struct SendOptions {
@@ -40,6 +43,16 @@ pub struct SendOptions {
     pub json: bool,
     /// How long each line may wait for its acknowledgment; `None` waits forever.
     pub timeout: Option<Duration>,
+}
+
+impl SendOptions {
+    /// Returns the operation that finds or creates the room or the direct conversation.
+    pub(super) fn room_operation(&self) -> Operation<'static> {
+        match self.to.is_empty() {
+            true => Operation::Create { room: room_name(&self.room), or_find: true },
+            false => Operation::Gather { name: None, people: self.to.iter().map(|name| user_name(name)).collect() },
+        }
+    }
 }
 
 /// The status of a line.
@@ -245,16 +258,10 @@ impl LineSender {
     }
 
     fn resolve_room(&mut self, deadline: Option<Instant>) -> Result<(), u8> {
-        let name = self.send.room.clone();
         let requested = if self.send.create {
-            let recipients = self.send.to.iter().map(|name| user_name(name)).collect::<Vec<_>>();
-            let operation = match recipients.is_empty() {
-                true => Operation::Create { room: room_name(&name), or_find: true },
-                false => Operation::Gather { name: None, people: recipients },
-            };
-            self.client.submit(operation, deadline)
+            self.client.submit(self.send.room_operation(), deadline)
         } else {
-            self.client.query(Query::Lookup { name, fresh: true })
+            self.client.query(Query::Lookup { name: self.send.room.clone(), fresh: true })
         };
         self.room = RoomLookup::Requested(requested.map_err(client_ended)?, deadline);
         Ok(())
@@ -311,10 +318,9 @@ impl LineSender {
                 Err(self.timed_out(status))
             }
             Event::OpenRefused { code, text } => {
-                let hint = if code.is_name_conflict() { " (choose another with -u NAME)" } else { "" };
-                let subject = if code == ErrorCode::LoginNeeded { "" } else { "name rejected: " };
-                print_error(&format!("{subject}{}{hint}", render::sanitize(&text)));
-                Err(commands::rejection_code(code))
+                let (code, text) = commands::open_failure(code, &text);
+                print_error(&text);
+                Err(code)
             }
             Event::NoQuorum => {
                 print_error("no reachable server has a quorum; waiting");
@@ -369,11 +375,7 @@ impl LineSender {
                 // Idempotency keys are scoped to the sender, not the room. The key was already used in another room, so
                 // the line was treated as a duplicate and not posted to this one.
                 self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
-                self.report_rejected(
-                    line,
-                    "posted_elsewhere",
-                    "this line was already posted to another room with the same --id; use a different --id",
-                );
+                self.report_rejected(line, "posted_elsewhere", POSTED_ELSEWHERE);
             }
             Outcome::Posted { seq, lamport, .. } if self.send.json => {
                 let text = json::sent(line, &self.send.room, *seq, *lamport);
@@ -440,8 +442,7 @@ impl LineSender {
 
     fn interrupted(&self) -> u8 {
         match self.waiting() {
-            // The shell convention for a program terminated by SIGINT.
-            0 => 130,
+            0 => commands::EXIT_INTERRUPTED,
             waiting => {
                 print_error(&format!("interrupted; {} not acknowledged", lines_waiting(waiting)));
                 commands::EXIT_UNKNOWN

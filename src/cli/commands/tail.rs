@@ -1,10 +1,12 @@
 //! The `syncnet tail` command: prints and follows a room, showing each message exactly once across reconnects.
 
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
 use super::backlog::Backlog;
+use super::downloads::Downloads;
 use super::render::{self, Style};
 use super::time::LocalClock;
 use super::timeline::Timeline;
@@ -81,6 +83,22 @@ impl std::convert::From<OutputError> for TailExit {
 /// Prints the room and returns the exit code.
 #[must_use]
 pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
+    read(options, trust, tail, None)
+}
+
+/// Like [`run`], but also saves the file of each message in `directory`, before it prints the message.
+#[must_use]
+pub fn run_with_downloads(options: Options, trust: TlsConnector, tail: TailOptions, directory: &Path) -> u8 {
+    match Downloads::start(options.clone(), trust.clone(), directory, tail.timeout) {
+        Ok(downloads) => read(options, trust, tail, Some(downloads)),
+        Err((code, text)) => {
+            print_error(&text);
+            code
+        }
+    }
+}
+
+fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Option<Downloads>) -> u8 {
     let (client, events) = match Client::start(options, trust) {
         Ok(started) => started,
         Err(error) => {
@@ -91,6 +109,7 @@ pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
     if tail.room == INBOX {
         return inbox::run(&client, &events, tail);
     }
+    client.show_attachments();
     let mut reader = TailReader {
         tail,
         client,
@@ -104,12 +123,16 @@ pub fn run(options: Options, trust: TlsConnector, tail: TailOptions) -> u8 {
         backlog: Backlog::new(Position(0)),
         timeline: Timeline::default(),
         has_heading: false,
+        downloads,
     };
     let end = reader.event_loop(&events);
     let flushed = reader.out.flush();
     match (end, flushed) {
         (TailExit::Stop(stop), _) => stop.code(),
         (TailExit::Code(commands::EXIT_OK), Err(stop)) => stop.code(),
+        (TailExit::Code(commands::EXIT_OK), _) if reader.downloads.is_some_and(|downloads| downloads.has_failed) => {
+            commands::EXIT_REJECTED
+        }
         (TailExit::Code(code), _) => code,
     }
 }
@@ -130,6 +153,7 @@ struct TailReader {
     backlog: Backlog,
     timeline: Timeline,
     has_heading: bool,
+    downloads: Option<Downloads>,
 }
 
 impl TailReader {
@@ -157,13 +181,15 @@ impl TailReader {
             };
             match event {
                 Ok(event) => {
-                    if matches!(event, Event::Item(_)) {
-                        deadline = self.tail.timeout.map(|timeout| Instant::now() + timeout);
-                    }
+                    let is_item = matches!(event, Event::Item(_));
                     match self.handle_event(event) {
                         Ok(None) => {}
                         Ok(Some(delay)) => retry_at = Some(Instant::now() + delay),
                         Err(end) => return end,
+                    }
+                    // The time that downloads have taken does not count.
+                    if is_item {
+                        deadline = self.tail.timeout.map(|timeout| Instant::now() + timeout);
                     }
                 }
                 Err(RecvTimeoutError::Timeout) => {
@@ -340,10 +366,11 @@ impl TailReader {
                 return Ok(());
             }
         }
+        let path = self.download(room_event)?;
         if self.tail.markdown {
             self.print_markdown(room_event, &target)?;
         } else if self.tail.json {
-            self.out.line(&json::room_event(&self.tail.room, room_event))?;
+            self.out.line(&json::room_event_with(&self.tail.room, room_event, path.as_deref()))?;
         } else {
             let (day, time) = match &mut self.tail.clock {
                 Some(clock) => clock.format(room_event.time_ms),
@@ -359,11 +386,27 @@ impl TailReader {
             };
             self.out.line(&line)?;
         }
+        if let Some(path) = path.filter(|_| self.tail.markdown || !self.tail.json) {
+            self.out.flush()?;
+            print_error(&format!("saved {}", render::sanitize(&path.to_string_lossy())));
+        }
         self.printed += u64::from(message);
         if self.tail.count == Some(self.printed) {
             return Err(TailExit::Code(commands::EXIT_OK));
         }
         Ok(())
+    }
+
+    /// Saves the file of a message, if that is wanted and possible, and returns its path.
+    fn download(&mut self, room_event: &RoomEvent) -> Result<Option<PathBuf>, TailExit> {
+        let (Some(downloads), EventKind::File(message)) = (&mut self.downloads, &room_event.what) else {
+            return Ok(None);
+        };
+        self.out.flush()?;
+        downloads.save(&message.attachment).map_err(|(code, text)| {
+            print_error(&text);
+            TailExit::Code(code)
+        })
     }
 
     /// Prints a timeline entry, preceded by the title and a date heading where needed.

@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::connection::{Connection, Connector};
 use super::error::Error;
+use super::file::{Attachment, transfer_error};
 use super::post::{Post, Receipt};
 use super::subscription::{Start, Subscription};
 use crate::chat::admission::fold_room;
 use crate::client::core::calls::Query;
+use crate::client::files::{self, DownloadDirectory, FileSource};
 use crate::limits;
 use crate::model::{AccountRequest, ErrorCode, Operation, Outcome};
 use crate::types::RoomId;
@@ -50,11 +53,52 @@ impl Client {
     pub fn send(&mut self, room: &str, post: impl Into<Post>) -> Result<Receipt, Error> {
         let post = post.into().normalize()?;
         let deadline = self.connector.deadline();
-        let id = match self.rooms.get(room) {
-            Some(id) => *id,
-            None => self.find_or_create(room, deadline)?,
-        };
-        match self.submit(post.into_operation(id), deadline)? {
+        let id = self.room_id(room, deadline)?;
+        let outcome = self.submit(post.into_operation(id), deadline)?;
+        self.receipt(room, id, outcome)
+    }
+
+    /// Posts a message with the file at `path`, and waits until a majority of the servers have both on disk. The text may
+    /// be empty. Otherwise it is like [`Client::send`], but the timeout limits the time without progress.
+    ///
+    /// # Errors
+    /// As for [`Client::send`], and [`Error::File`]. The message of a rejection names the limit that the file exceeds.
+    pub fn upload(&mut self, room: &str, path: impl AsRef<Path>, post: impl Into<Post>) -> Result<Receipt, Error> {
+        let (path, post) = (path.as_ref(), post.into().with_plain_text()?);
+        let mut source = FileSource::open(path).map_err(Error::File)?;
+        let id = self.room_id(room, self.connector.deadline())?;
+        let upload = post.into_upload(id, path.file_name().unwrap_or_default().to_string_lossy().into_owned());
+        let timeout = Some(self.connector.timeout);
+        let uploaded = self.with_connection(|connection| {
+            files::upload(connection, &mut source, upload, timeout).map_err(|error| transfer_error(connection, error))
+        })?;
+        self.receipt(room, id, uploaded.outcome)
+    }
+
+    /// Saves a file in `directory`, which is created if necessary, and returns its path. The file appears only when it is
+    /// complete. It never replaces another: if its name is taken, it gets a number.
+    ///
+    /// # Errors
+    /// [`Error::Rejected`] with the code `no_such_file` if the file was deleted or has expired, [`Error::File`], or a
+    /// connection error.
+    pub fn download(&mut self, attachment: &Attachment, directory: impl AsRef<Path>) -> Result<PathBuf, Error> {
+        let directory = DownloadDirectory::open(directory.as_ref()).map_err(Error::File)?;
+        let timeout = Some(self.connector.timeout);
+        self.with_connection(|connection| {
+            let path = files::download(connection, &attachment.file, &directory, timeout);
+            path.map_err(|error| transfer_error(connection, error))
+        })
+    }
+
+    fn room_id(&mut self, room: &str, deadline: Option<Instant>) -> Result<RoomId, Error> {
+        match self.rooms.get(room) {
+            Some(id) => Ok(*id),
+            None => self.find_or_create(room, deadline),
+        }
+    }
+
+    fn receipt(&mut self, room: &str, id: RoomId, outcome: Outcome) -> Result<Receipt, Error> {
+        match outcome {
             Outcome::Posted { room: stored_in, seq, .. } if stored_in == id => Ok(Receipt { seq: seq.0 }),
             Outcome::Posted { .. } => Err(Error::Rejected {
                 code: "posted_elsewhere",
@@ -102,9 +146,13 @@ impl Client {
     }
 
     fn submit(&mut self, operation: Operation<'static>, deadline: Option<Instant>) -> Result<Outcome, Error> {
+        self.with_connection(|connection| connection.submit(operation, deadline))
+    }
+
+    fn with_connection<T>(&mut self, call: impl FnOnce(&mut Connection) -> Result<T, Error>) -> Result<T, Error> {
         let mut connection = self.connection.take().map_or_else(|| self.connector.open(), Ok)?;
         // An error drops the connection and its outbox, so that a failed operation is not sent later.
-        let outcome = connection.submit(operation, deadline);
+        let outcome = call(&mut connection);
         // A new connection could not tell whether the IDs are still valid.
         if outcome.is_err() || std::mem::take(&mut connection.has_new_history) {
             self.rooms.clear();

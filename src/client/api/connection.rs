@@ -27,6 +27,7 @@ impl Connector {
     pub fn open(&self) -> Result<Connection, Error> {
         let options = Options { secret: key::session_secret(), ..self.options.clone() };
         let (link, events) = link::Client::start(options, self.trust.clone()).map_err(Error::Io)?;
+        link.show_attachments();
         let untrusted = Some(BTreeSet::new());
         Ok(Connection {
             link,
@@ -46,11 +47,11 @@ impl Connector {
 
 /// A connection to the cluster with automatic failover. Its methods wait forever if their deadline is `None`.
 pub(super) struct Connection {
-    link: link::Client,
+    pub link: link::Client,
     events: Receiver<Event>,
     is_connected: bool,
     /// Whether a session was opened and has not expired. Operations are sent only within a session.
-    has_session: bool,
+    pub has_session: bool,
     /// Set when the history changes, which voids all room ids.
     pub has_new_history: bool,
     /// Why the last connection attempt failed.
@@ -158,7 +159,7 @@ impl Connection {
         if has_tried_all { Err(self.timeout_error()) } else { Ok(()) }
     }
 
-    fn timeout_error(&self) -> Error {
+    pub fn timeout_error(&self) -> Error {
         if self.is_connected {
             return Error::NoQuorum;
         }

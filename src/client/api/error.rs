@@ -28,6 +28,8 @@ pub enum Error {
     },
     /// The connection thread could not be started, or has stopped.
     Io(io::Error),
+    /// A local file cannot be read or written. Nothing was posted.
+    File(io::Error),
 }
 
 impl Error {
@@ -56,6 +58,7 @@ impl fmt::Display for Error {
             Error::Unreachable(cause) => write!(f, "cannot reach any server: {cause}"),
             Error::NoQuorum => f.write_str("the reachable servers have no quorum"),
             Error::Unacknowledged => f.write_str("the message was not acknowledged in time; it may have been stored"),
+            Error::File(cause) => write!(f, "{cause}"),
             Error::Io(cause) => write!(f, "connection thread failed: {cause}"),
         }
     }

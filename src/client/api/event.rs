@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use super::file::Attachment;
 use crate::model::{Amendment, EventKind, Notice, RoomEvent};
 
 /// A change to the messages of a room.
@@ -59,14 +60,21 @@ pub struct Message {
     pub tags: Vec<String>,
     /// If set, this message replaces the author's previous message with the same key.
     pub key: Option<String>,
+    /// The attached file, if any. The text of such a message may be empty.
+    pub attachment: Option<Attachment>,
 }
 
 impl Event {
     /// Returns `None` for room events that the API does not expose, such as joins and reactions.
     pub(super) fn from_room_event(event: RoomEvent<'static>) -> Option<Event> {
+        let mut attachment = None;
         let notice = match event.what {
             EventKind::Message(text) => Notice { text, ..Notice::default() },
             EventKind::Notice(notice) => *notice,
+            EventKind::File(message) => {
+                attachment = Some(Attachment { file: message.attachment, url: message.url });
+                message.notice
+            }
             EventKind::Amended(seq, amendment) => {
                 return match *amendment {
                     Amendment::Text(text) => Some(Event::Edited { seq: seq.0, text: text.into_owned() }),
@@ -88,6 +96,7 @@ impl Event {
             tags: notice.tags.split(',').filter_map(optional).collect(),
             key: optional(&notice.key),
             text: notice.text.into_owned(),
+            attachment,
         }))
     }
 }

@@ -5,6 +5,7 @@ mod client;
 mod connection;
 mod error;
 mod event;
+mod file;
 mod post;
 mod subscription;
 
@@ -12,5 +13,6 @@ pub use builder::ClientBuilder;
 pub use client::Client;
 pub use error::Error;
 pub use event::{Event, Message};
+pub use file::Attachment;
 pub use post::{Post, Receipt};
 pub use subscription::{Start, Subscription};

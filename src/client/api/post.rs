@@ -2,6 +2,7 @@
 
 use super::error::Error;
 use crate::chat::admission;
+use crate::client::core::files::Upload;
 use crate::client::key::idempotency_key;
 use crate::limits;
 use crate::model::{IdempotencyKey, Notice, Operation};
@@ -75,12 +76,21 @@ impl Post {
 
     /// Cleans up the text and validates the message. A message that is too large for a frame must never be submitted,
     /// because every server would respond by closing the connection.
-    pub(super) fn normalize(mut self) -> Result<Post, Error> {
+    pub(super) fn normalize(self) -> Result<Post, Error> {
+        let post = self.with_plain_text()?;
+        admission::check_notice(&post.notice, limits::MESSAGE_BYTES_CEILING).map_err(Error::rejected)?;
+        Ok(post)
+    }
+
+    pub(super) fn with_plain_text(mut self) -> Result<Post, Error> {
         let plain = PlainText::read(self.notice.text.into_owned().into_bytes());
         let plain = plain.map_err(|error| Error::Rejected { code: error.code().name(), message: error.to_string() })?;
         self.notice.text = plain.text.into();
-        admission::check_notice(&self.notice, limits::MESSAGE_BYTES_CEILING).map_err(Error::rejected)?;
         Ok(self)
+    }
+
+    pub(super) fn into_upload(self, room: RoomId, name: String) -> Upload {
+        Upload { notice: self.notice, dedup: self.idempotency_key, ..Upload::new(room, name, 0) }
     }
 
     pub(super) fn into_operation(self, room: RoomId) -> Operation<'static> {

@@ -4,6 +4,7 @@
 use std::fmt;
 
 use super::continuity::HistoryChange;
+use super::files::{FileCall, FileEvent};
 use super::notifications::{NotificationEvent, NotificationQuery};
 use super::subscriptions::ResumePoint;
 use crate::chat::admission;
@@ -139,6 +140,8 @@ pub enum Call {
     Unsubscribe(RoomId),
     /// Mark the messages up to this number as read.
     Seen(RoomId, Seq),
+    /// Start, continue or cancel the transfer of a file.
+    File(FileCall),
     /// Close the session and the connection once everything is acknowledged. [`Event::Closed`] follows within
     /// `limits::CLIENT_CLOSE_TIMEOUT`.
     Close,
@@ -388,6 +391,8 @@ pub enum Event {
     /// and all room ids are void: look the rooms up again, and use [`Call::Resume`]. Operations that were never sent, and
     /// later ones with an old room id, are rejected with `HistoryChanged`. Inbox queries continue by themselves.
     HistoryChanged(HistoryChange),
+    /// An event of an upload or a download.
+    File(FileEvent),
     /// The client has shut down. This is the last event.
     Closed,
 }

@@ -87,6 +87,14 @@ impl Continuity {
         }
     }
 
+    /// Returns whether the server supports files, once that is known. They came with the requests of this module.
+    pub fn supports_files(&self) -> Option<bool> {
+        match self.server {
+            ServerStage::NotAsked | ServerStage::Asked => None,
+            stage => Some(stage != ServerStage::Unsupported),
+        }
+    }
+
     pub fn awaits_response(&self) -> bool {
         self.server == ServerStage::Asked || self.request.is_some()
     }
@@ -247,6 +255,7 @@ impl ClientCore {
         self.queries.restart_inboxes(first_contact);
         let subscriptions = self.subscriptions.end_all(first_contact);
         self.emit(Event::HistoryChanged(HistoryChange { subscriptions }));
+        self.end_outdated_transfers();
         let unsent = self.outbox.drop_unsent();
         // Even if the session still exists, it may be behind this client.
         if self.session.id().is_some() {

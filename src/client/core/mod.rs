@@ -4,6 +4,7 @@
 
 pub mod calls;
 pub mod continuity;
+pub mod files;
 pub(crate) mod keepalive;
 pub mod notifications;
 pub mod outbox;
@@ -23,6 +24,7 @@ use crate::types::{ClientSeq, Lamport, RoomId, Seq, ServerId, SessionId, Span, T
 use crate::util::rng::Rng;
 use calls::{Call, DeliveryStatus, Event, Input, Options, Output, Ticket};
 use continuity::Continuity;
+use files::{TransferError, Transfers};
 use keepalive::{Expectation, Keepalive, Liveness};
 use notifications::NotificationEvent;
 use outbox::Outbox;
@@ -86,6 +88,7 @@ pub struct ClientCore {
     /// The read markers that have not been sent yet, and the time at which to send them.
     read_markers: (BTreeMap<RoomId, Seq>, Tick),
     queries: ClientQueries,
+    transfers: Transfers,
     continuity: Continuity,
     keepalive: Keepalive,
     lamport: Lamport,
@@ -117,6 +120,7 @@ impl ClientCore {
             subscriptions: Subscriptions::default(),
             read_markers: Default::default(),
             queries: ClientQueries::default(),
+            transfers: Transfers::default(),
             continuity: Continuity::default(),
             keepalive: Keepalive::default(),
             lamport: Lamport(0),
@@ -167,13 +171,17 @@ impl ClientCore {
             Input::Connected => self.on_connected(now),
             Input::ConnectFailed(reason) => self.on_connection_lost(now, &reason),
             Input::Lost(reason) => self.on_connection_lost(now, &reason),
-            Input::Heard => self.keepalive.on_received(now),
+            Input::Heard => {
+                self.keepalive.on_received(now);
+                self.transfers.on_partial_response();
+            }
             Input::Answer(response) => self.on_response(now, response),
             Input::Held(held) => self.keepalive.set_paused(now, held),
             Input::Call(call) => self.on_call(now, call),
             Input::Timer => {}
         }
         self.run_timers(now);
+        self.advance_transfers(now);
         self.advance(now);
     }
 
@@ -205,7 +213,7 @@ impl ClientCore {
             .flatten()
             .min(),
         };
-        [link, self.outbox.deadline(), self.closing].into_iter().flatten().min()
+        [link, self.outbox.deadline(), self.transfers.deadline(), self.closing].into_iter().flatten().min()
     }
 
     // --- Inputs -----------------------------------------------------------------------------------
@@ -256,6 +264,7 @@ impl ClientCore {
                 }
                 self.read_markers.0.insert(room, seq);
             }
+            Call::File(call) => self.on_file_call(call),
             Call::Close => self.close(now),
         }
     }
@@ -268,6 +277,7 @@ impl ClientCore {
         if self.closing.is_some() {
             return;
         }
+        self.abort_transfers(&TransferError::Cancelled);
         self.closing = Some(now.after(limits::CLIENT_CLOSE_TIMEOUT));
         self.read_markers.1 = now;
         let opened = self.session.id().is_some() || self.session.is_requested();
@@ -298,7 +308,6 @@ impl ClientCore {
             return;
         }
         match response {
-            Response::File { .. } => {} // STUB(client)
             Response::Welcome { cluster, server, servers, leader, quorum, message_bytes_max, auth } => {
                 let is_first = self.auth.is_none();
                 self.auth = auth;
@@ -363,7 +372,13 @@ impl ClientCore {
                 Some(ticket) => self.reject_as_unsupported(ticket),
                 None => self.emit(Event::Remark(text)),
             },
-            Response::Refused { id, code, text } if id <= QUERY_ID_BASE => self.on_command_rejected(now, code, &text),
+            Response::Refused { id, code, text } if id <= QUERY_ID_BASE => {
+                self.on_command_rejected(now, id, code, &text)
+            }
+            Response::Refused { id, code, text } if self.transfers.has_request(id) => {
+                self.on_file_response(now, id, Err((code, text)))
+            }
+            Response::File { id, response } => self.on_file_response(now, id, Ok(*response)),
             Response::Refused { id, code, text } => {
                 if let Some(events) = self.subscriptions.on_rejected(now, id, code, &text) {
                     self.emit_all(events);
@@ -528,7 +543,7 @@ impl ClientCore {
         (self.outbox.unacknowledged() > 0).then(|| now.after(limits::CLIENT_RESEND_AFTER).after(self.transmit_time()))
     }
 
-    fn on_command_rejected(&mut self, now: Tick, code: ErrorCode, text: &str) {
+    fn on_command_rejected(&mut self, now: Tick, seq: u64, code: ErrorCode, text: &str) {
         match code {
             // The connection is not bound to the session, so attach again.
             ErrorCode::NotOpen if self.session.attached().is_some() => {
@@ -540,7 +555,11 @@ impl ClientCore {
                 self.outbox.rewind();
                 self.resends.paused_until = Some(now.after(limits::CLIENT_BUSY_RETRY_DELAY));
             }
-            _ => self.emit(Event::Remark(text.to_string())),
+            _ => {
+                if !self.explain_upload_rejection(seq, code, text) {
+                    self.emit(Event::Remark(text.to_string()));
+                }
+            }
         }
     }
 
@@ -589,6 +608,7 @@ impl ClientCore {
         self.resends = ResendTimers::default();
         self.subscriptions.rewind();
         self.queries.rewind();
+        self.transfers.rewind();
         self.link = match self.servers.backoff() {
             Some(delay) => LinkStage::BackingOff(now.after(delay)),
             None => LinkStage::Down,
@@ -608,15 +628,22 @@ impl ClientCore {
             || self.session.is_requested()
             || self.queries.awaits_response()
             || self.continuity.awaits_response()
+            || self.transfers.awaits_response()
             || self.subscriptions.awaits_response();
-        if awaits_response {
+        if self.transfers.is_writing() {
+            Expectation::Response(limits::CLIENT_SILENCE_UPLOAD)
+        } else if awaits_response {
             let silence = match self.outbox.sent_bytes() {
                 ..=limits::CLIENT_LARGE_BYTES => limits::CLIENT_SILENCE,
                 _ => limits::CLIENT_SILENCE_LARGE,
             };
             let transmit = self.session.attached().map_or(Span(0), |_| self.transmit_time());
             Expectation::Response(Span(silence.0 + transmit.0))
-        } else if self.subscriptions.is_empty() && self.queries.is_empty() && !self.wants_quorum() {
+        } else if self.subscriptions.is_empty()
+            && self.queries.is_empty()
+            && self.transfers.is_empty()
+            && !self.wants_quorum()
+        {
             Expectation::Nothing
         } else {
             // Keep pinging while waiting for a quorum too, because a server that loses power does not close its
@@ -633,6 +660,17 @@ impl ClientCore {
 
     // --- Timers and progress ---------------------------------------------------------------------
 
+    /// Returns why something that times out now has not been sent.
+    fn unsent_status(&self) -> DeliveryStatus {
+        match self.link {
+            LinkStage::Up { .. } => DeliveryStatus::NoQuorum,
+            // The client left a server that had no quorum and is still trying the other servers. That server was
+            // reachable, so the cause is the missing quorum.
+            _ if (1..=self.servers.len()).contains(&self.quorum_search.tried) => DeliveryStatus::NoQuorum,
+            _ => DeliveryStatus::Unreached,
+        }
+    }
+
     fn run_timers(&mut self, now: Tick) {
         if self.link == LinkStage::Closed {
             return;
@@ -641,14 +679,7 @@ impl ClientCore {
             self.shut_down();
             return;
         }
-        let unsent = match self.link {
-            LinkStage::Up { .. } => DeliveryStatus::NoQuorum,
-            // The client left a server that had no quorum and is still trying the other servers. That server was
-            // reachable, so the cause is the missing quorum.
-            _ if (1..=self.servers.len()).contains(&self.quorum_search.tried) => DeliveryStatus::NoQuorum,
-            _ => DeliveryStatus::Unreached,
-        };
-        for (ticket, fate) in self.outbox.expired(now, unsent) {
+        for (ticket, fate) in self.outbox.expired(now, self.unsent_status()) {
             self.emit(Event::TimedOut { ticket, fate });
         }
         match self.link {
@@ -759,7 +790,8 @@ impl ClientCore {
 
     fn emit(&mut self, event: Event) {
         self.continuity.observe(&event);
-        self.outputs.push_back(Output::Event(event));
+        let event = self.filter_file_event(event);
+        self.outputs.extend(event.map(Output::Event));
     }
 
     fn emit_all(&mut self, events: Vec<Event>) {

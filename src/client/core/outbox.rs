@@ -187,6 +187,26 @@ impl Outbox {
         self.waiting.drain(..).map(|submission| submission.ticket).collect()
     }
 
+    /// Returns the ticket of an unacknowledged command.
+    pub(super) fn ticket_of(&self, seq: ClientSeq) -> Option<Ticket> {
+        self.sent.iter().find(|sent| sent.seq == seq).map(|sent| sent.submission.ticket)
+    }
+
+    /// Removes the command with this ticket, if there is one. Returns false if that is too late, because it was sent.
+    pub(super) fn withdraw(&mut self, ticket: Ticket) -> bool {
+        let at = self.waiting.iter().position(|submission| submission.ticket == ticket);
+        if let Some(submission) = at.and_then(|at| self.waiting.remove(at)) {
+            self.waiting_bytes -= text_bytes(&submission.act);
+        }
+        self.sent.iter().all(|sent| sent.submission.ticket != ticket)
+    }
+
+    /// Gives the command with this ticket another one.
+    pub(super) fn reassign(&mut self, ticket: Ticket, new: Ticket) {
+        let submissions = self.sent.iter_mut().map(|sent| &mut sent.submission).chain(&mut self.waiting);
+        submissions.filter(|submission| submission.ticket == ticket).for_each(|submission| submission.ticket = new);
+    }
+
     /// Returns a lower bound for the next deadline.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {

@@ -140,6 +140,7 @@ impl ClientCore {
             || self.session.pending()
             || self.subscriptions.need_quorum()
             || self.queries.need_quorum()
+            || self.transfers.need_quorum()
             // This server cannot confirm the history, but another one may.
             || self.continuity.hold() == super::subscriptions::Hold::Cursors
     }

@@ -1,6 +1,7 @@
 //! Tests of the client core against scripted server behavior.
 
 mod continuity;
+mod files;
 mod notifications;
 
 use super::calls::Query;

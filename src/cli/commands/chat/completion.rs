@@ -11,6 +11,7 @@ use rustyline::validate::Validator;
 use rustyline::{Context, Helper};
 
 use super::input::HELP;
+use super::paths;
 use crate::cli::commands::render::sanitize;
 use crate::client::core::calls::Event;
 use crate::model::Outcome;
@@ -60,6 +61,11 @@ impl Completions {
     /// Returns the start of the word before the cursor and its possible completions.
     #[must_use]
     pub fn completions(&self, line: &str) -> (usize, Vec<String>) {
+        if let Some(path) = path_argument(line) {
+            let is_upload = line.starts_with("/upload");
+            let paths = paths::complete(path).into_iter().filter(|path| is_upload || path.ends_with('/'));
+            return (line.len() - path.len(), paths.collect());
+        }
         let (command, is_first) = match line.split_once(' ') {
             Some((command, rest)) => (command, !rest.trim_start().contains(' ')),
             None => ("", true),
@@ -85,6 +91,19 @@ impl Completions {
         // An empty prefix would match every name.
         (start, names.iter().filter(|name| !prefix.is_empty() && has_prefix(name)).cloned().collect())
     }
+}
+
+/// Returns the end of a line if that is the unfinished path of `/upload` or `/download`.
+fn path_argument(line: &str) -> Option<&str> {
+    let (command, rest) = line.split_once(' ')?;
+    let rest = rest.trim_start();
+    let path = match (command, rest.split_once(' ')) {
+        ("/download", Some((number, path))) if number.parse::<u64>().is_ok() => path.trim_start(),
+        ("/download" | "/upload", _) => rest,
+        _ => return None,
+    };
+    // Another character would still belong to the first word.
+    paths::split(&format!("{path}x")).is_none_or(|(_, rest)| rest.is_empty()).then_some(path)
 }
 
 impl Completer for Completions {

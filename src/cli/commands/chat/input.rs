@@ -1,5 +1,6 @@
 //! Parses a line of chat input: a message or a slash command.
 
+use super::paths;
 use crate::limits;
 use crate::model::{Amendment, NotificationLevel, RoomRole};
 use crate::types::Span;
@@ -47,6 +48,8 @@ pub enum ChatInput {
     Amend(Amendment<'static>, String),
     /// `/alerts`, `/inbox`, `/notify` or `/escalate`
     Notifications(NotificationCommand),
+    /// `/upload`, `/download` or `/cancel`
+    File(FileCommand),
     /// `/reply TEXT`
     Reply(String),
     /// `/since [TIME]`
@@ -83,6 +86,18 @@ pub enum NotificationCommand {
     SetEscalation(Span, Vec<String>),
 }
 
+/// A command about files. Paths have no quotes, but may start with `~`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FileCommand {
+    /// `/upload PATH [TEXT]`
+    Upload { path: String, text: String },
+    /// `/download [NUMBER] [DIR]`
+    Download { number: Option<u64>, directory: String },
+    /// `/cancel`
+    Cancel,
+}
+
 impl ChatInput {
     /// Returns true if the input's meaning depends on the current room.
     #[must_use]
@@ -107,6 +122,7 @@ impl ChatInput {
             // `/msg` does not use the current room, but it must not overtake earlier lines, because `/edit` applies to
             // the last message sent.
             ChatInput::Tell(..) => true,
+            ChatInput::File(command) => matches!(command, FileCommand::Upload { .. }),
             ChatInput::Notifications(command) => {
                 !matches!(command, NotificationCommand::Alerts | NotificationCommand::Inbox)
             }
@@ -142,6 +158,9 @@ pub const HELP: &str = "\
 /edit TEXT            Edit your last message
 /undo [WORDS]         Delete your last message, or the one matching WORDS
 /reply TEXT           Reply to the last message from another user
+/upload PATH [TEXT]   Post a file; quote a PATH that has spaces
+/download [N] [DIR]   Save file number N, or the last one shown [default DIR: .]
+/cancel               Cancel your uploads and downloads
 /alerts               List the open alerts of all rooms
 /take [N|WORDS]       Take alert N, the one matching WORDS, or the last message
 /ack [N|WORDS]        Same as /take
@@ -224,6 +243,9 @@ pub fn parse(line: &str) -> ChatInput {
         "take" | "ack" => ChatInput::Amend(Amendment::Taken, rest.to_string()),
         "release" => ChatInput::Amend(Amendment::Released, rest.to_string()),
         "done" | "settle" => ChatInput::Amend(Amendment::Settled, rest.to_string()),
+        "upload" => parse_upload(rest).map_or_else(|| usage("PATH [TEXT] (close all quotes in PATH)"), ChatInput::File),
+        "download" => parse_download(rest).map_or_else(|| usage("[NUMBER] [DIR]"), ChatInput::File),
+        "cancel" => ChatInput::File(FileCommand::Cancel),
         "alerts" => ChatInput::Notifications(NotificationCommand::Alerts),
         "inbox" => ChatInput::Notifications(NotificationCommand::Inbox),
         "notify" => parse_notify(rest).map_or_else(|| usage("[all|mentions|muted|default]"), ChatInput::Notifications),
@@ -255,6 +277,19 @@ pub fn parse(line: &str) -> ChatInput {
             "unknown command /{word}; /help lists the commands, //{word} sends it as a message"
         )),
     }
+}
+
+fn parse_upload(arguments: &str) -> Option<FileCommand> {
+    let (path, text) = paths::split(arguments).filter(|(path, _)| !path.is_empty())?;
+    Some(FileCommand::Upload { path, text: text.to_string() })
+}
+
+fn parse_download(arguments: &str) -> Option<FileCommand> {
+    let (first, rest) = arguments.split_once(char::is_whitespace).unwrap_or((arguments, ""));
+    let number = first.parse().ok();
+    let (directory, extra) = paths::split(if number.is_some() { rest.trim_start() } else { arguments })?;
+    let directory = if directory.is_empty() { ".".to_string() } else { directory };
+    extra.is_empty().then_some(FileCommand::Download { number, directory })
 }
 
 fn parse_notify(argument: &str) -> Option<NotificationCommand> {
@@ -338,6 +373,9 @@ mod tests {
             "settle",
             "done 2",
             "release",
+            "upload a.log",
+            "download",
+            "cancel",
             "alerts",
             "inbox",
             "notify Muted",

@@ -3,5 +3,7 @@
 mod completion;
 pub mod input;
 pub mod model;
+mod paths;
 mod screen;
 pub mod terminal;
+mod transfers;

@@ -18,6 +18,7 @@ use rustyline::{Editor, ExternalPrinter};
 use super::completion::Completions;
 use super::model::{ChatModel, Effect};
 use super::screen::AbovePrompt;
+use super::transfers::{ChatTransfers, Report};
 use crate::cli::commands::render::Style;
 use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::{self, print_error};
@@ -37,6 +38,9 @@ const PROMPT_WAIT: Duration = Duration::from_millis(200);
 
 /// Capacity of the input queue, in lines.
 const INPUT_QUEUE_MAX: usize = 1024;
+
+/// Stands in for the room when the line of a transfer is tracked like that of a message.
+const TRANSFER_LINES: RoomId = RoomId(u64::MAX);
 
 /// Input from the prompt thread.
 enum TerminalInput {
@@ -103,6 +107,7 @@ fn stop_signal() -> SigSet {
 #[must_use]
 pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, history: Option<PathBuf>) -> u8 {
     let (name, names) = (options.name.clone(), Completions::default());
+    let transfers = ChatTransfers::new(options.clone(), trust.clone());
     let termios = tcgetattr(std::io::stdin()).ok();
     let original = termios.clone();
     let is_piped = !std::io::stdout().is_terminal();
@@ -121,6 +126,7 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
         };
         let interrupts = commands::interrupts(move || original.iter().for_each(restore_termios))?;
         let (client, events) = Client::start(options, trust)?;
+        client.show_attachments();
         Ok::<_, ReadlineError>((editor, printer, interrupts, client, events))
     })();
     let (editor, printer, interrupts, client, events) = match started {
@@ -149,6 +155,7 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
         model,
         names,
         client,
+        transfers,
         printer,
         screen,
         screen_changed,
@@ -277,6 +284,7 @@ struct TerminalChat {
     model: ChatModel,
     names: Completions,
     client: Client,
+    transfers: ChatTransfers,
     printer: Box<dyn ExternalPrinter>,
     screen: AbovePrompt,
     /// Set when the screen changed outside the chat's control: a line was entered, or the process was suspended.
@@ -301,6 +309,7 @@ impl TerminalChat {
             return self.shut_down(code, events);
         }
         let _ = self.ready_tx.try_send(());
+        let reports = self.transfers.reports.clone();
         loop {
             let pending = self.model.pending() > 0;
             let wait = if pending { SLOW_ACK } else { Duration::from_secs(3600) };
@@ -309,6 +318,10 @@ impl TerminalChat {
                     Ok(event) => {
                         self.names.record(&event);
                         commands::remembering::observe(&event);
+                        if let Event::HistoryChanged(_) = event {
+                            // A transfer that has not connected yet would not notice that its ids are void.
+                            self.transfers.cancel_all();
+                        }
                         self.model.handle_event(event);
                     }
                     Err(_) => return commands::EXIT_REJECTED,
@@ -318,6 +331,9 @@ impl TerminalChat {
                         Ok(TerminalInput::Line(line)) => {
                             self.interrupted = false;
                             self.model.handle_line(&line);
+                        }
+                        Ok(TerminalInput::Interrupt) if !self.interrupted && !self.transfers.is_idle() => {
+                            self.transfers.cancel_all();
                         }
                         Ok(TerminalInput::Interrupt) if !self.interrupted => {
                             self.interrupted = true;
@@ -334,6 +350,7 @@ impl TerminalChat {
                     }
                     let _ = self.ready_tx.try_send(());
                 }
+                recv(reports) -> report => report.into_iter().for_each(|report| self.show_report(report)),
                 recv(interrupts) -> _ => self.model.quit(),
                 default(wait) => self.model.report_slow(),
             }
@@ -346,6 +363,11 @@ impl TerminalChat {
     /// Performs the model's effects. Returns the exit code if the model quits.
     fn drain(&mut self) -> Option<u8> {
         self.is_exiting |= self.model.is_quitting();
+        while let Some(request) = self.model.next_transfer() {
+            if let Err(text) = self.transfers.handle(request) {
+                self.print(&format!("-- {text}"));
+            }
+        }
         let mut fallback = None;
         while let Some(effect) = fallback.take().or_else(|| self.model.poll()) {
             match effect {
@@ -372,6 +394,38 @@ impl TerminalChat {
         None
     }
 
+    /// Shows a line about a transfer. Its progress and its result take the place of the previous line if possible.
+    fn show_report(&mut self, report: Report) {
+        let (number, text, has_ended) = match report {
+            Report::Warning(text) => return self.print(&format!("-- {text}")),
+            Report::Progress(..) if self.is_piped || self.is_exiting => return,
+            Report::Progress(number, text) => (number, text, false),
+            Report::Ended(number, text) => (number, text, true),
+        };
+        let (key, line) = ((TRANSFER_LINES, Seq(number)), format!("-- {text}"));
+        if !self.is_exiting
+            && let Some(lines) = self.screen().rewrite(key, line.clone())
+        {
+            self.write(&lines);
+        } else if has_ended || self.transfers.try_reprint(number) {
+            self.print_as(Some(key), &line);
+        }
+        if has_ended {
+            self.transfers.on_ended(number);
+        }
+    }
+
+    /// Cancels the transfers, and waits for them to free their reservations and remove their partial files.
+    fn end_transfers(&mut self) {
+        self.transfers.cancel_all();
+        let deadline = Instant::now() + Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 * 2);
+        while !self.transfers.is_idle()
+            && let Ok(report) = self.transfers.reports.recv_deadline(deadline)
+        {
+            self.show_report(report);
+        }
+    }
+
     /// Closes the session, giving pending messages a last chance to be acknowledged.
     fn shut_down(&mut self, code: u8, events: &Receiver<Event>) -> u8 {
         if code == commands::EXIT_OK {
@@ -383,6 +437,7 @@ impl TerminalChat {
                 self.drain();
             }
         }
+        self.end_transfers();
         if code == commands::EXIT_OK && self.client.close().is_ok() {
             let grace = Duration::from_micros(limits::CLIENT_CLOSE_TIMEOUT.0 * 2);
             let deadline = Instant::now() + grace;

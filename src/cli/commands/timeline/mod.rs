@@ -72,6 +72,7 @@ impl Message {
     pub fn text(&self) -> String {
         match &self.attributed().what {
             EventKind::Notice(notice) => notice.plain(),
+            EventKind::File(message) => message.text_form().plain(),
             kind => kind.text().unwrap_or_default().to_string(),
         }
     }
@@ -257,6 +258,7 @@ pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
 fn set_text(message: &mut RoomEvent, text: String) {
     match &mut message.what {
         EventKind::Notice(notice) => notice.text = text.into(),
+        EventKind::File(message) => message.notice.text = text.into(),
         kind => *kind = EventKind::Message(text.into()),
     }
 }
@@ -275,7 +277,11 @@ fn names(later: &RoomEvent<'_>, author: &str, keys: &[&str], ids: impl IntoItera
 }
 
 fn notice_of<'a>(event: &'a RoomEvent<'_>) -> Option<&'a Notice<'a>> {
-    if let EventKind::Notice(notice) = &event.what { Some(notice) } else { None }
+    match &event.what {
+        EventKind::Notice(notice) => Some(notice),
+        EventKind::File(message) => Some(&message.notice),
+        _ => None,
+    }
 }
 
 fn key_of<'a>(event: &'a RoomEvent<'_>) -> &'a str {

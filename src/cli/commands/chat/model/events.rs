@@ -66,6 +66,8 @@ impl ChatModel {
             Event::Invited(info) => self.on_invited(info),
             // The chat sends no account requests.
             Event::Account { .. } => {}
+            // Transfers have their own connections.
+            Event::File(_) => {}
             Event::AskRefused { ticket, code, text } => self.on_query_rejected(ticket, code, &text),
             Event::Notifications(event) => self.on_notification_event(event),
             Event::Room { ticket, room, .. } => self.show_topic(ticket, room),
@@ -331,7 +333,8 @@ impl ChatModel {
         let is_repeat = was_announced || room.timeline.repeats_resolution(event);
         let changed = room.timeline.record(event).map(|changed| {
             let (_, time) = self.clock.clone().format(changed.item.time_ms);
-            ((event.room, changed.first), format!("{prefix}{}", changed.line(time, self.style)))
+            let hint = self.files.hint(&changed.item, self.style);
+            ((event.room, changed.first), format!("{prefix}{}{hint}", changed.line(time, self.style)))
         });
         // Do not echo events caused by this session if the user's typed input already shows them.
         let is_typed = !matches!(
@@ -346,7 +349,8 @@ impl ChatModel {
         if let Some(day) = day {
             self.print(self.style.dim(&day));
         }
-        let line = format!("{prefix}{}", self.style.interactive_line(time, event, &target));
+        let hint = self.files.hint(event, self.style);
+        let line = format!("{prefix}{}{hint}", self.style.interactive_line(time, event, &target));
         let message_id = changed.as_ref().map_or((event.room, event.seq), |(message_id, _)| *message_id);
         let fallback = if message { Effect::Message(message_id, line) } else { Effect::Print(line) };
         self.effects.push_back(match changed {
@@ -425,8 +429,12 @@ impl ChatModel {
         self.requests.remove(&ticket);
         let (mut clock, style) = (self.clock.clone(), self.style);
         let shown = hits.hits.iter().take(SEARCH_RESULTS_MAX).collect::<Vec<_>>();
-        for line in shown.iter().rev().flat_map(|hit| search::lines(hit, &mut clock, style)) {
-            self.print(line);
+        for hit in shown.iter().rev() {
+            let mut lines = search::lines(hit, &mut clock, style);
+            if let Some(last) = lines.last_mut() {
+                last.push_str(&self.files.hint(&hit.item, style));
+            }
+            lines.into_iter().for_each(|line| self.print(line));
         }
         if shown.is_empty() {
             self.note("no messages found");

@@ -4,6 +4,7 @@
 mod alerts;
 mod connection;
 mod events;
+mod files;
 mod joined;
 mod notifications;
 mod restore;
@@ -23,6 +24,8 @@ use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
 use alerts::AlertAction;
 use connection::ChatConnection;
+use files::ChatFiles;
+pub(super) use files::TransferRequest;
 use joined::JoinedRoom;
 use notifications::InboxFollower;
 
@@ -114,6 +117,7 @@ pub struct ChatModel {
     /// The room and first message of each alert in the last numbered list.
     listed_alerts: Vec<(RoomId, Seq)>,
     inbox: InboxFollower,
+    files: ChatFiles,
     requests: BTreeMap<Ticket, PendingRequest>,
     last_ticket: u64,
     /// Input lines that depend on the current room and are held back until a room switch completes.
@@ -141,6 +145,7 @@ impl ChatModel {
             read_markers: None,
             listed_alerts: Vec::new(),
             inbox: InboxFollower::default(),
+            files: ChatFiles::default(),
             requests: BTreeMap::new(),
             last_ticket: 0,
             deferred: VecDeque::new(),
@@ -242,6 +247,7 @@ impl ChatModel {
             }
             ChatInput::Notifications(command) => self.execute_notification_command(command),
             ChatInput::Amend(amendment, words) => self.amend(amendment, &words),
+            ChatInput::File(command) => self.execute_file_command(command),
             ChatInput::Since(ago) => self.since(ago),
             ChatInput::Reply(text) => self.reply(&text, was_deferred),
             ChatInput::Search(text) => self.search(&text),

@@ -23,6 +23,7 @@ impl ChatModel {
         let current = self.current.take();
         (self.last_sent_room, self.last_received_room, self.read_markers, self.inbox.cursor) = (None, None, None, None);
         self.listed_alerts.clear();
+        self.files.forget();
         // Their results would be applied to whichever room has the old id now.
         self.requests.retain(|_, request| {
             !matches!(

@@ -1,0 +1,135 @@
+//! The `syncnet send --file` command.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use super::render::sanitize;
+use super::requester::Failure;
+use super::send::{POSTED_ELSEWHERE, SendOptions};
+use super::transfer::{ProgressLine, TransferConnection, rejection_of};
+use super::{EXIT_INTERRUPTED, EXIT_OK, EXIT_REJECTED, HISTORY_CHANGED, Output, json, print_error};
+use crate::client::core::calls::{Event, Options, Query};
+use crate::client::core::files::{TransferError, Upload};
+use crate::client::files::{self, FileFailure, FileSource, Uploaded};
+use crate::client::key::idempotency_key;
+use crate::limits;
+use crate::model::{ErrorCode, Notice, Outcome};
+use crate::tls::trust::TlsConnector;
+use crate::types::RoomId;
+use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
+
+/// The name of a file from stdin.
+const STDIN_NAME: &str = "stdin";
+
+type Connection = TransferConnection<ProgressLine>;
+
+/// Posts a message with the file at `path`, or with stdin if that is `-`, and returns the exit code.
+#[must_use]
+pub fn run(options: Options, trust: TlsConnector, send: &SendOptions, path: &Path, name: Option<&str>) -> u8 {
+    let is_stdin = path == Path::new("-");
+    let own_name = path.file_name().filter(|_| !is_stdin).map_or(STDIN_NAME.into(), |name| name.to_string_lossy());
+    let name = name.unwrap_or(&own_name);
+    let source = if is_stdin { FileSource::stdin() } else { FileSource::open(path) };
+    let started = source.map_err(|error| (EXIT_REJECTED, sanitize(&error.to_string()))).and_then(|source| {
+        let progress = ProgressLine { file: None, catches_signals: true };
+        Ok((source, Connection::start(options, trust, progress)?))
+    });
+    let (mut source, mut connection) = match started {
+        Ok(started) => started,
+        Err(failure) => return report(failure),
+    };
+    connection.ui.start(name);
+    let result = upload(&mut connection, &mut source, send, name);
+    connection.ui.file = None;
+    let code = match result {
+        Ok((room, Uploaded { outcome: Outcome::Posted { room: stored_in, seq, lamport, .. }, attachment }))
+            if stored_in == room =>
+        {
+            let line = send.json.then(|| json::sent_with(1, &send.room, (seq, lamport), attachment.as_ref()));
+            line.map_or(EXIT_OK, |line| print(&line))
+        }
+        Ok(_) => reject(send, "posted_elsewhere", (EXIT_REJECTED, POSTED_ELSEWHERE.to_string())),
+        Err(failure) => match rejection_of(&failure) {
+            Some(code) => reject(send, code.name(), connection.explain(failure)),
+            None => report(connection.explain(failure)),
+        },
+    };
+    // After an outage or a timeout, do not wait to close the session; it will expire.
+    if matches!(code, EXIT_OK | EXIT_REJECTED | EXIT_INTERRUPTED) {
+        connection.close();
+    }
+    code
+}
+
+fn upload(
+    connection: &mut Connection,
+    source: &mut FileSource,
+    send: &SendOptions,
+    name: &str,
+) -> Result<(RoomId, Uploaded), FileFailure<Failure>> {
+    let plain = PlainText::read(send.text.clone().unwrap_or_default().into_bytes());
+    let plain = plain.map_err(|error| {
+        FileFailure::Transfer(TransferError::Rejected { code: error.code(), text: error.to_string() })
+    })?;
+    if plain.had_sequences {
+        print_error(SEQUENCES_REMOVED);
+    }
+    let key = send.replace.clone().unwrap_or_default().into();
+    let notice = Notice { text: plain.text.into(), key, ..Notice::default() };
+    let dedup = send.id.as_deref().map(|id| idempotency_key(id, 1));
+    let _ = connection.client.open();
+    loop {
+        let room = resolve_room(connection, send)?;
+        let upload = Upload { notice: notice.clone(), dedup, ..Upload::new(room, name.to_string(), 0) };
+        match files::upload(connection, source, upload, send.timeout) {
+            // Nothing was posted. The file goes to the room that now has this name.
+            Err(failure) if rejection_of(&failure) == Some(ErrorCode::HistoryChanged) => print_error(HISTORY_CHANGED),
+            result => return result.map(|uploaded| (room, uploaded)),
+        }
+    }
+}
+
+/// Finds or creates the room. Repeating that is safe, so it is repeated until its result is certain.
+fn resolve_room(connection: &mut Connection, send: &SendOptions) -> Result<RoomId, FileFailure<Failure>> {
+    let deadline = send.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+    let rejected = |code: ErrorCode| Err(FileFailure::Transfer(code.into()));
+    loop {
+        let sent = match send.create {
+            true => connection.client.submit(send.room_operation(), None),
+            false => connection.client.query(Query::Lookup { name: send.room.clone(), fresh: true }),
+        };
+        let is_own = |ticket| sent == Ok(ticket);
+        loop {
+            match connection.next_event(deadline).map_err(FileFailure::Connection)? {
+                None => return Err(FileFailure::Transfer(TransferError::Cancelled)),
+                Some(Event::Done { ticket, outcome, .. }) if is_own(ticket) => match outcome {
+                    Outcome::Room { room, .. } => return Ok(room),
+                    Outcome::Refused(ErrorCode::HistoryChanged) => break,
+                    Outcome::Refused(code) => return rejected(code),
+                    _ => return rejected(ErrorCode::Malformed),
+                },
+                Some(Event::Room { ticket, room, fresh: true }) if is_own(ticket) => {
+                    return room.map_or_else(|| rejected(ErrorCode::NoSuchRoom), |info| Ok(info.room));
+                }
+                Some(Event::Room { ticket, .. } | Event::Unknown { ticket }) if is_own(ticket) => break,
+                Some(Event::AskRefused { ticket, code, .. }) if is_own(ticket) => return rejected(code),
+                Some(_) => {}
+            }
+        }
+        std::thread::sleep(Duration::from_micros(limits::CLIENT_BUSY_RETRY_DELAY.0));
+    }
+}
+
+fn report((code, text): Failure) -> u8 {
+    print_error(&text);
+    code
+}
+
+fn reject(send: &SendOptions, error: &str, (code, text): Failure) -> u8 {
+    if send.json { code.max(print(&json::rejected(1, &send.room, error, &text))) } else { report((code, text)) }
+}
+
+fn print(line: &str) -> u8 {
+    let mut out = Output::default();
+    out.line(line).and_then(|()| out.flush()).map_or_else(|stop| stop.code(), |()| EXIT_OK)
+}

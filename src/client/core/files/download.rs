@@ -1,0 +1,87 @@
+//! The state machine of one download.
+
+use std::collections::VecDeque;
+
+use super::{Effect, FileEvent, TransferError};
+use crate::client::core::calls::Ticket;
+use crate::limits::{self, FILE_PIECE_BYTES};
+use crate::model::{FileRequest, FileResponse};
+use crate::types::FileId;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Downloader {
+    ticket: Ticket,
+    file: FileId,
+    /// `None` until a server has described the file.
+    size: Option<u64>,
+    /// The number of bytes delivered.
+    received: u64,
+    /// The ids of the unanswered requests, each with the offset at which the next one starts.
+    requests: VecDeque<(u64, u64)>,
+    /// The number of pieces that the application has not consumed yet.
+    unconsumed: usize,
+}
+
+impl Downloader {
+    pub fn new(ticket: Ticket, file: FileId) -> Downloader {
+        Downloader { ticket, file, size: None, received: 0, requests: VecDeque::new(), unconsumed: 0 }
+    }
+
+    pub fn has_request(&self, id: u64) -> bool {
+        self.requests.iter().any(|(sent, _)| *sent == id)
+    }
+
+    pub fn unanswered(&self) -> usize {
+        self.requests.len()
+    }
+
+    /// Forgets what belongs to the connection.
+    pub fn rewind(&mut self) {
+        self.requests.clear();
+    }
+
+    pub fn on_consumed(&mut self) {
+        self.unconsumed = self.unconsumed.saturating_sub(1);
+    }
+
+    pub fn next_request(&mut self, id: u64) -> Option<FileRequest> {
+        let (file, offset) = (self.file, self.requests.back().map_or(self.received, |(_, end)| *end));
+        let (request, length) = match self.size {
+            None if self.requests.is_empty() => (FileRequest::Info { file }, 0),
+            Some(size) if offset < size && self.unconsumed + self.requests.len() < limits::CLIENT_FILE_PIECES_MAX => {
+                let length = FILE_PIECE_BYTES.min(size - offset);
+                (FileRequest::Read { file, offset, length: length as u32 }, length)
+            }
+            _ => return None,
+        };
+        self.requests.push_back((id, offset + length));
+        Some(request)
+    }
+
+    /// Handles the response to one of its requests. Returns `None` if the response is invalid.
+    pub fn on_response(&mut self, id: u64, response: FileResponse) -> Option<Vec<Effect>> {
+        let (ticket, (_, end)) = (self.ticket, self.requests.pop_front_if(|(first, _)| *first == id)?);
+        let event = match (response, self.size) {
+            (FileResponse::Info(attachment), None) if attachment.id == self.file => {
+                self.size = Some(attachment.size);
+                FileEvent::Described { ticket, attachment }
+            }
+            (FileResponse::Data { offset, bytes }, Some(_))
+                if offset == self.received && bytes.len() as u64 == end - offset =>
+            {
+                (self.received, self.unconsumed) = (end, self.unconsumed + 1);
+                FileEvent::Data { ticket, offset, bytes }
+            }
+            _ => return None,
+        };
+        let mut effects = vec![Effect::Progress, Effect::Emit(event)];
+        if self.size == Some(self.received) {
+            effects.extend([Effect::Emit(FileEvent::Downloaded { ticket }), Effect::End]);
+        }
+        Some(effects)
+    }
+
+    pub fn abort(&self, error: TransferError) -> Vec<Effect> {
+        vec![Effect::Emit(FileEvent::Failed { ticket: self.ticket, error }), Effect::End]
+    }
+}
