@@ -147,6 +147,24 @@ fn apprise_posts_to_a_room_as_to_an_ntfy_topic() {
 }
 
 #[test]
+fn apprise_delivers_a_text_and_its_attachment() {
+    if !is_installed("apprise", &["--version"]) {
+        return;
+    }
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    let log = "no space left\n".repeat(30_000);
+    fs::write(cluster.path("Büro 1.log"), &log).unwrap();
+    let mut apprise = Command::new("apprise");
+    apprise.args(["-v", "-t", "db1", "-b", "disk full", "--attach"]).arg(cluster.path("Büro 1.log"));
+    apprise.arg(format!("ntfy://{}/ops", cluster.http("server1"))).env("HOME", cluster.path(""));
+    run(apprise, "").code(0);
+    let posted: serde_json::Value = serde_json::from_str(&cluster.get("server1", "/ops/json?poll=1")).unwrap();
+    let (file, expected) = (&posted["attachment"], ["db1", "disk full", "Büro 1.log"]);
+    assert_eq!([&posted["title"], &posted["message"], &file["name"]], expected, "{posted}");
+    assert!(cluster.get("server1", file["url"].as_str().unwrap()) == log);
+}
+
+#[test]
 fn the_ntfy_command_reads_past_a_message_that_exceeds_its_line_limit() {
     let installed = package_dir().join("target/foreign/ntfy/bin/ntfy");
     let ntfy = if installed.exists() { installed.to_string_lossy().into_owned() } else { "ntfy".to_string() };

@@ -102,7 +102,9 @@ fn the_ntfy_command_publishes_with_files_and_buttons_and_polls_the_result() {
         Some("db1 is down"),
     );
     let polled = ntfy("subscribe", &["--poll"], None);
-    let with_file = "backup FAILED\n[The attached file \"a.log\" (14 bytes) was not stored.]\nno space left";
-    assert_eq!(polled.texts("message"), [with_file, "db1 is down"]);
+    assert_eq!(polled.texts("message"), ["backup FAILED", "db1 is down"]);
+    let file = polled.json().remove(0)["attachment"].take();
+    assert_eq!((&file["name"], &file["size"]), (&"a.log".into(), &14.into()));
+    assert_eq!(syncnet.cluster.get("server1", file["url"].as_str().unwrap()), "no space left\n");
     assert_eq!(polled.json()[1]["click"], "http://127.0.0.1/db1");
 }

@@ -31,6 +31,8 @@ mod drills;
 mod faults;
 #[path = "processes/files_cli.rs"]
 mod files_cli;
+#[path = "processes/files_http.rs"]
+mod files_http;
 #[path = "processes/files_websocket.rs"]
 mod files_websocket;
 #[path = "processes/finding_servers.rs"]

@@ -34,6 +34,13 @@ impl Node {
         self.server_levels().filter(is_behind).map(|(server, _)| server).collect()
     }
 
+    /// Returns false if uploads are turned off, or wait for an upgrade. If this server's state may be out of date, or the
+    /// level is about to be raised, it returns true, so that a client is told to retry instead of losing its file.
+    pub(crate) fn stores_files(&self) -> bool {
+        let has_level = self.state.level() >= FeatureLevel::FILES || self.common_level() >= FeatureLevel::FILES;
+        self.config.files.size_max > 0 && (has_level || !self.is_serving())
+    }
+
     /// Returns the error message for a client that requested a feature of this level.
     pub(super) fn upgrade_needed_message(&self, needed: FeatureLevel) -> String {
         let behind: Vec<String> = self.servers_below(needed).iter().map(ToString::to_string).collect();

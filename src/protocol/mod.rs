@@ -180,7 +180,7 @@ impl ClientProtocol {
     pub fn request_timeout(&self) -> Option<Span> {
         match self {
             ClientProtocol::Native(native) => (!native.has_hello()).then_some(limits::HELLO_TIMEOUT),
-            ClientProtocol::Web(web) => web.awaits_input().then_some(limits::HTTP_TIMEOUT),
+            ClientProtocol::Web(web) => web.awaits_client().then_some(limits::HTTP_TIMEOUT),
         }
     }
 

@@ -30,7 +30,8 @@ use super::workers::secrets::{ReloadedSecrets, SecretReloader};
 use super::workers::storage::{StorageResult, StorageWorkers};
 use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey};
 use crate::client::core::proxy_pool::ProxyPool;
-use crate::client::core::proxy_session::ProxyAction;
+use crate::client::core::proxy_session::{ProxyAction, ProxyMessage};
+use crate::client::core::proxy_uploads::UploadStep;
 use crate::limits;
 use crate::metrics::{MetricsPage, seconds};
 use crate::model::{AuthMode, Response};
@@ -39,7 +40,7 @@ use crate::protocol::wire::auth::key_id;
 use crate::protocol::{ClientProtocol, http, native};
 use crate::storage::log::data_directory::DataDir;
 use crate::storage::log::data_loss::DataLoss;
-use crate::types::{AppendId, ConnId, LogLevel, Now, Tick, Usage};
+use crate::types::{AccountId, AppendId, ConnId, LogLevel, Now, Tick, Usage};
 use crate::util::machine;
 
 /// The poll token of the native client listener. Connections get tokens above [`LAST_FIXED_TOKEN`].
@@ -558,15 +559,18 @@ impl Server {
         for (requester, local_request) in std::mem::take(&mut self.clients.errands) {
             match local_request {
                 LocalRequest::Post(posting) => {
-                    self.proxy_sessions.forget_rooms_before(self.node.rooms_changed());
-                    let key = self.node.state().accounts().key(&key_id(&posting.key.0));
-                    self.proxy_sessions.post_as(now, requester, *posting, key.map(|key| key.account));
+                    let account = self.prepare_post(&posting);
+                    self.proxy_sessions.post_as(now, requester, *posting, account);
                 }
                 LocalRequest::Metrics => {
                     let metrics = self.render_metrics();
                     self.clients.send_metrics(requester, &metrics);
                 }
             }
+        }
+        for (requester, step) in std::mem::take(&mut self.clients.file_uploads.steps) {
+            let account = if let UploadStep::Start(message, _) = &step { self.prepare_post(message) } else { None };
+            self.proxy_sessions.upload(now, requester, step, account);
         }
         self.proxy_sessions.timer(now);
         let mut worked = false;
@@ -580,10 +584,18 @@ impl Server {
                 }
                 ProxyAction::Ask(conn, request) => self.node.step(self.now, Input::Client(conn, request)),
                 ProxyAction::Disconnect(conn) => self.node.step(self.now, Input::ClientGone(conn)),
-                ProxyAction::Tell(requester, response) => self.clients.reply(requester, &response),
+                ProxyAction::Tell(requester, response) => {
+                    self.clients.reply_from_proxy(requester, &response, &self.node)
+                }
             }
         }
         worked
+    }
+
+    /// Updates the proxy sessions' cache of rooms, and returns the account that posts a message.
+    fn prepare_post(&mut self, message: &ProxyMessage) -> Option<AccountId> {
+        self.proxy_sessions.forget_rooms_before(self.node.rooms_changed());
+        self.node.state().accounts().key(&key_id(&message.key.0)).map(|key| key.account)
     }
 
     /// Renders the Prometheus metrics of the node, the event loop and the process.

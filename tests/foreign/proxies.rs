@@ -226,6 +226,11 @@ impl Example {
         fs::write(cluster.path("large.json"), " ".repeat(3 << 20) + alert).unwrap();
         let (body, hook) = (format!("@{}", cluster.path("large.json").display()), "hooks/alertmanager");
         assert_eq!(self.curl(&["--data-binary", &body, &format!("{base}/{hook}/{room}")]).lines(), ["ok"]);
+
+        let posted = self.curl(&["--data-binary", &body, &format!("{base}/{room}?filename=a")]).json().remove(0);
+        let file = posted["attachment"]["url"].as_str().unwrap();
+        assert!(file.starts_with("https://www.example.org/chat/api/v1/files/"), "{file}");
+        assert_eq!(self.curl(&["-r", &format!("-{}", alert.len()), file]).lines(), [alert]);
     }
 }
 

@@ -126,6 +126,15 @@ fn object(json: &Value) -> String {
         "sequence_id" => *value == json["id"],
         _ => false,
     };
+    // The URL and the expiry of an uploaded file differ for each server.
+    let mut json = json.clone();
+    let uploaded = json.get_mut("attachment").and_then(Value::as_object_mut).filter(|file| file.contains_key("type"));
+    if let Some(file) = uploaded {
+        assert!(file.remove("url").is_some_and(|url| url.to_string().starts_with("\"http://127.0.0.1:")), "{file:?}");
+        file.remove("expires");
+        // ntfy omits the size of an empty file.
+        file.entry("size").or_insert(0.into());
+    }
     let fields = json.as_object().into_iter().flatten();
     let fields = fields.filter(|(name, value)| !IGNORED.contains(&name.as_str()) && !is_default(name, value));
     format!("{{{}}}", fields.map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" "))

@@ -14,7 +14,7 @@ use crate::support::{TIMEOUT, package_dir, wait_until};
 
 pub struct Account {
     pub token: String,
-    topic: String,
+    pub topic: String,
 }
 
 fn as_user(cluster: &Cluster, name: &str, args: &[&str]) -> RunOutput {

@@ -19,7 +19,7 @@ use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{run, spawn};
 
 /// A client that sends raw frames.
-struct RawClient {
+pub struct RawClient {
     stream: TcpStream,
     input: Vec<u8>,
     head: OperationHeader,
@@ -27,7 +27,7 @@ struct RawClient {
 }
 
 impl RawClient {
-    fn open(cluster: &Cluster, server: &str, name: &'static str, token: &str) -> RawClient {
+    pub fn open(cluster: &Cluster, server: &str, name: &'static str, token: &str) -> RawClient {
         let mut stream = TcpStream::connect(cluster.address(server)).expect("connect to the server");
         stream.set_read_timeout(Some(TIMEOUT)).expect("a socket option");
         stream.write_all(&hello()).expect("write to the server");
@@ -71,7 +71,7 @@ impl RawClient {
         }
     }
 
-    fn perform(&mut self, operation: Operation<'static>) -> Outcome {
+    pub fn perform(&mut self, operation: Operation<'static>) -> Outcome {
         self.head.seq = self.head.seq.next();
         match self.send_request(&Request::Act(SequencedOperation {
             head: self.head,

@@ -85,7 +85,7 @@ fn every_rejection_is_counted_once_and_logged_without_tokens() {
             "no_token",
             "POST /hooks/github/ops HTTP/1.1\r\nHost: x\r\nX-Real-IP: 192.0.2.7\r\nX-Hub-Signature-256: 0".into(),
         ),
-        ("body_too_long", "POST /ops HTTP/1.1\r\nHost: x\r\nContent-Length: 999999999".to_string()),
+        ("body_too_long", "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 999999999".to_string()),
         ("unknown_name", "GET /metrics HTTP/1.1\r\nHost: sn1.example.org".to_string()),
         ("bad_hook", "POST /hooks/slack/ops HTTP/1.0".to_string()),
         ("bad_host", "GET /livez HTTP/1.1".to_string()),

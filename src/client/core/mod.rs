@@ -10,6 +10,7 @@ pub mod notifications;
 pub mod outbox;
 pub mod proxy_pool;
 pub mod proxy_session;
+pub(crate) mod proxy_uploads;
 pub(crate) mod queries;
 mod quorum;
 pub(crate) mod servers;

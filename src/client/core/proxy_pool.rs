@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use sha2::{Digest, Sha256};
 
 use super::proxy_session::{ProxyAction, ProxyMessage, ProxySession};
+use super::proxy_uploads::UploadStep;
 use crate::limits;
 use crate::model::{ErrorCode, Response};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};
@@ -60,13 +61,41 @@ impl ProxyPool {
 
     /// Like [`ProxyPool::post`], but counts the message against the quota of `account`, which owns the message's key.
     pub(crate) fn post_as(&mut self, now: Tick, requester: ConnId, message: ProxyMessage, account: Option<AccountId>) {
-        let owner = account.map_or(QuotaOwner::Origin(message.origin), QuotaOwner::Account);
-        if let Some(at) = self.session_for(now, &message, owner) {
-            return self.with_session(at, |proxy| proxy.post(now, requester, message));
+        if let Some(at) = self.admit(now, requester, &message, account) {
+            self.with_session(at, |proxy| proxy.post(now, requester, message));
         }
-        let text = "too many messages from this account or token are queued; retry in a moment".to_string();
-        self.actions
-            .push_back((0, ProxyAction::Tell(requester, Response::Refused { id: 0, code: ErrorCode::Busy, text })));
+    }
+
+    /// Handles a step of an upload. `account` is that of a new upload's key.
+    pub(crate) fn upload(&mut self, now: Tick, requester: ConnId, step: UploadStep, account: Option<AccountId>) {
+        let session = match &step {
+            UploadStep::Start(message, _) => self.admit(now, requester, message, account),
+            UploadStep::Write(_) | UploadStep::Finish => {
+                self.sessions.iter().position(|it| it.is_transferring(requester))
+            }
+            UploadStep::Cancel => self.sessions.iter().position(|it| it.has_upload(requester)),
+        };
+        if let Some(at) = session {
+            self.with_session(at, |proxy| proxy.upload(now, requester, step));
+        }
+    }
+
+    /// Returns the index of the session for a message, or rejects the message.
+    fn admit(
+        &mut self,
+        now: Tick,
+        requester: ConnId,
+        message: &ProxyMessage,
+        account: Option<AccountId>,
+    ) -> Option<usize> {
+        let owner = account.map_or(QuotaOwner::Origin(message.origin), QuotaOwner::Account);
+        let session = self.session_for(now, message, owner);
+        if session.is_none() {
+            let text = "too many messages from this account or token are queued; retry in a moment".to_string();
+            let rejection = Response::Refused { id: 0, code: ErrorCode::Busy, text };
+            self.actions.push_back((0, ProxyAction::Tell(requester, rejection)));
+        }
+        session
     }
 
     /// Finds or opens the session for a message and returns its index. Returns `None` if `owner` has reached its quota.

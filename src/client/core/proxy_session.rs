@@ -4,10 +4,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::ClientCore;
 use super::calls::{Call, DeliveryStatus, Event, Input, Options, Output, Query, Ticket, room_name};
+use super::proxy_uploads::{NewFile, ProxyUploads, ReservedFile, TransferEnd, UploadStep};
+use super::{ClientCore, QUERY_ID_BASE};
 use crate::limits;
-use crate::model::{Ack, ErrorCode, IdempotencyKey, KeySecret, Notice, Operation, Outcome, Report, Request, Response};
+use crate::model::{
+    Ack, Attachment, ErrorCode, IdempotencyKey, KeySecret, Notice, Operation, Outcome, Report, Request, Response,
+};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
 /// A message from a client that has no outbox. Its room is created if it does not exist.
@@ -59,6 +62,13 @@ pub enum ProxyAction {
     Tell(ConnId, Response),
 }
 
+/// The operation that a message with a file is waiting for. Between the two, it is in [`ProxyUploads`].
+#[derive(Clone, Debug)]
+enum FileStage {
+    Reserving(NewFile),
+    Posting(RoomId, Box<Attachment>),
+}
+
 /// A message whose client is waiting for the outcome.
 #[derive(Clone, Debug)]
 struct PendingMessage {
@@ -68,6 +78,31 @@ struct PendingMessage {
     deadline: Tick,
     /// The room that the message was sent to, kept so that a rejected notice can be resent as a plain message.
     sent: Option<RoomId>,
+    file: Option<FileStage>,
+}
+
+impl PendingMessage {
+    fn new(now: Tick, requester: ConnId, message: ProxyMessage, file: Option<FileStage>) -> PendingMessage {
+        PendingMessage { requester, message, deadline: now.after(limits::PROXY_TIMEOUT), sent: None, file }
+    }
+
+    fn is_reserving(&self) -> bool {
+        matches!(self.file, Some(FileStage::Reserving(_)))
+    }
+
+    fn to_operation(&self, room: RoomId, is_plain: bool) -> Operation<'static> {
+        let ProxyMessage { notice, dedup, .. } = &self.message;
+        match &self.file {
+            None => self.message.to_operation(room, is_plain),
+            Some(FileStage::Reserving(file)) => Operation::ReserveFile { room, size: file.size, dedup: *dedup },
+            Some(FileStage::Posting(_, attachment)) => Operation::PostFile {
+                room,
+                notice: notice.clone().into(),
+                attachment: attachment.clone(),
+                dedup: *dedup,
+            },
+        }
+    }
 }
 
 /// A session through which the server posts on behalf of clients.
@@ -93,12 +128,18 @@ pub struct ProxySession {
     has_lost_name: bool,
     /// Whether opening the session failed. The next message tries again.
     open_failed: bool,
+    uploads: ProxyUploads,
+    /// The node's explanations of operations that it will reject, by sequence number.
+    explanations: BTreeMap<u64, (ErrorCode, String)>,
     actions: VecDeque<ProxyAction>,
 }
 
 /// The error message for a client whose message may still be stored.
 const OUTCOME_UNKNOWN: &str =
     "the message may or may not have been stored; send it again, with the same Idempotency-Key if it had one";
+
+const NOT_RESERVED: &str =
+    "the upload could not start, because this server has no quorum or is busy; retry in a moment";
 
 /// Appended to the session's name if another user already has that name.
 const NAME_SUFFIX: char = '+';
@@ -140,6 +181,8 @@ impl ProxySession {
             origin,
             has_lost_name: false,
             open_failed: false,
+            uploads: ProxyUploads::default(),
+            explanations: BTreeMap::new(),
             actions: VecDeque::new(),
         }
     }
@@ -163,10 +206,10 @@ impl ProxySession {
         self.waiting.remove(&ticket).inspect(|waiting| self.waiting_bytes -= waiting.message.notice.len())
     }
 
-    /// Returns when the session was last used, or `None` if a client is still waiting for an outcome.
+    /// Returns when the session was last used, or `None` if a client is still uploading or waiting for an outcome.
     #[must_use]
     pub fn idle_since(&self) -> Option<Tick> {
-        self.waiting.is_empty().then_some(self.last_used)
+        (self.waiting.is_empty() && self.uploads.count() == 0).then_some(self.last_used)
     }
 
     /// Closes the session and its connection.
@@ -177,22 +220,86 @@ impl ProxySession {
 
     /// Posts a message. `requester` always receives a response.
     pub fn post(&mut self, now: Tick, requester: ConnId, message: ProxyMessage) {
+        self.accept(now, PendingMessage::new(now, requester, message, None));
+    }
+
+    /// Handles a step of an upload.
+    pub(super) fn upload(&mut self, now: Tick, requester: ConnId, step: UploadStep) {
+        match step {
+            UploadStep::Start(message, file) => {
+                // The clients of pending reservations may hold a buffered body each.
+                if self.reservations().count() >= limits::FILE_UPLOADS_MAX {
+                    return self.respond_busy(requester, ErrorCode::TooManyUploads.message());
+                }
+                self.accept(now, PendingMessage::new(now, requester, *message, Some(FileStage::Reserving(file))));
+            }
+            UploadStep::Write(bytes) => self.uploads.append(now, requester, Some(bytes)),
+            UploadStep::Finish => self.uploads.append(now, requester, None),
+            UploadStep::Cancel => {
+                let reservation = self.reservations().find(|(_, waiting)| *waiting == requester);
+                if let Some((ticket, _)) = reservation {
+                    self.take_waiting(ticket);
+                }
+                self.uploads.cancel(requester);
+            }
+        }
+        self.advance_uploads(now);
+    }
+
+    /// Returns the tickets and requesters of the uploads that wait for their reservation.
+    fn reservations(&self) -> impl Iterator<Item = (Ticket, ConnId)> {
+        let reserving = self.waiting.iter().filter(|(_, waiting)| waiting.is_reserving());
+        reserving.map(|(ticket, waiting)| (*ticket, waiting.requester))
+    }
+
+    pub(super) fn is_transferring(&self, requester: ConnId) -> bool {
+        self.uploads.contains(requester)
+    }
+
+    pub(super) fn has_upload(&self, requester: ConnId) -> bool {
+        self.is_transferring(requester) || self.reservations().any(|(_, waiting)| waiting == requester)
+    }
+
+    fn accept(&mut self, now: Tick, message: PendingMessage) {
         self.last_used = now;
         if std::mem::take(&mut self.open_failed) {
             self.reopen(now);
         }
         let is_full = self.waiting.len() >= limits::SESSION_RESULTS_MAX || !self.core.has_outbox_capacity();
         if is_full || self.has_lost_name {
-            return self.respond_busy(requester, "too many messages are queued on this server; retry in a moment");
+            return self
+                .respond_busy(message.requester, "too many messages are queued on this server; retry in a moment");
         }
-        self.resolve_room(
-            now,
-            PendingMessage { requester, message, deadline: now.after(limits::PROXY_TIMEOUT), sent: None },
-        );
+        self.resolve_room(now, message);
+    }
+
+    /// Sends the requests of uploads that are due, and posts or cancels the files whose transfer has ended.
+    fn advance_uploads(&mut self, now: Tick) {
+        let conn = self.conn.filter(|_| self.core.session.attached().is_some());
+        self.uploads.advance(now, conn, &mut self.actions);
+        while let Some(end) = self.uploads.ended.pop_front() {
+            self.last_used = now;
+            match end {
+                TransferEnd::Stored(file, attachment) => {
+                    let stage = FileStage::Posting(file.room, attachment.into());
+                    self.resolve_room(now, PendingMessage::new(now, file.requester, file.message, Some(stage)));
+                }
+                // If this fails, the reservation expires.
+                TransferEnd::Abandoned(file) => {
+                    self.last_ticket += 1;
+                    let (ticket, deadline) = (Ticket(self.last_ticket), Some(now.after(limits::FILE_UPLOAD_TIMEOUT)));
+                    self.step(now, Input::Call(Call::Submit { ticket, act: Operation::CancelFile { file }, deadline }));
+                }
+            }
+        }
     }
 
     /// Resolves the room of a message.
     fn resolve_room(&mut self, now: Tick, waiting: PendingMessage) {
+        if let Some(FileStage::Posting(room, _)) = waiting.file {
+            let ticket = self.register(waiting);
+            return self.post_to_room(now, ticket, room, false);
+        }
         let name = waiting.message.room.clone();
         let room = self.rooms.get(&name).copied();
         let ticket = self.register(waiting);
@@ -232,17 +339,26 @@ impl ProxySession {
     }
 
     pub fn on_response(&mut self, now: Tick, response: Response) {
-        self.step(now, Input::Answer(response));
+        if !self.uploads.on_response(now, &response, &mut self.actions) {
+            if let Response::Refused { id, code, text } = &response
+                && *id <= QUERY_ID_BASE
+            {
+                self.explanations.insert(*id, (*code, text.clone()));
+            }
+            self.step(now, Input::Answer(response));
+        }
+        self.advance_uploads(now);
     }
 
     pub fn timer(&mut self, now: Tick) {
         self.step(now, Input::Timer);
+        self.advance_uploads(now);
     }
 
     /// Returns when [`ProxySession::timer`] must be called. `None` before the first message.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
-        self.core.deadline().filter(|_| self.last_ticket > 0)
+        self.core.deadline().filter(|_| self.last_ticket > 0).into_iter().chain(self.uploads.deadline()).min()
     }
 
     pub fn poll(&mut self) -> Option<ProxyAction> {
@@ -289,8 +405,26 @@ impl ProxySession {
             Event::Room { ticket, .. } => self.create(now, ticket),
             Event::AskRefused { ticket, .. } if self.has_account() => self.create(now, ticket),
             Event::Done { ticket, outcome: Outcome::Room { room, .. }, .. } => self.on_room_found(now, ticket, room),
+            Event::Done { ticket, seq, outcome: Outcome::Reserved { file, size_max }, .. } => {
+                let Some(PendingMessage {
+                    requester,
+                    message,
+                    sent: Some(room),
+                    file: Some(FileStage::Reserving(new)),
+                    ..
+                }) = self.take_waiting(ticket)
+                else {
+                    // The client has left, or was told that the request timed out.
+                    return self.uploads.ended.push_back(TransferEnd::Abandoned(file));
+                };
+                self.uploads.start(now, ReservedFile { requester, message, room, id: file, name: new.name });
+                let ack = Ack { seq, outcome: Outcome::Reserved { file, size_max } };
+                self.actions.push_back(ProxyAction::Tell(requester, Response::Acks(vec![ack])));
+            }
             Event::Done { ticket, seq, outcome, .. } => {
-                let sent = self.waiting.get(&ticket).and_then(|waiting| waiting.sent);
+                // Only a message without a file can be sent again in another form.
+                let sent =
+                    self.waiting.get(&ticket).and_then(|waiting| waiting.sent.filter(|_| waiting.file.is_none()));
                 let has_time = self.waiting.get(&ticket).is_some_and(|waiting| now < waiting.deadline);
                 // While any server runs the first release, `NotYet` is reported as its legacy equivalent, because the
                 // log may only contain error codes that every server can decode.
@@ -306,6 +440,7 @@ impl ProxySession {
                         self.respond(ticket, seq, outcome);
                     }
                 }
+                self.explanations.retain(|explained, _| *explained > seq.0);
             }
             Event::TimedOut { ticket, fate } => {
                 let text = match fate {
@@ -332,6 +467,7 @@ impl ProxySession {
                 }
             }
             Event::Elsewhere { .. } => self.fail_all(),
+            Event::Opened { new: true, .. } => self.explanations.clear(),
             _ => {}
         }
     }
@@ -356,7 +492,7 @@ impl ProxySession {
     fn post_to_room(&mut self, now: Tick, ticket: Ticket, room: RoomId, is_plain: bool) {
         if let Some(mut waiting) = self.take_waiting(ticket) {
             waiting.sent = Some(room).filter(|_| !is_plain);
-            let operation = waiting.message.to_operation(room, is_plain);
+            let operation = waiting.to_operation(room, is_plain);
             self.submit(now, waiting, operation);
         }
     }
@@ -389,17 +525,33 @@ impl ProxySession {
     }
 
     fn respond(&mut self, ticket: Ticket, seq: ClientSeq, outcome: Outcome) {
-        if let Some(PendingMessage { requester, message, .. }) = self.take_waiting(ticket) {
-            if outcome == Outcome::Refused(ErrorCode::NoSuchRoom) {
-                self.rooms.remove(&message.room);
+        let Some(PendingMessage { requester, message, file, .. }) = self.take_waiting(ticket) else { return };
+        if outcome == Outcome::Refused(ErrorCode::NoSuchRoom) {
+            self.rooms.remove(&message.room);
+        }
+        let response = match self.explanations.remove(&seq.0) {
+            Some((code, text)) if file.is_some() && outcome == Outcome::Refused(code) => {
+                Response::Refused { id: 0, code, text }
             }
-            self.actions.push_back(ProxyAction::Tell(requester, Response::Acks(vec![Ack { seq, outcome }])));
+            _ => Response::Acks(vec![Ack { seq, outcome: outcome.clone() }]),
+        };
+        self.actions.push_back(ProxyAction::Tell(requester, response));
+        if !matches!(outcome, Outcome::Posted { .. }) {
+            self.abandon(file);
+        }
+    }
+
+    /// Cancels the file of a message that was not posted. This has no effect if the message is posted after all.
+    fn abandon(&mut self, file: Option<FileStage>) {
+        if let Some(FileStage::Posting(_, attachment)) = file {
+            self.uploads.ended.push_back(TransferEnd::Abandoned(attachment.id));
         }
     }
 
     fn fail(&mut self, ticket: Ticket, text: &str) {
-        if let Some(PendingMessage { requester, .. }) = self.take_waiting(ticket) {
-            self.respond_busy(requester, text);
+        if let Some(waiting) = self.take_waiting(ticket) {
+            self.respond_busy(waiting.requester, if waiting.is_reserving() { NOT_RESERVED } else { text });
+            self.abandon(waiting.file);
         }
     }
 
@@ -410,210 +562,4 @@ impl ProxySession {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::model::{AuthMode, SequencedOperation};
-    use crate::types::{Lamport, Position, Seq, SessionId};
-
-    const REQUESTER: ConnId = ConnId(9);
-
-    /// A proxy session and a fake node, which acknowledges operations only if `acknowledges` is set.
-    struct ProxyFixture {
-        proxy: ProxySession,
-        conns: u64,
-        acknowledges: bool,
-        /// The sequence number and text of every operation sent to the node.
-        operations: Vec<(u64, String)>,
-        responses: Vec<Response>,
-        /// The errors with which to reject upcoming requests. The flag is `true` for an open and `false` for an
-        /// operation.
-        rejections: VecDeque<(bool, ErrorCode)>,
-        /// The names under which sessions were opened.
-        names: Vec<String>,
-    }
-
-    impl ProxyFixture {
-        fn run(&mut self, now: Tick) {
-            while let Some(action) = self.proxy.poll() {
-                let response = match action {
-                    ProxyAction::Connect(_) => {
-                        self.conns += 1;
-                        self.proxy.connected(now, ConnId(self.conns));
-                        let server = crate::types::ServerId::new("s1").unwrap();
-                        let (cluster, servers) = ("c".to_string(), Vec::new());
-                        let leader = Some(server);
-                        let auth = Some(AuthMode::Closed);
-                        Response::Welcome {
-                            cluster,
-                            server,
-                            servers,
-                            leader,
-                            quorum: true,
-                            message_bytes_max: 100,
-                            auth,
-                        }
-                    }
-                    ProxyAction::Ask(_, Request::Lookup { id, .. }) => Response::Room { id, room: None, fresh: true },
-                    ProxyAction::Ask(_, Request::Open { .. }) if self.next_rejection(true).is_some() => {
-                        let code = self.rejections.pop_front().unwrap().1;
-                        Response::OpenRefused { code, text: String::new() }
-                    }
-                    ProxyAction::Ask(_, Request::Open { name, .. }) => {
-                        self.names.push(name.clone());
-                        Response::Opened { session: SessionId(5), last: ClientSeq(0), name }
-                    }
-                    ProxyAction::Ask(_, Request::Attach { session, .. }) => {
-                        Response::Opened { session, last: ClientSeq(0), name: "web".to_string() }
-                    }
-                    ProxyAction::Ask(_, Request::Act(SequencedOperation { head, act: operation, .. })) => {
-                        let (room, seq) = (RoomId(7), head.seq);
-                        let rejection = self.next_rejection(false);
-                        let (text, outcome) = match operation {
-                            _ if rejection.is_some() => {
-                                self.rejections.pop_front();
-                                (String::new(), Outcome::Refused(rejection.unwrap()))
-                            }
-                            Operation::Create { .. } => {
-                                let (name, topic, position) = ("ops".into(), "".into(), Position(1));
-                                ("create".to_string(), Outcome::Room { room, name, topic, position, created: true })
-                            }
-                            Operation::Post { text, .. } => {
-                                let (position, lamport) = (Position(2), Lamport(3));
-                                (
-                                    text.into_owned(),
-                                    Outcome::Posted { room, seq: Seq(1), position, lamport, time_ms: 4 },
-                                )
-                            }
-                            other => panic!("{other:?}"),
-                        };
-                        self.operations.push((seq.0, text));
-                        if !self.acknowledges {
-                            continue;
-                        }
-                        Response::Acks(vec![Ack { seq, outcome }])
-                    }
-                    ProxyAction::Ask(_, Request::Ping { id }) => Response::Pong { id },
-                    ProxyAction::Ask(_, other) => panic!("{other:?}"),
-                    ProxyAction::Disconnect(_) => continue,
-                    ProxyAction::Tell(REQUESTER, response) => {
-                        self.responses.push(response);
-                        continue;
-                    }
-                    ProxyAction::Tell(other, _) => panic!("{other:?}"),
-                };
-                self.proxy.on_response(now, response);
-            }
-        }
-    }
-
-    impl ProxyFixture {
-        fn new(acknowledges: bool, rejections: &[(bool, ErrorCode)]) -> ProxyFixture {
-            let proxy = ProxySession::new("web", KeySecret::default(), Origin(0), [2; 16], 1);
-            let (operations, responses, names, rejections) =
-                (Vec::new(), Vec::new(), Vec::new(), rejections.iter().copied().collect());
-            ProxyFixture { proxy, conns: 0, acknowledges, operations, responses, rejections, names }
-        }
-
-        fn next_rejection(&self, open: bool) -> Option<ErrorCode> {
-            self.rejections.front().filter(|(is_open, _)| *is_open == open).map(|(_, code)| *code)
-        }
-
-        fn post(&mut self, text: &'static str) {
-            let notice = Notice { text: text.into(), ..Notice::default() };
-            let message = ProxyMessage {
-                report: None,
-                author: "web",
-                room: "ops".to_string(),
-                notice,
-                dedup: None,
-                key: KeySecret::default(),
-                origin: Origin(0),
-            };
-            self.proxy.post(Tick(0), REQUESTER, message);
-            self.run(Tick(0));
-        }
-
-        /// Returns the outcome of the last message.
-        fn outcome(&self) -> Option<&Outcome> {
-            match self.responses.last() {
-                Some(Response::Acks(acks)) => Some(&acks[0].outcome),
-                _ => None,
-            }
-        }
-    }
-
-    fn posted(acknowledges: bool) -> ProxyFixture {
-        let mut fixture = ProxyFixture::new(acknowledges, &[]);
-        fixture.post("hello");
-        fixture
-    }
-
-    #[test]
-    fn picks_another_name_if_a_user_has_taken_its_own() {
-        let mut fixture = ProxyFixture::new(true, &[(true, ErrorCode::NameTaken)]);
-        fixture.post("hello");
-        assert!(
-            matches!(fixture.outcome(), Some(Outcome::Posted { .. })) && fixture.responses.len() == 1,
-            "{:?}",
-            fixture.responses
-        );
-        assert_eq!(fixture.names, ["web+"]);
-        // A user takes the name while the session is cut off for a long time.
-        fixture.rejections.push_back((false, ErrorCode::NameTaken));
-        fixture.post("two");
-        assert_eq!(fixture.outcome(), Some(&Outcome::Refused(ErrorCode::NameTaken)), "the client must resend");
-        fixture.post("two");
-        assert!(matches!(fixture.outcome(), Some(Outcome::Posted { .. })), "{:?}", fixture.responses);
-        assert_eq!(fixture.names, ["web+", "web++"]);
-    }
-
-    #[test]
-    fn retries_a_rejected_open_at_the_next_message() {
-        let mut fixture = ProxyFixture::new(true, &[(true, ErrorCode::SessionsFull)]);
-        fixture.post("hello");
-        assert!(
-            matches!(&fixture.responses[..], [Response::Refused { code: ErrorCode::Busy, .. }]),
-            "{:?}",
-            fixture.responses
-        );
-        fixture.post("hello");
-        assert!(matches!(fixture.outcome(), Some(Outcome::Posted { .. })), "{:?}", fixture.responses);
-    }
-
-    #[test]
-    fn acknowledges_a_message_once_it_is_stored() {
-        let fixture = posted(true);
-        assert_eq!(fixture.operations, [(1, "create".to_string()), (2, "hello".to_string())]);
-        assert!(
-            matches!(&fixture.responses[..], [Response::Acks(acks)] if matches!(acks[0].outcome, Outcome::Posted { .. }))
-        );
-    }
-
-    #[test]
-    fn resends_with_the_same_sequence_number() {
-        let mut fixture = posted(false);
-        fixture.acknowledges = true;
-        fixture.proxy.on_response(Tick(5), Response::Resend { from: ClientSeq(1) });
-        fixture.run(Tick(5));
-        let numbers: Vec<u64> = fixture.operations.iter().map(|(seq, _)| *seq).collect();
-        assert_eq!(numbers, [1, 1, 2], "the create is sent twice with the same number");
-        assert_eq!(fixture.responses.len(), 1);
-    }
-
-    #[test]
-    fn reports_a_timeout_once() {
-        let mut fixture = posted(false);
-        let mut now = Tick(0);
-        while fixture.responses.is_empty() {
-            now = fixture.proxy.deadline().expect("a client is waiting").max(Tick(now.0 + 1));
-            fixture.proxy.timer(now);
-            fixture.run(now);
-        }
-        assert!(now <= Tick(0).after(limits::PROXY_TIMEOUT), "{now:?}");
-        assert!(
-            matches!(&fixture.responses[..], [Response::Refused { code: ErrorCode::Busy, .. }]),
-            "{:?}",
-            fixture.responses
-        );
-    }
-}
+mod tests;

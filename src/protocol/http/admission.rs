@@ -88,7 +88,10 @@ pub(super) fn admit<'a>(
         (Credential::ClusterToken(id), None)
     } else if is_open && !tokens::claims_account(request) {
         (Credential::None, None)
-    } else if request.unread_body.is_some() && access.tokens.may_have_signed(request) {
+    } else if matches!(route, Route::Webhook(..))
+        && request.unread_body.is_some()
+        && access.tokens.may_have_signed(request)
+    {
         (Credential::UnverifiedSignature, None)
     } else {
         if tokens::is_presented(request, sources) {

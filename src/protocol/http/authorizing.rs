@@ -33,11 +33,12 @@ impl Authorizing {
     pub fn stream(
         request: &HttpRequest,
         responder: Responder,
-        format: StreamFormat,
-        rooms: &str,
+        (format, rooms): (StreamFormat, &str),
+        base_url: Option<String>,
         outgoing: &mut Outgoing,
     ) -> Result<HttpStage, HttpError> {
         let mut subscriber = HttpSubscriber::new(request, format, rooms, responder.now_ms)?;
+        subscriber.base_url = base_url.map(Box::from);
         let mut head = Vec::new();
         match format {
             StreamFormat::Socket => head = upgrade::accept(request)?.into_bytes(),

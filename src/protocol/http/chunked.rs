@@ -27,14 +27,14 @@ impl ChunkedBody {
         bytes.len() > self.start
     }
 
-    /// Returns the end offset of the request once it is complete.
-    pub fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, HttpError> {
+    /// Returns the end offset of the request once it is complete. `bytes_max` limits the length of the data.
+    pub fn read(&mut self, bytes: &[u8], bytes_max: usize) -> Result<Option<usize>, HttpError> {
         while let Some(data) = chunk_at(bytes, self.next)? {
             if data.is_empty() {
                 return trailers_end(bytes, data.start);
             }
-            if data.len() > limits::HTTP_BODY_BYTES_MAX - self.length {
-                return Err(too_long(limits::HTTP_BODY_BYTES_MAX));
+            if data.len() > bytes_max - self.length {
+                return Err(too_long(bytes_max));
             }
             let framing = data.start - self.start - self.length;
             if self.chunks >= limits::HTTP_CHUNKS_MAX || framing > limits::HTTP_CHUNK_FRAMING_BYTES_MAX {

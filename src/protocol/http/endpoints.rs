@@ -6,6 +6,7 @@ use super::admission::Credential;
 use super::alerts::AlertList;
 use super::authorizing::Authorizing;
 use super::error::HttpError;
+use super::files::{self, FileDownload, FileUpload};
 use super::pending::PendingResponse;
 use super::reply::Responder;
 use super::request::HttpRequest;
@@ -58,11 +59,18 @@ impl Call<'_> {
             }
             Route::Metrics => return Ok(self.wait_for(ClientMessage::Metrics, PendingResponse::Metrics, outgoing)),
             Route::CheckAccess(rooms) => return Authorizing::probe(responder, rooms, outgoing),
-            Route::Subscribe(format, rooms) => return Authorizing::stream(request, responder, format, rooms, outgoing),
+            Route::Subscribe(format, rooms) => {
+                let base_url = files::base_url(request, access.public_url.as_ref());
+                return Authorizing::stream(request, responder, (format, rooms), base_url, outgoing);
+            }
+            Route::Download(file) => return Ok(FileDownload::start(request, responder, file, outgoing)),
             Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
             Route::Publish(room, key) => {
                 inbox::check_not_topic(room)?;
-                return Ok(self.publish(publish::read(request, room, key, access.message_bytes_max)?, outgoing));
+                return Ok(match publish::read(request, room, key, access.message_bytes_max)? {
+                    (message, None) => self.publish(message, outgoing),
+                    (message, Some(file)) => FileUpload::start(self, self.with_caller(message), file),
+                });
             }
             Route::PublishJson => {
                 let posting = publish::read_json(request)?;
@@ -98,10 +106,17 @@ impl Call<'_> {
         if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin }
     }
 
+    fn with_caller(&self, message: ProxyMessage) -> ProxyMessage {
+        ProxyMessage { key: self.key, origin: self.quota_owner(), ..message }
+    }
+
+    pub fn author(&self, message: &ProxyMessage) -> &str {
+        if self.account.is_empty() { message.author } else { self.account }
+    }
+
     fn publish(&self, posting: ProxyMessage, outgoing: &mut Outgoing) -> HttpStage {
-        let posting = ProxyMessage { key: self.key, origin: self.quota_owner(), ..posting };
-        let author = if self.account.is_empty() { posting.author } else { self.account };
-        let pending = PendingResponse::Message(posting.clone().into(), author.into());
+        let posting = self.with_caller(posting);
+        let pending = PendingResponse::Message(posting.clone().into(), self.author(&posting).into());
         self.wait_for(ClientMessage::Post(posting.into()), pending, outgoing)
     }
 

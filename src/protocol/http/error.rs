@@ -41,11 +41,17 @@ impl HttpError {
             | ErrorCode::NameTaken
             | ErrorCode::NameOwned
             | ErrorCode::TooFast
+            | ErrorCode::TooManyUploads
+            | ErrorCode::FileNotStored
+            | ErrorCode::FileUnavailable
             | ErrorCode::NotYet => 503,
             ErrorCode::LoginNeeded => 401,
             ErrorCode::NotPermitted | ErrorCode::Suspended | ErrorCode::Muted | ErrorCode::Archived => 403,
-            ErrorCode::TextTooLong => 413,
-            ErrorCode::NoSuchRoom => 404,
+            ErrorCode::TextTooLong | ErrorCode::FileTooLarge | ErrorCode::FileQuotaExceeded | ErrorCode::FilesFull => {
+                413
+            }
+            ErrorCode::FileDiskFull => 507,
+            ErrorCode::NoSuchRoom | ErrorCode::NoSuchFile => 404,
             ErrorCode::RoomMoved | ErrorCode::AmbiguousRoom | ErrorCode::ConfusableName => 409,
             _ => 400,
         };

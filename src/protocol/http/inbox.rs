@@ -7,12 +7,14 @@
 //! - An item waits until the rooms have caught up with it. An open-ended subscription does not report that, so for each
 //!   page of items the rooms are subscribed to up to their current end, and then open-ended again.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::error::HttpError;
 use super::rewrite::StreamEncoding;
 use super::stream::StreamFormat;
-use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
+use crate::model::{
+    FileMessage, INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched,
+};
 use crate::types::{Lamport, RoomId};
 
 /// Distinguishes an item's id from that of its room event. The ntfy app drops a message whose id it has seen in any
@@ -52,6 +54,8 @@ pub(super) struct InboxStream {
     cursor: Lamport,
     /// Items that have been read but not written. At most one page.
     items: VecDeque<InboxItem>,
+    /// The files of those items, with empty notices.
+    pub files: BTreeMap<Lamport, FileMessage<'static>>,
     has_more: bool,
     is_reading: bool,
     rooms: Vec<MergedRoom>,
@@ -86,6 +90,7 @@ impl InboxStream {
             is_poll,
             cursor: Lamport(0),
             items: VecDeque::new(),
+            files: BTreeMap::new(),
             has_more: false,
             is_reading: true,
             rooms: Vec::new(),
@@ -198,7 +203,8 @@ impl InboxStream {
 
     fn write_items(&mut self, until: Lamport, out: &mut Vec<u8>) {
         while let Some(item) = self.items.pop_front_if(|item| item.id <= until) {
-            self.encoding.write(self.encoding.format.inbox_item(&self.topic, &item).as_bytes(), out);
+            let file = self.files.remove(&item.id);
+            self.encoding.write(self.encoding.format.inbox_item(&self.topic, &item, file.as_ref()).as_bytes(), out);
         }
     }
 }

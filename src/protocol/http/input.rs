@@ -38,11 +38,13 @@ impl HttpProtocol {
         match &self.stage {
             HttpStage::Idle => self.read_request(bytes, gate, out),
             HttpStage::Uploading(_) => self.read_upload(bytes, gate, out),
+            HttpStage::ReceivingFile(_) => self.read_file(bytes, out),
             // Pipelined requests wait for the current response.
             HttpStage::Authenticating(_)
             | HttpStage::Authorizing(_)
             | HttpStage::Waiting(..)
-            | HttpStage::ListingAlerts(_) => DecodeResult::Busy,
+            | HttpStage::ListingAlerts(_)
+            | HttpStage::SendingFile(_) => DecodeResult::Busy,
             HttpStage::Chatting(_) => self.read_frames(bytes, limits::CLIENT_FRAME_BYTES_MAX, out),
             HttpStage::Streaming(subscriber) if subscriber.encoding.format == StreamFormat::Socket => {
                 self.read_frames(bytes, limits::WEBSOCKET_FRAME_BYTES_MAX, out)
@@ -53,7 +55,7 @@ impl HttpProtocol {
     }
 
     fn read_request(&mut self, bytes: &[u8], gate: &mut dyn Gate, out: &mut Vec<u8>) -> DecodeResult<'static> {
-        self.endpoint = NO_ENDPOINT;
+        (self.endpoint, self.parser.stores_files) = (NO_ENDPOINT, gate.stores_files());
         match self.parser.read(bytes) {
             Ok(ParseResult::Incomplete) => DecodeResult::Incomplete,
             Ok(ParseResult::ExpectsContinue) => {
@@ -134,8 +136,9 @@ impl HttpProtocol {
         let stage = self.serve(request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
         // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
         // over the same connection.
-        if matches!(stage, HttpStage::Authorizing(_) | HttpStage::ListingAlerts(_))
-            || (self.is_known_to_node && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_)))
+        if matches!(stage, HttpStage::Authorizing(_) | HttpStage::ListingAlerts(_) | HttpStage::SendingFile(_))
+            || (self.is_known_to_node
+                && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_) | HttpStage::ReceivingFile(_)))
         {
             self.is_known_to_node = true;
             self.outgoing.push_front(hello);

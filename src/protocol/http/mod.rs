@@ -9,7 +9,7 @@
 //! - `routes`: from the path to an endpoint. `proxy`: paths that a reverse proxy should have changed.
 //! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
 //! - `endpoints`: what each endpoint does, with the parameters from `publish` and `subscribe`.
-//! - `authorizing`, `pending`, `alerts`: waiting for the node.
+//! - `authorizing`, `pending`, `alerts`: waiting for the node. `files`: uploads and downloads.
 //! - `reply`, `stream`, `rewrite`, `inbox`: the response. `upgrade`, `chat`: WebSockets.
 //! - `rejected`: what is counted and logged about a rejection.
 
@@ -21,6 +21,7 @@ mod chat;
 mod chunked;
 mod endpoints;
 mod error;
+mod files;
 mod hosts;
 mod inbox;
 mod input;
@@ -53,6 +54,7 @@ use core::net::IpAddr;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::client::core::proxy_uploads::UploadStep;
 use crate::config::{HttpTrust, PublicUrl};
 use crate::limits;
 use crate::model::AuthMode;
@@ -64,6 +66,7 @@ use admission::{Authenticating, Credential};
 use alerts::AlertList;
 use authorizing::Authorizing;
 use chat::ChatSocket;
+use files::{FileDownload, FileUpload};
 use pending::PendingResponse;
 use reply::Responder;
 use request::HttpParser;
@@ -127,6 +130,8 @@ pub struct HttpProtocol {
     frames: MessageReader,
     stage: HttpStage,
     outgoing: Outgoing,
+    /// Steps of the current file upload that the server has not collected yet.
+    upload_steps: Vec<UploadStep>,
     /// Whether the deadline for the incomplete request has already been extended.
     was_extended: bool,
     /// Whether the client may still be sending the body of the current request.
@@ -150,6 +155,8 @@ enum HttpStage {
     /// Reading a large webhook body.
     Uploading(Box<Upload>),
     ListingAlerts(Box<AlertList>),
+    ReceivingFile(Box<FileUpload>),
+    SendingFile(Box<FileDownload>),
     /// Waiting for the node's response.
     Waiting(Responder, PendingResponse),
     Streaming(HttpSubscriber),
@@ -174,6 +181,7 @@ impl HttpProtocol {
             parser,
             stage,
             outgoing,
+            upload_steps: Vec::new(),
             frames: MessageReader::default(),
             was_extended: false,
             is_body_unread: false,
@@ -186,6 +194,11 @@ impl HttpProtocol {
     /// Records the address that the TCP peer connected from, so that `trusted_proxies` can match it.
     pub(crate) fn set_socket_address(&mut self, address: IpAddr) {
         self.socket_address = address;
+    }
+
+    /// Records whether the connection uses TLS, for the scheme of URLs.
+    pub(crate) fn set_tls(&mut self, is_tls: bool) {
+        self.parser.is_tls = is_tls;
     }
 
     /// Returns the network of the client that sent the current request. Behind a trusted proxy, this comes from the
@@ -201,13 +214,16 @@ impl HttpProtocol {
     /// Returns the reason if an open stream is no longer authorized. The caller must then close the connection.
     pub fn reconfigure(&mut self, access: Arc<HttpAccess>, auth: AuthMode) -> Result<(), &'static str> {
         (self.access, self.auth) = (access, auth);
-        let is_in_progress = matches!(
+        let is_read = matches!(
             self.stage,
-            HttpStage::Authorizing(_) | HttpStage::Uploading(_) | HttpStage::ListingAlerts(_) | HttpStage::Streaming(_)
+            HttpStage::Authorizing(_)
+                | HttpStage::ListingAlerts(_)
+                | HttpStage::Streaming(_)
+                | HttpStage::SendingFile(_)
         );
-        let is_upload = matches!(self.stage, HttpStage::Uploading(_));
+        let is_upload = matches!(self.stage, HttpStage::Uploading(_) | HttpStage::ReceivingFile(_));
         match self.credential {
-            _ if !is_in_progress => Ok(()),
+            _ if !is_read && !is_upload => Ok(()),
             Credential::None if auth == AuthMode::Closed || (is_upload && auth != AuthMode::Open) => {
                 Err("this cluster now requires authentication")
             }
@@ -221,7 +237,9 @@ impl HttpProtocol {
     /// Returns true if [`HttpProtocol::next`] will make progress without further input.
     #[must_use]
     pub fn has_pending(&self) -> bool {
-        !self.outgoing.is_empty() || matches!(&self.stage, HttpStage::Uploading(upload) if !upload.has_started)
+        !self.outgoing.is_empty()
+            || matches!(&self.stage, HttpStage::Uploading(upload) if !upload.has_started)
+            || matches!(&self.stage, HttpStage::ReceivingFile(upload) if upload.has_pending())
     }
 
     /// Returns true if the client is still waiting for a response. An endless subscription stream does not count.
@@ -231,7 +249,9 @@ impl HttpProtocol {
             HttpStage::Authenticating(_)
             | HttpStage::Authorizing(_)
             | HttpStage::Waiting(..)
-            | HttpStage::ListingAlerts(_) => true,
+            | HttpStage::ListingAlerts(_)
+            | HttpStage::SendingFile(_) => true,
+            HttpStage::ReceivingFile(upload) => !upload.awaits_body(),
             HttpStage::Streaming(subscriber) => subscriber.is_poll(),
             HttpStage::Idle | HttpStage::Uploading(_) | HttpStage::Chatting(_) | HttpStage::Finished => false,
         }
@@ -249,9 +269,10 @@ impl HttpProtocol {
         matches!(self.stage, HttpStage::Idle)
     }
 
-    /// Returns true if the connection is waiting for a request, or for the rest of one.
-    pub(crate) fn awaits_input(&self) -> bool {
-        matches!(self.stage, HttpStage::Idle | HttpStage::Uploading(_))
+    /// Returns true if the client must send a request or the rest of one, or read a file, within `HTTP_TIMEOUT`. The
+    /// upload of a file has a minimum rate instead.
+    pub(crate) fn awaits_client(&self) -> bool {
+        matches!(self.stage, HttpStage::Idle | HttpStage::Uploading(_) | HttpStage::SendingFile(_))
     }
 
     /// Returns how long to discard input after the last response. Many clients read a rejection only after they have
@@ -274,6 +295,9 @@ impl HttpProtocol {
                 TimeoutAction::Wait
             }
             HttpStage::Idle | HttpStage::Uploading(_) => TimeoutAction::End(Some(TIMED_OUT.to_string())),
+            HttpStage::SendingFile(_) => TimeoutAction::End(Some("the download made no progress".to_string())),
+            // The client has not read the end of a file.
+            HttpStage::Finished => TimeoutAction::End(None),
             _ => TimeoutAction::Busy,
         }
     }
@@ -292,6 +316,7 @@ impl HttpProtocol {
                 subscriber.keepalive_tick(now_ms, out);
                 self.look_up_missing_rooms();
             }
+            HttpStage::ReceivingFile(_) => self.check_upload_rate(out),
             _ => {}
         }
     }
@@ -310,11 +335,11 @@ impl HttpProtocol {
         self.outgoing.extend(lookups.into_iter().map(ClientMessage::Ask));
     }
 
-    /// Returns a rewriter unless `length` bytes of a room's shared events can be sent unchanged. `name` is the room name
-    /// that they were encoded with.
-    pub(crate) fn rewriter<'a>(&'a self, (room, name): (RoomId, &'a str), length: usize) -> Option<Rewriter<'a>> {
+    /// Returns a rewriter unless a room's shared `events` can be sent unchanged. `name` is the room name that they were
+    /// encoded with.
+    pub(crate) fn rewriter<'a>(&'a self, (room, name): (RoomId, &'a str), events: &[u8]) -> Option<Rewriter<'a>> {
         let HttpStage::Streaming(subscriber) = &self.stage else { return None };
-        subscriber.encoding.rewriter(name, subscriber.topic(room).unwrap_or(name), length)
+        subscriber.rewriter((room, name), events)
     }
 
     /// Writes an error response. Every HTTP error passes through here, so that it is counted and logged.

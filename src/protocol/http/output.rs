@@ -52,6 +52,8 @@ impl HttpProtocol {
                 }
                 Err(rejection) => self.abort(list.responder, rejection, out),
             },
+            (HttpStage::ReceivingFile(upload), _) => self.continue_file_upload(upload, response, out),
+            (HttpStage::SendingFile(download), _) => self.continue_download(download, response, out),
             (HttpStage::Uploading(upload), Response::Fatal { text }) => {
                 let status = if text == super::TIMED_OUT { 408 } else { 503 };
                 self.abort(upload.responder, HttpError::new(status, "closed", text), out)

@@ -4,7 +4,7 @@ use super::error::HttpError;
 use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
 use crate::client::core::proxy_session::ProxyMessage;
-use crate::model::{EventKind, Notice, Outcome, Response, RoomEvent, StatusRow};
+use crate::model::{Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
 
 /// The ntfy CLI reads at most this many bytes of a response and treats a longer one as a failure.
@@ -69,26 +69,45 @@ impl PendingResponse {
         match (outcome, self) {
             // `Done` means that the notice was outdated, and that a newer one is stored.
             (Outcome::Posted { .. } | Outcome::Done, PendingResponse::Webhook) => responder.bytes(PLAIN, OK, out),
-            (&Outcome::Posted { room, seq, position, lamport, time_ms }, PendingResponse::Message(posting, author)) => {
-                let ProxyMessage { room: name, notice, .. } = &**posting;
-                let to_json = |notice: &Notice<'_>| {
-                    let (session, client_seq, user) = (SessionId(0), ClientSeq(0), (**author).into());
-                    let what = EventKind::Notice(notice.by_ref().into());
-                    stream::json(
-                        name,
-                        &RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what },
-                    )
-                };
-                let mut json = to_json(notice);
-                if json.len() >= RESPONSE_BYTES_MAX {
-                    // Truncate the echoed text, which the client already has.
-                    let text: String = notice.text.chars().take(200).chain(['…']).collect();
-                    json = to_json(&Notice { text: text.into(), ..notice.by_ref() });
-                }
-                responder.json(200, &json, out);
+            (_, PendingResponse::Message(message, author)) => {
+                return write_message(responder, (message, author), outcome, None, out);
             }
             _ => return false,
         }
         true
     }
+}
+
+/// Writes a posted message as the response to its publish request. `file` is its attachment and the start of that
+/// file's URL. Returns false if `outcome` is not that of a posted message.
+pub(super) fn write_message(
+    responder: Responder,
+    (message, author): (&ProxyMessage, &str),
+    outcome: &Outcome,
+    file: Option<(&Attachment, &str)>,
+    out: &mut Vec<u8>,
+) -> bool {
+    let &Outcome::Posted { room, seq, position, lamport, time_ms } = outcome else { return false };
+    let to_json = |notice: Notice<'_>| {
+        let (session, client_seq, user) = (SessionId(0), ClientSeq(0), author.into());
+        let what = match file {
+            Some((attachment, base_url)) => {
+                let url = format!("{base_url}{}", attachment.path());
+                EventKind::File(FileMessage { notice, attachment: attachment.clone(), url }.into())
+            }
+            None => EventKind::Notice(notice.into()),
+        };
+        stream::json(
+            &message.room,
+            &RoomEvent { room, position, seq, lamport, time_ms, session, client_seq, user, what },
+        )
+    };
+    let mut json = to_json(message.notice.by_ref());
+    if json.len() >= RESPONSE_BYTES_MAX {
+        // Truncate the echoed text, which the client already has.
+        let text: String = message.notice.text.chars().take(200).chain(['…']).collect();
+        json = to_json(Notice { text: text.into(), ..message.notice.by_ref() });
+    }
+    responder.json(200, &json, out);
+    true
 }

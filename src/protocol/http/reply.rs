@@ -10,6 +10,8 @@ use super::routes::METHODS;
 use super::stream::StreamFormat;
 use super::subscribe::POLL;
 
+const NO_STORE: (&str, &str) = ("Cache-Control", "no-store");
+
 /// Writes a response in the format that the request's method, HTTP version and headers require.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Responder {
@@ -26,6 +28,8 @@ pub struct Responder {
     is_sse_reconnect: bool,
     /// Whether a page of any origin may read the response. Set only for a request with an explicit valid token.
     pub is_cross_origin: bool,
+    /// The size of the file whose range is unsatisfiable.
+    pub file_size: Option<u64>,
     /// The time of the request, in Unix milliseconds.
     pub now_ms: u64,
 }
@@ -51,6 +55,7 @@ impl Responder {
                 && request.header("Last-Event-ID").is_some()
                 && parameter(request, POLL).is_none(),
             is_cross_origin: false,
+            file_size: None,
             now_ms,
         }
     }
@@ -99,22 +104,36 @@ impl Responder {
 
     /// Writes the head of a response whose length is unknown. For HTTP/1.0, the body ends with the connection.
     pub fn stream_head(self, content_type: &str, out: &mut Vec<u8>) {
-        self.start(200, content_type, out);
+        self.start(200, &[("Content-Type", content_type), NO_STORE], out);
         if !self.is_http_10 {
             write_header("Transfer-Encoding", "chunked", out);
         }
         out.extend_from_slice(b"X-Accel-Buffering: no\r\nConnection: close\r\n\r\n");
     }
 
-    /// Writes the status line and the headers that every response has.
-    fn start(self, status: u16, content_type: &str, out: &mut Vec<u8>) {
+    /// Writes the head of a response whose body the caller sends.
+    pub fn head(self, status: u16, headers: &[(&str, String)], out: &mut Vec<u8>) {
+        self.start(status, headers, out);
+        self.end_head(out);
+    }
+
+    fn end_head(self, out: &mut Vec<u8>) {
+        match (self.keep_alive, self.is_http_10) {
+            (false, _) => write_header("Connection", "close", out),
+            (true, true) => write_header("Connection", "keep-alive", out),
+            (true, false) => {}
+        }
+        out.extend_from_slice(b"\r\n");
+    }
+
+    /// Writes the status line, `headers`, and the headers that every response has.
+    fn start(self, status: u16, headers: &[(&str, impl AsRef<str>)], out: &mut Vec<u8>) {
         out.extend_from_slice(format!("HTTP/1.1 {status} {}\r\n", reason(status)).as_bytes());
         let now = Timestamp::from_second((self.now_ms / 1000).cast_signed());
         if let Ok(date) = now.and_then(|now| DateTimePrinter::new().timestamp_to_rfc9110_string(&now)) {
             write_header("Date", &date, out);
         }
-        write_header("Content-Type", content_type, out);
-        write_header("Cache-Control", "no-store", out);
+        headers.iter().for_each(|(name, value)| write_header(name, value.as_ref(), out));
         write_header("X-Content-Type-Options", "nosniff", out);
         if self.is_cross_origin {
             // Browsers do not apply these wildcards to requests with cached credentials.
@@ -127,12 +146,15 @@ impl Responder {
     }
 
     fn write_with_policy(self, policy: &str, (status, content_type): (u16, &str), body: &str, out: &mut Vec<u8>) {
-        self.start(status, content_type, out);
+        self.start(status, &[("Content-Type", content_type), NO_STORE], out);
         let mut header = |name: &str, value: &str| write_header(name, value, out);
         header("Content-Length", &body.len().to_string());
         header("Content-Security-Policy", policy);
         if self.is_options || status == 405 {
             header("Allow", METHODS);
+        }
+        if let Some(size) = self.file_size {
+            header("Content-Range", &format!("bytes */{size}"));
         }
         match status {
             401 => header("WWW-Authenticate", "Basic realm=\"SyncNet\""),
@@ -145,12 +167,7 @@ impl Responder {
             503 => header("Retry-After", "1"),
             _ => {}
         }
-        match (self.keep_alive, self.is_http_10) {
-            (false, _) => header("Connection", "close"),
-            (true, true) => header("Connection", "keep-alive"),
-            (true, false) => {}
-        }
-        out.extend_from_slice(b"\r\n");
+        self.end_head(out);
         if !self.is_head {
             out.extend_from_slice(body.as_bytes());
         }
@@ -165,6 +182,8 @@ fn write_header(name: &str, value: &str, out: &mut Vec<u8>) {
 fn reason(status: u16) -> &'static str {
     match status {
         200 => "OK",
+        206 => "Partial Content",
+        304 => "Not Modified",
         400 => "Bad Request",
         401 => "Unauthorized",
         403 => "Forbidden",
@@ -174,12 +193,14 @@ fn reason(status: u16) -> &'static str {
         409 => "Conflict",
         413 => "Content Too Large",
         415 => "Unsupported Media Type",
+        416 => "Range Not Satisfiable",
         421 => "Misdirected Request",
         426 => "Upgrade Required",
         431 => "Request Header Fields Too Large",
         501 => "Not Implemented",
         503 => "Service Unavailable",
         505 => "HTTP Version Not Supported",
+        507 => "Insufficient Storage",
         _ => "",
     }
 }

@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use super::chunked::{BodyStream, ChunkedBody};
 use super::error::HttpError;
+use super::routes::{Route, route};
+use super::{publish, tokens};
 use crate::limits;
 
 /// An HTTP request.
@@ -16,8 +18,13 @@ pub struct HttpRequest {
     pub query: Vec<(String, String)>,
     pub headers: Vec<(String, Vec<u8>)>,
     pub body: Vec<u8>,
-    /// Present instead of `body` if a webhook is too large to buffer. Its body is still in the input.
+    /// Present instead of `body` for a file, or a webhook that is too large to buffer. The body is still in the input.
     pub(super) unread_body: Option<BodyStream>,
+    /// Whether the client waits for `100 Continue` before it sends `unread_body`.
+    pub(super) awaits_continue: bool,
+    /// Whether the cluster stored files when the request arrived.
+    pub(super) stores_files: bool,
+    pub(super) is_tls: bool,
     /// Whether the request is HTTP/1.1, which allows a chunked response.
     pub is_modern: bool,
     /// Whether the connection may be kept alive after the response.
@@ -26,12 +33,21 @@ pub struct HttpRequest {
 
 impl HttpRequest {
     /// Returns true if the client waits for `100 Continue`. HTTP/1.0 has no interim responses.
-    pub(super) fn expects_continue(&self) -> bool {
+    fn expects_continue(&self) -> bool {
         self.is_modern && self.header_contains("Expect", "100-continue")
     }
 
-    fn is_webhook(&self) -> bool {
-        matches!(&*self.method, "POST" | "PUT") && matches!(&self.path[..], [first, _, _] if first == "hooks")
+    /// Returns the size above which the body is left in the input, or `None` if it must be buffered.
+    fn streamed_above(&self) -> Option<usize> {
+        if !matches!(&*self.method, "POST" | "PUT") {
+            return None;
+        }
+        if matches!(&self.path[..], [first, _, _] if first == "hooks") {
+            return Some(limits::HTTP_BODY_BYTES_MAX);
+        }
+        // A signature authenticates a request only once its whole body is known.
+        let may_be_file = self.stores_files && self.header(tokens::SIGNATURE).is_none();
+        (may_be_file && matches!(route(self), Ok(Route::Publish(..)))).then(|| publish::text_bytes_max(self))
     }
 
     /// Returns the value of a header. The name is case-insensitive.
@@ -70,6 +86,9 @@ pub struct HttpParser {
     /// The number of bytes already scanned for the blank line that ends the headers.
     scanned: usize,
     head: Option<Head>,
+    /// The values of these fields in the next request.
+    pub(super) stores_files: bool,
+    pub(super) is_tls: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,7 +100,8 @@ struct Head {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Body {
     Sized(Range<usize>),
-    Chunked(ChunkedBody),
+    /// A chunked body, and the size above which it becomes `Unread`.
+    Chunked(ChunkedBody, Option<usize>),
     /// A body that is not buffered, and its offset.
     Unread(BodyStream, usize),
 }
@@ -100,22 +120,23 @@ impl HttpParser {
     /// cannot be determined.
     pub fn read(&mut self, bytes: &[u8]) -> Result<ParseResult, HttpError> {
         if self.head.is_none() {
-            let Some(head) = self.read_head(bytes)? else { return Ok(ParseResult::Incomplete) };
+            let Some(mut head) = self.read_head(bytes)? else { return Ok(ParseResult::Incomplete) };
             let expects_continue = head.request.expects_continue() && head.body.is_awaited(bytes);
+            head.request.awaits_continue = matches!(head.body, Body::Unread(..)) && head.request.expects_continue();
             self.head = Some(head);
             if expects_continue {
                 return Ok(ParseResult::ExpectsContinue);
             }
         }
         let Some(head) = &mut self.head else { return Ok(ParseResult::Incomplete) };
-        let Some(end) = head.body.read(bytes, &head.request)? else { return Ok(ParseResult::Incomplete) };
+        let Some(end) = head.body.read(bytes)? else { return Ok(ParseResult::Incomplete) };
         let mut request = std::mem::take(&mut head.request);
         match &head.body {
             Body::Sized(range) => request.body = bytes[range.clone()].to_vec(),
-            Body::Chunked(body) => request.body = body.join(bytes),
+            Body::Chunked(body, _) => request.body = body.join(bytes),
             Body::Unread(body, _) => request.unread_body = Some(*body),
         }
-        *self = HttpParser::default();
+        (self.scanned, self.head) = (0, None);
         Ok(ParseResult::Complete(request, end))
     }
 
@@ -161,6 +182,9 @@ impl HttpParser {
             headers: request.headers.iter().map(|header| (header.name.to_string(), header.value.to_vec())).collect(),
             body: Vec::new(),
             unread_body: None,
+            awaits_continue: false,
+            stores_files: self.stores_files,
+            is_tls: self.is_tls,
             is_modern: is_http_11,
             stays: is_http_11,
         };
@@ -203,7 +227,10 @@ fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
     match (&encodings[..], &lengths[..]) {
         ([], []) => Ok(Body::Sized(head..head)),
         ([encoding], []) if request.is_modern && encoding.trim_ascii().eq_ignore_ascii_case(b"chunked") => {
-            Ok(Body::Chunked(ChunkedBody::starting_at(head)))
+            Ok(match request.streamed_above() {
+                Some(0) => Body::Unread(BodyStream::ChunkSize, head),
+                above => Body::Chunked(ChunkedBody::starting_at(head), above),
+            })
         }
         ([], [length]) => {
             let length = length.trim_ascii();
@@ -213,8 +240,10 @@ fn body_of(request: &HttpRequest, head: usize) -> Result<Body, HttpError> {
             // Treat a length that overflows `usize` as too large.
             let length = digits.parse().unwrap_or(usize::MAX);
             match length {
+                _ if request.streamed_above().is_some_and(|above| length > above) => {
+                    Ok(Body::Unread(BodyStream::Sized(length), head))
+                }
                 ..=limits::HTTP_BODY_BYTES_MAX => Ok(Body::Sized(head..head + length)),
-                _ if request.is_webhook() => Ok(Body::Unread(BodyStream::Sized(length), head)),
                 _ => Err(too_long(limits::HTTP_BODY_BYTES_MAX)),
             }
         }
@@ -238,17 +267,17 @@ impl Body {
     fn is_awaited(&self, bytes: &[u8]) -> bool {
         match self {
             Body::Sized(range) => bytes.len() < range.end,
-            Body::Chunked(body) => !body.has_started(bytes),
+            Body::Chunked(body, _) => !body.has_started(bytes),
             Body::Unread(..) => false,
         }
     }
 
     /// Returns the end offset of the request once it is complete.
-    fn read(&mut self, bytes: &[u8], request: &HttpRequest) -> Result<Option<usize>, HttpError> {
+    fn read(&mut self, bytes: &[u8]) -> Result<Option<usize>, HttpError> {
         match self {
             Body::Sized(range) => Ok((bytes.len() >= range.end).then_some(range.end)),
-            Body::Chunked(body) => match body.read(bytes) {
-                Err(error) if request.is_webhook() && error == too_long(limits::HTTP_BODY_BYTES_MAX) => {
+            Body::Chunked(body, above) => match body.read(bytes, above.unwrap_or(limits::HTTP_BODY_BYTES_MAX)) {
+                Err(error) if above.is_some_and(|above| error == too_long(above)) => {
                     let start = body.start;
                     *self = Body::Unread(BodyStream::ChunkSize, start);
                     Ok(Some(start))

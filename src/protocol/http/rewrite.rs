@@ -3,17 +3,27 @@
 //! - An HTTP/1.0 client cannot read chunks.
 //! - A client that spelled the room's name differently expects its own spelling as the topic.
 //! - ntfy's CLI stops at a long line, so it gets a long message in several parts.
+//! - A client that reached the server under another name needs that name in the URLs of files.
 //!
 //! All other subscribers receive the shared bytes without a copy.
 
+use std::sync::LazyLock;
+
+use memchr::memmem::Finder;
 use serde_json::Value;
 
 use super::publish::parameter;
 use super::request::HttpRequest;
 use super::stream::{self, StreamFormat};
 use crate::limits;
+use crate::model::FILES_PATH;
 use crate::protocol::websocket::frame;
 use crate::types::Lamport;
+
+/// What precedes the URL of a file in a message object. Users cannot write this, because their quotes are escaped.
+const BEFORE_URL: &str = r#","attachment":{"url":""#;
+
+static FILE_FINDER: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(BEFORE_URL));
 
 /// How one subscriber's stream is encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,11 +59,15 @@ impl StreamEncoding {
         }
     }
 
-    /// Returns a rewriter unless `length` bytes of events that were encoded with `shared_topic` can be sent unchanged.
-    pub fn rewriter<'a>(self, shared_topic: &'a str, topic: &'a str, length: usize) -> Option<Rewriter<'a>> {
-        let topics = (self.format != StreamFormat::Raw && shared_topic != topic).then_some([shared_topic, topic]);
-        let may_split = self.splits_lines && length > limits::STREAM_LINE_BYTES_MAX;
-        (self.is_http_10 || topics.is_some() || may_split).then_some(Rewriter { encoding: self, topics })
+    /// Returns a rewriter unless `events` can be sent unchanged. `topics` are the one that they were encoded with, and
+    /// the subscriber's.
+    pub fn rewriter<'a>(self, topics: [&'a str; 2], base_url: Option<&'a str>, events: &[u8]) -> Option<Rewriter<'a>> {
+        let is_json = self.format != StreamFormat::Raw;
+        let topics = (is_json && topics[0] != topics[1]).then_some(topics);
+        let base_url = base_url.filter(|_| is_json && FILE_FINDER.find(events).is_some());
+        let may_split = self.splits_lines && events.len() > limits::STREAM_LINE_BYTES_MAX;
+        let differs = self.is_http_10 || topics.is_some() || base_url.is_some() || may_split;
+        differs.then_some(Rewriter { encoding: self, topics, base_url })
     }
 }
 
@@ -62,6 +76,8 @@ pub(crate) struct Rewriter<'a> {
     encoding: StreamEncoding,
     /// The topic to replace, and its replacement.
     topics: Option<[&'a str; 2]>,
+    /// The new start of file URLs.
+    base_url: Option<&'a str>,
 }
 
 impl Rewriter<'_> {
@@ -77,6 +93,8 @@ impl Rewriter<'_> {
             // The topic precedes all fields that contain user text, so the first match is the right one.
             let renamed = fields.as_ref().map(|[old, new]| String::from_utf8_lossy(payload).replacen(old, new, 1));
             let payload = renamed.as_ref().map_or(payload, String::as_bytes);
+            let rebased = self.base_url.and_then(|base_url| rebase(payload, base_url));
+            let payload = rebased.as_deref().unwrap_or(payload);
             let is_too_long = self.encoding.splits_lines && payload.len() > limits::STREAM_LINE_BYTES_MAX;
             match is_too_long.then(|| split_message(payload)).flatten() {
                 Some(lines) => lines.iter().for_each(|line| self.encoding.write(line.as_bytes(), out)),
@@ -85,6 +103,13 @@ impl Rewriter<'_> {
         }
         events.len() - rest.len()
     }
+}
+
+/// Replaces the start of a file's URL, if the event has one.
+fn rebase(event: &[u8], base_url: &str) -> Option<Vec<u8>> {
+    let (before, url) = event.split_at(FILE_FINDER.find(event)? + BEFORE_URL.len());
+    let path = memchr::memmem::find(&url[..memchr::memchr(b'"', url)?], FILES_PATH.as_bytes())?;
+    Some([before, base_url.as_bytes(), &url[path..]].concat())
 }
 
 /// Splits a message object into lines whose texts add up to the original. Only the last part has the message's id, so
@@ -162,7 +187,7 @@ mod tests {
         let events = encode(encoding.format, shared, texts);
         let (mut rest, mut out) = (&events[..], Vec::new());
         while !rest.is_empty() {
-            rest = &rest[encoding.rewriter(shared, topic, events.len()).unwrap().rewrite(rest, &mut out)..];
+            rest = &rest[encoding.rewriter([shared, topic], None, &events).unwrap().rewrite(rest, &mut out)..];
         }
         out
     }
@@ -175,7 +200,9 @@ mod tests {
     #[test]
     fn the_usual_subscriber_shares_the_encoded_bytes() {
         let request = HttpRequest { is_modern: true, ..HttpRequest::default() };
-        assert!(StreamEncoding::for_request(&request, StreamFormat::Json).rewriter("ops", "ops", 1 << 20).is_none());
+        let events = encode(StreamFormat::Json, "ops", &[BEFORE_URL.repeat(9_000)]);
+        let encoding = StreamEncoding::for_request(&request, StreamFormat::Json);
+        assert!(encoding.rewriter(["ops"; 2], Some("http://a"), &events).is_none());
     }
 
     #[test]

@@ -5,8 +5,9 @@ use super::error::HttpError;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use super::{OK, PendingResponse};
-use crate::model::AuthMode;
+use crate::model::{AuthMode, ErrorCode};
 use crate::protocol::webhooks::WebhookSender;
+use crate::types::FileId;
 
 /// All supported methods.
 pub const METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";
@@ -18,6 +19,8 @@ pub const HOME: &str = "\
 SyncNet: fault-tolerant chat for people and scripts.
 
 curl -d 'backup done' HOST:PORT/ROOM          post a message to a room
+curl -T FILE 'HOST:PORT/ROOM?filename=NAME'   post a file
+curl -OJ HOST:PORT/api/v1/files/ID            download a file
 curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /raw and /ws)
 curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
 curl HOST:PORT/api/v1/alerts                  list the open alerts
@@ -46,6 +49,8 @@ pub enum Route<'a> {
     /// Describes the caller in the format of ntfy's `/v1/account`.
     Account,
     Alerts,
+    /// A file that is attached to a message.
+    Download(FileId),
     /// Checks whether the client may read these rooms.
     CheckAccess(&'a str),
     /// Posts a message to a room, with an optional replacement key.
@@ -63,6 +68,7 @@ impl Route<'_> {
             Route::WebUi | Route::File(_) => "web_ui",
             Route::Chat | Route::ChatCheck => "chat",
             Route::Alerts => "alerts",
+            Route::Download(_) => "files",
             Route::Status(_) | Route::Metrics => "monitoring",
             Route::Publish(..) | Route::PublishJson => "publish",
             Route::Webhook(sender, _) => sender.name(),
@@ -87,6 +93,7 @@ impl Route<'_> {
             Route::OpenApi | Route::Options | Route::Status(_) | Route::Metrics => false,
             Route::Account
             | Route::Alerts
+            | Route::Download(_)
             | Route::CheckAccess(_)
             | Route::Publish(..)
             | Route::PublishJson
@@ -104,7 +111,9 @@ impl Route<'_> {
             Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
-            Route::Subscribe(..) | Route::Account | Route::Alerts => is_local && auth != AuthMode::Closed,
+            Route::Subscribe(..) | Route::Account | Route::Alerts | Route::Download(_) => {
+                is_local && auth != AuthMode::Closed
+            }
             _ => is_local && auth == AuthMode::Open,
         }
     }
@@ -132,6 +141,11 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             }
             ["api", "v1", "chat"] => Route::Chat,
             ["api", "v1", "alerts"] => Route::Alerts,
+            // The name is only for the client.
+            ["api", "v1", "files", id] | ["api", "v1", "files", id, _] => {
+                let unknown = |_| HttpError::from_code(ErrorCode::NoSuchFile, ErrorCode::NoSuchFile.message());
+                Route::Download(FileId(id.parse().map_err(unknown)?))
+            }
             ["livez"] => Route::Text(OK),
             ["metrics"] => Route::Metrics,
             ["v1", "account"] => Route::Account,

@@ -31,6 +31,8 @@ pub(crate) trait Gate {
     fn admit(&mut self, source: &RequestSource) -> Result<(), super::HttpError>;
     /// Returns whether an HTTP/1.1 request without a `Host` header is rejected, as RFC 9112 requires of a server.
     fn requires_host(&self) -> bool;
+    /// Returns whether an uploaded file is stored. Otherwise its message is posted with a note.
+    fn stores_files(&self) -> bool;
     /// Records that a request carried a wrong cluster token or signature.
     fn token_rejected(&mut self, origin: Origin);
     /// Stores the reader of a large body, if the server has capacity. `client` is the sender's network, and whether it
@@ -55,6 +57,10 @@ impl Gate for NoGate {
     }
 
     fn requires_host(&self) -> bool {
+        false
+    }
+
+    fn stores_files(&self) -> bool {
         false
     }
 

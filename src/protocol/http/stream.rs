@@ -1,10 +1,12 @@
 //! Encodes messages for HTTP subscribers in ntfy's formats, one per chunk or WebSocket frame. Other events, such as
 //! joins and topic changes, are omitted.
 
+use std::borrow::Cow;
+
 use serde::Serialize;
 
 use super::inbox;
-use crate::model::{EventKind, InboxItem, InboxReason, Notice, RoomEvent};
+use crate::model::{Attachment, EventKind, FileMessage, InboxItem, InboxReason, Notice, RoomEvent};
 use crate::protocol::websocket::frame;
 use crate::types::Lamport;
 
@@ -42,6 +44,8 @@ struct NtfyEvent<'a> {
     click: &'a str,
     #[serde(skip_serializing_if = "str::is_empty")]
     sequence_id: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attachment: Option<NtfyAttachment<'a>>,
     /// The author.
     #[serde(skip_serializing_if = "str::is_empty")]
     user: &'a str,
@@ -51,6 +55,28 @@ struct NtfyEvent<'a> {
     /// In an `open` event: whether the stream starts over, because its `since` is from another history.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     history_changed: bool,
+}
+
+/// A file in ntfy's format. It has no `expires`, because retention does not follow the wall clock and can be changed.
+#[derive(Serialize)]
+struct NtfyAttachment<'a> {
+    /// The first field, where `rewrite` finds it.
+    url: &'a str,
+    name: &'a str,
+    #[serde(rename = "type")]
+    media_type: &'a str,
+    size: u64,
+}
+
+impl<'a> NtfyAttachment<'a> {
+    fn new(Attachment { name, media_type, size, .. }: &'a Attachment, url: &'a str) -> NtfyAttachment<'a> {
+        NtfyAttachment { url, name, media_type, size: *size }
+    }
+}
+
+/// Returns the text of a message with a file. If the author wrote none, it is the one that ntfy substitutes.
+fn file_text<'a>(text: &'a str, file: &Attachment) -> Cow<'a, str> {
+    if text.is_empty() { format!("You received a file: {}", file.name).into() } else { text.into() }
 }
 
 impl StreamFormat {
@@ -73,6 +99,10 @@ impl StreamFormat {
             (StreamFormat::Json, _) => chunk(&[&*json(room, item), "\n"], out),
             (StreamFormat::Sse, _) => chunk(&["id: ", &item.id(), "\ndata: ", &json(room, item), "\n\n"], out),
             (StreamFormat::Raw, EventKind::Notice(notice)) => raw(&notice.plain(), out),
+            (StreamFormat::Raw, EventKind::File(file)) => {
+                let notice = Notice { text: file_text(text, &file.attachment), ..file.notice.by_ref() };
+                raw(format!("{} {}", notice.plain(), file.url).trim_end(), out);
+            }
             (StreamFormat::Raw, _) => raw(text, out),
             (StreamFormat::Socket, _) => frame::text(json(room, item).as_bytes(), out),
         }
@@ -96,16 +126,21 @@ impl StreamFormat {
     }
 
     /// Returns an inbox item as a message, without its chunk or frame header.
-    pub(super) fn inbox_item(self, topic: &str, item: &InboxItem) -> String {
+    pub(super) fn inbox_item(self, topic: &str, item: &InboxItem, file: Option<&FileMessage<'_>>) -> String {
         let (id, title) = (inbox::item_id(item.id), inbox_title(item));
         let message = if item.text.is_empty() { &item.title } else { &item.text };
+        // The item names its file in the text, which is redundant beside `attachment`.
+        let own_text = file.and_then(|file| {
+            Some(file_text(item.text.strip_suffix(&*file.text_form().text)?.trim_end(), &file.attachment))
+        });
         let sent = NtfyEvent {
             id: &id,
             time: item.time / 1000,
             event: "message",
             topic,
             title: &title,
-            message,
+            message: own_text.as_deref().unwrap_or(message),
+            attachment: file.map(|file| NtfyAttachment::new(&file.attachment, &file.url)),
             priority: (item.priority != Notice::DEFAULT_PRIORITY).then_some(item.priority),
             click: &item.link,
             user: &item.user,
@@ -147,8 +182,13 @@ impl StreamFormat {
 #[must_use]
 pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
     let none = Notice::default();
-    let notice = if let EventKind::Notice(notice) = &item.what { &**notice } else { &none };
+    let (notice, file) = match &item.what {
+        EventKind::Notice(notice) => (&**notice, None),
+        EventKind::File(file) => (&file.notice, Some(file)),
+        _ => (&none, None),
+    };
     let body = item.what.text().unwrap_or_default();
+    let body = file.map_or(body.into(), |file| file_text(body, &file.attachment));
     text(&NtfyEvent {
         id: &item.id(),
         time: item.time_ms / 1000,
@@ -156,11 +196,12 @@ pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
         topic: room,
         title: &notice.title,
         // Some clients show nothing if this is empty.
-        message: if body.is_empty() { &notice.title } else { body },
+        message: if body.is_empty() { &notice.title } else { &body },
         priority: (notice.priority != Notice::DEFAULT_PRIORITY).then_some(notice.priority),
         tags: notice.tags.split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect(),
         click: &notice.link,
         sequence_id: &notice.key,
+        attachment: file.map(|file| NtfyAttachment::new(&file.attachment, &file.url)),
         user: &item.user,
         edited: !item.what.is_message(),
         history_changed: false,

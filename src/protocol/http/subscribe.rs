@@ -5,10 +5,12 @@ use super::error::HttpError;
 use super::inbox::{self, InboxStream};
 use super::publish::{self, parameter};
 use super::request::HttpRequest;
-use super::rewrite::{StreamEncoding, part_of};
+use super::rewrite::{Rewriter, StreamEncoding, part_of};
 use super::stream::StreamFormat;
 use crate::limits;
-use crate::model::{Request, Response, RoomInfo, StartAt, StopAt};
+use crate::model::{
+    Attachment, FileMessage, InboxItem, InboxPage, Notice, Request, Response, RoomInfo, StartAt, StopAt,
+};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Position, RoomId, Seq, Span};
 
@@ -24,6 +26,8 @@ pub(super) const POLL: &[&str] = &["x-poll", "poll", "po"];
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpSubscriber {
     pub(super) encoding: StreamEncoding,
+    /// The start of file URLs for this client.
+    pub(super) base_url: Option<Box<str>>,
     /// The comma-separated room names, as requested.
     rooms: Box<str>,
     from: StartAt,
@@ -109,6 +113,7 @@ impl HttpSubscriber {
         });
         Ok(HttpSubscriber {
             encoding,
+            base_url: None,
             inbox,
             rooms: rooms.into(),
             from,
@@ -144,6 +149,17 @@ impl HttpSubscriber {
         self.clock.get_or_insert(clock);
     }
 
+    /// Records the files of an inbox page's items. Call it before passing on the page.
+    pub(crate) fn observe_files(&mut self, page: &InboxPage, file_of: impl Fn(&InboxItem) -> Option<Attachment>) {
+        let (Some(inbox), base_url) = (&mut self.inbox, self.base_url.as_deref().unwrap_or_default()) else { return };
+        let describe = |item: &InboxItem| {
+            let attachment = file_of(item)?;
+            let url = format!("{base_url}{}", attachment.path());
+            Some((item.id, FileMessage { notice: Notice::default(), attachment, url }))
+        };
+        inbox.files = page.items.iter().filter_map(describe).collect();
+    }
+
     /// Returns the name in a lookup, if the subscriber will wait for a missing room of that name.
     pub(crate) fn awaited_name(&self, lookup: u64) -> Option<&str> {
         room_names(&self.rooms).nth(usize::try_from(lookup).ok()?).filter(|_| !self.is_poll)
@@ -153,6 +169,11 @@ impl HttpSubscriber {
     pub(super) fn topic(&self, room: RoomId) -> Option<&str> {
         let found = self.found.iter().find(|found| found.id == room)?;
         room_names(&self.rooms).nth(found.name.into())
+    }
+
+    /// See `HttpProtocol::rewriter`.
+    pub(super) fn rewriter<'a>(&'a self, (room, name): (RoomId, &'a str), events: &[u8]) -> Option<Rewriter<'a>> {
+        self.encoding.rewriter([name, self.topic(room).unwrap_or(name)], self.base_url.as_deref(), events)
     }
 
     /// Returns lookups for the missing rooms. If lookups are in flight, the new ones follow when those are answered.
@@ -211,12 +232,12 @@ impl HttpSubscriber {
     /// See `HttpProtocol::merge_events`.
     pub(super) fn merge_events(&mut self, (room, name): (RoomId, &str), events: &[u8], out: &mut Vec<u8>) -> usize {
         let Some(mut inbox) = self.inbox.take() else { return 0 };
-        let (format, topic, mut used) = (self.encoding.format, self.topic(room).unwrap_or(name), 0);
+        let (format, mut used) = (self.encoding.format, 0);
         while used < limits::STREAM_REWRITE_BYTES
             && let Some((time, event)) = format.first_event(&events[used..])
             && inbox.admit_event(room, time, out)
         {
-            match self.encoding.rewriter(name, topic, event.len()) {
+            match self.rewriter((room, name), event) {
                 Some(rewriter) => _ = rewriter.rewrite(event, out),
                 None => out.extend_from_slice(event),
             }

@@ -262,6 +262,7 @@ fn the_openapi_document_matches_the_routes() {
                 .replace("{sender}", "github")
                 .replace("{room}", "ops")
                 .replace("{rooms}", "ops")
+                .replace("{id}", "7")
                 .replace("{key}", "k");
             let path = path.split('/').filter(|part| !part.is_empty()).map(str::to_string).collect();
             let request = HttpRequest { method: method.to_uppercase(), path, ..HttpRequest::default() };
@@ -276,7 +277,7 @@ fn the_openapi_document_matches_the_routes() {
         }
     }
     // Expect one entry for each non-error match arm in `route`.
-    assert_eq!(found.len(), 20, "{found:?}");
+    assert_eq!(found.len(), 21, "{found:?}");
 }
 
 #[test]
@@ -297,7 +298,7 @@ fn remote_clients_need_a_token_except_for_monitoring() {
         "proxied clients are not local"
     );
     assert_eq!(status(remote, post("/ops", "Authorization: Bearer 0123456789abcdef\r\n", "x")), "1");
-    for path in ["/ops/json", "/ops/ws", "/ops/auth", "/ops/publish?message=x"] {
+    for path in ["/ops/json", "/ops/ws", "/ops/auth", "/ops/publish?message=x", "/api/v1/files/7"] {
         assert_eq!(status(remote, get(path)), "401", "{path}");
     }
     for path in ["/hooks/slack/ops", "/ops", "/ops/key", "/"] {

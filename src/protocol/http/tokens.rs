@@ -13,7 +13,7 @@ use crate::config::Secret;
 use crate::model::KeySecret;
 use crate::types::Origin;
 
-const SIGNATURE: &str = "X-Hub-Signature-256";
+pub(super) const SIGNATURE: &str = "X-Hub-Signature-256";
 
 /// The cluster's tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -113,8 +113,7 @@ impl HttpProtocol {
         let Upload { request, sender, .. } = upload;
         let reader = WebhookReader::new(*sender, &|name| request.header(name), self.access.message_bytes_max);
         gate.begin_upload(reader, (self.origin, upload.signature.is_none()), self.now_ms)?;
-        // A chunked body has already started, because that is how its size became known.
-        if upload.body.length().is_some() && request.expects_continue() {
+        if request.awaits_continue {
             out.extend_from_slice(super::CONTINUE);
         }
         Ok(())

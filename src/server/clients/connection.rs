@@ -178,6 +178,7 @@ impl<S: Read + Write> Connection<S> {
     pub(in crate::server) fn parse_next_gated(&mut self, now: Now, gate: &mut dyn Gate) -> DecodeResult<'_> {
         let ClientProtocol::Web(http) = &mut self.conversation else { return self.parse_next(now) };
         let mut response = Vec::new();
+        http.set_tls(self.stream.is_tls());
         let next = http.next_gated(self.input.pending(), now.wall_ms, gate, &mut response);
         self.output.extend(&response);
         next
@@ -298,7 +299,7 @@ impl<S: Read + Write> Connection<S> {
                 continue;
             }
             if let ClientProtocol::Web(http) = &self.conversation
-                && let Some(rewriter) = room.and_then(|room| http.rewriter(room, slice.len()))
+                && let Some(rewriter) = room.and_then(|room| http.rewriter(room, slice))
             {
                 let used = rewriter.rewrite(slice, self.output.append_target());
                 budget = budget.saturating_sub(used);

@@ -6,9 +6,8 @@ use super::LocalRequest;
 use super::budget::ClientQuota;
 use super::operator;
 use super::proxied::RequestGate;
-use super::rate_limit::{ClientRateLimiter, weight, weight_of_text};
+use super::rate_limit::{ClientRateLimiter, too_fast, weight, weight_of_text};
 use crate::limits;
-use crate::model::{ErrorCode, Response};
 use crate::node::Input;
 use crate::protocol::{self, ClientMessage, ClientProtocol};
 use crate::server::clients::connection::Connection;
@@ -117,8 +116,7 @@ pub(super) fn dispatch_next(
             conn.input.consume(consumed);
             let writer = (id, origin, node.account_on(id));
             if rate_limiter.charge_write(now.tick, writer, weight_of_text(posting.notice.text.len())).is_err() {
-                let text = "rate limit (messages_per_second) exceeded by you or your network; retry in a second";
-                conn.queue_response(&Response::Refused { id: 0, code: ErrorCode::TooFast, text: text.to_string() });
+                conn.queue_response(&too_fast());
                 return Dispatch::Consumed { cost: 1 };
             }
             return Dispatch::Local(LocalRequest::Post(posting));

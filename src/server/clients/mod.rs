@@ -8,6 +8,7 @@ mod awaited_rooms;
 mod budget;
 pub mod connection;
 mod dispatch;
+mod files;
 mod operator;
 mod proxied;
 mod rate_limit;
@@ -42,6 +43,7 @@ use awaited_rooms::AwaitedRooms;
 pub use budget::SendBudget;
 use budget::{ClientQuota, ReadBudget};
 use dispatch::{Dispatch, dispatch_next};
+use files::FileUploads;
 use proxied::{ProxiedClients, RequestGate};
 use rate_limit::ClientRateLimiter;
 use socket_buffers::LargeBuffers;
@@ -87,6 +89,7 @@ pub struct Clients {
     proxied: ProxiedClients,
     uploads: Uploads,
     large_buffers: LargeBuffers,
+    pub(super) file_uploads: FileUploads,
     awaited_rooms: AwaitedRooms,
     /// HTTP connections that were rejected on arrival, and that the node has not counted yet.
     rejected: Vec<http::RejectedRequest>,
@@ -140,6 +143,7 @@ impl Clients {
             proxied: ProxiedClients::default(),
             uploads: Uploads::default(),
             large_buffers: LargeBuffers::default(),
+            file_uploads: FileUploads::default(),
             awaited_rooms: AwaitedRooms::default(),
             rejected: Vec::new(),
             output: 0,
@@ -283,6 +287,7 @@ impl Clients {
             } else {
                 Dispatch::Incomplete
             };
+            self.file_uploads.collect((id, conn), node, &mut self.rate_limiter, context.now.tick);
             self.input -= input_before - conn.input.len();
             if conn.queued_bytes() > output_before {
                 self.output += conn.queued_bytes() - output_before;
@@ -435,6 +440,19 @@ impl Clients {
                 self.awaited_rooms.insert(id, name);
             }
         }
+        if let Some(http) = self.table.get_mut(&id).and_then(Connection::http) {
+            files::observe(http, response, node);
+        }
+        self.reply(id, response);
+    }
+
+    /// Queues a response of a proxy session.
+    pub(super) fn reply_from_proxy(&mut self, id: ConnId, response: &Response, node: &Node) {
+        if self.table.get_mut(&id).and_then(Connection::http).is_some_and(|http| http.is_receiving_file())
+            && let Some(description) = files::posted_file(response, node)
+        {
+            self.reply(id, &description);
+        }
         self.reply(id, response);
     }
 
@@ -564,6 +582,7 @@ impl Clients {
                 conn.queue_response(&response);
             }
             report_rejected(conn, node, context.now);
+            let queued = conn.queued_bytes();
             let sent = conn.send(id, node, &mut budget.bytes);
             self.output += conn.queued_bytes();
             // Merging room events with an inbox can cause requests.
@@ -581,6 +600,7 @@ impl Clients {
                     // Shut down only the write side and wait for the client to close. Closing a socket that has unread
                     // input resets the connection, which can discard the last data we sent.
                     conn.state = ConnectionState::Lingering;
+                    self.file_uploads.cancel(id);
                     conn.stream.finish();
                     let _ = conn.stream.socket().shutdown(Shutdown::Write);
                     let timeout = conn.http().map_or(limits::LINGER_TIMEOUT, |http| http.linger_timeout());
@@ -588,6 +608,10 @@ impl Clients {
                 }
                 // Start the timeout for the next request.
                 SendStatus::All if !conn.is_timed => reset_timeout(id, conn, context),
+                // The timeout of a download counts from its last progress.
+                SendStatus::Blocked if conn.is_timed && conn.queued_bytes() < queued => {
+                    context.timers.set(TimerKey::Hello(id), context.now.tick.after(limits::HTTP_TIMEOUT));
+                }
                 SendStatus::All | SendStatus::Blocked => {}
             }
             if conn.choked && !conn.is_full(ClientQuota::for_backlog(self.output).output) {
@@ -609,6 +633,7 @@ impl Clients {
         self.proxied.leave(id);
         self.uploads.end(id);
         self.large_buffers.forget(id);
+        self.file_uploads.cancel(id);
         self.awaited_rooms.forget(id);
         report_rejected(&mut conn, node, context.now);
         if conn.state != ConnectionState::New {

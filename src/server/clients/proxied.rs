@@ -83,6 +83,10 @@ impl Gate for RequestGate<'_> {
         true
     }
 
+    fn stores_files(&self) -> bool {
+        self.node.stores_files()
+    }
+
     fn token_rejected(&mut self, origin: Origin) {
         self.node.record_rejection(CredentialKind::ClusterToken, Some(origin));
     }

@@ -2,7 +2,7 @@
 //! writes too fast, the server briefly stops reading from it. No messages are lost, and other clients are still served.
 
 use crate::limits;
-use crate::model::Operation;
+use crate::model::{ErrorCode, Operation, Response};
 use crate::node::rate_limiter::RateLimiter;
 use crate::server::ready_list::ReadyList;
 use crate::types::{AccountId, ConnId, Origin, Span, Tick};
@@ -41,6 +41,17 @@ pub struct ClientRateLimiter {
 /// Returns the weight, in messages, of a text of the given length.
 pub fn weight_of_text(bytes: usize) -> u64 {
     1 + (bytes / MESSAGE_BYTES) as u64
+}
+
+/// Returns the weight, in messages, of reserving a file and posting it with a text of the given length.
+pub(super) fn weight_of_upload(bytes: usize) -> u64 {
+    CHANGE_WEIGHT + CHANGE_WEIGHT.max(weight_of_text(bytes))
+}
+
+/// Returns the rejection of an HTTP request that exceeds the rate limit.
+pub(super) fn too_fast() -> Response {
+    let text = "rate limit (messages_per_second) exceeded by you or your network; retry in a second";
+    Response::Refused { id: 0, code: ErrorCode::TooFast, text: text.to_string() }
 }
 
 /// Returns the weight, in messages, of an operation with the given encoded length.

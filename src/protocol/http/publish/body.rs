@@ -1,46 +1,78 @@
-//! Reads the body of a request to `/ROOM`, which is either the message text or an uploaded file. Files are not stored.
+//! Reads the body of a request to `/ROOM`, which is either the message text or an uploaded file.
 
-use super::charset;
 use super::draft::{self, Draft};
+use super::{charset, parameters};
+use crate::client::core::proxy_uploads::NewFile;
 use crate::limits;
+use crate::model::Notice;
 use crate::protocol::http::error::HttpError;
 use crate::protocol::http::request::HttpRequest;
 use crate::util::plain_text::{self, InvalidText};
 
-/// Adds the body to the draft's message. If the body is a file, adds a note that it was not stored.
+/// Returns the message, and the file if the body is one. As in ntfy, it is if it has a name, is binary or is too long for
+/// a message.
+///
+/// # Errors
+/// Fails if the message is invalid.
+pub fn read(
+    request: &HttpRequest,
+    mut draft: Draft,
+    bytes_max: usize,
+) -> Result<(Notice<'static>, Option<NewFile>), HttpError> {
+    let is_named = parameters::names_file(request);
+    let name = if is_named { plain_text::repair_line(&draft.filename).into_owned() } else { String::new() };
+    if !request.stores_files || (!is_named && request.body.is_empty() && request.unread_body.is_none()) {
+        add_body(request, &mut draft, &name, bytes_max)?;
+        return Ok((draft.into_notice()?, None));
+    }
+    if !is_named && request.unread_body.is_none() {
+        let mut with_text = draft.clone();
+        if add_body(request, &mut with_text, "", bytes_max) == Ok(true)
+            && let Ok(notice) = with_text.into_notice()
+            && notice.len() <= bytes_max
+        {
+            return Ok((notice, None));
+        }
+    }
+    let notice = Draft { has_file: true, ..draft }.into_notice()?;
+    // The node would reject the message only after the upload.
+    if notice.len() > bytes_max {
+        return Err(draft::rejection(InvalidText::TooLong));
+    }
+    let size = request.unread_body.map_or(Some(request.body.len()), |body| body.length());
+    Ok((notice, Some(NewFile { name, size: size.map(|size| size as u64) })))
+}
+
+/// Adds the body to the draft's message. If the body is a file, adds a note that it was not stored. Returns false if the
+/// message has only that note.
 ///
 /// # Errors
 /// Fails if the body cannot be shown as text, and there is no message, title or file name to post instead.
-pub fn read(request: &HttpRequest, draft: &mut Draft, bytes_max: usize) -> Result<(), HttpError> {
-    // With `Attach`, the file name belongs to that URL.
-    let filename = if draft.attach.is_empty() { plain_text::repair_line(&draft.filename) } else { "".into() };
+fn add_body(request: &HttpRequest, draft: &mut Draft, filename: &str, bytes_max: usize) -> Result<bool, HttpError> {
     let (is_named, has_message) = (!filename.is_empty(), !draft.message.trim().is_empty());
     if request.body.is_empty() && !is_named {
-        return Ok(());
+        return Ok(true);
     }
     let name = if is_named { format!(" \"{filename}\"") } else { String::new() };
     let note = || format!("[The attached file{name} ({} bytes) was not stored.]", request.body.len());
     let addition = match text(request) {
         Ok(text) if !is_named && (!has_message || text == draft.message || text.is_empty()) => {
-            if has_message {
-                String::new()
-            } else {
-                text
-            }
+            Some(if has_message { String::new() } else { text })
         }
-        Ok(text) if !draft.has_room_for(text.len() + note().len(), bytes_max) => note(),
+        Ok(text) if !draft.has_room_for(text.len() + note().len(), bytes_max) => None,
         // Some clients upload a long message as a file.
-        Ok(text) if !is_named || !has_message && !text.is_empty() => text,
-        Ok(text) => format!("{}\n{text}", note()),
-        Err(_) if is_named || has_message => note(),
-        Err(InvalidText::NotUtf8 | InvalidText::Utf16) if !draft.title.is_empty() => note(),
+        Ok(text) if !is_named || !has_message && !text.is_empty() => Some(text),
+        Ok(text) => Some(format!("{}\n{text}", note())),
+        Err(_) if is_named || has_message => None,
+        Err(InvalidText::NotUtf8 | InvalidText::Utf16) if !draft.title.is_empty() => None,
         Err(invalid) => return Err(draft::rejection(invalid)),
     };
     if has_message {
         draft.message.push('\n');
     }
-    draft.message += &addition;
-    Ok(())
+    let has_text = addition.is_some();
+    draft.message += &addition.unwrap_or_else(note);
+    Ok(has_text)
 }
 
 fn text(request: &HttpRequest) -> Result<String, InvalidText> {

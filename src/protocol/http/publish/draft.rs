@@ -11,7 +11,7 @@ use crate::util::plain_text::{InvalidText, repair, repair_line};
 const TRIGGERED: &str = "triggered";
 
 /// A message as the sender wrote it. Empty fields are unset.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Draft {
     pub title: String,
     pub message: String,
@@ -24,6 +24,8 @@ pub struct Draft {
     /// The URL of an attachment.
     pub attach: String,
     pub filename: String,
+    /// Whether the body is stored as a file, in which case the message may be empty.
+    pub has_file: bool,
 }
 
 impl Draft {
@@ -55,7 +57,7 @@ impl Draft {
         let mut text = String::new();
         let title = title(&self.title, &mut text);
         add_line(&mut text, &[&repair(&self.message)]);
-        if title.is_empty() && text.is_empty() {
+        if title.is_empty() && text.is_empty() && !self.has_file {
             text = self.attachment().map_or(TRIGGERED.to_string(), |file| format!("File: {}", file.label));
         }
         let link = self.link(&mut text);

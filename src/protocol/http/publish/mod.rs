@@ -18,6 +18,8 @@ use sha2::{Digest, Sha256};
 use super::error::HttpError;
 use super::request::HttpRequest;
 use crate::client::core::proxy_session::ProxyMessage;
+use crate::client::core::proxy_uploads::NewFile;
+use crate::limits;
 use crate::model::{IdempotencyKey, KeySecret, Notice};
 use crate::types::Origin;
 pub(super) use parameters::{MESSAGE, PRIORITY, TAGS, TITLE, parameter};
@@ -26,17 +28,27 @@ pub(super) use parameters::{MESSAGE, PRIORITY, TAGS, TITLE, parameter};
 pub(crate) const AUTHOR: &str = "web";
 
 /// Parses a message to post to `room`. `key` is the optional replacement key from the URL path: a message replaces an
-/// earlier one with the same key. `bytes_max` is the message size limit.
+/// earlier one with the same key. `bytes_max` is the message size limit. Also returns the file, if the body is one.
 ///
 /// # Errors
 /// Fails if the message is invalid or uses an unsupported feature.
-pub fn read(request: &HttpRequest, room: &str, key: Option<&str>, bytes_max: usize) -> Result<ProxyMessage, HttpError> {
+pub fn read(
+    request: &HttpRequest,
+    room: &str,
+    key: Option<&str>,
+    bytes_max: usize,
+) -> Result<(ProxyMessage, Option<NewFile>), HttpError> {
     let mut draft = parameters::read(request)?;
     if let Some(key) = key {
         draft.key = key.to_string();
     }
-    body::read(request, &mut draft, bytes_max)?;
-    posting(request, room, draft.into_notice()?)
+    let (notice, file) = body::read(request, draft, bytes_max)?;
+    Ok((posting(request, room, notice, file.as_ref())?, file))
+}
+
+/// Returns the size above which the body of a request to `/ROOM` is certain to be a file.
+pub fn text_bytes_max(request: &HttpRequest) -> usize {
+    if parameters::names_file(request) { 0 } else { limits::PUBLISH_TEXT_BYTES_MAX }
 }
 
 /// Parses a JSON message, which includes its room. Headers and query parameters supply the fields that it lacks.
@@ -46,13 +58,25 @@ pub fn read(request: &HttpRequest, room: &str, key: Option<&str>, bytes_max: usi
 pub fn read_json(request: &HttpRequest) -> Result<ProxyMessage, HttpError> {
     let mut draft = parameters::read(request)?;
     let room = json::read(&request.body, &mut draft)?;
-    posting(request, &room, draft.into_notice()?)
+    posting(request, &room, draft.into_notice()?, None)
 }
 
-fn posting(request: &HttpRequest, room: &str, notice: Notice<'static>) -> Result<ProxyMessage, HttpError> {
+fn posting(
+    request: &HttpRequest,
+    room: &str,
+    notice: Notice<'static>,
+    file: Option<&NewFile>,
+) -> Result<ProxyMessage, HttpError> {
     let key = request.header("Idempotency-Key").filter(|key| !key.is_empty());
-    // Include the content, so that a key reused for a different message is not mistaken for a retry.
-    let dedup = key.map(|key| idempotency_key(&["request", &key, room, &notice.key, &notice.plain()]));
+    // Include the content, so that a key reused for a different message is not mistaken for a retry. Of a file,
+    // only the name and the size are known in time.
+    let dedup = key.map(|key| match file {
+        None => idempotency_key(&["request", &key, room, &notice.key, &notice.plain()]),
+        Some(NewFile { name, size }) => {
+            let size = size.map_or(String::new(), |size| size.to_string());
+            idempotency_key(&["file", &key, room, &notice.key, &notice.plain(), name, &size])
+        }
+    });
     Ok(ProxyMessage {
         report: None,
         author: AUTHOR,

@@ -4,6 +4,7 @@ use super::draft::Draft;
 use super::{actions, charset};
 use crate::protocol::http::error::HttpError;
 use crate::protocol::http::request::HttpRequest;
+use crate::util::plain_text;
 
 /// The names that ntfy clients use for each parameter, header names first.
 pub const TITLE: &[&str] = &["x-title", "title", "t"];
@@ -72,7 +73,14 @@ pub fn read(request: &HttpRequest) -> Result<Draft, HttpError> {
         actions: actions::parse(&get(ACTIONS)),
         attach: get(ATTACH),
         filename: get(FILENAME),
+        has_file: false,
     })
+}
+
+/// Returns true if the request has a name for its body. With `Attach`, the name belongs to that URL.
+pub fn names_file(request: &HttpRequest) -> bool {
+    let name = parameter(request, FILENAME).unwrap_or_default();
+    !plain_text::repair_line(&name).is_empty() && parameter(request, ATTACH).is_none()
 }
 
 /// Returns the value of the first nonempty header named in `names`, or else of the first such query parameter.

@@ -17,14 +17,14 @@ fn request(headers: &[(&str, &str)], query: &[(&str, &str)], body: &str) -> Http
 }
 
 fn read(request: &HttpRequest, room: &str, key: Option<&str>) -> Result<ProxyMessage, HttpError> {
-    super::read(request, room, key, limits::MESSAGE_BYTES_DEFAULT)
+    super::read(request, room, key, limits::MESSAGE_BYTES_DEFAULT).map(|(message, _)| message)
 }
 
 #[test]
 fn a_text_file_is_included_if_it_fits_the_configured_limit() {
     let file = "a".repeat(100_000);
     let request = request(&[("Filename", "a.log"), ("Message", "failed")], &[], &file);
-    let has_file = |bytes_max| super::read(&request, "ops", None, bytes_max).unwrap().notice.text.ends_with(&file);
+    let has_file = |bytes_max| super::read(&request, "ops", None, bytes_max).unwrap().0.notice.text.ends_with(&file);
     assert_eq!([limits::MESSAGE_BYTES_DEFAULT, limits::MESSAGE_BYTES_CEILING].map(has_file), [false, true]);
 }
 
