@@ -19,6 +19,8 @@ import { greet, greeted } from "./around/welcome.js";
 import { Cluster } from "./cluster/page.js";
 import { Servers, list } from "./cluster/servers.js";
 import { tracks } from "./cluster/tracks.js";
+import { FileCards } from "./files/cards.js";
+import { UploadRows } from "./files/upload_rows.js";
 import { Composer } from "./messages/composer.js";
 import { Messages } from "./messages/messages.js";
 import { count_untaken } from "./talk/alerts.js";
@@ -112,6 +114,7 @@ const chat = new Chat({
     messages.refresh();
     overview.draw();
   },
+  uploads: draw_uploads,
   note,
   renamed() {
     at("me").textContent = at("author").textContent = messages.me = chat.me;
@@ -119,6 +122,7 @@ const chat = new Chat({
   },
   gone(room, unsent) {
     later();
+    composer.staging.forget(room.id);
     const name = room.title(chat.me);
     const texts = [...unsent, room === current ? composer.text.value : ""].filter(Boolean);
     const lost = texts.length ? ` Unsent messages: ${texts.map((text) => `“${text}”`).join(" ")}` : "";
@@ -150,6 +154,8 @@ const chat = new Chat({
     next_note = "The cluster’s history has changed, probably because it was restored from a backup. Earlier messages may be gone."
       + (texts && ` These messages may not have been sent, and are now drafts: ${texts}`);
     current = composer.room = null;
+    composer.staging.reset();
+    cards.reset();
     here.set("shown", null);
     history.replaceState(null, "");
     later();
@@ -162,6 +168,8 @@ const people = new People(chat, (name) => composer.fill(`${composer.text.value}@
 const search = new Search(chat, (room, position) => chat.open(room, position));
 const composer = new Composer({
   act: (act) => chat.act(act),
+  upload: (room, text, files) => chat.uploads.send(room, text, files),
+  note,
   sent() {
     if (current?.is_cut) chat.open(current, 0);
     else messages.skip();
@@ -171,7 +179,19 @@ const composer = new Composer({
   me: () => chat.me,
   may_change: (item) => chat.may_change(item),
 });
+const cards = new FileCards(chat.file_channel, at("scroll"));
+const upload_rows = new UploadRows({
+  cancel: take_back,
+  retry: (upload) => chat.uploads.start(upload),
+  edit(upload) {
+    const { name, size, content } = upload.file;
+    take_back(upload);
+    if (content) composer.staging.put_back({ name, size, content });
+  },
+  discard: (upload) => chat.uploads.remove((other) => other === upload),
+});
 const messages = new Messages({
+  file: (attachment) => cards.element(attachment),
   act: (act) => chat.handle(act),
   handling: (item) => handling_of_message(chat, item),
   change: (item) => composer.change(item),
@@ -365,9 +385,22 @@ function head() {
 
 function pending() {
   messages.wait(chat.session.sent, chat.link.is_up && chat.has_quorum);
+  draw_uploads();
   servers.draw();
 }
 setInterval(() => chat.session.sent.length && pending(), 500);
+
+function draw_uploads() {
+  const uploads = chat.uploads.all.filter(({ room }) => room === current?.id);
+  if (upload_rows.draw(uploads, chat.me, chat.link.is_up && chat.has_quorum) && messages.is_following) messages.follow();
+}
+
+/** Cancels an upload, and keeps its text as a draft. @param {import("./files/uploads.js").Upload} upload */
+function take_back(upload) {
+  const room = chat.rooms.get(upload.room);
+  chat.uploads.remove((other) => other === upload);
+  if (room) composer.restore(room, upload.text);
+}
 
 // --- What the user does --------------------------------------------------------------------------
 
@@ -432,9 +465,14 @@ if (first_view) show_overview(first_view);
 else if (chat.me && !place().position && !page_path()) chat.restore(place().room);
 // The outbox belongs to the tab: it survives a reload, and ends when the tab is closed.
 addEventListener("beforeunload", (event) => {
-  if (!chat.is_left && !is_reloading && chat.session.waiting.some(({ act }) => act.post)) event.preventDefault();
+  const is_sending = chat.session.waiting.some(({ act }) => act.post) || chat.uploads.is_active;
+  if (!chat.is_left && !is_reloading && is_sending) event.preventDefault();
 });
-addEventListener("pagehide", () => current && chat.keep(current));
-reload_for_new_servers(chat.link, () =>
+addEventListener("pagehide", () => {
+  if (current) chat.keep(current);
+  // An upload ends with the page. Only its last step is in the outbox.
+  if (!chat.is_left) chat.uploads.all.filter(({ state }) => state !== "posting").reverse().forEach(take_back);
+});
+reload_for_new_servers(chat.link, () => composer.staging.has_files || chat.uploads.all.length > 0 || cards.is_downloading ||
   composer.changing !== null || chat.session.sent.some((sent) => sent.is_long) || document.querySelector("dialog[open] :is(input, textarea)") !== null);
 navigator.serviceWorker?.register(`${BASE}worker.js`).catch(() => {});

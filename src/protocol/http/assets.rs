@@ -1,8 +1,8 @@
 //! The embedded files of the web UI. Every server serves them, and they load nothing from other hosts.
 //!
 //! The sources are in `src/web`, and the entry point is `main.js`. `talk/` holds the client state and networking;
-//! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `base/` has DOM, time and storage
-//! utilities.
+//! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `files/` transfers and shows
+//! attached files; `base/` has DOM, time and storage utilities.
 
 use std::sync::LazyLock;
 
@@ -34,6 +34,9 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "talk/inbox.js" "talk/mentions.js" "talk/reading.js" "talk/timeline.js" "talk/watcher.js" "messages/alert.js" "around/overview.js"
     "around/notification_settings.js" "talk/handling.js" "talk/unread.js" "base/site.js" "talk/diagnosis.js" "talk/invitation.js"
     "talk/continuity.js" "talk/drafts.js" "base/policy.js"
+    "files/attachment.js" "files/card.js" "files/cards.js" "files/channel.js" "files/image_preview.js" "files/parts.js"
+    "files/socket.js" "files/staging.js" "files/text.js" "files/text_preview.js" "files/transfer.js"
+    "files/upload_rows.js" "files/uploads.js"
 );
 
 /// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render. Its URLs

@@ -7,7 +7,7 @@ const KEYS = /** @type {[string, [string, string][]][]} */ ([
   ["Navigation", [["Jump to a room or person", "Ctrl K"], ["Next unread room", "Alt ↓"], ["Previous room", "Alt ↑"], ["Move to the next pane", "F6"]]],
   ["Composing", [["Send", "Enter"], ["New line", "Shift Enter"], ["Edit your last message", "↑"], ["Autocomplete a username", "Tab after @"], ["Focus the message input", "Esc"]]],
   ["Search", [["Search this room", "/"], ["Search all rooms", "Ctrl Shift F"], ["Show keyboard shortcuts", "?"]]],
-  ["Messages", [["Previous or next message", "↑ ↓"], ["First unread message", "N"], ["Next firing alert", "F"], ["Take an alert", "A"], ["Mark it as done", "D"], ["Expand an alert", "Enter"], ["Copy", "C"], ["Retry sending", "R"]]],
+  ["Messages", [["Previous or next message", "↑ ↓"], ["First unread message", "N"], ["Next firing alert", "F"], ["Take an alert", "A"], ["Mark it as done", "D"], ["Expand an alert or a file", "Enter"], ["Copy", "C"], ["Retry sending", "R"]]],
 ]);
 
 export const show_keys = () => dialog("Keyboard shortcuts", make("div", { class: "keys" }, ...KEYS.map(([title, keys]) =>
@@ -68,6 +68,8 @@ function in_messages(target, key) {
     /** @type {HTMLElement} */ (to).focus();
     return true;
   }
+  // Enter presses the button that has the focus.
+  if (key === "enter" && target !== item) return false;
   const act = { a: "take", d: "settle", c: "copy", r: "retry", enter: "expand" }[key];
   if (act) /** @type {HTMLElement | null} */ (item.querySelector(`button[data-action="${act}"]`))?.click();
   return act !== undefined || key.startsWith("arrow");

@@ -3,6 +3,7 @@
 import { at, button, make } from "../base/dom.js";
 import { BASE } from "../base/site.js";
 import { NAMESPACE, always } from "../base/store.js";
+import { excerpt } from "../files/attachment.js";
 import { subject } from "../talk/alerts.js";
 
 /** A storm of alerts shows this many notifications in a burst. After that, each replaces the previous one. */
@@ -49,7 +50,7 @@ let burst = { began: 0, count: 0 };
 /** Shows a notification. @param {Room} room @param {Notice} notice @param {string} me @param {() => void} open */
 export function tell(room, notice, me, open) {
   if (!is_wanted()) return;
-  const { reason, user, position, text = "" } = notice;
+  const { reason, user, position } = notice;
   const place = room.title(me);
   const title = reason === "alert" ? `${subject(notice) || "Alert"} (${place})` : reason === "escalation" ? `Untaken alert (${place})`
     : reason === "direct" || room.privacy === "direct" ? user : `${user} in ${place}`;
@@ -57,7 +58,7 @@ export function tell(room, notice, me, open) {
   const is_storm = (reason === "alert" || reason === "message") && (burst.count += 1) > BURST;
   // All tabs use the same tag, so the browser shows it once.
   const tag = NAMESPACE + (is_storm ? `storm:${burst.began}` : `${room.id}:${position}`);
-  const how = { body: text.slice(0, 200), tag, icon: `${BASE}app/mark.svg` };
+  const how = { body: excerpt(notice, 200), tag, icon: `${BASE}app/mark.svg` };
   try {
     const shown = new Notification(title, how);
     shown.onclick = () => {

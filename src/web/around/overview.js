@@ -2,6 +2,7 @@
 
 import { at, button, copier, make, rich } from "../base/dom.js";
 import { moment } from "../base/time.js";
+import { excerpt } from "../files/attachment.js";
 import { alert_body, alert_marker, handling_buttons } from "../messages/alert.js";
 import { count_untaken, subject } from "../talk/alerts.js";
 import { handling_of_alert } from "../talk/handling.js";
@@ -171,7 +172,7 @@ export class Overview {
   #inbox_row(item) {
     const is_unread = this.chat.unread.includes(item);
     const title = item.reason === "alert" ? subject(item) : item.title;
-    const text = item.text.length > EXCERPT_LENGTH_MAX ? `${item.text.slice(0, EXCERPT_LENGTH_MAX)}…` : item.text;
+    const text = excerpt(item, EXCERPT_LENGTH_MAX);
     return make(
       "li",
       { class: is_unread ? "row first unread" : "row first", tabindex: -1, "data-id": item.id },

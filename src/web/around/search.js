@@ -2,6 +2,7 @@
 
 import { at, button, icon, make, marked } from "../base/dom.js";
 import { moment } from "../base/time.js";
+import { excerpt } from "../files/attachment.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 
@@ -74,7 +75,7 @@ export class Search {
 
   /** @param {any} hit @param {string[]} words */
   hit(hit, words) {
-    const text = [hit.title, hit.text].filter(Boolean).join(": ");
+    const text = [hit.title, excerpt(hit, 300)].filter(Boolean).join(": ");
     const go = () => {
       const room = this.chat.rooms.get(hit.room);
       if (!room) return;
@@ -84,7 +85,7 @@ export class Search {
     };
     return make("li", {}, make("button", { type: "button", class: "hit", tabindex: -1, onclick: go },
       make("span", { class: "small" }, make("span", { dir: "auto" }, hit.name), make("time", {}, moment(hit.time))),
-      make("span", { dir: "auto" }, make("b", {}, hit.user), " ", ...marked(text.slice(0, 300), words))));
+      make("span", { dir: "auto" }, make("b", {}, hit.user), " ", ...marked(text, words))));
   }
 
   /** @param {number} index */

@@ -1,15 +1,20 @@
 // Writing: a field that is never disabled, with a draft for each room.
 
 import { at } from "../base/dom.js";
+import { Staging } from "../files/staging.js";
 import { load_draft, save_draft } from "../talk/drafts.js";
 
 /** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room */
 
 export class Composer {
-  /** @param {{act: (act: any) => void, sent: () => void, people: () => string[], me: () => string, may_change: (item: Item) => boolean}} by */
+  /**
+   * @param {{act: (act: any) => void, sent: () => void, people: () => string[], me: () => string, may_change: (item: Item) => boolean,
+   *   upload: (room: number, text: string, files: import("../files/uploads.js").LocalFile[]) => void, note: (text: string) => void}} by
+   */
   constructor(by) {
     this.by = by;
     this.text = /** @type {HTMLTextAreaElement} */ (at("text"));
+    this.staging = new Staging(by.note);
     /** @type {Room | null} */
     this.room = null;
     /** The message that is being changed. @type {Item | null} */
@@ -31,6 +36,7 @@ export class Composer {
     this.room = room;
     this.changing = null;
     this.text.value = load_draft(room);
+    this.staging.open(room.id);
     this.call(room);
     this.grow();
   }
@@ -40,6 +46,7 @@ export class Composer {
     const place = `Message ${room.title(this.by.me())} (${room.audience})`;
     this.text.setAttribute("aria-label", place);
     this.text.placeholder = place;
+    at("drop").textContent = `Drop files to attach them in ${room.title(this.by.me())} (${room.audience})`;
   }
 
   focus() {
@@ -56,6 +63,7 @@ export class Composer {
     this.text.style.setProperty("height", "auto");
     this.text.style.setProperty("height", `${this.text.scrollHeight}px`);
     at("cancel").hidden = !this.changing;
+    at("attach").hidden = Boolean(this.changing);
     at("state").textContent = this.changing ? "editing" : this.text.value ? "draft" : "";
   }
 
@@ -66,6 +74,13 @@ export class Composer {
     this.text.focus();
   }
 
+  /** Puts the text of a message that was not sent in front of a room's draft. @param {Room} room @param {string} text */
+  restore(room, text) {
+    const draft = [text, load_draft(room)].filter(Boolean).join("\n");
+    if (room === this.room && !this.changing) this.fill(draft);
+    else save_draft(room, draft);
+  }
+
   /** Says a message otherwise. @param {Item} item */
   change(item) {
     this.changing = item;
@@ -74,12 +89,14 @@ export class Composer {
 
   send() {
     const text = this.text.value.trim();
-    if (!text || !this.room) return;
+    const files = this.changing ? [] : this.staging.take();
+    if ((!text && !files.length) || !this.room) return;
     if (this.changing) {
       this.by.act({ edit: { room: this.changing.room, seq: this.changing.seq, text } });
       return this.open(this.room);
     }
-    this.by.act({ post: { room: this.room.id, text } });
+    if (files.length) this.by.upload(this.room.id, text, files);
+    else this.by.act({ post: { room: this.room.id, text } });
     this.fill("");
     this.by.sent();
   }

@@ -10,7 +10,8 @@ import { alert_body, alert_class, alert_marker, assignment, handling_buttons } f
 /**
  * What can be done with a message.
  * @typedef {{act: (act: any) => void, change: (item: Item) => void, may_change: (item: Item) => boolean,
- *   address: (item: Item) => string, handling: (item: Item) => Handling}} Acts
+ *   address: (item: Item) => string, handling: (item: Item) => Handling,
+ *   file: (attachment: import("../files/attachment.js").Attachment) => HTMLElement}} Acts
  */
 
 /** A message so soon after another of the same author needs no name. */
@@ -64,6 +65,7 @@ function said(item, handling, me, by) {
   });
   (body.querySelector(":scope > .text:last-child") ?? body).append(edited);
   if (item.link && /^https?:/.test(item.link)) body.append(link(item.link, item.link, { class: "small" }));
+  if (item.attachment) body.append(by.file(item.attachment));
   const reactions = [...(item.reactions ?? [])].map(([reaction, users]) => `${reaction} ${[...users].join(", ")}`);
   const below = [assignment(handling), handling.is_waiting && "waiting", ...reactions].filter(Boolean).join(" · ");
   if (below) body.append(make("div", { class: "small", dir: "auto" }, below));
@@ -76,7 +78,7 @@ const prose = (text, me) => text.split(/`([^`\n]+)`/).flatMap((part, n) => (n % 
 /** @param {Item} item @param {string} text @param {HTMLElement[]} handlers @param {string} me @param {Acts} by */
 function acts(item, text, handlers, me, by) {
   const { room, seq } = item;
-  const all = [copier("Copy", text, { "data-action": "copy" }), copier("Copy link", by.address(item))];
+  const all = [copier("Copy", text || (item.attachment?.name ?? ""), { "data-action": "copy" }), copier("Copy link", by.address(item))];
   if (by.may_change(item)) all.push(button("Edit", () => by.change(item)), remover(() => by.act({ delete: { room, seq } })));
   all.push(...handlers);
   if (item.user !== me) {
@@ -108,7 +110,9 @@ function alarm(item, handling, me, by) {
   const main = (handling.assignee ?? me) === me ? buttons.shift() : undefined;
   const text = [item.title, item.text].filter(Boolean).join(": ");
   const copiers = [copier("Copy", text, { "data-action": "copy" }), copier("Copy link", by.address(item))];
-  return [alert_body(item, handling, me, main), make("div", { class: "acts" }, ...copiers, ...buttons)];
+  const body = alert_body(item, handling, me, main);
+  if (item.attachment) body.append(make("div", { class: "alert-file" }, by.file(item.attachment)));
+  return [body, make("div", { class: "acts" }, ...copiers, ...buttons)];
 }
 
 /** Never wrapped, and not higher than some lines until somebody wants to see all. @param {string} text @param {string} me */

@@ -2,6 +2,9 @@
 
 import { BASE } from "../base/site.js";
 import { NAMESPACE, always, here, random } from "../base/store.js";
+import { as_written } from "../files/attachment.js";
+import { FileChannel } from "../files/channel.js";
+import { Uploads } from "../files/uploads.js";
 import { OpenAlerts } from "./alerts.js";
 import { Continuity } from "./continuity.js";
 import { detach_drafts } from "./drafts.js";
@@ -27,7 +30,7 @@ const REMEMBERED = 50;
 const CHANGES_FOR = 3_600_000;
 
 /** @typedef {import("./rooms.js").Item} Item */
-/** @typedef {Pick<import("./inbox.js").InboxItem, "reason" | "position" | "user"> & {title?: string, text?: string}} Notice */
+/** @typedef {Pick<import("./inbox.js").InboxItem, "reason" | "position" | "user"> & Pick<Item, "title" | "text" | "attachment">} Notice */
 /**
  * Who wants to hear of what has happened.
  * @typedef {{
@@ -40,6 +43,7 @@ const CHANGES_FOR = 3_600_000;
  *   counts: () => void,
  *   notify: (room: Room, notice: Notice) => void,
  *   sent: () => void,
+ *   uploads: () => void,
  *   note: (text: string) => void,
  *   renamed: () => void,
  *   gone: (room: Room, unsent: string[]) => void,
@@ -98,6 +102,8 @@ export class Chat {
         by.stranger(code === "name_taken" || code === "name_owned" ? `${this.session.name} is taken. Choose another name, or log in if this is your account.` : why);
       },
     });
+    this.file_channel = new FileChannel(this);
+    this.uploads = new Uploads(this);
     this.link = new Link({
       heard: (message) => this.heard(message),
       failed: by.connecting,
@@ -108,6 +114,7 @@ export class Chat {
         this.lost_at = is_expected ? 0 : Date.now();
         this.lost = this.server;
         this.continuity.disconnected();
+        this.file_channel.disconnect();
         this.forget_questions();
         this.distrust();
         by.lost();
@@ -168,7 +175,7 @@ export class Chat {
   /** @param {any} message */
   heard(message) {
     if (this.session.hear(message)) return this.by.sent();
-    if (this.continuity.hear(message)) return;
+    if (this.continuity.hear(message) || this.uploads.hear(message)) return;
     const then = this.asked.get(message.id);
     if (message.id && then) {
       this.asked.delete(message.id);
@@ -183,7 +190,7 @@ export class Chat {
         this.text_bytes_max = message.text_bytes_max;
         return;
       case "item":
-        return this.item(message);
+        return this.item(as_written(message));
       case "gap":
         return this.gap(message);
       case "room":
@@ -215,6 +222,7 @@ export class Chat {
   /** Drops all that refers to a replaced history. A room id may mean another room now, so unsent messages become drafts. */
   start_over() {
     const posts = this.session.sent.flatMap(({ act }) => act.post ?? []);
+    posts.push(...this.uploads.remove(() => true).filter(({ text }) => text));
     detach_drafts(posts.map(({ room, text }) => ({ name: this.rooms.get(room)?.name ?? "", text })));
     this.session.abandon();
     this.rooms.clear();
@@ -331,6 +339,7 @@ export class Chat {
   async opened() {
     const pause = this.lost_at && Date.now() - this.lost_at;
     this.lost_at = 0;
+    this.uploads.on_session_opened();
     this.by.opened(pause, this.lost);
     for (const room of this.rooms.values()) {
       Object.assign(room, { is_reading: false, older: [] });
@@ -394,7 +403,8 @@ export class Chat {
     if (!this.rooms.delete(room.id)) return;
     const unsent = this.session.sent.filter(({ act }) => act.post?.room === room.id);
     unsent.forEach((sent) => this.session.drop(sent));
-    this.by.gone(room, unsent.map(({ act }) => act.post.text));
+    const uploads = this.uploads.remove((upload) => upload.room === room.id);
+    this.by.gone(room, [...unsent.map(({ act }) => act.post.text), ...uploads.map(({ text, file }) => text || file.name)]);
   }
 
   /** A room that is there, and followed from now on. @param {any} info @param {boolean} [is_own] whether it is from `own_rooms` @returns {Room} */
@@ -549,15 +559,20 @@ export class Chat {
 
   /** Does something that the user wants, once, at whichever server. @param {any} act */
   act(act) {
-    const bytes = new TextEncoder().encode(act.post?.text ?? act.edit?.text ?? "").length;
-    const why = `Message exceeds the ${Math.floor(this.text_bytes_max / 1024)} KiB limit.`;
-    if (bytes <= this.text_bytes_max) this.session.do(act);
+    const why = this.check_length(act.post?.text ?? act.edit?.text ?? "");
+    if (!why) this.session.do(act);
     else if (act.post) this.session.refuse(act, why);
     else this.by.note(why);
   }
 
+  /** Returns an error message if a text is too long to send, or else an empty string. @param {string} text */
+  check_length(text) {
+    return new TextEncoder().encode(text).length > this.text_bytes_max ? `Message exceeds the ${Math.floor(this.text_bytes_max / 1024)} KiB limit.` : "";
+  }
+
   /** An act of the user's came to something. @param {import("./session.js").Sent} sent @param {any} outcome */
   told(sent, outcome) {
+    if (this.uploads.on_outcome(sent, outcome)) return;
     const { create, join, gather, remove, rename, place } = sent.act;
     if (place) this.left.delete(place.room);
     if (outcome.code && !sent.act.post) {

@@ -31,6 +31,11 @@ export class Continuity {
     addEventListener("pagehide", () => this.#save());
   }
 
+  /** @returns {boolean} Whether the connected server runs an older release. */
+  get is_server_outdated() {
+    return this.#server === "unsupported";
+  }
+
   /** Asks the server for the cluster's id and members. */
   watch() {
     this.#server = "asked";

@@ -5,7 +5,8 @@
  * A room event, as the server sends it.
  * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
  *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
- *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number}} RoomEvent
+ *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number,
+ *   attachment?: import("../files/attachment.js").Attachment}} RoomEvent
  */
 
 /**
@@ -119,6 +120,7 @@ export class Timeline {
     const item = earlier && !fires_again ? earlier : { ...event, first_seq: event.seq, state: "none" };
     if (item === earlier) {
       Object.assign(item, event, { position: item.position, time: item.time, changed: event.time, edited: undefined });
+      item.attachment = event.attachment;
     } else {
       const is_same_day = earlier && new Date(earlier.time).toDateString() === new Date(event.time).toDateString();
       if (is_same_day) item.times = (earlier.times ?? 1) + 1;
@@ -151,7 +153,7 @@ function amend(item, event) {
       break;
     case "deleted":
       Object.assign(item, { event: "removed", title: "", text: "", link: "", state: "none", is_alert: false });
-      item.assignee = item.reactions = item.edited = undefined;
+      item.assignee = item.reactions = item.edited = item.attachment = undefined;
       break;
     case "taken":
       if (!is_closed) Object.assign(item, { state: open_state, assignee: event.user });

@@ -1,0 +1,25 @@
+// Turns the start of a text file into printable lines. This module has no DOM dependencies.
+
+/** Longer lines are cut, because they make the layout slow. */
+const LINE_LENGTH_MAX = 2000;
+
+/* eslint-disable no-control-regex -- these patterns remove control characters */
+/** ANSI sequences, of which the last may be cut off: CSI (such as colors), OSC (such as links), and the short ones. */
+const ESCAPE = /\x1b(?:\[[0-?]*[ -/]*[@-~]?|\][^\x07\x1b\n]*\x07?|[ -/]*[0-~]?)/g;
+const CONTROL = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g;
+/* eslint-enable no-control-regex */
+
+/**
+ * @param {Uint8Array} bytes UTF-8, or UTF-16 with a byte order mark.
+ * @param {boolean} is_whole False if the bytes may end within a character.
+ * @returns {string[]}
+ */
+export function decode_lines(bytes, is_whole) {
+  const encoding = { 0xfffe: "utf-16le", 0xfeff: "utf-16be" }[(bytes[0] << 8) | bytes[1]] ?? "utf-8";
+  const text = new TextDecoder(encoding).decode(bytes, { stream: !is_whole });
+  const lines = text.replace(ESCAPE, "").split(/\r{0,2}\n|\r/);
+  if (lines.at(-1) === "") lines.pop();
+  return lines
+    .map((line) => line.replace(CONTROL, ""))
+    .map((line) => (line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}…` : line));
+}
