@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::FileMessage;
 use crate::types::{Lamport, Position, RoomId, Seq};
 
 /// Why an item is in an inbox. The order of variants is part of the checkpoint format and the native protocol.
@@ -48,6 +49,10 @@ pub struct InboxItem {
     pub priority: u8,
     /// Whether the account's read marker in the room is before the message.
     pub unread: bool,
+    /// The message, if it has a file and has not been edited. The fields above then hold its text form, which is all
+    /// that the native protocol carries.
+    #[serde(skip)]
+    pub(crate) file: Option<Box<FileMessage<'static>>>,
 }
 
 /// Consecutive items of an inbox, oldest first.

@@ -10,7 +10,7 @@ use crate::chat::admission::shorten;
 use crate::chat::inbox::Reference;
 use crate::limits;
 use crate::model::{
-    ErrorCode, EventKind, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
+    ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
 use crate::protocol::wire::entry;
 use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest};
@@ -32,7 +32,7 @@ struct InboxRequest {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct InboxReads {
-    /// The events, each as a notice with a shortened text. `None` for an event that retention has removed.
+    /// The events, each as a notice or file message with a shortened text. `None` if retention has removed it.
     cached: BTreeMap<EventKey, Option<RoomEvent<'static>>>,
     /// The keys of `cached`, oldest first.
     cache_order: VecDeque<EventKey>,
@@ -51,13 +51,15 @@ impl InboxReads {
 
     pub fn cache(&mut self, key: EventKey, event: Option<&RoomEvent<'_>>) {
         let content = event.map(|event| {
-            let notice = match &event.what {
-                EventKind::Notice(notice) => notice.by_ref(),
-                EventKind::File(message) => message.text_form(),
-                other => Notice { text: other.text().unwrap_or_default().into(), ..Notice::default() },
+            let notice = event.what.notice().map(Notice::by_ref).unwrap_or_default();
+            let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
+            let notice = Notice { text, tags: "".into(), ..notice };
+            let what = if let EventKind::File(message) = &event.what {
+                let (attachment, url) = (message.attachment.clone(), message.url.clone());
+                EventKind::File(FileMessage { notice, attachment, url }.into())
+            } else {
+                EventKind::Notice(notice.into())
             };
-            let text = shorten(&notice.text, limits::INBOX_TEXT_BYTES_MAX).into();
-            let what = EventKind::Notice(Notice { text, tags: "".into(), ..notice }.into());
             RoomEvent { what, user: event.user.as_ref().into(), ..*event }.into_owned()
         });
         if self.cached.insert(key, content).is_none() {
@@ -190,9 +192,16 @@ impl Node {
         &self,
         account: AccountId,
         (id, item): (Lamport, &Reference),
-        event: &RoomEvent<'_>,
+        event: &RoomEvent<'static>,
     ) -> Option<InboxItem> {
-        let EventKind::Notice(notice) = &event.what else { return None };
+        let (notice, file) = match &event.what {
+            EventKind::File(message) => {
+                let notice = message.text_form();
+                let text = shorten(&notice.text, limits::INBOX_TEXT_BYTES_MAX).into();
+                (Notice { text, ..notice }, Some(message.clone()))
+            }
+            other => (other.notice()?.by_ref(), None),
+        };
         // The state does not list every old version of a deleted message.
         if self.state.is_deleted_version(event) {
             return None;
@@ -222,6 +231,7 @@ impl Node {
                 InboxReason::Invitation | InboxReason::Message => notice.priority,
             },
             unread: marker.is_none_or(|marker| marker < item.seq && item.seq > Seq(0)),
+            file,
         })
     }
 }

@@ -195,7 +195,7 @@ async function previews(sender, reader) {
  * @param {User} mara
  * @param {User} jonas
  */
-async function amendments(mara, jonas) {
+async function edit_delete_and_find(mara, jonas) {
   const { page } = mara;
   await attach(mara, { "@jonas.txt": "notes" });
   await mara.says("first");
@@ -207,16 +207,22 @@ async function amendments(mara, jonas) {
   assert.ok(await card(jonas, "@jonas.txt").isVisible());
   assert.equal(await jonas.page.locator("#log .mention").count(), 0);
 
-  await page.click("#find");
-  await page.fill("#sought", "jonas.txt");
-  await page.locator(".hit", { hasText: "[file: @jonas.txt, 5 B]" }).waitFor();
-  await page.keyboard.press("Escape");
-
   const row = page.locator("#log > li").last();
   await row.hover();
   await press(row, "Delete");
   await press(row, "Confirm delete");
   await card(jonas, "@jonas.txt").waitFor({ state: "detached" });
+
+  // The server cuts this text in the inbox, so only the item's attachment has the name.
+  await attach(jonas, { "plan.txt": "notes" });
+  await jonas.says(`@mara ${"read this ".repeat(500)}`);
+  await page.click("#to-inbox");
+  await page.locator("#overview-list").getByText("… [file: plan.txt, 5 B]").waitFor();
+  await press(page.locator("#overview-list"), "Open");
+  await page.click("#find");
+  await page.fill("#sought", "plan.txt");
+  await page.locator(".hit", { hasText: "… [file: plan.txt, 5 B]" }).waitFor();
+  await page.keyboard.press("Escape");
 }
 
 /**
@@ -288,7 +294,7 @@ export default async function files() {
     await paste_drop_and_pick(mara, jonas, servers);
     await previews(jonas, mara);
     await mara.pictured("files");
-    await amendments(mara, jonas);
+    await edit_delete_and_find(mara, jonas);
     await rejection_and_cancel(mara, servers);
     await failover(mara, jonas, servers);
   } finally {

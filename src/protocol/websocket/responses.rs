@@ -7,8 +7,8 @@ use serde::Serialize;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use crate::model::{
     AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse,
-    HistoryCheck, Hit, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response,
-    RoomEvent, RoomInfo, RoomRole, Watched,
+    HistoryCheck, Hit, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy,
+    Response, RoomEvent, RoomInfo, RoomRole, Watched,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -145,8 +145,10 @@ enum WebSocketResponse<'a> {
     },
     Inbox {
         id: u64,
-        #[serde(flatten)]
-        page: &'a InboxPage,
+        items: Vec<InboxItemJson<'a>>,
+        cursor: Lamport,
+        more: bool,
+        fresh: bool,
     },
     NotificationSettings {
         id: u64,
@@ -251,6 +253,14 @@ struct HitJson<'a> {
     name: &'a str,
     #[serde(flatten)]
     line: EventJson<'a>,
+}
+
+#[derive(Serialize)]
+struct InboxItemJson<'a> {
+    #[serde(flatten)]
+    item: &'a InboxItem,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attachment: Option<PostedFileJson<'a>>,
 }
 
 /// A room event. `event` is its kind and determines which optional fields are present.
@@ -380,7 +390,11 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Alerts { id, alerts, more, fresh } => {
             WebSocketResponse::Alerts { id: *id, alerts, more: *more, fresh: *fresh }
         }
-        Response::Inbox { id, page } => WebSocketResponse::Inbox { id: *id, page },
+        &Response::Inbox { id, page: InboxPage { ref items, cursor, more, fresh } } => {
+            let items =
+                items.iter().map(|item| InboxItemJson { item, attachment: item.file.as_deref().map(Into::into) });
+            WebSocketResponse::Inbox { id, items: items.collect(), cursor, more, fresh }
+        }
         Response::NotificationSettings { id, settings } => {
             WebSocketResponse::NotificationSettings { id: *id, settings }
         }
