@@ -2,6 +2,8 @@
 
 mod accounts;
 mod alerts;
+mod file_removal;
+mod files;
 mod identities;
 mod outsiders;
 mod random;

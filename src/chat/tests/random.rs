@@ -257,6 +257,9 @@ pub(super) fn check_invariants(state: &State) {
         assert_eq!(users, present, "room's user list does not match the sessions in the room");
         assert_eq!(room.members(), present.len());
     }
+    for (_, record, upload) in state.files().reservations() {
+        assert!(state.session(upload.session).is_some() && state.room(record.room).is_some(), "an upload is orphaned");
+    }
 }
 
 #[test]

@@ -44,6 +44,10 @@ fn a_value_means_the_same_as_in_the_file() {
         ("chat.read_without_quorum", "forever"),
         ("log.retention", "90d"),
         ("log.retention", "20GiB"),
+        ("files.size_max", "0B"),
+        ("files.user_quota", "5MiB"),
+        ("files.total_quota", "1TiB"),
+        ("files.retention", "30d"),
         ("cluster.election", "lcr"),
         ("cluster.leader", "sticky"),
         ("cluster.routing", "redirect"),
@@ -82,6 +86,9 @@ fn typed_keys_and_values_work_or_are_explained() {
         ("chat.message_size_max", "1GiB", "must be between"),
         ("chat.messages_per_second", "-1", "expected an integer"),
         ("log.retention", "1MiB", "must be at least"),
+        ("files.size_max", "17GiB", "between 0B, which turns uploads off, and 16GiB"),
+        ("files.retention", "0s", "an age of at least 1s"),
+        ("files.retention", "20GiB", "an age of at least 1s"),
         ("timing.heartbeat_interval", "1s", "less than two heartbeats"),
     ] {
         let error = parse(key, value).unwrap_err();

@@ -1,5 +1,7 @@
 //! Tests of mentions, inboxes and watching, as clients see them.
 
+mod files;
+
 use super::*;
 use crate::chat::command::PasswordHash;
 use crate::model::{

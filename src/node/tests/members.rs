@@ -1,5 +1,7 @@
 //! Tests of membership requests, on clusters of nodes that exchange their messages directly.
 
+mod files;
+
 use super::*;
 use crate::chat::command::LeaderCommand;
 use crate::config::Secret;

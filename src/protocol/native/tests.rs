@@ -415,6 +415,7 @@ fn golden_bytes_of_membership_requests() {
             "1c05 09 08 01 027331 01 02 00 00 0107 00 01 027331 0168 03 0104 05 06 010163 00 010a 01027331 00 07",
         ),
         (Response::MembersChanged { id: 5, result: Err(ChangeError::CatchingUp(id)) }, "1d05 01 03 027331"),
+        (Response::MembersChanged { id: 5, result: Err(ChangeError::CopyingFiles(2)) }, "1d05 01 05 02"),
     ] {
         let body = body(2, &response);
         assert_eq!(hex::encode(&body), golden.replace(' ', ""));
@@ -449,6 +450,58 @@ fn backup_frames_are_stable() {
         let response = Response::Backup { id: 5, response: response.into() };
         let body = body(2, &response);
         assert_eq!(hex::encode(&body), golden);
+        assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
+    }
+}
+
+#[test]
+fn file_frames_are_stable() {
+    use crate::model::{Attachment, FileMessage, FileRequest, FileResponse};
+    use crate::types::{Blob, FileId};
+    let (file, bytes) = (FileId(2), || Blob::new(b"b"));
+    for (request, golden) in [
+        (FileRequest::Write { file, offset: 3, bytes: bytes() }, "1d05 00 02 03 0162"),
+        (FileRequest::Finish { file, size: 3 }, "1d05 01 02 03"),
+        (FileRequest::Info { file }, "1d05 02 02"),
+        (FileRequest::Read { file, offset: 3, length: 4 }, "1d05 03 02 03 04"),
+    ] {
+        let (request, mut out) = (Request::File { id: 5, request }, Vec::new());
+        encode_request(&request, &mut out);
+        assert_eq!(hex::encode(&out[LENGTH_BYTES..]), golden.replace(' ', ""));
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]), Ok(RequestFrame::Ask(request)));
+    }
+    let attachment =
+        Attachment { id: file, name: "n".into(), size: 4, media_type: "m".into(), dimensions: Some((5, 6)) };
+    let notice = Notice { text: "t".into(), ..Notice::default() };
+    let event = RoomEvent {
+        room: RoomId(1),
+        position: Position(2),
+        seq: Seq(3),
+        lamport: Lamport(4),
+        time_ms: 5,
+        session: SessionId(6),
+        client_seq: ClientSeq(7),
+        user: "a".into(),
+        what: EventKind::File(FileMessage { notice, attachment: attachment.clone(), url: "u".into() }.into()),
+    };
+    let of = |response: FileResponse| Response::File { id: 5, response: response.into() };
+    for (response, golden) in [
+        (of(FileResponse::Written { offset: 3 }), "2205 00 03"),
+        (of(FileResponse::Expected { offset: 3 }), "2205 01 03"),
+        (of(FileResponse::Replicating { copied: 3 }), "2205 02 03"),
+        (of(FileResponse::Stored(attachment.clone())), "2205 03 ATTACHMENT"),
+        (of(FileResponse::Info(attachment)), "2205 04 ATTACHMENT"),
+        (of(FileResponse::Data { offset: 3, bytes: bytes() }), "2205 05 03 0162"),
+        (
+            Response::Acks(vec![Ack { seq: ClientSeq(7), outcome: Outcome::Reserved { file, size_max: 4 } }]),
+            "0301 07 04 02 04",
+        ),
+        (Response::Item(event), "0c 01020304050607 0161 06 10TEXT 00 0175 00 00 03 01 ATTACHMENT 0175 01 00"),
+    ] {
+        let golden =
+            golden.replace("ATTACHMENT", "02 016e 04 016d 010506").replace("TEXT", &hex::encode("t [file: n, 4 B]"));
+        let body = body(2, &response);
+        assert_eq!(hex::encode(&body), golden.replace(' ', ""));
         assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
     }
 }

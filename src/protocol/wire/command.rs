@@ -625,11 +625,58 @@ mod tests {
             Setting::HeartbeatInterval(Span(9)),
             Setting::FailureTimeout(Span(9)),
             Setting::ElectionTimeout(Span(9)),
+            Setting::FileSizeMax(9),
+            Setting::FileUserQuota(9),
+            Setting::FileTotalQuota(9),
+            Setting::FileRetention(Some(Span(9))),
         ];
         let record = Command::Leader(LeaderCommand::RecordSettings(settings.into_iter().collect()));
-        let golden = "250001001b000000 0c 0002 0109 0209 0309 040109 050209 0601 0701 0801 0909 0a09 0b09";
+        let golden =
+            "2500010024000000 10 0002 0109 0209 0309 040109 050209 0601 0701 0801 0909 0a09 0b09 0c09 0d09 0e09 0f0109";
         for (command, end) in [(record, golden), (account_command(Change::Configure(settings[0])), "0d 0002")] {
             assert!(hex::encode(&*encode(&command)).ends_with(&end.replace(' ', "")), "{command:?}");
+            assert_eq!(decode(&encode(&command)), Ok(command));
+        }
+    }
+
+    #[test]
+    fn golden_bytes_of_files() {
+        use crate::chat::{LeaderFileCommand, ServerFileCommand};
+        use crate::model::{FileContent, FileHash, FileLimits};
+        use crate::types::{DirectoryId, FileId, Span};
+        let (room, file, directory, files) = (RoomId(1), FileId(2), DirectoryId(3), || vec![FileId(2)]);
+        let content =
+            FileContent { size: 4, hash: FileHash([9; 32]), media_type: "m".into(), dimensions: Some((5, 6)) };
+        let notice = Notice { text: "t".into(), key: "k".into(), ..Notice::default() }.into();
+        let post = Operation::PostFile { room, notice, attachment: content.attachment(file, "n").into(), dedup: None };
+        let (retention, upload_timeout) = (Some(Span(4)), Span(5));
+        let limits = FileLimits { size_max: 1, user_quota: 2, total_quota: 3, retention, upload_timeout };
+        let report = |command| Command::Server(ServerCommand::Files(command));
+        let decide = |command| Command::Leader(LeaderCommand::Files(command));
+        for (command, kind, body) in [
+            (
+                operation_command(Operation::ReserveFile { room, size: Some(4), dedup: None }),
+                23,
+                "HEAD 03416e6e 01 0104 00",
+            ),
+            (operation_command(post), 24, "HEAD 01 03416e6e 0174 00 00 00 00 016b 03 02 016e 04 016d 010506"),
+            (operation_command(Operation::CancelFile { file }), 25, "HEAD 03416e6e 02"),
+            (
+                report(ServerFileCommand::Stored { directory, copies: vec![(file, content)] }),
+                51,
+                "00 03 01 02 04 HASH 016d 010506",
+            ),
+            (report(ServerFileCommand::Lost { directory, files: files() }), 51, "01 03 0102"),
+            (report(ServerFileCommand::Touch { files: files() }), 51, "02 0102"),
+            (decide(LeaderFileCommand::Limits(limits)), 52, "00 01 02 03 0104 05"),
+            (decide(LeaderFileCommand::Durable { as_of: LogIndex(7), files: files() }), 52, "01 07 0102"),
+            (decide(LeaderFileCommand::Remove { files: files() }), 52, "02 0102"),
+            (decide(LeaderFileCommand::Expire), 52, "03"),
+            (decide(LeaderFileCommand::ForgetHolder { directory }), 52, "04 03"),
+        ] {
+            let body = body.replace("HEAD", "fb2c010705fc70110100").replace("HASH", &"09".repeat(32)).replace(' ', "");
+            let golden = format!("{kind:02x}000100{:02x}000000{body}", body.len() / 2);
+            assert_eq!(hex::encode(&*encode(&command)), golden);
             assert_eq!(decode(&encode(&command)), Ok(command));
         }
     }

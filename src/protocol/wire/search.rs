@@ -256,6 +256,25 @@ mod tests {
     }
 
     #[test]
+    fn finds_a_file_by_its_name_and_the_words_in_it() {
+        let attachment = crate::model::Attachment { name: "Crash_db1 日志.tar.gz".into(), ..Default::default() }.into();
+        let act = Operation::PostFile { room: RoomId(7), notice: Box::default(), attachment, dedup: None };
+        let (mut entry, mut indexed) = (entry(&[]), Vec::new());
+        encode_into(
+            &Command::Act(SequencedOperation { head: OperationHeader::default(), user: "Ann".into(), act }),
+            &mut entry,
+        );
+        terms(&entry, |term| indexed.push(term));
+        for (word, is_found) in
+            [("crash_db1 日志.tar.gz", true), ("db1", true), ("日志", true), (".gz", true), ("db", false)]
+        {
+            let query = PreparedQuery::new(&search(&[word]), None, None);
+            assert_eq!(!query.find(&entry).is_empty(), is_found, "{word}");
+            assert_eq!(query.terms().iter().all(|term| indexed.contains(term)), is_found, "{word}");
+        }
+    }
+
+    #[test]
     fn every_match_contains_all_query_terms() {
         let parts = ["disk", "Ä", "a\u{308}", " ", "-", "库", "ที่", "İ", "ß", "ﬁ", "1", "\n", "’", "が"];
         let mut rng = Rng::new(7);
