@@ -104,6 +104,41 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
           description: A server with a full disk cannot store new messages. Free up space, or set `retention`.
+      - alert: SyncNetFilesLost
+        expr: max(syncnet_files_lost{job="syncnet"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No server has an intact copy of {{ $value }} files"
+          description: "`syncnetctl log verify DATA_DIR` on a server names them. Copy them from a backup, or delete their messages."
+      - alert: SyncNetFilesUnderReplicated
+        expr: max(syncnet_files_under_replicated{job="syncnet"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "No majority of the voters has {{ $value }} files"
+          description: The servers fetch them from each other. Until then, start any offline server, and do not wipe or remove one.
+      - alert: SyncNetFilesNotRepaired
+        expr: syncnet_files_missing{job="syncnet"} + syncnet_files_corrupt{job="syncnet"} > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no intact copy of {{ $value }} files"
+          description: The server has been fetching files for an hour. Check its log, its disk and its links.
+      - alert: SyncNetFilesRejected
+        expr: syncnet_files_rejecting{job="syncnet"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} rejects files"
+          description: Uploads fail unless a majority can store them. Free up space, check the disk, or lower `files.total_quota`.
+      - alert: SyncNetFileQuotaNearlyFull
+        expr: max(syncnet_files_bytes{job="syncnet"} / (syncnet_files_quota_bytes{job="syncnet"} > 0)) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Files use {{ $value | humanizePercentage }} of their quota"
+          description: At 100%, uploads are rejected. Delete files, set `files.retention`, or raise `files.total_quota`.
       - alert: SyncNetBackupOverdue
         expr: time() - (max(syncnet_backup_last_success_timestamp_seconds{job="syncnet"}) > 0) > 26 * 3600
         for: 10m

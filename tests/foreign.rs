@@ -238,8 +238,12 @@ fn promtool_accepts_the_metrics_and_alert_rules() {
         rules.display()
     );
     fs::write(cluster.path("test.yml"), test).unwrap();
-    let [health, backup] = ["health", "backup"].map(|it| package_dir().join(format!("tests/foreign/{it}_rules.yml")));
-    promtool(&["test", "rules", "test.yml", &health.to_string_lossy(), &backup.to_string_lossy()], "");
+    let [health, backup, file] =
+        ["health", "backup", "file"].map(|it| package_dir().join(format!("tests/foreign/{it}_rules.yml")));
+    promtool(
+        &["test", "rules", "test.yml", &health.to_string_lossy(), &backup.to_string_lossy(), &file.to_string_lossy()],
+        "",
+    );
 }
 
 /// Sends a disk-full alert to Alertmanager. If `ends` is set, the alert is marked as resolved at that time.

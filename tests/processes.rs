@@ -33,6 +33,8 @@ mod faults;
 mod files_cli;
 #[path = "processes/files_http.rs"]
 mod files_http;
+#[path = "processes/files_ops.rs"]
+mod files_ops;
 #[path = "processes/files_websocket.rs"]
 mod files_websocket;
 #[path = "processes/finding_servers.rs"]

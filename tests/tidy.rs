@@ -200,14 +200,31 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("protocol::wire", &["consensus", "chat"]),
     ("storage", &[]),
     // Storage may use the entry types and their checksum chain, but not the consensus algorithm.
-    ("storage::log", &["consensus::message", "consensus::chain", "protocol::wire"]),
+    ("storage::log", &["consensus::message", "consensus::chain", "protocol::wire", "storage::files::FILES_DIR"]),
+    ("storage::files", &["protocol::wire", "storage::log::disk"]),
     (
         "storage::maintenance",
-        &["consensus::message", "consensus::chain", "consensus::members", "chat", "protocol::wire", "storage::log"],
+        &[
+            "consensus::message",
+            "consensus::chain",
+            "consensus::members",
+            "chat",
+            "protocol::wire",
+            "storage::files",
+            "storage::log",
+        ],
     ),
     (
         "storage::backup",
-        &["consensus::message", "consensus::chain", "chat", "protocol::wire", "storage::log", "storage::maintenance"],
+        &[
+            "consensus::message",
+            "consensus::chain",
+            "chat",
+            "protocol::wire",
+            "storage::files",
+            "storage::log",
+            "storage::maintenance",
+        ],
     ),
     (
         "storage::restore",
@@ -217,11 +234,12 @@ const LAYERS: &[(&str, &[&str])] = &[
             "chat",
             "protocol::wire",
             "storage::backup",
+            "storage::files",
             "storage::log",
             "storage::maintenance",
         ],
     ),
-    // The node may use the maintenance worker's message types, but not the worker itself.
+    // The node may use the message types of the maintenance worker and the file store, but not the workers themselves.
     (
         "node",
         &[
@@ -230,6 +248,9 @@ const LAYERS: &[(&str, &[&str])] = &[
             "consensus",
             "chat",
             "storage::log",
+            "storage::files::FileJob",
+            "storage::files::FileReport",
+            "storage::files::StoreError",
             "storage::maintenance::MaintenanceJob",
             "storage::maintenance::MaintenanceReport",
             "storage::maintenance::RetentionStatus",
@@ -249,6 +270,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             // A joining server is the client of a member.
             "client::members",
             "client::operator_channel",
+            "storage::files",
             "storage::maintenance",
             "storage::log",
             "consensus",
@@ -260,7 +282,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("client::api", &["client", "client::core", "chat::admission"]),
     ("cli", &[]),
     ("cli::args", &["client::settings"]),
-    ("cli::backup", &["cli::args", "cli::commands", "client", "storage::backup"]),
+    ("cli::backup", &["cli::args", "cli::commands", "client", "storage::backup", "storage::files"]),
     ("cli::commands", &["cli::args", "client", "client::core", "chat"]),
     (
         "cli::setup",

@@ -10,11 +10,13 @@ pub(crate) const BACKUPS_MAX: usize = 4;
 pub(crate) const BACKUP_READ_PAUSE: Span = Span::from_ms(2);
 /// Maximum payload bytes per read for a backup, unless a single entry is larger. The entries must fit into one frame.
 pub(crate) const BACKUP_READ_BYTES_MAX: usize = 192 * 1024;
+/// Maximum files per page of a backup's listing. Each takes up to 160 bytes.
+pub(crate) const BACKUP_FILES_PER_PAGE: usize = 1024;
 /// Maximum size of a block in a pack, in bytes. A block is held in memory until its hash has been checked.
 pub(crate) const BACKUP_BLOCK_BYTES_MAX: usize = 1024 * 1024;
 /// Size at which a pack is closed, in bytes. A terabyte takes 16,384 files, and pruning rewrites at most one of them.
 pub(crate) const BACKUP_PACK_BYTES: u64 = 64 * 1024 * 1024;
-/// Maximum size of a manifest that is read, in bytes. This is enough for 30 TB of packs.
+/// Maximum size of a manifest that is read, in bytes. This is enough for 30 TB of packs, or for 1.5 million files.
 pub(crate) const BACKUP_MANIFEST_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// How long a backup waits for a response before it tries the next server. It is longer than `READ_TIMEOUT`, and
 /// shorter than the ten seconds that container runtimes allow for stopping.
@@ -26,5 +28,6 @@ pub(crate) const BACKUP_REPEAT_DELAY_MAX: Span = Span::from_ms(300_000);
 
 // An entry's term, kind and length take at most 15 bytes.
 const _: () = assert!(BACKUP_READ_BYTES_MAX + 15 * READ_ENTRIES_MAX + 64 <= CLIENT_FRAME_BYTES_MAX);
+const _: () = assert!(BACKUP_FILES_PER_PAGE * 160 + 256 <= CLIENT_FRAME_BYTES_MAX);
 const _: () = assert!(PAYLOAD_BYTES_MAX + 15 + 64 <= CLIENT_FRAME_BYTES_MAX);
 const _: () = assert!(CLIENT_FRAME_BYTES_MAX <= BACKUP_BLOCK_BYTES_MAX);

@@ -24,3 +24,10 @@ pub(crate) const UNREACHABLE_CONFIRMATION_DELAY: Span = Span::from_ms(250);
 /// Maximum size of a key or a value in `syncnetctl config`, in bytes. The longest valid one has 25. A waiting request
 /// holds both, and the event loop parses them.
 pub(crate) const SETTING_TEXT_BYTES_MAX: usize = 64;
+/// How long a server may lack a file after its upload before that is reported. The majority does not wait for the
+/// slowest server.
+pub(crate) const FILE_COPY_GRACE: Span = Span::from_ms(30_000);
+/// How long it is reported that the disk has rejected a file. A server that still lacks the file tries again before then.
+pub(crate) const FILE_REJECTION_SHOWN: Span = super::FILE_FAILURE_DELAY.1.times(2);
+/// Maximum file ids in a status or a warning, which must fit on a line or two.
+pub(crate) const FILE_IDS_SHOWN_MAX: usize = 8;

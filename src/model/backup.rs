@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::types::{Blob, ClusterId, LogIndex};
+use super::FileContent;
+use crate::types::{Blob, ClusterId, FileId, LogIndex};
 
 /// A step of a backup. The order of variants and fields is part of the client protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -17,6 +18,9 @@ pub enum BackupRequest {
     /// Reports that a backup up to `index` is durable. The report is lost if the leader changes, so the client
     /// checks it with `Head`.
     Record { index: LogIndex },
+    /// Lists the posted files, skipping the first `offset`. Offset 0 selects the server's current state, to which all
+    /// pages refer. The bytes are read with `Request::File`.
+    Files { offset: u64 },
 }
 
 /// The result of a [`BackupRequest`]. The order of variants and fields is part of the client protocol.
@@ -36,6 +40,14 @@ pub enum BackupResponse {
     Checkpoint { chunk: Blob, size: u64 },
     /// The response to `Record`.
     Proposed,
+    Files {
+        /// Describes the selected state.
+        head: BackupHead,
+        /// A page of its files, in ascending order. A file that has been removed since has no content.
+        files: Vec<(FileId, Option<FileContent>)>,
+        /// The number of files on all pages.
+        total: u64,
+    },
 }
 
 /// Describes the log and the state at the last entry of a backup.

@@ -1,9 +1,9 @@
-//! What a server reports about its links, its certificate, its data directory and the voters.
+//! What a server reports about its links, its certificate, its data directory, the voters and files.
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{ConfigIssue, ConfigIssueKind, MembershipStatus};
+use super::{ConfigIssue, ConfigIssueKind, FileHealth, MembershipStatus, StatusRow};
 use crate::limits;
 use crate::types::ServerId;
 
@@ -25,6 +25,17 @@ pub struct ServerHealth {
     pub membership: MembershipStatus,
     /// The keys of the configuration file that are not in force, or that differ between the servers.
     pub config: Vec<ConfigIssue>,
+    /// `None` if there are no files. The native protocol has it at the end of the status.
+    #[serde(skip)]
+    pub files: Option<FileHealth>,
+}
+
+impl StatusRow {
+    /// Describes the problems that do not stop the server from serving clients.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let files = self.health.files.iter().flat_map(|it| [it.cluster_problems(), it.server_problems(self.id)]);
+        self.health.warnings().into_iter().chain(files.flatten()).collect()
+    }
 }
 
 impl ServerHealth {

@@ -13,19 +13,21 @@ use crate::limits;
 use crate::model::{BackupHead, BackupRequest, BackupResponse, ErrorCode, Response};
 use crate::protocol::wire::backup::encode_entry;
 use crate::storage::log::ReadRequest;
-use crate::types::{Blob, ConnId, FeatureLevel, GroupId, LogIndex, Tick};
+use crate::types::{Blob, ConnId, FeatureLevel, FileId, GroupId, LogIndex, Tick};
 
 /// The connections that read for a backup. A connection keeps its slot until it closes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Backups(BTreeMap<ConnId, Slot>);
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Slot {
     stage: Stage,
     /// The earliest time for the next read.
     not_before: Tick,
     /// The checkpoint that is being copied.
     checkpoint: Option<CheckpointId>,
+    /// The state whose files are being listed, and their ids.
+    listing: Option<(BackupHead, Vec<FileId>)>,
 }
 
 /// The progress of a connection's request. The number is the request's id.
@@ -53,11 +55,15 @@ impl Backups {
         self.0.values().filter(|slot| matches!(slot.stage, Stage::Paused(..))).map(|slot| slot.not_before).min()
     }
 
-    fn enqueue(&mut self, conn: ConnId, id: u64, piece: Piece) -> Result<(), String> {
+    fn slot(&mut self, conn: ConnId) -> Result<&mut Slot, String> {
         if self.0.len() >= limits::BACKUPS_MAX && !self.0.contains_key(&conn) {
             return Err(format!("this server is already serving {} backups", limits::BACKUPS_MAX));
         }
-        let slot = self.0.entry(conn).or_default();
+        Ok(self.0.entry(conn).or_default())
+    }
+
+    fn enqueue(&mut self, conn: ConnId, id: u64, piece: Piece) -> Result<(), String> {
+        let slot = self.slot(conn)?;
         if slot.stage != Stage::Idle {
             return Err("wait for the response to the previous request".to_owned());
         }
@@ -80,7 +86,8 @@ impl Backups {
     fn finish_read(&mut self, now: Tick, conn: ConnId, checkpoint: Option<CheckpointId>) -> Option<u64> {
         let slot = self.0.get_mut(&conn)?;
         let Stage::Reading(id) = slot.stage else { return None };
-        *slot = Slot { stage: Stage::Idle, not_before: now.after(limits::BACKUP_READ_PAUSE), checkpoint };
+        (slot.stage, slot.not_before, slot.checkpoint) =
+            (Stage::Idle, now.after(limits::BACKUP_READ_PAUSE), checkpoint);
         Some(id)
     }
 }
@@ -94,6 +101,12 @@ impl Node {
         let applied = self.state.applied();
         let piece = match request {
             BackupRequest::Head => return self.start_fresh_query(conn, FreshQuery::BackupHead { id }),
+            BackupRequest::Files { offset } => {
+                return match self.list_files_for_backup(conn, offset) {
+                    Ok(page) => self.reply(conn, Response::Backup { id, response: page.into() }),
+                    Err(text) => self.reject_backup(conn, id, &text),
+                };
+            }
             BackupRequest::Record { index } if index <= applied => return self.record_backup(conn, id, index),
             BackupRequest::Entries { from, to } if from <= to && to <= applied => Piece::Entries { from, to },
             BackupRequest::Checkpoint { offset } => Piece::Checkpoint { offset },
@@ -107,15 +120,22 @@ impl Node {
     }
 
     pub(super) fn send_backup_head(&mut self, conn: ConnId, id: u64, fresh: bool) {
-        let index = self.state.applied();
-        let chain = match self.cluster.chain_at(index) {
+        let head = match self.backup_head() {
             _ if !fresh => {
                 return self.reject_backup(conn, id, "no quorum, so this server may lack the latest entries");
             }
-            Some(chain) if self.halted.is_none() => chain,
-            _ => return self.reject_backup(conn, id, "this server is catching up or has stopped applying entries"),
+            Ok(head) => head,
+            Err(text) => return self.reject_backup(conn, id, text),
         };
-        let head = BackupHead {
+        let (first, recorded) = (self.first_offered_entry(), self.state.last_backup().index);
+        self.reply(conn, Response::Backup { id, response: BackupResponse::Head { head, first, recorded }.into() });
+    }
+
+    fn backup_head(&self) -> Result<BackupHead, &'static str> {
+        let index = self.state.applied();
+        let chain = self.cluster.chain_at(index).filter(|_| self.halted.is_none());
+        let chain = chain.ok_or("this server is catching up or has stopped applying entries")?;
+        Ok(BackupHead {
             cluster: self.cluster.sender().cluster,
             index,
             chain,
@@ -123,9 +143,21 @@ impl Node {
             time_ms: self.now.wall_ms.max(self.state.clock().time_ms),
             messages: self.state.messages(),
             trimmed: self.state.trimmed(),
-        };
-        let (first, recorded) = (self.first_offered_entry(), self.state.last_backup().index);
-        self.reply(conn, Response::Backup { id, response: BackupResponse::Head { head, first, recorded }.into() });
+        })
+    }
+
+    /// Returns a page of the posted files. The first page fixes their ids, so that a backup knows exactly which files
+    /// its last entry needs, even if some are deleted meanwhile.
+    fn list_files_for_backup(&mut self, conn: ConnId, offset: u64) -> Result<BackupResponse, String> {
+        let (head, table) = (self.backup_head(), self.state.files());
+        let listing = &mut self.backups.slot(conn)?.listing;
+        if offset == 0 {
+            *listing = Some((head?, table.posted().map(|(file, _)| file).collect()));
+        }
+        let (head, ids) = listing.as_ref().ok_or("the listing must start at offset 0")?;
+        let page = ids.iter().skip(usize::try_from(offset).unwrap_or(usize::MAX)).take(limits::BACKUP_FILES_PER_PAGE);
+        let files = page.map(|file| (*file, table.get(*file).and_then(|record| record.content.clone()))).collect();
+        Ok(BackupResponse::Files { head: *head, files, total: ids.len() as u64 })
     }
 
     fn record_backup(&mut self, conn: ConnId, id: u64, index: LogIndex) {

@@ -73,6 +73,7 @@ impl Node {
             has_lost_data: self.health.is_recovering,
             membership: self.membership_status(),
             config: self.settings.issues().to_vec(),
+            files: self.file_health(),
         }
     }
 

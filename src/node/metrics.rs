@@ -144,6 +144,7 @@ impl Node {
         metrics.labeled("counter", "syncnet_refusals_total", "Rejected requests.", "reason", &counters.rejected);
         self.write_health_metrics(metrics);
         self.write_member_metrics(metrics);
+        self.write_file_metrics(metrics);
         self.access.rejections.write_metrics(metrics);
     }
 

@@ -6,7 +6,7 @@ use std::ops::Bound;
 use super::super::shares::Owner;
 use super::super::versions::Slot;
 use super::{FileRecord, FileStage, Post, Reservation};
-use crate::model::FileLimits;
+use crate::model::{FileContent, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
 use crate::util::rng::mix;
 
@@ -83,6 +83,11 @@ impl Files {
     /// Returns the posted files, oldest first.
     pub fn posts(&self) -> impl Iterator<Item = (FileId, &Post)> {
         self.by_age.iter().filter_map(|(_, id)| Some((*id, self.get(*id)?.post()?)))
+    }
+
+    /// Returns the posted files with their content, in ascending order.
+    pub fn posted(&self) -> impl Iterator<Item = (FileId, &FileContent)> {
+        self.after(FileId(0)).filter_map(|(id, record)| Some((id, record.post().and(record.content.as_ref())?)))
     }
 
     pub(in crate::chat) fn checksum(&self) -> u64 {

@@ -40,7 +40,7 @@ pub static CREATE: Table = Table {
         JSON,
     ]],
     subcommands: &[],
-    notes: "DIR must be new, empty or a backup of this cluster. It will contain private rooms and password hashes.\n\
+    notes: "DIR must be new, empty or a backup of this cluster. It will contain private rooms, files and password hashes.\n\
             Exit codes: 0 success, 1 failure, 2 usage error, 3 no server could provide the data.",
     misuse: 2,
 };

@@ -13,12 +13,14 @@ use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
 use crate::client::target::{ChannelTarget, Operator};
 use crate::config::find_config;
 use crate::limits;
-use crate::model::{BackupRequest, BackupResponse, ErrorCode, Request, Response};
-use crate::storage::backup::{CopyError, Created, Run, Source, WriteLock};
-use crate::types::LogIndex;
+use crate::model::{BackupRequest, BackupResponse, ErrorCode, FileRequest, FileResponse, Request, Response};
+use crate::storage::backup::{Absence, CopyError, Created, Run, Source, WriteLock};
+use crate::types::{Blob, FileId, LogIndex};
 
 /// How often, and at what interval, a server is asked whether it has applied the record of a backup.
 const RECORD_POLLS: (u32, Duration) = (50, Duration::from_millis(20));
+
+const UNEXPECTED: &str = "unexpected response";
 
 /// The inputs of a run.
 pub(super) struct Job<'a> {
@@ -33,8 +35,9 @@ pub(super) struct Job<'a> {
 }
 
 impl Job<'_> {
-    /// Updates the backup. The second result says whether the cluster has recorded the success.
-    pub fn run(&self) -> Result<(Created, Result<(), Failure>), Failure> {
+    /// Updates the backup. The second result says whether the cluster has recorded the success, and is `None` if the
+    /// backup lacks a file, which is no success.
+    pub fn run(&self) -> Result<(Created, Option<Result<(), Failure>>), Failure> {
         // Each run reads the files again, so that `--every` follows a change of the secret.
         let mut servers = Servers::load(self).map_err(|error| Failure { code: EXIT_USAGE, text: error.0 })?;
         let failure = |error| Failure::of(self.directory, &error);
@@ -42,14 +45,16 @@ impl Job<'_> {
         let mut run = Run::begin(lock.disk.clone()).map_err(failure)?;
         let mut meter = Meter::new("copying");
         let created = servers.try_each(|connection| {
-            let before = run.position();
-            match run.copy(connection, &mut |done, total| meter.show(done, total)) {
+            let before = run.progress();
+            match run.copy(connection, &mut |done, total, unit| meter.show(done, total, unit)) {
                 Ok(created) => Ok(created),
-                Err(CopyError::Source(text)) => Err(Attempt::Retry { text, progressed: run.position() > before }),
+                Err(CopyError::Source(text)) => Err(Attempt::Retry { text, progressed: run.progress() > before }),
                 Err(CopyError::Backup(error)) => Err(Attempt::Abort(failure(error))),
             }
         })?;
-        Ok((created, servers.try_each(|connection| connection.record(created.head.index))))
+        let record = || servers.try_each(|connection| connection.record(created.head.index));
+        let recorded = created.unavailable.is_empty().then(record);
+        Ok((created, recorded))
     }
 
     pub fn is_stopped(&self) -> bool {
@@ -149,20 +154,29 @@ struct Connection<'a> {
 
 impl Connection<'_> {
     /// Sends a request and returns the response. An error has a code if the server has rejected the request.
-    fn call(&mut self, request: BackupRequest) -> Result<BackupResponse, (Option<ErrorCode>, String)> {
+    fn exchange(&mut self, request: impl FnOnce(u64) -> Request) -> Result<Response, (Option<ErrorCode>, String)> {
         if self.job.is_stopped() {
             return Err((None, "interrupted".to_owned()));
         }
         self.last_id += 1;
         let lost = |error: ChannelError| (None, error.to_string());
-        self.channel.send(&Request::Backup { id: self.last_id, request }).map_err(lost)?;
+        self.channel.send(&request(self.last_id)).map_err(lost)?;
         loop {
             match self.channel.receive().map_err(lost)? {
-                Response::Backup { id, response } if id == self.last_id => return Ok(*response),
+                response @ (Response::Backup { id, .. } | Response::File { id, .. }) if id == self.last_id => {
+                    return Ok(response);
+                }
                 Response::Refused { code, text, .. } => return Err((Some(code), text)),
                 // A server also sends notifications, for example when the members change.
                 _ => {}
             }
+        }
+    }
+
+    fn call(&mut self, request: BackupRequest) -> Result<BackupResponse, (Option<ErrorCode>, String)> {
+        match self.exchange(|id| Request::Backup { id, request })? {
+            Response::Backup { response, .. } => Ok(*response),
+            _ => Err((None, UNEXPECTED.to_owned())),
         }
     }
 
@@ -186,5 +200,26 @@ impl Connection<'_> {
 impl Source for Connection<'_> {
     fn request(&mut self, request: BackupRequest) -> Result<BackupResponse, String> {
         self.call(request).map_err(|(_, text)| text)
+    }
+
+    fn request_if_supported(&mut self, request: BackupRequest) -> Result<Option<BackupResponse>, String> {
+        match self.call(request) {
+            Err((Some(ErrorCode::Malformed), _)) => Ok(None),
+            result => result.map(Some).map_err(|(_, text)| text),
+        }
+    }
+
+    fn read_file(&mut self, file: FileId, offset: u64) -> Result<Result<Blob, Absence>, String> {
+        let request = FileRequest::Read { file, offset, length: limits::FILE_PIECE_BYTES as u32 };
+        match self.exchange(|id| Request::File { id, request }) {
+            Ok(Response::File { response, .. }) => match *response {
+                FileResponse::Data { bytes, .. } => Ok(Ok(bytes)),
+                _ => Err(UNEXPECTED.to_owned()),
+            },
+            Ok(_) => Err(UNEXPECTED.to_owned()),
+            Err((Some(ErrorCode::NoSuchFile), _)) => Ok(Err(Absence::Deleted)),
+            Err((Some(ErrorCode::FileUnavailable), _)) => Ok(Err(Absence::Unavailable)),
+            Err((_, text)) => Err(text),
+        }
     }
 }

@@ -16,8 +16,10 @@ use super::commands::render::sanitize;
 use super::commands::time::{format_utc, now_ms, rfc3339};
 use super::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, interrupts};
 use crate::limits;
-use crate::storage::backup::{self, Backup, BackupError, Created, Pruned, WriteLock};
-use crate::types::Span;
+use crate::model::{count_files, list_files};
+use crate::storage::backup::{self, Absence, Backup, BackupError, Created, Pruned, WriteLock};
+use crate::storage::files::{CopyKind, FILES_DIR};
+use crate::types::{FileId, Span};
 use create::Job;
 
 /// Exit code of `verify` if it cannot tell whether the backup is intact.
@@ -55,7 +57,7 @@ pub fn run(command: &BackupCommand, args: &Args, config: Option<&Path>) -> u8 {
 }
 
 fn create_once(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
-    let (Created { head, start, superseded, entries, bytes }, recorded) = job.run()?;
+    let (Created { head, start, superseded, entries, bytes, files, deleted, unavailable }, recorded) = job.run()?;
     if let Some(end) = superseded {
         warn(&format!(
             "retention has removed the entries after {end}, where the backup ended, so it continues from a new base at \
@@ -65,22 +67,44 @@ fn create_once(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
     if entries == head.index.0 - start.0 && start > head.trimmed {
         warn(&format!("the backup has no messages up to entry {start}, because no server that responded has them"));
     }
-    if let Err(failure) = &recorded {
+    warn_of_deleted(&deleted);
+    if let Some(Err(failure)) = &recorded {
         warn(&format!("the backup is complete, but the cluster's metric does not show it: {}", failure.text));
     }
     let text = format!(
-        "backed up to entry {} as of {}: added {} ({})",
+        "backed up to entry {} as of {}: added {}{} ({})",
         head.index,
         format_utc(head.time_ms),
         count(entries, "entry", "entries"),
+        if files > 0 { format!(" and {}", count_files(files)) } else { String::new() },
         format_bytes(bytes)
     );
     let fields = json!({
         "cluster": format!("{:016x}", head.cluster.0), "index": head.index, "time": rfc3339(head.time_ms),
         "base": start, "new_base": superseded.is_some(), "added_entries": entries, "added_bytes": bytes,
-        "recorded": recorded.is_ok(),
+        "recorded": matches!(recorded, Some(Ok(()))), "added_files": files, "deleted_files": deleted,
+        "unavailable_files": unavailable,
     });
-    print(command, &text, &fields)
+    print(command, &text, &fields)?;
+    check_complete(&unavailable)
+}
+
+fn warn_of_deleted(files: &[FileId]) {
+    if !files.is_empty() {
+        warn(&format!("deleted during the run, and not in the backup: {}", list_files(files.len() as u64, files)));
+    }
+}
+
+/// Fails if the backup lacks files that the cluster should have had.
+fn check_complete(unavailable: &[FileId]) -> Result<(), Failure> {
+    if unavailable.is_empty() {
+        return Ok(());
+    }
+    let text = format!(
+        "the backup has everything except {}, which no server could provide; see `syncnetctl status`, and back up again",
+        list_files(unavailable.len() as u64, unavailable)
+    );
+    Err(Failure { code: EXIT_REJECTED, text })
 }
 
 /// Creates backups until a signal arrives.
@@ -109,7 +133,7 @@ fn repeat(command: &BackupCommand, job: &Job<'_>, every: Span, stop: &Receiver<(
 fn verify(command: &BackupCommand) -> Result<(), Failure> {
     let checked = Backup::open(&command.directory).map(|backup| {
         let mut meter = Meter::new("verifying");
-        (backup::verify(&backup, &mut |done, total| meter.show(done, total)), backup)
+        (backup::verify(&backup, &mut |done, total, unit| meter.show(done, total, unit)), backup)
     });
     let problems = match checked {
         Ok((problems, backup)) if problems.is_empty() => return print_intact(command, &backup),
@@ -129,39 +153,55 @@ fn verify(command: &BackupCommand) -> Result<(), Failure> {
         return Err(Failure { code: EXIT_UNREADABLE, text: "cannot verify the backup".to_owned() });
     }
     print(command, &lines.join("\n"), &json!({"intact": false, "problems": files}))?;
-    let text = "the backup is corrupt; replace these files with copies, or back up to a new directory".to_owned();
+    let mut text = "the backup is corrupt; replace these files with copies, or back up to a new directory".to_owned();
+    if problems
+        .iter()
+        .any(|problem| matches!(problem, BackupError::Corrupt { file, .. } if file.starts_with(FILES_DIR)))
+    {
+        text += "; if you delete a corrupt copy in files/, the next run fetches it again, unless it was deleted from the chat";
+    }
     Err(Failure { code: EXIT_REJECTED, text })
 }
 
 fn print_intact(command: &BackupCommand, backup: &Backup) -> Result<(), Failure> {
     let (head, start, superseded) = (backup.end(), backup.start(), backup.generations() as u64 - 1);
+    let (deleted, unavailable) = (backup.absent(Absence::Deleted), backup.absent(Absence::Unavailable));
     let mut text = format!(
-        "intact: backup up to entry {} as of {} ({})",
+        "{}: backup up to entry {} as of {} ({})",
+        if unavailable.is_empty() { "intact" } else { "incomplete" },
         head.index,
         format_utc(head.time_ms),
         format_bytes(backup.bytes())
     );
+    if backup.posted_files() > 0 {
+        text += &format!("; it has {}", count_files(backup.posted_files() as u64));
+    }
     if start.0 > 0 {
         text += &format!("; its message history starts after entry {start}");
     }
     if superseded > 0 {
         text += &format!("; it also has {}", count(superseded, "superseded generation", "superseded generations"));
     }
+    let lacking =
+        |file: &FileId| json!({"file": CopyKind::Complete.path(*file), "problem": "no server could provide it"});
     let fields = json!({
-        "intact": true, "problems": [], "cluster": format!("{:016x}", head.cluster.0), "index": head.index,
+        "intact": unavailable.is_empty(), "problems": unavailable.iter().map(lacking).collect::<Vec<_>>(),
+        "cluster": format!("{:016x}", head.cluster.0), "index": head.index,
         "time": rfc3339(head.time_ms), "base": start, "bytes": backup.bytes(), "generations": backup.generations(),
-        "messages_posted": head.messages,
+        "messages_posted": head.messages, "files": backup.posted_files(), "deleted_files": deleted,
     });
-    print(command, &text, &fields)
+    warn_of_deleted(&deleted);
+    print(command, &text, &fields)?;
+    check_complete(&unavailable)
 }
 
 fn prune(command: &BackupCommand, keep: Option<Span>) -> Result<(), Failure> {
     let keep_from_ms = keep.map(|keep| now_ms().saturating_sub(keep.as_ms()));
     let pruned = WriteLock::for_prune(&command.directory).and_then(|lock| {
         let mut meter = Meter::new("pruning");
-        backup::prune(lock.disk.clone(), keep_from_ms, &mut |done, total| meter.show(done, total))
+        backup::prune(lock.disk.clone(), keep_from_ms, &mut |done, total| meter.show(done, total, "entries"))
     });
-    let Pruned { start, entries, messages, until_ms, generations, bytes } =
+    let Pruned { start, entries, messages, until_ms, generations, files, bytes } =
         pruned.map_err(|error| Failure::of(&command.directory, &error))?;
     let mut dropped = Vec::new();
     if entries > 0 {
@@ -171,10 +211,13 @@ fn prune(command: &BackupCommand, keep: Option<Span>) -> Result<(), Failure> {
     if generations > 0 {
         dropped.push(count(generations as u64, "superseded generation", "superseded generations"));
     }
+    if files > 0 {
+        dropped.push(count(files as u64, "deleted file", "deleted files"));
+    }
     let dropped = if dropped.is_empty() { "no history".to_owned() } else { dropped.join(" and ") };
     let fields = json!({
         "base": start, "dropped_entries": entries, "dropped_messages": messages, "dropped_generations": generations,
-        "dropped_until": (entries > 0).then(|| rfc3339(until_ms)), "freed_bytes": bytes,
+        "dropped_until": (entries > 0).then(|| rfc3339(until_ms)), "freed_bytes": bytes, "dropped_files": files,
     });
     print(command, &format!("dropped {dropped}; freed {}", format_bytes(bytes)), &fields)
 }

@@ -58,8 +58,8 @@ impl Meter {
         Meter { activity, line: StatusLine::new() }
     }
 
-    pub fn show(&mut self, done: u64, total: u64) {
+    pub fn show(&mut self, done: u64, total: u64, unit: &str) {
         let percent = u128::from(done) * 100 / u128::from(total.max(1));
-        self.line.draw(|| format!("{}: {done} of {total} entries ({percent}%)", self.activity));
+        self.line.draw(|| format!("{}: {done} of {total} {unit} ({percent}%)", self.activity));
     }
 }

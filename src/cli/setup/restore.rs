@@ -10,7 +10,8 @@ use crate::cli::args::restore::RestoreOptions;
 use crate::cli::commands::meter::Meter;
 use crate::cli::commands::time::{LocalClock, format_utc, now_ms, rfc3339};
 use crate::config::{self, Config, ParsedConfig, SYSTEM_CONFIG};
-use crate::storage::restore::{self, Plan, RestoreError, Restored};
+use crate::model::format_bytes;
+use crate::storage::restore::{self, Plan, RemovedFile, RestoreError, Restored};
 use crate::util::shell::quote;
 
 const START_SERVICE: &str = "sudo systemctl start syncnetd";
@@ -36,7 +37,7 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
         format_time: format_utc,
     };
     let mut meter = Meter::new("restoring");
-    let restored = restore::restore(&plan, &mut |done, total| meter.show(done, total));
+    let restored = restore::restore(&plan, &mut |done, total, unit| meter.show(done, total, unit));
     let restored = restored.map_err(|error| SetupError::Failed(describe(&plan, &error)))?;
 
     let mut warnings = warnings(&plan, &restored, &config);
@@ -99,6 +100,15 @@ fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String
     let problems = restored.problems.iter().chain(cut_problem);
     warnings
         .extend(problems.map(|problem| format!("a part of the source that was not restored is corrupt: {problem}")));
+    warnings.extend(restored.files.removed.iter().map(|RemovedFile { id, name, room, seq, problem }| {
+        format!("removed file {id}, {name:?} of message {seq} in room {room:?}: {problem}")
+    }));
+    if !restored.files.removed.is_empty() {
+        warnings.push(format!(
+            "if another server or backup has a removed file, copy its files/ID into {}, and restore again",
+            plan.source.join("files").display()
+        ));
+    }
     if let Some(first_ms) = restored.history_from_ms {
         warnings.push(format!("the source has no message history from before {}", format_utc(first_ms)));
     }
@@ -163,6 +173,11 @@ fn to_text(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)]) 
         last.term,
         if plan.revokes_credentials { "revoked" } else { "kept" }
     );
+    let files = &restored.files;
+    if files.count > 0 || !files.removed.is_empty() {
+        let (count, bytes, removed) = (files.count, format_bytes(files.bytes), files.removed.len());
+        text += &format!("Files: {count} restored ({bytes}); {removed} removed as missing or corrupt.\n");
+    }
     match (cut(restored), &restored.end) {
         ((0, _), Some(end)) if end.problem.is_none() => text += "Left out: nothing, because the source ends earlier.\n",
         ((entries, messages), Some(end)) => {
@@ -189,6 +204,9 @@ fn to_json(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)], 
         let time = rfc3339(end.time_ms.max(restored.time_ms));
         json!({"entries": entries, "messages": messages, "time": time, "exact": end.problem.is_none()})
     });
+    let removed = restored.files.removed.iter().map(|RemovedFile { id, name, room, seq, problem }| {
+        json!({"id": id, "name": name, "room": room, "seq": seq, "problem": problem})
+    });
     let object = json!({
         "source": if restored.is_from_backup { "backup" } else { "data_dir" },
         "data_dir": plan.target.to_string_lossy(),
@@ -199,6 +217,9 @@ fn to_json(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)], 
         "time": rfc3339(restored.time_ms),
         "messages": restored.messages,
         "accounts": restored.accounts,
+        "files": restored.files.count,
+        "file_bytes": restored.files.bytes,
+        "removed_files": removed.collect::<Vec<_>>(),
         "credentials": if plan.revokes_credentials { "revoked" } else { "kept" },
         "left_out": left_out,
         "warnings": warnings,

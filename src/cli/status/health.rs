@@ -216,7 +216,9 @@ pub(super) fn reported_faults(rows: &[ServerRow]) -> Vec<String> {
     let lost = online().filter(|row| row.health.has_lost_data);
     let lost = lost.map(|row| format!("the data files of {} were deleted or replaced", row.id));
     let config = super::config_issues::faults(rows);
-    lost.chain(missing_links(rows).iter().map(describe_missing_link)).chain(certificates).chain(config).collect()
+    let links = missing_links(rows);
+    let faults = lost.chain(links.iter().map(describe_missing_link)).chain(certificates).chain(config);
+    faults.chain(super::files::faults(rows)).collect()
 }
 
 /// Lists the problems of a cluster whose majority follows `leader`.

@@ -5,6 +5,7 @@ mod config_issues;
 pub mod demo;
 mod discovery;
 mod failures;
+mod files;
 pub mod health;
 pub mod members;
 pub mod query;

@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use super::config_issues;
+use super::files::{self, JsonCopies, JsonFiles};
 use super::health::{Health, ServerRow, Verdict, is_unreachable, missing_links, reported_faults};
 use super::query::Survey;
 use super::voters;
@@ -83,7 +84,9 @@ impl ClusterReport {
         if roles.iter().any(|(_, role)| *role != MemberRole::Voter) {
             text += &format!("\nMembers: {}", voters::describe_voters(roles.iter().copied()));
         }
+        text.extend(files::summary(rows).map(|line| format!("\n{line}")));
         text += &format!("\n{}\n", sanitize(&self.verdict.to_string()));
+        text.extend(files::advice(rows).iter().map(|advice| format!("{advice}\n")));
         if let Some(advice) = self.outage_advice() {
             text += &format!("If the offline servers are lost for good, {advice}\n");
         }
@@ -141,7 +144,7 @@ impl ClusterReport {
     }
 
     /// Formats monitoring plugin output. Alerts show only the first line, so that line contains the state, the cause
-    /// and the performance data (after a `|`). Query failures and notes follow on separate lines.
+    /// and the performance data (after a `|`). Query failures, advice and notes follow on separate lines.
     #[must_use]
     pub fn check(&self) -> String {
         // Replace `|` in the text, because monitoring systems would parse what follows as performance data.
@@ -160,6 +163,7 @@ impl ClusterReport {
             text += &line(&format!("{address}: {error}"));
             text.push('\n');
         }
+        text.extend(files::advice(rows).iter().map(|advice| line(advice) + "\n"));
         text.extend(config_issues::notes(rows).iter().map(|note| line(note) + "\n"));
         text
     }
@@ -174,6 +178,7 @@ impl ClusterReport {
             warnings: reported_faults(&self.survey.rows),
             notes: config_issues::notes(&self.survey.rows),
             missing_links: missing_links(&self.survey.rows).into_iter().collect(),
+            files: JsonFiles::new(&self.survey.rows),
         };
         // Serializing strings and numbers cannot fail.
         serde_json::to_string(&report).unwrap_or_default()
@@ -283,6 +288,8 @@ struct JsonReport<'a> {
     notes: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     missing_links: Vec<(ServerId, ServerId)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    files: Option<JsonFiles<'a>>,
 }
 
 /// For an offline server, all fields except the ID, status, ring position and address are `null`.
@@ -312,6 +319,8 @@ struct JsonRow<'a> {
     reached_at: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     certificate: Option<JsonCertificate<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    files: Option<JsonCopies<'a>>,
 }
 
 #[derive(Serialize)]
@@ -351,6 +360,7 @@ impl<'a> JsonRow<'a> {
                 expires_at: certificate.period.1,
                 uncovered_hosts: &certificate.uncovered,
             }),
+            files: response.and_then(|row| row.health.files.as_ref()).map(JsonCopies::new),
         }
     }
 }

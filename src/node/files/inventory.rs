@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
+use super::health::SweepCounts;
 use crate::chat::command::{Command, ServerCommand};
 use crate::chat::{ServerFileCommand, State};
 use crate::limits;
@@ -30,6 +31,7 @@ struct Sweep {
     cursor: FileId,
     /// The files so far of which this server lacks an intact copy.
     missing: Vec<FileId>,
+    counts: SweepCounts,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -145,13 +147,14 @@ impl Node {
             if self.reconcile_file(file) {
                 sweep.missing.push(file);
             }
+            self.count_file(file, &mut sweep.counts);
         }
         self.files.inventory.sweep = Some(sweep);
     }
 
-    fn end_sweep(&mut self, Sweep { mut missing, .. }: Sweep) {
+    fn end_sweep(&mut self, Sweep { mut missing, counts, .. }: Sweep) {
         self.files.inventory.sweep_at = self.now.tick.after(limits::FILE_SWEEP_INTERVAL);
-        if !missing.is_empty() {
+        if !self.publish_file_counts(counts) || !missing.is_empty() {
             self.files.inventory.swept = None;
         }
         // While the log is being replayed, the table lists files that were removed long ago.

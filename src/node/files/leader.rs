@@ -139,7 +139,7 @@ impl FileGate<'_> {
 
 /// Returns whether the holders include a majority of the voters. A voter that is connected with another data directory
 /// has lost the listed one.
-fn has_majority(cluster: &Cluster, members: &Membership, holders: &[DirectoryId]) -> bool {
+pub(super) fn has_majority(cluster: &Cluster, members: &Membership, holders: &[DirectoryId]) -> bool {
     let is_holder = |voter: &&Member| {
         holders.contains(&voter.directory)
             && cluster.connected_directory(voter.id).is_none_or(|directory| directory == voter.directory)

@@ -6,11 +6,14 @@
 //! - `pieces`: reading a piece from this server's disk or from another server.
 //! - `inventory`: comparing the disk with the table. `scrub`: finding corruption.
 //! - `leader`: what the leader decides. `messages`: what a server adds to events and outcomes.
+//! - `health`, `metrics`: what operators see.
 
 mod downloads;
+mod health;
 mod inventory;
 mod leader;
 mod messages;
+mod metrics;
 mod pieces;
 mod scrub;
 mod transfers;
@@ -35,6 +38,8 @@ pub(super) struct FileService {
     scrubber: scrub::Scrubber,
     /// Whether the server log says that the next membership change waits for files.
     has_logged_wait: bool,
+    monitor: health::FileMonitor,
+    counters: metrics::FileCounters,
 }
 
 impl FileService {
@@ -47,6 +52,8 @@ impl FileService {
             downloads: downloads::Downloads::default(),
             scrubber: scrub::Scrubber::new(now),
             has_logged_wait: false,
+            monitor: health::FileMonitor::default(),
+            counters: metrics::FileCounters::default(),
         }
     }
 
@@ -81,6 +88,7 @@ impl Node {
         if self.reject_if_stale(conn, id) {
             return;
         }
+        self.files.counters.count_request(&request);
         let handled = match &request {
             _ if !self.files.inventory.is_scanned() => Err(Rejection::new(ErrorCode::Busy, "this server is starting")),
             FileRequest::Write { file, offset, bytes } => self.write_upload((conn, id), *file, *offset, bytes),
@@ -101,6 +109,7 @@ impl Node {
     }
 
     fn respond_to_file_request(&mut self, (conn, id): (ConnId, u64), result: Result<FileResponse, Rejection>) {
+        result.iter().for_each(|response| self.files.counters.count_response(response));
         let response = match result {
             Ok(response) => Response::File { id, response: response.into() },
             Err(Rejection { code, text }) => Response::Refused { id, code, text },
@@ -113,6 +122,7 @@ impl Node {
         if self.config.server(from).is_none() || !self.files.inventory.is_scanned() {
             return;
         }
+        self.files.counters.count_received(&message);
         match message {
             FilePeerMessage::Offer { file, pieces } => self.on_offer(from, file, pieces),
             FilePeerMessage::Declined { file } => self.files.uploads.record_declined(file, from),
@@ -130,6 +140,7 @@ impl Node {
     }
 
     pub(super) fn on_file_report(&mut self, report: FileReport) {
+        self.count_file_report(&report);
         match report {
             FileReport::Scanned { found, missing } => {
                 if !missing.is_empty() {
@@ -161,6 +172,7 @@ impl Node {
             return;
         }
         self.expire_piece_requests();
+        self.advance_file_monitor();
         self.advance_inventory();
         self.advance_transfers();
         self.advance_uploads();
@@ -186,6 +198,7 @@ impl Node {
     }
 
     fn send_file_message(&mut self, to: ServerId, message: FilePeerMessage) {
+        self.files.counters.count_sent(&message);
         self.effects.push_back(Effect::Peer(to, PeerMessage::File(message)));
     }
 

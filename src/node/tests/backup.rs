@@ -49,7 +49,13 @@ fn the_operator_key_does_not_permit_a_backup() {
     server.hello(ConnId(11));
     server.step(Input::Client(ConnId(11), Request::Identify { key: KeySecret(operator_key("test", Some(&secret()))) }));
     let record = BackupRequest::Record { index: LogIndex(1) };
-    for step in [BackupRequest::Head, FIRST, BackupRequest::Checkpoint { offset: 0 }, record] {
+    for step in [
+        BackupRequest::Head,
+        FIRST,
+        BackupRequest::Checkpoint { offset: 0 },
+        BackupRequest::Files { offset: 0 },
+        record,
+    ] {
         for conn in [10, 11] {
             assert_eq!(request(&mut server, conn, step), Some(Err(ErrorCode::NotPermitted)));
         }

@@ -38,7 +38,7 @@ pub fn health(row: &StatusRow) -> String {
         "level": row.level.0,
         "untracked_alerts": row.has_untracked_alerts,
         "data_lost": row.health.has_lost_data,
-        "warnings": row.health.warnings(),
+        "warnings": row.warnings(),
     });
     health.to_string()
 }

@@ -3,7 +3,7 @@
 use super::accounts;
 use super::fields::{FieldReader, FieldWriter};
 use super::{MAGIC, RECORDS_VERSION, VERSIONS};
-use crate::model::{Request, Search, SequencedOperation, StartAt, StopAt};
+use crate::model::{BackupRequest, Request, Search, SequencedOperation, StartAt, StopAt};
 use crate::protocol::wire::{Error, command, common_version, frame, varint};
 use crate::types::Blob;
 
@@ -36,6 +36,7 @@ const BACKUP: u8 = 26;
 const WATCH_CLUSTER: u8 = 27;
 const CHECK_HISTORY: u8 = 28;
 const FILE: u8 = 29;
+const BACKUP_FILES: u8 = 30;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,6 +99,10 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Inbox { id, from, watch } => out.field(INBOX).field((id, start_fields(*from), watch)),
             Request::NotificationSettings { id, room } => out.field(NOTIFICATION_SETTINGS).field((id, room)),
             Request::File { id, request } => out.field(FILE).field((id, request)),
+            // An older server rejects an unknown tag, but would close the connection on an unknown step of a backup.
+            Request::Backup { id, request: BackupRequest::Files { offset } } => {
+                out.field(BACKUP_FILES).field((id, offset))
+            }
             Request::Backup { id, request } => out.field(BACKUP).field((id, request)),
             Request::Identify { key } => out.field(IDENTIFY).field(key),
             Request::Account { id, once, ask: request } => {
@@ -185,6 +190,9 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
             Request::NotificationSettings { id: fields.field()?, room: fields.field()? }
         }
         FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },
+        BACKUP_FILES if version >= RECORDS_VERSION => {
+            Request::Backup { id: fields.field()?, request: BackupRequest::Files { offset: fields.field()? } }
+        }
         BACKUP if version >= RECORDS_VERSION => Request::Backup { id: fields.field()?, request: fields.field()? },
         IDENTIFY => Request::Identify { key: fields.field()? },
         ACCOUNT if version >= RECORDS_VERSION => Request::Account {

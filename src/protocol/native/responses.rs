@@ -9,7 +9,7 @@ use super::fields::{FieldReader, FieldWriter};
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
     Ack, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage, Notice, Outcome,
-    Response, Role, RoomEvent, RoomInfo, ServerAddress, StatusRow,
+    Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth, StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
 use crate::types::{FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, Usage};
@@ -460,6 +460,9 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     if out.version >= RECORDS_VERSION {
         out.field((row.level, row.supports, row.serves)).field((row.configured_auth, row.has_untracked_alerts));
         out.field(&row.health).field(&row.web_url);
+        if row.health.files.is_some() {
+            out.field(&row.health.files);
+        }
     }
 }
 
@@ -480,10 +483,14 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
         // Version 1 servers do not send these fields.
         _ => (FeatureLevel::RELEASED, FeatureLevel::RELEASED, leader.is_some() && !repairing),
     };
-    let (configured_auth, has_untracked_alerts, health, web_url) = match fields.version {
-        RECORDS_VERSION.. => (fields.field()?, fields.field()?, fields.field()?, fields.field()?),
-        _ => Default::default(),
-    };
+    let (configured_auth, has_untracked_alerts, mut health, web_url): (_, _, Box<ServerHealth>, _) =
+        match fields.version {
+            RECORDS_VERSION.. => (fields.field()?, fields.field()?, fields.field()?, fields.field()?),
+            _ => Default::default(),
+        };
+    if fields.version >= RECORDS_VERSION {
+        health.files = fields.field()?;
+    }
     Ok(StatusRow {
         id,
         role,

@@ -213,6 +213,7 @@ fn health_follows_the_older_fields_of_a_status() {
         has_lost_data: true,
         membership: MembershipStatus { index: LogIndex(9), roles: vec![(id, MemberRole::Replica)], last_term: 3 },
         config: Vec::new(),
+        files: None,
     };
     let row = StatusRow { health: health.into(), web_url: "w".into(), ..status() };
     let status = Response::Status { id: 5, row, servers: Vec::new(), cluster: "x".into() };
@@ -220,6 +221,29 @@ fn health_follows_the_older_fields_of_a_status() {
     let golden = "01027331 01027331027331 01 02 0204 010161 01 09010273310203 00 0177 00 0178".replace(' ', "");
     assert!(hex::encode(&body).ends_with(&golden), "{}", hex::encode(&body));
     assert!(matches!(decode_response(2, &body), Ok(ResponseFrame::Answer(decoded)) if decoded == status));
+}
+
+#[test]
+fn files_are_the_last_field_of_a_status() {
+    let files = crate::model::FileHealth {
+        count: 1,
+        bytes: 2,
+        quota_bytes: 3,
+        under_replicated: 4,
+        lost: 5,
+        lost_ids: vec![crate::types::FileId(6)],
+        missing: 7,
+        corrupt: 8,
+        disk_error: Some("e".into()),
+        is_checking: true,
+    };
+    let mut row = StatusRow { web_url: "w".into(), ..status() };
+    row.health.files = Some(files);
+    let status = Response::Status { id: 5, row, servers: Vec::new(), cluster: "x".into() };
+    let body = body(2, &status);
+    let golden = "0177 01 0102030405 0106 0708 010165 01 00 0178".replace(' ', "");
+    assert!(hex::encode(&body).ends_with(&golden), "{}", hex::encode(&body));
+    assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(status)));
 }
 
 #[test]
@@ -433,6 +457,7 @@ fn backup_frames_are_stable() {
         (BackupRequest::Entries { from: one, to: two }, "1a05010102"),
         (BackupRequest::Checkpoint { offset: 3 }, "1a050203"),
         (BackupRequest::Record { index: two }, "1a050302"),
+        (BackupRequest::Files { offset: 3 }, "1e0503"),
     ] {
         let (request, mut out) = (Request::Backup { id: 5, request }, Vec::new());
         encode_request(&request, &mut out);
@@ -446,6 +471,10 @@ fn backup_frames_are_stable() {
         (BackupResponse::Entries(Blob::new(b"e")), "1f05010165"),
         (BackupResponse::Checkpoint { chunk: Blob::new(b"c"), size: 7 }, "1f0502016307"),
         (BackupResponse::Proposed, "1f0503"),
+        (
+            BackupResponse::Files { head, files: vec![(crate::types::FileId(7), None)], total: 8 },
+            "1f05040902030405060101070008",
+        ),
     ] {
         let response = Response::Backup { id: 5, response: response.into() };
         let body = body(2, &response);

@@ -368,7 +368,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             last: row.last_log,
             commit: row.commit,
             uptime: row.uptime_ms,
-            warnings: row.health.warnings(),
+            warnings: row.warnings(),
             members: row.health.membership.roles.iter().map(|&(id, role)| MemberJson { id, role }).collect(),
         },
         Response::Past { id, past } => WebSocketResponse::Past { id: *id, past },

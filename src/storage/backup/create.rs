@@ -1,21 +1,28 @@
 //! One run of `backup create`: copies what a server has after the end of the backup, and commits it.
 
 use super::base::BaseWriter;
-use super::manifest::{FileInfo, FileKind, Generation, Manifest};
+use super::files::{self, FileCopier};
+use super::manifest::{Absence, FileInfo, FileKind, Generation, Manifest};
 use super::pack::{self, PackWriter};
-use super::{BackupError, Progress, directory};
+use super::{BackupError, directory};
 use crate::consensus::chain::chain;
 use crate::limits;
 use crate::model::{BackupHead, BackupRequest, BackupResponse};
 use crate::protocol::wire::backup::decode_entries;
 use crate::protocol::wire::checkpoint::{CheckpointPart, Decoder, Parsed};
 use crate::storage::log::disk::{Disk, DiskFile};
-use crate::types::LogIndex;
+use crate::types::{Blob, FileId, LogIndex};
 
 /// A connection to a server.
 pub(crate) trait Source {
     /// Sends a request and waits for the response. An error is a message for the user.
     fn request(&mut self, request: BackupRequest) -> Result<BackupResponse, String>;
+
+    /// Like `request`, but returns `None` if the server's version does not know the request.
+    fn request_if_supported(&mut self, request: BackupRequest) -> Result<Option<BackupResponse>, String>;
+
+    /// Reads the next bytes of a posted file. The server fetches them from its peers if it has to.
+    fn read_file(&mut self, file: FileId, offset: u64) -> Result<Result<Blob, Absence>, String>;
 }
 
 #[derive(Debug)]
@@ -33,7 +40,7 @@ impl From<BackupError> for CopyError {
 }
 
 /// The result of a successful run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Created {
     pub head: BackupHead,
     /// The last entry that the base covers, or 0 if there is no base.
@@ -42,11 +49,17 @@ pub(crate) struct Created {
     pub superseded: Option<LogIndex>,
     /// The number of entries that this run has added.
     pub entries: u64,
-    /// The number of bytes that this run has added.
+    /// The number of bytes that this run has added, including those of files.
     pub bytes: u64,
+    /// The number of files that this run has added.
+    pub files: u64,
+    /// The files that were deleted before they could be copied.
+    pub deleted: Vec<FileId>,
+    /// The files that no server could provide. The next run tries them again.
+    pub unavailable: Vec<FileId>,
 }
 
-/// A run in progress. Dropping it removes everything that it has not committed.
+/// A run in progress. Dropping it removes everything that it has not committed, except for complete copies of files.
 #[derive(Debug)]
 pub(crate) struct Run<D: Disk> {
     disk: D,
@@ -59,6 +72,7 @@ pub(crate) struct Run<D: Disk> {
     chain: u32,
     /// The last pack of `draft`, if it has unsynced blocks.
     pack: Option<PackWriter<D::File>>,
+    files: FileCopier<D>,
     last_number: u32,
     /// How often a server was passed over because its log starts later than retention requires. Once every server has
     /// had its turn, such a log is accepted.
@@ -81,21 +95,44 @@ impl<D: Disk> Run<D> {
         directory::remove_unlisted(&disk)?;
         let (continues, draft) = (current.is_some(), current.unwrap_or_default());
         let (chain, last_number, pack_bytes) = (draft.head.chain, committed.last_number(), limits::BACKUP_PACK_BYTES);
-        Ok(Run { disk, committed, draft, continues, chain, pack: None, last_number, incomplete_sources: 0, pack_bytes })
+        let files = FileCopier::new(disk.clone(), &committed);
+        Ok(Run {
+            disk,
+            committed,
+            draft,
+            continues,
+            chain,
+            pack: None,
+            files,
+            last_number,
+            incomplete_sources: 0,
+            pack_bytes,
+        })
     }
 
     /// Returns the last entry that has been copied.
-    pub fn position(&self) -> LogIndex {
+    fn position(&self) -> LogIndex {
         self.draft.last()
     }
 
-    /// Copies everything that the cluster has committed by now, and commits the backup.
-    pub fn copy(&mut self, source: &mut impl Source, progress: Progress<'_>) -> Result<Created, CopyError> {
+    /// Returns a value that grows whenever something has been copied.
+    pub fn progress(&self) -> (LogIndex, u64) {
+        (self.position(), self.files.received)
+    }
+
+    /// Copies everything that the cluster has committed by now, and commits the backup. `progress` also receives the unit.
+    pub fn copy(
+        &mut self,
+        source: &mut impl Source,
+        progress: &mut dyn FnMut(u64, u64, &str),
+    ) -> Result<Created, CopyError> {
         let BackupResponse::Head { head, first, .. } =
             source.request(BackupRequest::Head).map_err(CopyError::Source)?
         else {
             return Err(unexpected_response());
         };
+        // The listing has a head of its own, which is at least as recent.
+        let (head, listing) = files::list(source)?.unwrap_or((head, Vec::new()));
         if self.position() > LogIndex(0) && head.cluster != self.draft.head.cluster {
             return Err(CopyError::Backup(BackupError::Unusable(format!(
                 "this is a backup of cluster {:016x}, but the servers belong to cluster {:016x} (a restore creates a \
@@ -114,7 +151,7 @@ impl<D: Disk> Run<D> {
         let start = self.position();
         while self.position() < head.index {
             self.copy_entries(source, head.index)?;
-            progress(self.position().0 - start.0, head.index.0 - start.0);
+            progress(self.position().0 - start.0, head.index.0 - start.0, "entries");
         }
         // The checksum covers all earlier entries, so this also shows that the old part of the backup is the server's.
         if (self.position(), self.chain) != (head.index, head.chain) {
@@ -124,6 +161,7 @@ impl<D: Disk> Run<D> {
                     .to_owned(),
             )));
         }
+        self.files.copy(source, &listing, &mut |done, total| progress(done, total, "bytes of files"))?;
         Ok(self.commit(head)?)
     }
 
@@ -147,7 +185,7 @@ impl<D: Disk> Run<D> {
             offset += chunk.len() as u64;
             if offset >= size {
                 let base = Some(writer.finish(header.at.index)?);
-                self.draft = Generation { head: self.draft.head, base, packs: Vec::new() };
+                self.draft = Generation { head: self.draft.head, base, ..Generation::default() };
                 (self.continues, self.chain, self.pack) = (false, header.chain, None);
                 return Ok(());
             }
@@ -182,12 +220,14 @@ impl<D: Disk> Run<D> {
 
     fn commit(&mut self, head: BackupHead) -> Result<Created, BackupError> {
         self.pack.take().map_or(Ok(()), |pack| pack.sync())?;
-        self.draft.head = head;
-        let mut manifest = self.committed.clone();
+        (self.draft.head, self.draft.absent) = (head, self.files.absent.clone());
+        let mut manifest = Manifest { posted_files: self.files.stored.clone(), ..self.committed.clone() };
         let superseded = manifest.generations.last().map(Generation::last).filter(|_| !self.continues);
         let previous = manifest.generations.pop_if(|_| self.continues);
         manifest.generations.push(self.draft.clone());
         directory::commit(&self.disk, &manifest)?;
+        // An interrupted run may have copied files that have been deleted since. If this fails, the next run does it.
+        let _ = files::remove_copies(&self.disk, |file| manifest.posted_files.contains_key(&file));
         let bytes = |generation: &Generation| generation.files().map(|file| file.bytes).sum::<u64>();
         let start = self.draft.start();
         Ok(Created {
@@ -195,7 +235,10 @@ impl<D: Disk> Run<D> {
             start,
             superseded,
             entries: head.index.0 - previous.as_ref().map_or(start, Generation::last).0,
-            bytes: bytes(&self.draft) - previous.as_ref().map_or(0, bytes),
+            bytes: bytes(&self.draft) - previous.as_ref().map_or(0, bytes) + self.files.added.values().sum::<u64>(),
+            files: self.files.added.len() as u64,
+            deleted: self.draft.absent(Absence::Deleted),
+            unavailable: self.draft.absent(Absence::Unavailable),
         })
     }
 }
@@ -204,6 +247,7 @@ impl<D: Disk> Drop for Run<D> {
     fn drop(&mut self) {
         // Free the space in case the disk is full. If this fails, the next run does it.
         let _ = directory::remove_unlisted(&self.disk);
+        let _ = files::remove_copies(&self.disk, |_| true);
     }
 }
 
@@ -231,6 +275,6 @@ fn with_advice(error: BackupError) -> BackupError {
     }
 }
 
-fn unexpected_response() -> CopyError {
+pub(super) fn unexpected_response() -> CopyError {
     CopyError::Source("unexpected response".to_owned())
 }

@@ -10,7 +10,7 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsE
 use std::path::Path;
 
 use super::manifest::{FILE_NAME, FileKind, Manifest};
-use super::{BackupError, is_backup};
+use super::{BackupError, files, is_backup};
 use crate::limits;
 use crate::storage::log::checked_file::{commit_file, create_or_replace};
 use crate::storage::log::disk::{Disk, DiskFile, RealDisk, read_with_retry};
@@ -133,10 +133,16 @@ pub(super) fn read_manifest(disk: &impl Disk) -> Result<Option<Manifest>, Backup
 
 /// Replaces the manifest. The contents of the files that it lists must be durable.
 pub(super) fn commit(disk: &impl Disk, manifest: &Manifest) -> Result<(), BackupError> {
+    let text = manifest.encode();
+    if text.len() as u64 > limits::BACKUP_MANIFEST_BYTES_MAX {
+        return Err(BackupError::Unusable(
+            "the backup has too many files; prune it, or use a new directory".to_owned(),
+        ));
+    }
     let write = || {
         disk.sync_dir("")?;
         let file = create_or_replace(disk, TEMPORARY)?;
-        file.write_at(manifest.encode().as_bytes(), 0)?;
+        file.write_at(text.as_bytes(), 0)?;
         commit_file(disk, &file, TEMPORARY, FILE_NAME)
     };
     write().map_err(BackupError::io(FILE_NAME))
@@ -147,7 +153,14 @@ fn data_files(disk: &impl Disk) -> Result<Vec<String>, BackupError> {
     Ok(names.into_iter().filter(|name| FileKind::is_file_name(name)).collect())
 }
 
-/// Removes the files and the ends of packs that the manifest does not list, and returns their size. It reads the
+/// Removes the copies of posted files that the manifest does not list, and returns their size.
+pub(super) fn remove_unlisted_copies(disk: &impl Disk) -> Result<u64, BackupError> {
+    let Some(manifest) = read_manifest(disk)? else { return Ok(0) };
+    disk.sync_dir("").map_err(directory_error("sync"))?;
+    files::remove_copies(disk, |file| manifest.posted_files.contains_key(&file))
+}
+
+/// Removes the bases, packs and ends of packs that the manifest does not list, and returns their size. It reads the
 /// manifest again, because a commit that reports an error may still have replaced it.
 pub(super) fn remove_unlisted(disk: &impl Disk) -> Result<u64, BackupError> {
     let Some(manifest) = read_manifest(disk)? else { return Ok(0) };

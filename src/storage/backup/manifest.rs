@@ -5,29 +5,37 @@
 //! generation cluster=HEX index=N chain=HEX digest=HEX time_ms=N messages=N trimmed=N
 //! base number=N last=N bytes=N sha256=HEX
 //! pack number=N last=N bytes=N sha256=HEX
+//! deleted id=N
+//! unavailable id=N
+//! file id=N size=N
 //! end sha256=HEX
 //! ```
+//!
+//! The lines with an id are about posted files. Only a manifest that has such lines has version 2.
 //!
 //! The last line is the hash of all earlier lines. File names are derived from numbers, so a manifest cannot refer to a
 //! file outside its directory.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::str::Split;
 
 use sha2::{Digest, Sha256};
 
 use crate::model::BackupHead;
-use crate::types::{ClusterId, LogIndex};
+use crate::types::{ClusterId, FileId, LogIndex};
 
 pub(super) const FILE_NAME: &str = "manifest";
 const MAGIC: &str = "syncnet backup ";
-const VERSION: &str = "1";
+/// The versions without and with posted files.
+const VERSIONS: [&str; 2] = ["1", "2"];
 const TRAILER: &str = "end sha256=";
 
 /// The contents of a backup. It has no generations until the first run completes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Manifest {
     pub(super) generations: Vec<Generation>,
+    /// The size of each posted file of which the backup has a copy.
+    pub(super) posted_files: BTreeMap<FileId, u64>,
 }
 
 /// A base and all entries after it, up to `head.index`.
@@ -37,6 +45,26 @@ pub(super) struct Generation {
     /// `None` if the packs start at entry 1.
     pub base: Option<FileInfo>,
     pub packs: Vec<FileInfo>,
+    /// The files that are posted at `head.index`, but that the last run could not copy.
+    pub absent: BTreeMap<FileId, Absence>,
+}
+
+/// Why a backup has no copy of a posted file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Absence {
+    /// It was deleted during the run.
+    Deleted,
+    /// No server had an intact copy.
+    Unavailable,
+}
+
+impl Absence {
+    fn name(self) -> &'static str {
+        match self {
+            Absence::Deleted => "deleted",
+            Absence::Unavailable => "unavailable",
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,6 +126,10 @@ impl Generation {
         self.files().next_back().map_or(LogIndex(0), |file| file.last)
     }
 
+    pub fn absent(&self, absence: Absence) -> Vec<FileId> {
+        self.absent.iter().filter(|(_, cause)| **cause == absence).map(|(file, _)| *file).collect()
+    }
+
     /// Returns each pack with the index of its first entry.
     pub fn packs_with_first(&self) -> impl Iterator<Item = (LogIndex, &FileInfo)> {
         let before = std::iter::once(self.start()).chain(self.packs.iter().map(|pack| pack.last));
@@ -110,6 +142,11 @@ impl Manifest {
         self.generations.iter().flat_map(Generation::files)
     }
 
+    /// Returns the size of the bases, packs and posted files.
+    pub(super) fn bytes(&self) -> u64 {
+        self.files().map(|file| file.bytes).chain(self.posted_files.values().copied()).fold(0, u64::saturating_add)
+    }
+
     /// Returns the highest number of any file.
     pub(super) fn last_number(&self) -> u32 {
         self.files().map(|file| file.number).max().unwrap_or(0)
@@ -117,7 +154,8 @@ impl Manifest {
 
     #[must_use]
     pub fn encode(&self) -> String {
-        let mut text = format!("{MAGIC}{VERSION}\n");
+        let has_files = !self.posted_files.is_empty() || self.generations.iter().any(|it| !it.absent.is_empty());
+        let mut text = format!("{MAGIC}{}\n", VERSIONS[usize::from(has_files)]);
         for generation in &self.generations {
             let BackupHead { cluster, index, chain, digest, time_ms, messages, trimmed } = generation.head;
             text += &format!(
@@ -129,7 +167,9 @@ impl Manifest {
                 let (kind, sha256) = (kind.name(), hex::encode(sha256));
                 text += &format!("{kind} number={number} last={last} bytes={bytes} sha256={sha256}\n");
             }
+            text.extend(generation.absent.iter().map(|(file, absence)| format!("{} id={file}\n", absence.name())));
         }
+        text.extend(self.posted_files.iter().map(|(file, size)| format!("file id={file} size={size}\n")));
         format!("{text}{TRAILER}{}\n", hex::encode(Sha256::digest(&text)))
     }
 
@@ -144,7 +184,7 @@ impl Manifest {
         }
         let version = text.lines().next().and_then(|line| line.strip_prefix(MAGIC));
         match version.filter(|version| version.parse::<u16>().is_ok()) {
-            Some(VERSION) => {}
+            Some(version) if VERSIONS.contains(&version) => {}
             Some(version) => return Err(format!("unsupported backup version {version}; upgrade this program")),
             None => return Err("not the manifest of a SyncNet backup".to_owned()),
         }
@@ -178,6 +218,13 @@ impl Manifest {
                     trimmed: LogIndex(words.number("trimmed")?),
                 };
                 self.generations.push(Generation { head, ..Generation::default() });
+            }
+            "file" => {
+                self.posted_files.insert(FileId(words.number("id")?), words.number("size")?);
+            }
+            word @ ("deleted" | "unavailable") => {
+                let absence = [Absence::Deleted, Absence::Unavailable].into_iter().find(|it| it.name() == word)?;
+                self.generations.last_mut()?.absent.insert(FileId(words.number("id")?), absence);
             }
             word => {
                 let generation = self.generations.last_mut()?;

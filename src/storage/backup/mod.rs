@@ -1,15 +1,17 @@
 //! Backups. A backup is a directory with a *manifest* and the files that it lists. It holds one or more *generations*.
 //! A generation is an optional *base*, which is a checkpoint in the portable encoding, and *packs* with all entries
 //! after it. A new generation starts only when retention has removed entries that the backup needs to continue.
+//! The generations share the copies of the posted files.
 //!
 //! Renaming the manifest commits a run. Until then, a run only creates files and appends to the last pack, and readers
 //! ignore whatever the manifest does not list. syncnet-protocol(7) specifies the formats.
 //!
-//! Suggested reading order: [`manifest`], `pack`, `base`, `reader`, `directory`, `create`, `verify`, `prune`.
+//! Suggested reading order: [`manifest`], `pack`, `base`, `reader`, `directory`, `create`, `files`, `verify`, `prune`.
 
 mod base;
 mod create;
 mod directory;
+mod files;
 pub mod manifest;
 mod pack;
 mod prune;
@@ -20,6 +22,7 @@ mod verify;
 
 pub(crate) use create::{CopyError, Created, Run, Source};
 pub(crate) use directory::WriteLock;
+pub(crate) use manifest::Absence;
 pub(crate) use prune::{Pruned, prune};
 pub(crate) use reader::{Backup, is_backup};
 pub(crate) use verify::verify;
@@ -29,7 +32,7 @@ use std::io;
 
 use super::log::disk::is_unreadable;
 
-/// Receives the progress of a long operation: the entries that are done, and their total number.
+/// Receives the progress of a long operation: the entries or bytes that are done, and their total number.
 pub(crate) type Progress<'a> = &'a mut dyn FnMut(u64, u64);
 
 /// Why a backup cannot be read or written. File names are relative to the backup directory.
@@ -57,6 +60,7 @@ impl BackupError {
         |error| match error.kind() {
             io::ErrorKind::NotFound => BackupError::corrupt(file, "the file is missing"),
             io::ErrorKind::UnexpectedEof => BackupError::corrupt(file, "the file is too short"),
+            io::ErrorKind::InvalidData => BackupError::corrupt(file, error),
             _ if is_unreadable(&error) => BackupError::corrupt(file, format!("disk read error: {error}")),
             _ => BackupError::io(file)(error),
         }

@@ -1,11 +1,11 @@
 //! Drops the old part of a backup by replaying it into a new base. A base holds no message history, so the messages in
-//! the replayed entries are lost.
+//! the replayed entries are lost. So are the files that had been deleted by then.
 
 use super::base::BaseWriter;
 use super::create::next_number;
 use super::manifest::{self, FileInfo, Generation, Manifest};
 use super::pack::{PackReader, PackWriter};
-use super::verify::{apply, replay_from, verify_generation};
+use super::verify::{NeededFiles, apply, replay_from, verify_generation};
 use super::{Backup, BackupError, Progress, directory};
 use crate::consensus::message::EntryKind;
 use crate::protocol::wire::backup::encode_entry;
@@ -27,6 +27,8 @@ pub(crate) struct Pruned {
     pub until_ms: u64,
     /// The number of superseded generations dropped.
     pub generations: usize,
+    /// The number of posted files dropped.
+    pub files: usize,
     /// By how much the directory has shrunk.
     pub bytes: u64,
 }
@@ -40,10 +42,13 @@ pub(crate) fn prune<D: Disk>(
     progress: Progress<'_>,
 ) -> Result<Pruned, BackupError> {
     let backup = Backup::on(disk)?;
-    let leftovers = directory::remove_unlisted(&backup.disk)?;
+    let remove_unlisted = || -> Result<u64, BackupError> {
+        Ok(directory::remove_unlisted(&backup.disk)? + directory::remove_unlisted_copies(&backup.disk)?)
+    };
+    let leftovers = remove_unlisted()?;
     let pruned = replace_manifest(&backup, keep_from_ms, progress);
     // This removes the old files after a success, and the new ones after a failure.
-    let removed = directory::remove_unlisted(&backup.disk);
+    let removed = remove_unlisted();
     let pruned = pruned?;
     removed?;
     Ok(Pruned { bytes: pruned.bytes + leftovers, ..pruned })
@@ -71,13 +76,21 @@ fn replace_manifest<D: Disk>(
         return Ok(pruned);
     };
     let mut report = |done, _| progress(pruned.entries + done, total);
-    if let Some(problem) = verify_generation(&backup.disk, &current, &mut report).into_iter().next() {
+    let (mut posted_files, mut needed) = (backup.manifest.posted_files.clone(), NeededFiles::default());
+    let mut problems = verify_generation(backup, &current, &mut needed, &mut report);
+    // Only a replay tells which files a superseded generation needs.
+    for generation in generations.iter().filter(|_| !posted_files.is_empty()) {
+        problems.extend(verify_generation(backup, generation, &mut needed, &mut |_, _| ()));
+    }
+    if let Some(problem) = problems.into_iter().next() {
         return Err(problem);
     }
     generations.push(current);
-    let manifest = Manifest { generations };
+    posted_files.retain(|file, _| needed.hashes.contains_key(file));
+    let files = backup.posted_files() - posted_files.len();
+    let manifest = Manifest { generations, posted_files };
     directory::commit(&backup.disk, &manifest)?;
-    Ok(Pruned { bytes: backup.bytes().saturating_sub(manifest.files().map(|file| file.bytes).sum()), ..pruned })
+    Ok(Pruned { files, bytes: backup.bytes().saturating_sub(manifest.bytes()), ..pruned })
 }
 
 /// Returns the last entry with a timestamp before `time_ms`, or the base if there is none. Timestamps never decrease.
@@ -123,7 +136,7 @@ fn rebase<D: Disk>(backup: &Backup<D>, pruned: &mut Pruned, progress: Progress<'
             copy_after(&backup.disk, pack, (old.head.cluster, first), start, next_number(&mut last_number))?
         });
     }
-    Ok(Generation { head: old.head, base, packs })
+    Ok(Generation { head: old.head, base, packs, absent: old.absent.clone() })
 }
 
 /// Copies a pack's entries after `start` into a new pack.

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
-use super::manifest::{self, Generation, Manifest};
+use super::manifest::{self, Absence, Generation, Manifest};
 use super::pack::PackReader;
 use super::{BackupError, base, directory};
 use crate::chat::State;
@@ -12,7 +12,7 @@ use crate::model::BackupHead;
 use crate::protocol::wire::checkpoint::TransferHeader;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::disk::read_only::ReadOnlyDisk;
-use crate::types::LogIndex;
+use crate::types::{FileId, LogIndex};
 
 /// Returns whether a directory is meant to be a backup, which does not mean that it is intact.
 pub(crate) fn is_backup(path: &Path) -> bool {
@@ -81,7 +81,17 @@ impl<D: Disk> Backup<D> {
 
     /// Returns the size of all generations in bytes.
     pub fn bytes(&self) -> u64 {
-        self.manifest.files().fold(0, |sum, file| sum.saturating_add(file.bytes))
+        self.manifest.bytes()
+    }
+
+    /// Returns the number of posted files of which the backup has a copy.
+    pub fn posted_files(&self) -> usize {
+        self.manifest.posted_files.len()
+    }
+
+    /// Returns the files that the last entry needs, and that were not copied for this reason.
+    pub fn absent(&self, absence: Absence) -> Vec<FileId> {
+        self.generation().absent(absence)
     }
 
     /// Loads the checkpoint that precedes the entries. Returns `None` if they start at entry 1.

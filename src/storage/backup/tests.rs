@@ -1,5 +1,7 @@
 //! Tests of backups on simulated disks, with a server that is only a list of entries.
 
+mod files;
+
 use std::fs;
 use std::os::unix::fs::{MetadataExt, chown};
 
@@ -15,7 +17,7 @@ use crate::protocol::wire::{command, entry};
 use crate::storage::log::disk::simulated::SimDisk;
 use crate::storage::log::disk::{Disk, DiskFile};
 use crate::storage::maintenance::replay::Replay;
-use crate::types::{Blob, ClientSeq, ClusterId, GroupId, Lamport, LogIndex, RoomId, SessionId, Term};
+use crate::types::{Blob, ClientSeq, ClusterId, FileId, GroupId, Lamport, LogIndex, RoomId, SessionId, Term};
 use crate::util::rng::Rng;
 
 /// Entry `n` has the time `n` seconds. Entries 1 to 3 hold no messages.
@@ -105,18 +107,27 @@ impl Source for Server {
                 BackupResponse::Checkpoint { chunk: Blob::new(chunk), size: bytes.len() as u64 }
             }
             BackupRequest::Record { .. } => BackupResponse::Proposed,
+            BackupRequest::Files { .. } => return Err("unknown request".to_owned()),
         })
+    }
+
+    fn request_if_supported(&mut self, _: BackupRequest) -> Result<Option<BackupResponse>, String> {
+        Ok(None)
+    }
+
+    fn read_file(&mut self, _: FileId, _: u64) -> Result<Result<Blob, Absence>, String> {
+        Err("unknown request".to_owned())
     }
 }
 
 fn create(disk: &SimDisk, server: &mut Server) -> Result<Created, CopyError> {
     let mut run = Run::begin(disk.clone())?;
     (run.pack_bytes, run.incomplete_sources) = (500, crate::limits::SERVERS_MAX);
-    run.copy(server, &mut |_, _| ())
+    run.copy(server, &mut |_, _, _| ())
 }
 
 fn problems(disk: &SimDisk) -> Vec<String> {
-    let problems = Backup::on(disk.clone()).map_or_else(|error| vec![error], |it| verify(&it, &mut |_, _| ()));
+    let problems = Backup::on(disk.clone()).map_or_else(|error| vec![error], |it| verify(&it, &mut |_, _, _| ()));
     problems.iter().map(ToString::to_string).collect()
 }
 
@@ -221,9 +232,9 @@ fn a_run_continues_at_another_server_after_any_request() {
         for requests_left in 0..7 {
             let (disk, server) = outdated_backup();
             let mut run = Run::begin(disk.clone()).unwrap();
-            let failed = run.copy(&mut Server { requests_left, base: first_base, ..server.clone() }, &mut |_, _| ());
+            let failed = run.copy(&mut Server { requests_left, base: first_base, ..server.clone() }, &mut |_, _, _| ());
             if matches!(failed, Err(CopyError::Source(_))) {
-                run.copy(&mut Server { base: second_base, ..server.clone() }, &mut |_, _| ()).unwrap();
+                run.copy(&mut Server { base: second_base, ..server.clone() }, &mut |_, _, _| ()).unwrap();
             }
             assert_eq!(range(&disk, &server).1, 34);
         }
@@ -243,15 +254,15 @@ fn a_server_whose_log_starts_too_late_is_the_last_resort() {
     let mut server = Server { base: 18, ..Server::with_messages(30) };
     let mut run = Run::begin(SimDisk::new()).unwrap();
     for _ in 0..crate::limits::SERVERS_MAX {
-        assert!(matches!(run.copy(&mut server, &mut |_, _| ()), Err(CopyError::Source(_))));
+        assert!(matches!(run.copy(&mut server, &mut |_, _, _| ()), Err(CopyError::Source(_))));
     }
-    assert_eq!(run.copy(&mut server, &mut |_, _| ()).unwrap().start, LogIndex(18));
+    assert_eq!(run.copy(&mut server, &mut |_, _, _| ()).unwrap().start, LogIndex(18));
 }
 
 #[test]
 fn the_blocks_before_the_end_of_a_short_pack_are_readable() {
     let disk = SimDisk::new();
-    Run::begin(disk.clone()).unwrap().copy(&mut Server::with_messages(30), &mut |_, _| ()).unwrap();
+    Run::begin(disk.clone()).unwrap().copy(&mut Server::with_messages(30), &mut |_, _, _| ()).unwrap();
     let (name, bytes) = files(&disk).into_iter().find(|(name, _)| name != "manifest").unwrap();
     disk.open(&name).unwrap().set_size(bytes.len() as u64 - 1).unwrap();
     let entries: Vec<_> = Backup::on(disk).unwrap().entries().collect();
@@ -264,7 +275,7 @@ fn frequent_runs_write_only_what_is_new_and_add_no_files() {
     for run in 0..20 {
         server.post(1, "hello");
         let before = disk.bytes_written();
-        let created = Run::begin(disk.clone()).unwrap().copy(&mut server, &mut |_, _| ()).unwrap();
+        let created = Run::begin(disk.clone()).unwrap().copy(&mut server, &mut |_, _, _| ()).unwrap();
         if run > 0 {
             assert_eq!((created.entries, created.superseded), (1, None));
             assert_eq!(disk.bytes_written() - before, created.bytes + disk.size_of("manifest").unwrap());
@@ -394,7 +405,7 @@ fn a_manifest_that_cannot_be_read_names_the_cause() {
     for (text, cause) in [
         (text.replace('\n', "\r\n"), "CRLF"),
         (format!("\u{feff}{text}"), "byte order mark"),
-        (text.replace("backup 1", "backup 2"), "upgrade this program"),
+        (text.replace("backup 1", "backup 3"), "upgrade this program"),
         (text.replace("end", "\nend"), "SHA-256"),
         (String::new(), "not the manifest"),
     ] {
@@ -427,7 +438,7 @@ fn writers_exclude_each_other_and_pruning_excludes_readers() {
     let path = parent.path().join("new/backup/");
     let is_busy = |result: Result<(), BackupError>| result.is_err_and(|it| it.to_string().contains("another process"));
     let lock = WriteLock::for_create(&path).unwrap();
-    Run::begin(lock.disk.clone()).unwrap().copy(&mut Server::with_messages(1), &mut |_, _| ()).unwrap();
+    Run::begin(lock.disk.clone()).unwrap().copy(&mut Server::with_messages(1), &mut |_, _, _| ()).unwrap();
     assert!(is_busy(WriteLock::for_create(&path).map(drop)) && is_busy(WriteLock::for_prune(&path).map(drop)));
     let reader = Backup::open(&path).unwrap();
     drop(lock);

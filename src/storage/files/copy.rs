@@ -42,6 +42,13 @@ pub(crate) fn is_piece(file: FileId, index: u64, bytes: &[u8], hash: FileHash) -
     finish_hash(context) == hash
 }
 
+/// Returns the hash of a file from those of its pieces.
+pub(super) fn file_hash(size: u64, pieces: &[FileHash]) -> FileHash {
+    let mut context = start_hash(&[size]);
+    pieces.iter().for_each(|hash| context.update(&hash.0));
+    finish_hash(context)
+}
+
 fn encode_footer(file: FileId, content: &FileContent, out: &mut Vec<u8>) {
     let start = out.len();
     let (width, height) = content.dimensions.unwrap_or_default();
@@ -135,9 +142,7 @@ impl<F: DiskFile> CopyWriter<F> {
             self.hashes.push(finish_hash(self.piece));
         }
         let mut trailer: Vec<u8> = self.hashes.iter().flat_map(|hash| hash.0).collect();
-        let mut context = start_hash(&[self.length]);
-        context.update(&trailer);
-        let hash = finish_hash(context);
+        let hash = file_hash(self.length, &self.hashes);
         if expected.is_some_and(|expected| expected != hash) {
             return Err(StoreError::Mismatch);
         }

@@ -10,9 +10,12 @@ mod media;
 mod store;
 #[cfg(test)]
 mod tests;
+mod verified;
 
 pub use jobs::{FileJob, FileReport, StoreError};
 pub use store::FileStore;
+pub(crate) use store::is_corruption;
+pub(crate) use verified::VerifiedReader;
 
 use crate::types::FileId;
 

@@ -34,7 +34,7 @@ struct PartialCopy<F> {
 }
 
 /// Returns whether a failed read shows that the copy is bad, rather than that the process lacks a resource.
-fn is_corruption(error: &io::Error) -> bool {
+pub(crate) fn is_corruption(error: &io::Error) -> bool {
     is_unreadable(error) || matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof)
 }
 

@@ -1,4 +1,4 @@
-//! Chooses where ids and Lamport times continue after a restore.
+//! Chooses where ids and Lamport times continue after a restore. File ids are Lamport times.
 //!
 //! The source cannot tell which values were used after its end, least of all by an earlier restore from the same source.
 //! Only the wall clock outlives both, so the new values follow from it. They are new as long as the lost cluster used

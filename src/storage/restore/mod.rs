@@ -3,12 +3,15 @@
 //! The entries are copied with their indexes and terms, so that replaying them gives the same state. Only the membership
 //! changes: the first one is replaced and has a new cluster id, which keeps the old servers out, and later ones become
 //! empty entries. The state machine skips both kinds. A final command ends the sessions and moves the ids.
+//! Further commands remove the files of which the source has no intact copy.
 
+mod files;
 mod ids;
 mod source;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use files::{RemovedFile, RestoredFiles};
 pub(crate) use source::SourceEnd;
 
 use std::borrow::Cow;
@@ -17,11 +20,14 @@ use std::path::{Path, PathBuf};
 
 use super::log::data_directory::unfinished::UnfinishedDirectory;
 use super::log::disk::RealDisk;
+use super::log::disk::read_only::ReadOnlyDisk;
 use super::maintenance::import::{Import, ImportError};
+use crate::chat::LeaderFileCommand;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, Stamp};
 use crate::config::{LogConfig, ServerConfig, Setting};
 use crate::consensus::members::{encode_membership, restored_membership};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
+use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::wire::{command, entry};
 use crate::types::{Blob, ClusterId, LogIndex, Part};
@@ -57,6 +63,7 @@ pub(crate) struct Restored {
     /// The number of messages ever posted, including those that retention has removed.
     pub messages: u64,
     pub accounts: usize,
+    pub files: RestoredFiles,
     pub auth: AuthMode,
     /// Where the source ends. Set if the plan has a time limit.
     pub end: Option<SourceEnd>,
@@ -91,8 +98,8 @@ impl From<io::Error> for RestoreError {
     }
 }
 
-/// Writes the new data directory. `progress` receives the number of entries that are copied, and their total number.
-pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64)) -> Result<Restored, RestoreError> {
+/// Writes the new data directory. `progress` receives the amount that is copied, the total amount, and their unit.
+pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str)) -> Result<Restored, RestoreError> {
     let path = resolve(plan.target)?;
     if plan.source.canonicalize().is_ok_and(|source| path.starts_with(source)) {
         let text = "the directory is the source or inside it, and a restore never changes its source; choose another \
@@ -114,9 +121,12 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64)) -> Re
     if plan.until_ms.is_some_and(|until_ms| until_ms < first_ms) {
         return Err(RestoreError::TooEarly(first_ms));
     }
-    copy(&source, &mut import, members, plan.until_ms, progress)?;
+    copy(&source, &mut import, members, plan.until_ms, &mut |done, total| progress(done, total, "entries"))?;
 
     let state = import.state();
+    let disks = (&ReadOnlyDisk::new(plan.source), &target.disk);
+    let mut report = |done, total| progress(done, total, "bytes of files");
+    let files = files::copy_files(state, disks, plan.log.segment_size, &mut report)?;
     let restored = Restored {
         cluster,
         is_from_backup: matches!(source, Source::Backup(_)),
@@ -124,6 +134,7 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64)) -> Re
         time_ms: state.clock().time_ms,
         messages: state.messages(),
         accounts: state.accounts().count(),
+        files,
         // Going back in time must not open a cluster that was closed later.
         auth: end.iter().map(|end| end.auth).fold(state.auth(), AuthMode::max),
         end,
@@ -212,10 +223,15 @@ fn append_final_commands(import: &mut Import<RealDisk>, plan: &Plan<'_>, restore
         )
     });
 
+    let removals = restored.files.removed.chunks(limits::FILES_PER_COMMAND_MAX).map(|removed| {
+        let files = removed.iter().map(|file| file.id).collect();
+        Command::Leader(LeaderCommand::Files(LeaderFileCommand::Remove { files }))
+    });
+
     let clock = state.clock();
     let lamport = ids::first_lamport(clock.lamport, plan.now_ms);
     let mut stamp = Stamp { lamport, time_ms: clock.time_ms.max(plan.now_ms), ..clock };
-    for command in [end].into_iter().chain(close) {
+    for command in [end].into_iter().chain(close).chain(removals) {
         let payload = entry::payload(&stamp, &command::encode(&command));
         let (index, term) = (import.last().index.next(), restored.last.term.next());
         import.push(Entry { index, term, kind: EntryKind::Command, payload }).map_err(|error| match error {

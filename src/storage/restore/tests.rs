@@ -147,7 +147,7 @@ impl Survivor {
             now_ms: NOW_MS,
             format_time: |ms| ms.to_string(),
         };
-        restore(&plan, &mut |_, _| {})
+        restore(&plan, &mut |_, _, _| {})
     }
 
     /// Opens a restored directory, which must be intact and need no replay. Returns its state and the lobby's messages.

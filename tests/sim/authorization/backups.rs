@@ -34,6 +34,7 @@ impl Backups {
     pub fn request(&mut self, rng: &mut Rng, sender: &Sender) -> BackupRequest {
         let index = LogIndex((sender.applied.0 + 2).saturating_sub(rng.below(10)));
         match rng.below(7) {
+            0 | 1 if index.0.is_multiple_of(4) => BackupRequest::Files { offset: 0 },
             0 | 1 => BackupRequest::Head,
             2 => BackupRequest::Checkpoint { offset: 0 },
             3 | 4 => BackupRequest::Entries { from: LogIndex(index.0.saturating_sub(rng.below(30))), to: index },
@@ -52,7 +53,7 @@ impl Backups {
     pub fn check_response(&self, response: &BackupResponse, read: &Read) -> Result<&'static str, String> {
         ensure!(read.credentials.contains(&Credential::SecretProof), "unauthorized backup");
         match response {
-            BackupResponse::Head { head, .. } => {
+            BackupResponse::Head { head, .. } | BackupResponse::Files { head, .. } => {
                 let expected = self.log.get(&head.index);
                 ensure!(expected == Some(&(head.chain, head.digest)), "the committed log has {expected:?}");
                 Ok("backup heads read")

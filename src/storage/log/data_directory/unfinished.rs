@@ -8,13 +8,14 @@ use std::path::{Path, PathBuf};
 
 use super::identity::replace_file;
 use super::{DirError, DirectoryIdentity, IDENTITY, LOCK, create_and_lock, random_id};
+use crate::storage::files::FILES_DIR;
 use crate::storage::log::disk::{Disk, RealDisk};
 use crate::storage::log::{checkpoint, segment};
 use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 const MARKER: &str = "restore-unfinished";
 /// Everything that a restore writes while the marker exists.
-const CONTENTS: [&str; 4] = [IDENTITY, "identity.tmp", segment::DIR_NAME, checkpoint::DIR_NAME];
+const CONTENTS: [&str; 5] = [IDENTITY, "identity.tmp", segment::DIR_NAME, checkpoint::DIR_NAME, FILES_DIR];
 /// Names that a directory can have and still count as empty. A new ext4 file system has the second one.
 const IGNORED: [&str; 2] = [LOCK, "lost+found"];
 
@@ -69,7 +70,8 @@ impl UnfinishedDirectory {
         if let Some((user, group)) = owner {
             // Each directory comes after its contents, so that the new owner cannot swap them for links meanwhile.
             let mut paths = Vec::new();
-            for dir in [segment::DIR_NAME, checkpoint::DIR_NAME] {
+            let files = self.path.join(FILES_DIR).exists().then_some(FILES_DIR);
+            for dir in [segment::DIR_NAME, checkpoint::DIR_NAME].into_iter().chain(files) {
                 paths.extend(self.disk.list(dir)?.iter().map(|name| self.path.join(dir).join(name)));
                 paths.push(self.path.join(dir));
             }

@@ -2,6 +2,7 @@
 
 use super::OfflineDirectory;
 use super::fields::{FieldValue, Fields};
+use super::file_commands;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
@@ -221,27 +222,39 @@ fn entry(kind: EntryKind, payload: &[u8]) -> Fields {
     }
 }
 
+fn notice_fields(Notice { title, text, link, tags, key, priority }: &Notice<'_>) -> Fields {
+    let texts = [("title", title), ("text", text), ("link", link), ("tags", tags), ("key", key)];
+    let present = texts.into_iter().filter(|(_, text)| !text.is_empty());
+    present
+        .fold(Fields::new().number("priority", u64::from(*priority)), |fields, (name, text)| fields.text(name, &**text))
+}
+
 /// Describes a command. The hash of a session's secret is deliberately omitted.
 fn command(command: &Command) -> Fields {
     let of = |name: &str| Fields::new().text("entry", name);
     let from =
         |name: &str, head: &OperationHeader| of(name).number("session", head.session.0).number("seq", head.seq.0);
     match command {
-        Command::Server(ServerCommand::Files(_)) => of("files"), // STUB(ops)
+        Command::Server(ServerCommand::Files(command)) => file_commands::server_command(command),
         Command::Act(SequencedOperation { head, user, act: operation }) => {
             let by = |name: &str| from(name, head).text("user", &**user);
             match operation {
-                Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => by("file"), // STUB(ops)
+                Operation::ReserveFile { room, size, dedup } => {
+                    let fields = by("reserve-file").number("room", room.0);
+                    let fields = size.iter().fold(fields, |fields, size| fields.number("size", *size));
+                    dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
+                }
+                Operation::PostFile { room, notice, attachment, dedup } => {
+                    let fields = by("post-file").number("room", room.0).and(file_commands::attachment(attachment));
+                    dedup.iter().fold(fields.and(notice_fields(notice)), |fields, dedup| fields.hex("dedup", &dedup.0))
+                }
+                Operation::CancelFile { file } => by("cancel-file").number("file_id", file.0),
                 Operation::Post { room, text, dedup } => {
                     let fields = by("post").number("room", room.0).text("text", &**text);
                     dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
                 }
                 Operation::Notify { room, notice, dedup } | Operation::Report { room, notice, dedup, .. } => {
-                    let Notice { title, text, link, tags, key, priority } = &**notice;
-                    let fields = by("notice").number("room", room.0).number("priority", u64::from(*priority));
-                    let texts = [("title", title), ("text", text), ("link", link), ("tags", tags), ("key", key)];
-                    let present = texts.into_iter().filter(|(_, text)| !text.is_empty());
-                    let fields = present.fold(fields, |fields, (name, text)| fields.text(name, &**text));
+                    let fields = by("notice").number("room", room.0).and(notice_fields(notice));
                     dedup.iter().fold(fields, |fields, dedup| fields.hex("dedup", &dedup.0))
                 }
                 Operation::Create { room, or_find } => {
@@ -322,7 +335,7 @@ fn command(command: &Command) -> Fields {
             of("seen").with("marks", FieldValue::Rows(marks.iter().map(mark).collect()))
         }
         Command::Leader(command) => match command {
-            LeaderCommand::Files(_) => of("files"), // STUB(ops)
+            LeaderCommand::Files(command) => file_commands::leader_command(command),
             LeaderCommand::Release { session, user } => {
                 of("release").number("session", session.0).text("user", &**user)
             }

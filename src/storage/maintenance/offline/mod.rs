@@ -2,8 +2,10 @@
 //! server is running on the directory, its latest writes may appear incomplete, and files that it removes during the
 //! inspection may be reported as missing.
 
+mod copies;
 pub mod dump;
 pub mod fields;
+mod file_commands;
 pub(crate) mod stored_log;
 pub mod verify;
 

@@ -1,4 +1,4 @@
-//! Verifies a data directory: every record, index file and checkpoint, and their consistency with each other.
+//! Verifies a data directory: every record, index file, checkpoint and copy of a file, and their mutual consistency.
 //!
 //! Byte ranges that hold no valid record are classified the same way as during recovery. A range that had been synced
 //! to disk is corruption, and a range past the end of the log is a torn write. A [dry
@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use super::OfflineDirectory;
+use super::copies::verify_copies;
 use super::dump::hard_state;
 use super::fields::{FieldValue, Fields};
 use crate::limits::OFFLINE_CORRUPT_RANGES_MAX;
@@ -103,6 +104,8 @@ pub struct VerifySummary {
     pub damaged: u64,
     /// The number of findings about data that could not be inspected.
     pub unreadable: u64,
+    /// The number of intact copies of files.
+    pub files: u64,
 }
 
 impl VerifySummary {
@@ -156,6 +159,9 @@ impl VerifySummary {
             true => text += "checkpoints: none\n",
             false => text += &format!("checkpoints: after entries {}\n", checkpoints.join(", ")),
         }
+        if self.files > 0 {
+            text += &format!("files: {} intact\n", self.files);
+        }
         text
     }
 
@@ -185,6 +191,7 @@ impl VerifySummary {
             .with("groups", FieldValue::Rows(groups.collect()))
             .number("damaged", self.damaged)
             .number("unreadable", self.unreadable)
+            .number("files", self.files)
     }
 }
 
@@ -208,7 +215,7 @@ impl InvalidRange {
 
 /// The results accumulated while scanning.
 #[derive(Debug, Default)]
-struct VerifyState {
+pub(super) struct VerifyState {
     findings: Vec<Finding>,
     damaged: u64,
     unreadable: u64,
@@ -228,7 +235,7 @@ struct VerifyState {
 }
 
 impl VerifyState {
-    fn add(&mut self, severity: Severity, file: impl Into<String>, offset: u64, text: impl Into<String>) {
+    pub fn add(&mut self, severity: Severity, file: impl Into<String>, offset: u64, text: impl Into<String>) {
         match severity {
             Severity::Damage => self.damaged += 1,
             Severity::Unreadable => self.unreadable += 1,
@@ -246,7 +253,7 @@ impl VerifyState {
     }
 
     /// Records an I/O error for a file.
-    fn io_error(&mut self, file: &str, offset: u64, error: &io::Error) {
+    pub fn io_error(&mut self, file: &str, offset: u64, error: &io::Error) {
         let severity = match error.kind() {
             // A running server removes files that it no longer needs, so a second run may succeed.
             io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => Severity::Unreadable,
@@ -369,6 +376,8 @@ pub fn verify<D: Disk>(offline: &OfflineDirectory<D>, report: &mut dyn FnMut(&Fi
     flush(&found);
     let indexes = verify_indexes(offline, &segments, &mut found);
     flush(&found);
+    let files = verify_copies(offline, &mut found);
+    flush(&found);
     VerifySummary {
         identity: offline.identity,
         segments: segments.len(),
@@ -379,6 +388,7 @@ pub fn verify<D: Disk>(offline: &OfflineDirectory<D>, report: &mut dyn FnMut(&Fi
         log,
         damaged: found.damaged + found.omitted_ranges,
         unreadable: found.unreadable,
+        files,
     }
 }
 

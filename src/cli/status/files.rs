@@ -1,0 +1,78 @@
+//! Merges what the servers report about files.
+
+use serde::Serialize;
+
+use super::health::ServerRow;
+use crate::model::{FileHealth, StatusRow, format_bytes};
+use crate::types::FileId;
+
+const LOST: &str = "Lost files: `syncnetctl log verify DATA_DIR` on a server shows their names. Copy them from a backup \
+    into a server's data directory, or delete their messages; see docs/recovery.md";
+const REJECTED: &str = "Rejected files: free disk space or check the disk on that server, or lower files.total_quota";
+const INCOMPLETE: &str = "Missing copies: the servers fetch them from each other. Until then, start any offline server, \
+    and do not wipe or remove one";
+
+fn reports(rows: &[ServerRow]) -> impl Iterator<Item = (&StatusRow, &FileHealth)> {
+    rows.iter().filter_map(|row| row.answer.as_ref()).filter_map(|row| Some((row, row.health.files.as_ref()?)))
+}
+
+/// Returns the report that stands for the cluster: the worst one of the servers that are up to date.
+fn cluster_report(rows: &[ServerRow]) -> Option<&FileHealth> {
+    let counted = reports(rows).filter(|(_, files)| !files.is_checking);
+    let worst = counted.max_by_key(|(row, files)| (row.serves, files.lost, files.under_replicated, row.applied));
+    worst.map(|(_, files)| files)
+}
+
+/// Lists the problems that make the cluster degraded.
+pub(super) fn faults(rows: &[ServerRow]) -> Vec<String> {
+    let servers = reports(rows).flat_map(|(row, files)| files.server_problems(row.id));
+    cluster_report(rows).into_iter().flat_map(FileHealth::cluster_problems).chain(servers).collect()
+}
+
+/// Says what to do about the problems.
+pub(super) fn advice(rows: &[ServerRow]) -> Vec<&'static str> {
+    let (lost, under_replicated) = cluster_report(rows).map_or((0, 0), |files| (files.lost, files.under_replicated));
+    let is_rejecting = reports(rows).any(|(_, files)| files.disk_error.is_some());
+    let is_incomplete = under_replicated > 0 || reports(rows).any(|(_, it)| it.missing > 0 || it.corrupt > lost);
+    let advice = [(lost > 0, LOST), (is_rejecting, REJECTED), (is_incomplete, INCOMPLETE)];
+    advice.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
+}
+
+/// Returns the line for the status table, if there are files.
+pub(super) fn summary(rows: &[ServerRow]) -> Option<String> {
+    let FileHealth { count, bytes, quota_bytes, .. } = cluster_report(rows).filter(|files| files.count > 0)?;
+    let percent = u128::from(*bytes) * 100 / u128::from(*quota_bytes).max(1);
+    Some(format!("Files: {count}, {} ({percent}% of {})", format_bytes(*bytes), format_bytes(*quota_bytes)))
+}
+
+#[derive(Serialize)]
+pub(super) struct JsonFiles<'a> {
+    count: u64,
+    bytes: u64,
+    quota_bytes: u64,
+    under_replicated: u64,
+    lost: u64,
+    lost_ids: &'a [FileId],
+}
+
+impl JsonFiles<'_> {
+    pub fn new(rows: &[ServerRow]) -> Option<JsonFiles<'_>> {
+        let FileHealth { count, bytes, quota_bytes, under_replicated, lost, ref lost_ids, .. } = *cluster_report(rows)?;
+        Some(JsonFiles { count, bytes, quota_bytes, under_replicated, lost, lost_ids })
+    }
+}
+
+/// The numbers are `null` until the server has checked its files.
+#[derive(Serialize)]
+pub(super) struct JsonCopies<'a> {
+    missing: Option<u64>,
+    corrupt: Option<u64>,
+    disk_error: Option<&'a str>,
+}
+
+impl JsonCopies<'_> {
+    pub fn new(files: &FileHealth) -> JsonCopies<'_> {
+        let [missing, corrupt] = [files.missing, files.corrupt].map(|count| (!files.is_checking).then_some(count));
+        JsonCopies { missing, corrupt, disk_error: files.disk_error.as_deref() }
+    }
+}

@@ -1,0 +1,117 @@
+//! Counts the files and their copies during each sweep, for the status and the metrics.
+
+use std::collections::BTreeMap;
+
+use super::leader::has_majority;
+use crate::limits;
+use crate::model::{FileHealth, Member};
+use crate::node::Node;
+use crate::storage::files::StoreError;
+use crate::types::{FileId, Tick};
+
+/// What a sweep has counted so far.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SweepCounts {
+    health: FileHealth,
+    /// Whether a file was counted while this server was behind the log.
+    is_outdated: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct FileMonitor {
+    /// The result of the last sweep that saw an up-to-date table.
+    counted: Option<FileHealth>,
+    /// The current and recent uploads of which this server has no copy, and until when that is normal.
+    fresh: BTreeMap<FileId, Tick>,
+    /// The last file that the disk has rejected, why, and until when that is reported.
+    rejected: Option<(FileId, String, Tick)>,
+}
+
+impl FileMonitor {
+    pub fn on_failed(&mut self, now: Tick, file: FileId, error: &StoreError) {
+        if *error != StoreError::Mismatch {
+            self.rejected = Some((file, error.to_string(), now.after(limits::FILE_REJECTION_SHOWN)));
+        }
+    }
+
+    /// Records a new copy. Returns whether it is that of a current or recent upload.
+    pub fn on_finished(&mut self, file: FileId) -> bool {
+        self.rejected.take_if(|(rejected, ..)| *rejected == file);
+        self.fresh.remove(&file).is_some()
+    }
+}
+
+impl Node {
+    pub(super) fn advance_file_monitor(&mut self) {
+        let (table, inventory, monitor) = (self.state.files(), &self.files.inventory, &mut self.files.monitor);
+        if !self.apply_progress.is_caught_up() {
+            return;
+        }
+        let until = self.now.tick.after(limits::FILE_COPY_GRACE);
+        monitor.fresh.extend(table.uploads().filter(|file| inventory.content(*file).is_none()).map(|it| (it, until)));
+        if table.len() == 0 {
+            monitor.counted = Some(FileHealth::default());
+        }
+    }
+
+    /// Counts a file that was just compared with the disk.
+    pub(super) fn count_file(&self, file: FileId, counts: &mut SweepCounts) {
+        let posted = self.state.files().get(file).filter(|record| record.reservation().is_none());
+        let Some((record, content)) = posted.and_then(|record| Some((record, record.content.as_ref()?))) else {
+            return;
+        };
+        let membership = self.cluster.membership().filter(|_| self.apply_progress.is_caught_up());
+        let Some((_, membership)) = membership else {
+            counts.is_outdated = true;
+            return;
+        };
+        // The table learns about this server's copy with a delay.
+        let (own, has_copy) = (self.cluster.sender().directory, self.files.inventory.content(file).is_some());
+        let others = record.holders.iter().copied().filter(|holder| *holder != own);
+        let holders: Vec<_> = others.chain(has_copy.then_some(own)).collect();
+        let directory = |member: &Member| self.cluster.connected_directory(member.id).unwrap_or(member.directory);
+        let is_lost = !has_copy && !membership.members.iter().any(|member| holders.contains(&directory(member)));
+        let health = &mut counts.health;
+        health.count += 1;
+        health.bytes = health.bytes.saturating_add(content.size);
+        if is_lost {
+            health.lost += 1;
+            health.lost_ids.extend((health.lost_ids.len() < limits::FILE_IDS_SHOWN_MAX).then_some(file));
+        } else if !has_majority(&self.cluster, membership, &holders) {
+            health.under_replicated += 1;
+        }
+        if !has_copy && self.files.inventory.has_pieces(file) {
+            health.corrupt += 1;
+        } else if !has_copy && !is_lost && !self.files.monitor.fresh.contains_key(&file) {
+            health.missing += 1;
+        }
+    }
+
+    /// Publishes the counts of a sweep. Returns false if they are outdated, so that another sweep is needed.
+    pub(super) fn publish_file_counts(&mut self, counts: SweepCounts) -> bool {
+        let (now, table, monitor) = (self.now.tick, self.state.files(), &mut self.files.monitor);
+        monitor.fresh.retain(|file, until| now < *until && table.get(*file).is_some());
+        let is_current = !counts.is_outdated && self.apply_progress.is_caught_up();
+        if is_current {
+            monitor.counted = Some(counts.health);
+        }
+        is_current || table.len() == 0
+    }
+
+    pub(super) fn current_file_health(&self) -> FileHealth {
+        let (table, monitor) = (self.state.files(), &self.files.monitor);
+        let rejected = monitor.rejected.as_ref().filter(|(.., until)| self.now.tick < *until);
+        FileHealth {
+            quota_bytes: table.limits().total_quota,
+            disk_error: rejected.map(|(_, error, _)| error.clone()),
+            is_checking: monitor.counted.is_none() && table.len() > 0,
+            ..monitor.counted.clone().unwrap_or_default()
+        }
+    }
+
+    /// Returns the files' part of the status, unless there is nothing to say.
+    pub(in crate::node) fn file_health(&self) -> Option<FileHealth> {
+        Some(self.current_file_health())
+            .filter(|health| health.count > 0 || health.is_checking || health.disk_error.is_some())
+    }
+}
