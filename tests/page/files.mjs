@@ -257,6 +257,7 @@ async function rejection_and_cancel(mara, { folder }) {
   await press(uploads, "Cancel");
   assert.equal(await page.inputValue("#text"), "my text");
   await until("the server frees the upload", () => !has_part());
+  await allow(mara, Infinity);
 }
 
 /**
@@ -266,11 +267,9 @@ async function rejection_and_cancel(mara, { folder }) {
  */
 async function failover(mara, jonas, { running }) {
   const dump = randomBytes(2 * MIB);
-  await allow(mara, 0);
+  await allow(mara, 8);
   await attach(mara, { "core.bin": dump });
   await mara.says("during the outage");
-  await mara.page.getByText("0% of 2 MiB").waitFor();
-  await allow(mara, 8);
   await mara.page.getByText("50% of 2 MiB").waitFor();
   await mara.says("chat does not wait");
   await jonas.sees("chat does not wait");

@@ -11,7 +11,7 @@ import { printable } from "./attachment.js";
 export function file_name(name) {
   const title = printable(name);
   const [extension = ""] = /(?<=.)\.\w{1,8}$/.exec(title) ?? [];
-  const stem = make("bdi", {}, title.slice(0, title.length - extension.length));
+  const stem = make("bdi", { dir: "ltr" }, title.slice(0, title.length - extension.length));
   return make("span", { class: "file-name", title }, stem, extension);
 }
 
