@@ -69,7 +69,10 @@ fn the_man_page_describes_every_chat_command() {
     let help = syncnet::cli::commands::chat::input::HELP.lines().map(|line| {
         let (usage, _) = line.split_once("  ").expect("a description after two spaces");
         let (needed, optional) = usage.split_once(" [").map_or((usage, String::new()), |(needed, optional)| {
-            (needed, format!(" Op Ar {}", optional.trim_end_matches(']')))
+            match optional.trim_end_matches(']').split_once("] [") {
+                Some((first, second)) => (needed, format!(" Oo Ar {first} Oc Op Ar {second}")),
+                None => (needed, format!(" Op Ar {}", optional.trim_end_matches(']'))),
+            }
         });
         needed.replacen(' ', " Ar ", 1) + &optional
     });

@@ -159,7 +159,7 @@ pub const HELP: &str = "\
 /undo [WORDS]         Delete your last message, or the one matching WORDS
 /reply TEXT           Reply to the last message from another user
 /upload PATH [TEXT]   Post a file; quote a PATH that has spaces
-/download [N] [DIR]   Save file number N, or the last one shown [default DIR: .]
+/download [N] [DIR]   Save file number N, or the last one shown
 /cancel               Cancel your uploads and downloads
 /alerts               List the open alerts of all rooms
 /take [N|WORDS]       Take alert N, the one matching WORDS, or the last message

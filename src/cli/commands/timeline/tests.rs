@@ -5,7 +5,27 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::*;
+use crate::model::{Attachment, FileMessage};
 use crate::types::{ClientSeq, Position, RoomId, SessionId};
+
+#[test]
+fn a_file_is_kept_by_an_edit_and_dropped_by_a_replacement_or_a_deletion() {
+    let item = |seq: u64, kind: &str| {
+        event(&json!({"event": kind, "seq": seq, "of": 1, "user": "ann", "text": "new", "key": "k"}))
+    };
+    let attachment = Attachment { name: "a\x1b.log".into(), size: 5, ..Attachment::default() };
+    let notice = Notice { key: "k".into(), ..Notice::default() };
+    let file = FileMessage { notice, attachment, url: String::new() };
+    let first = RoomEvent { what: EventKind::File(file.into()), ..item(1, "message") };
+    let line_after = |later: RoomEvent<'static>| {
+        let mut timeline = Timeline::default();
+        timeline.record(&first);
+        timeline.record(&later).unwrap().line(String::new(), Style { colour: false })
+    };
+    assert_eq!(line_after(item(0, "edited")), " ann: new [file: a\u{FFFD}.log, 5 B]  [edited]");
+    assert_eq!(line_after(item(0, "deleted")), " ann: (deleted)");
+    assert_eq!(line_after(item(2, "notice")), " ann: new");
+}
 
 /// Reads an `item` of the WebSocket API.
 fn event(item: &Value) -> RoomEvent<'static> {
