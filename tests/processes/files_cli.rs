@@ -195,6 +195,7 @@ fn errors_name_the_file_or_the_limit() {
     let send_path = |path| cluster.syncnet(&["send", "--file", path, "ops"], "");
     assert_fails(send_path("missing"), "cannot read missing: No such file");
     assert_fails(send_path("server1"), "cannot read server1: it is a directory");
+    assert_fails(send(&cluster, "small", 1, &["--no-create"]), "ops: no such room");
     assert_fails(send(&cluster, "large", 4 * PIECE + 1, &[]), "files.size_max");
     assert_fails(send_path("/dev/zero"), "larger than 1 MiB, which is what files.size_max");
 
@@ -296,6 +297,10 @@ fn the_chat_uploads_and_downloads() {
     relay.allowance.store(relay.passed.load(SeqCst) + PIECE, SeqCst);
     chat.enter("/download other");
     relay.await_stall();
+    // Progress is shown only for a transfer that takes a while.
+    std::thread::sleep(Duration::from_millis(300));
+    relay.allowance.fetch_add(PIECE, SeqCst);
+    chat.expect_text("[#####---------------]  25% of 1 MiB  my shot.txt");
     chat.enter("/cancel");
     chat.expect_text("✗ my shot.txt: cancelled");
     assert!(names(&cluster.path("other")).is_empty());

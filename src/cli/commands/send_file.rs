@@ -92,7 +92,9 @@ fn upload(
 /// Finds or creates the room. Repeating that is safe, so it is repeated until its result is certain.
 fn resolve_room(connection: &mut Connection, send: &SendOptions) -> Result<RoomId, FileFailure<Failure>> {
     let deadline = send.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-    let rejected = |code: ErrorCode| Err(FileFailure::Transfer(code.into()));
+    let rejected = |code: ErrorCode| {
+        Err(FileFailure::Transfer(TransferError::Rejected { code, text: format!("{}: {code}", send.room) }))
+    };
     loop {
         let sent = match send.create {
             true => connection.client.submit(send.room_operation(), None),
