@@ -70,7 +70,7 @@ impl Node {
             return;
         }
         for (room, found) in found {
-            let Some(hit) = self.hit(conn, *room, found) else { continue };
+            let Some(hit) = self.hit(conn, &active.query, *room, found) else { continue };
             let bytes = length(&hit.item.what);
             let is_full = active.hits.len() >= SEARCH_HITS || active.bytes + bytes > SEARCH_RESPONSE_BYTES;
             if let Some(last) = active.hits.last().filter(|_| is_full) {
@@ -93,14 +93,14 @@ impl Node {
     }
 
     /// Returns a hit if the client may read it and the message was not deleted, edited or trimmed.
-    fn hit(&self, conn: ConnId, room: RoomId, found: &FoundEvent) -> Option<Hit> {
+    fn hit(&self, conn: ConnId, query: &PreparedQuery, room: RoomId, found: &FoundEvent) -> Option<Hit> {
         let room = self.room_for(conn, room).ok()??;
         let mut commands = entry::parse_commands(&found.entry.payload).ok()?;
         let (stamp, command) = commands.nth(usize::from(found.part.0))?.ok()?;
-        let event = self.event_of(&command, &stamp, (room.id, found.position, found.seq))?;
+        let mut event = self.event_of(&command, &stamp, (room.id, found.position, found.seq))?;
         let is_shown = found.entry.index > self.state.trimmed()
             && !self.state.is_redacted(&command, &event)
-            && !self.state.is_outdated(&event);
+            && (!self.state.is_outdated(&event) || reduce_to_file(query, &mut event.what));
         is_shown.then(|| Hit {
             room: self.state.room_name(self.account_on(conn), room).to_string(),
             item: event.into_owned(),
@@ -113,6 +113,14 @@ impl Node {
             self.reject(conn, active.id, ErrorCode::Busy);
         }
     }
+}
+
+/// Removes the outdated text of an edited message with a file. Returns whether the query matches the file's name, which
+/// the edit does not repeat.
+fn reduce_to_file(query: &PreparedQuery, kind: &mut EventKind<'_>) -> bool {
+    let EventKind::File(message) = kind else { return false };
+    message.notice.text = "".into();
+    query.has_words([&message.attachment.name])
 }
 
 fn length(kind: &EventKind<'_>) -> usize {

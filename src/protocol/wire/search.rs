@@ -85,15 +85,18 @@ impl PreparedQuery {
                 && (self.since_ms..self.before.1).contains(&stamp.time_ms)
                 && self.covers(content.room)
                 && self.user.as_ref().is_none_or(|user| *user == fold(content.user))
-                && {
-                    let texts = content.texts.map(fold);
-                    self.words.iter().all(|word| texts.iter().any(|text| contains_word(text, word)))
-                };
+                && self.has_words(content.texts);
             if is_match {
                 found.push((part, content.room));
             }
         }
         found
+    }
+
+    /// Returns whether each word of the query is in one of the texts.
+    pub(crate) fn has_words<const N: usize>(&self, texts: [&str; N]) -> bool {
+        let texts = texts.map(fold);
+        self.words.iter().all(|word| texts.iter().any(|text| contains_word(text, word)))
     }
 }
 
