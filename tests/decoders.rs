@@ -5,6 +5,8 @@
 
 #[path = "decoders/mod.rs"]
 mod decoders;
+#[path = "decoders/file_samples.rs"]
+mod file_samples;
 #[path = "decoders/json.rs"]
 mod json;
 #[path = "decoders/samples.rs"]

@@ -18,13 +18,14 @@ use syncnet::config;
 use syncnet::config::Secret;
 use syncnet::consensus::members::{decode_membership, encode_membership};
 use syncnet::limits;
-use syncnet::model::{AuthMode, ErrorCode, Response};
+use syncnet::model::{Attachment, AuthMode, ErrorCode, FileContent, FileRequest, FileResponse, Request, Response};
 use syncnet::protocol::native::{RequestFrame, ResponseFrame};
 use syncnet::protocol::webhooks::{self, WebhookSender};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::protocol::wire::{backup, checkpoint as portable, command, datagram, entry as wire_entry, operator, peer};
-use syncnet::protocol::{DecodeResult, http, native};
+use syncnet::protocol::{ClientMessage, DecodeResult, http, native};
 use syncnet::storage::backup::manifest::Manifest;
+use syncnet::storage::files::{FileJob, FileReport, FileStore};
 use syncnet::storage::log::checkpoint::{self, Checkpoints};
 use syncnet::storage::log::data_directory::read_identity;
 use syncnet::storage::log::disk::simulated::SimDisk;
@@ -34,7 +35,7 @@ use syncnet::storage::log::segment::payload;
 use syncnet::storage::log::segment::record::{self, ParsedRecord};
 use syncnet::storage::log::segment::{DIR_NAME, Segment};
 use syncnet::storage::maintenance::last_membership::LastMembership;
-use syncnet::types::{DirectoryId, LogIndex, Lsn, Origin, RoomId};
+use syncnet::types::{Blob, DirectoryId, FileId, LogIndex, Lsn, Origin, RoomId, ServerId};
 
 /// The id of the data directory that the decoders expect.
 pub const DIRECTORY: DirectoryId = DirectoryId(0x0123_4567_89AB_CDEF);
@@ -42,6 +43,9 @@ pub const DIRECTORY: DirectoryId = DirectoryId(0x0123_4567_89AB_CDEF);
 pub const SEGMENT: Segment = Segment { base: Lsn(4096), size: 65_536 };
 /// The last entry that the checkpoint file covers.
 pub const CHECKPOINT: LogIndex = LogIndex(9);
+
+/// The file that is stored and downloaded.
+pub const FILE: FileId = FileId(7);
 
 /// A decoder and its allocation limits.
 pub struct Decoder {
@@ -68,6 +72,7 @@ pub const ALL: &[Decoder] = &[
     // Webhooks parse JSON.
     decoder("http", http, 8 * KIB, 64),
     decoder("webhook", webhook, 32 * KIB, 512),
+    decoder("download", download, 32 * KIB, 64),
     decoder("command", command, 4 * KIB, 64),
     decoder("entry", entry, 4 * KIB, 64),
     decoder("handshake", handshake, 4 * KIB, 16),
@@ -82,6 +87,8 @@ pub const ALL: &[Decoder] = &[
     decoder("checkpoint_file", checkpoint_file, 256 * KIB, 64),
     decoder("index_file", index_file, 64 * KIB, 256),
     decoder("identity", identity, 64 * KIB, 64),
+    decoder("file_content", file_content, 128 * KIB, 64),
+    decoder("file_copy", file_copy, 64 * KIB, 64),
     decoder("backup_manifest", backup_manifest, 16 * KIB, 64),
     decoder("backup_entries", backup_entries, 4 * KIB, 128),
     decoder("configuration", configuration, 256 * KIB, 2048),
@@ -195,6 +202,44 @@ pub fn http(bytes: &[u8]) -> bool {
         conversation.write_response(&Response::Refused { id: 0, code: ErrorCode::Busy, text: String::new() }, &mut out);
     }
     found
+}
+
+/// Downloads a file with these request headers, and checks that no read is outside of the file.
+pub fn download(headers: &[u8]) -> bool {
+    const CONTENT: &[u8] = b"0123456789";
+    let request = [b"GET /api/v1/files/7 HTTP/1.1\r\nHost: 127.0.0.1\r\n", headers, b"\r\n\r\n"].concat();
+    let mut conversation =
+        http::HttpProtocol::new(Arc::default(), (std::net::Ipv4Addr::LOCALHOST.into(), Origin(0)), AuthMode::Open);
+    let (mut rest, mut out, mut attachment) = (&request[..], Vec::new(), Attachment::default());
+    (attachment.id, attachment.size) = (FILE, CONTENT.len() as u64);
+    while let DecodeResult::Complete(message, consumed) = conversation.next(rest, 0, &mut out) {
+        rest = &rest[consumed..];
+        let file = |id, response: FileResponse| Response::File { id, response: response.into() };
+        let response = match message {
+            Some(ClientMessage::Hello(_)) => Some(Response::Welcome {
+                cluster: String::new(),
+                server: ServerId::UNNAMED,
+                servers: Vec::new(),
+                leader: None,
+                quorum: true,
+                message_bytes_max: 1,
+                auth: Some(AuthMode::Open),
+            }),
+            Some(ClientMessage::Ask(Request::File { id, request: FileRequest::Read { offset, length, .. } })) => {
+                let bytes = Blob::new(&CONTENT[offset as usize..][..length as usize]);
+                Some(file(id, FileResponse::Data { offset, bytes }))
+            }
+            Some(ClientMessage::Ask(Request::File { id, .. })) => {
+                Some(file(id, FileResponse::Info(attachment.clone())))
+            }
+            _ => None,
+        };
+        response.iter().for_each(|response| conversation.write_response(response, &mut out));
+        if rest.is_empty() && !conversation.has_pending() {
+            break;
+        }
+    }
+    out.starts_with(b"HTTP/1.1 20")
 }
 
 /// Reads a body as a webhook of every sender, and checks that each notice is within the size limit.
@@ -405,6 +450,38 @@ pub fn index_file(bytes: &[u8]) -> bool {
 /// Reads the identity file of a data directory.
 pub fn identity(bytes: &[u8]) -> bool {
     read_identity(&disk_with("", "identity", bytes), Path::new("data")).is_ok_and(|found| found.is_some())
+}
+
+/// Stores an upload on a new disk.
+pub fn store_file(bytes: &[u8]) -> (SimDisk, FileContent) {
+    let disk = SimDisk::new();
+    let mut store = FileStore::new(disk.clone(), 0);
+    store.run(FileJob::Begin { file: FILE, token: 1, size: 0 });
+    store.run(FileJob::Write { file: FILE, offset: 0, bytes: Blob::new(bytes), hash: None });
+    match store.run(FileJob::Finish { file: FILE, expected: None }).pop() {
+        Some(FileReport::Finished { content, .. }) => (disk, content),
+        other => panic!("the file was not stored: {other:?}"),
+    }
+}
+
+fn scan_file(disk: SimDisk) -> Option<FileContent> {
+    let Some(FileReport::Scanned { mut found, .. }) = FileStore::new(disk, 0).run(FileJob::Scan).pop() else {
+        panic!("a scan has no result");
+    };
+    found.pop()?.1
+}
+
+/// Derives the media type and the dimensions of an upload, and checks that a restarted server finds the same.
+pub fn file_content(bytes: &[u8]) -> bool {
+    let (disk, content) = store_file(bytes);
+    assert_eq!(scan_file(disk).as_ref(), Some(&content));
+    content.media_type != "application/octet-stream"
+}
+
+/// Reads the footer of a server's copy of a file.
+pub fn file_copy(bytes: &[u8]) -> bool {
+    let content = scan_file(disk_with("files", &format!("files/{FILE}"), bytes));
+    content.inspect(|content| assert!(content.size < bytes.len() as u64)).is_some()
 }
 
 /// Parses a cluster configuration.

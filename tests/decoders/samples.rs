@@ -38,7 +38,12 @@ use crate::decoders::{CHECKPOINT, DIRECTORY, SEGMENT};
 
 /// Returns the valid samples for a decoder.
 pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
+    [general(decoder), crate::file_samples::for_decoder(decoder)].concat()
+}
+
+fn general(decoder: &str) -> Vec<Vec<u8>> {
     match decoder {
+        "download" | "file_content" | "file_copy" => Vec::new(),
         "frames" => vec![requests().into_iter().flat_map(|body| framed(&body)).collect()],
         "request" => requests(),
         "response" => responses(),
