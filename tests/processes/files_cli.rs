@@ -294,7 +294,7 @@ fn the_chat_uploads_and_downloads() {
     assert!(fs::read_to_string(cluster.path("in box/my shot.txt")).unwrap() == contents(4 * PIECE));
 
     // The chat responds while a download is stuck, and cancelling it leaves nothing behind.
-    relay.allowance.store(relay.passed.load(SeqCst) + PIECE, SeqCst);
+    relay.allowance.store(relay.passed.load(SeqCst) + PIECE / 2, SeqCst);
     chat.enter("/download other");
     relay.await_stall();
     // Progress is shown only for a transfer that takes a while.
