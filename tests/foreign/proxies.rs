@@ -229,7 +229,7 @@ impl Example {
 
         let posted = self.curl(&["--data-binary", &body, &format!("{base}/{room}?filename=a")]).json().remove(0);
         let file = posted["attachment"]["url"].as_str().unwrap();
-        assert!(file.starts_with("https://www.example.org/chat/api/v1/files/"), "{file}");
+        assert!(file.starts_with(&format!("{base}/api/v1/files/")), "{file}");
         assert_eq!(self.curl(&["-r", &format!("-{}", alert.len()), file]).lines(), [alert]);
     }
 }

@@ -133,6 +133,9 @@ fn names_and_empty_or_chunked_bodies_survive_a_round_trip() {
         assert_eq!(posted["message"], format!("You received a file: {name}"));
         assert!(curl(&cluster, &[&reply.url()]).body == bytes, "{name}");
     }
+    fs::write(cluster.path("field"), &long).unwrap();
+    let form = curl(&cluster, &["-F", "file=@field", &url(&cluster, "server1", "/ops?f=a")]);
+    assert!(curl(&cluster, &[&form.url()]).body == long, "the file is taken out of its form");
     let from_stdin = curl(&cluster, &["-T", "-", &url(&cluster, "server1", "/ops?f=empty")]);
     assert_eq!(from_stdin.json(200)["attachment"]["size"], 0);
     let reply = upload(&cluster, "/ops", b"a", &["Filename: ../\"x\"/passwd"]);
@@ -238,7 +241,7 @@ fn a_file_has_the_permissions_of_its_room() {
     client.perform(Operation::Gather { name: Some("pay".into()), people: Vec::new() });
     let token = as_ann(&["token", "new", "script"]);
     let scoped = as_ann(&["token", "new", "--room", "lobby", "scoped"]);
-    let file = data(3 << 20);
+    let file = data(8 << 20);
     let posted = upload(&cluster, &format!("/pay?f=a&token={token}"), &file, &[]);
     assert_eq!(posted.json(200)["user"], "ann");
     let get = |url: &str, token: &str| curl(&cluster, &["-u", &format!(":{token}"), url]);
@@ -251,7 +254,7 @@ fn a_file_has_the_permissions_of_its_room() {
 
     let mut uploading = begin_upload(&cluster, &format!("/pay?f=b&token={token}"), 300_000);
     let mut downloading = connect(&cluster, "server1");
-    write!(downloading, "GET {}?token={token} HTTP/1.1\r\nHost: x\r\n\r\n", posted.url()).unwrap();
+    write!(downloading, "GET {}?token={token} HTTP/1.0\r\n\r\n", posted.url()).unwrap();
     downloading.read_exact(&mut [0; 100]).unwrap();
     as_ann(&["token", "revoke", "script"]);
     uploading.write_all(&file[..300_000]).unwrap();

@@ -38,7 +38,9 @@ impl Authorizing {
         outgoing: &mut Outgoing,
     ) -> Result<HttpStage, HttpError> {
         let mut subscriber = HttpSubscriber::new(request, format, rooms, responder.now_ms)?;
-        subscriber.base_url = base_url.map(Box::from);
+        if let Some(base_url) = base_url {
+            subscriber.set_base_url(&base_url);
+        }
         let mut head = Vec::new();
         match format {
             StreamFormat::Socket => head = upgrade::accept(request)?.into_bytes(),

@@ -7,14 +7,12 @@
 //! - An item waits until the rooms have caught up with it. An open-ended subscription does not report that, so for each
 //!   page of items the rooms are subscribed to up to their current end, and then open-ended again.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use super::error::HttpError;
 use super::rewrite::StreamEncoding;
 use super::stream::StreamFormat;
-use crate::model::{
-    FileMessage, INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched,
-};
+use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
 use crate::types::{Lamport, RoomId};
 
 /// Distinguishes an item's id from that of its room event. The ntfy app drops a message whose id it has seen in any
@@ -48,14 +46,14 @@ pub(super) struct InboxStream {
     /// The topic as the client spelled it.
     topic: Box<str>,
     encoding: StreamEncoding,
+    /// The start of file URLs for this client.
+    pub base_url: Option<Box<str>>,
     pub start: StartAt,
     is_poll: bool,
     /// The time up to which the inbox has been read.
     cursor: Lamport,
     /// Items that have been read but not written. At most one page.
     items: VecDeque<InboxItem>,
-    /// The files of those items, with empty notices.
-    pub files: BTreeMap<Lamport, FileMessage<'static>>,
     has_more: bool,
     is_reading: bool,
     rooms: Vec<MergedRoom>,
@@ -86,11 +84,11 @@ impl InboxStream {
         InboxStream {
             topic: topic.into(),
             encoding,
+            base_url: None,
             start,
             is_poll,
             cursor: Lamport(0),
             items: VecDeque::new(),
-            files: BTreeMap::new(),
             has_more: false,
             is_reading: true,
             rooms: Vec::new(),
@@ -202,9 +200,11 @@ impl InboxStream {
     }
 
     fn write_items(&mut self, until: Lamport, out: &mut Vec<u8>) {
-        while let Some(item) = self.items.pop_front_if(|item| item.id <= until) {
-            let file = self.files.remove(&item.id);
-            self.encoding.write(self.encoding.format.inbox_item(&self.topic, &item, file.as_ref()).as_bytes(), out);
+        while let Some(mut item) = self.items.pop_front_if(|item| item.id <= until) {
+            if let (Some(file), Some(base_url)) = (&mut item.file, &self.base_url) {
+                file.url = format!("{base_url}{}", file.attachment.path());
+            }
+            self.encoding.write(self.encoding.format.inbox_item(&self.topic, &item).as_bytes(), out);
         }
     }
 }

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use serde::Serialize;
 
 use super::inbox;
-use crate::model::{Attachment, EventKind, FileMessage, InboxItem, InboxReason, Notice, RoomEvent};
+use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent};
 use crate::protocol::websocket::frame;
 use crate::types::Lamport;
 
@@ -126,13 +126,12 @@ impl StreamFormat {
     }
 
     /// Returns an inbox item as a message, without its chunk or frame header.
-    pub(super) fn inbox_item(self, topic: &str, item: &InboxItem, file: Option<&FileMessage<'_>>) -> String {
+    pub(super) fn inbox_item(self, topic: &str, item: &InboxItem) -> String {
         let (id, title) = (inbox::item_id(item.id), inbox_title(item));
         let message = if item.text.is_empty() { &item.title } else { &item.text };
-        // The item names its file in the text, which is redundant beside `attachment`.
-        let own_text = file.and_then(|file| {
-            Some(file_text(item.text.strip_suffix(&*file.text_form().text)?.trim_end(), &file.attachment))
-        });
+        // The item's own text and link name the file, which is redundant beside `attachment`.
+        let file = item.file.as_deref();
+        let own_text = file.map(|file| file_text(&file.notice.text, &file.attachment));
         let sent = NtfyEvent {
             id: &id,
             time: item.time / 1000,
@@ -142,7 +141,7 @@ impl StreamFormat {
             message: own_text.as_deref().unwrap_or(message),
             attachment: file.map(|file| NtfyAttachment::new(&file.attachment, &file.url)),
             priority: (item.priority != Notice::DEFAULT_PRIORITY).then_some(item.priority),
-            click: &item.link,
+            click: file.map_or(&*item.link, |file| &*file.notice.link),
             user: &item.user,
             ..NtfyEvent::default()
         };

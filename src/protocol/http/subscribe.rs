@@ -8,9 +8,7 @@ use super::request::HttpRequest;
 use super::rewrite::{Rewriter, StreamEncoding, part_of};
 use super::stream::StreamFormat;
 use crate::limits;
-use crate::model::{
-    Attachment, FileMessage, InboxItem, InboxPage, Notice, Request, Response, RoomInfo, StartAt, StopAt,
-};
+use crate::model::{Request, Response, RoomInfo, StartAt, StopAt};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Position, RoomId, Seq, Span};
 
@@ -27,7 +25,7 @@ pub(super) const POLL: &[&str] = &["x-poll", "poll", "po"];
 pub struct HttpSubscriber {
     pub(super) encoding: StreamEncoding,
     /// The start of file URLs for this client.
-    pub(super) base_url: Option<Box<str>>,
+    base_url: Option<Box<str>>,
     /// The comma-separated room names, as requested.
     rooms: Box<str>,
     from: StartAt,
@@ -149,15 +147,11 @@ impl HttpSubscriber {
         self.clock.get_or_insert(clock);
     }
 
-    /// Records the files of an inbox page's items. Call it before passing on the page.
-    pub(crate) fn observe_files(&mut self, page: &InboxPage, file_of: impl Fn(&InboxItem) -> Option<Attachment>) {
-        let (Some(inbox), base_url) = (&mut self.inbox, self.base_url.as_deref().unwrap_or_default()) else { return };
-        let describe = |item: &InboxItem| {
-            let attachment = file_of(item)?;
-            let url = format!("{base_url}{}", attachment.path());
-            Some((item.id, FileMessage { notice: Notice::default(), attachment, url }))
-        };
-        inbox.files = page.items.iter().filter_map(describe).collect();
+    pub(super) fn set_base_url(&mut self, base_url: &str) {
+        self.base_url = Some(base_url.into());
+        if let Some(inbox) = &mut self.inbox {
+            inbox.base_url = Some(base_url.into());
+        }
     }
 
     /// Returns the name in a lookup, if the subscriber will wait for a missing room of that name.

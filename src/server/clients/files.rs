@@ -8,10 +8,10 @@ use mio::net::TcpStream;
 use super::connection::Connection;
 use super::rate_limit::{self, ClientRateLimiter};
 use crate::client::core::proxy_uploads::UploadStep;
-use crate::model::{Ack, Attachment, FileResponse, Outcome, Response};
+use crate::model::{Ack, FileResponse, Outcome, Response};
 use crate::node::Node;
 use crate::protocol::http::HttpProtocol;
-use crate::types::{ConnId, RoomId, Seq, Tick};
+use crate::types::{ConnId, Tick};
 
 #[derive(Debug, Default)]
 pub(in crate::server) struct FileUploads {
@@ -55,26 +55,14 @@ impl FileUploads {
 pub(super) fn posted_file(response: &Response, node: &Node) -> Option<Response> {
     let Response::Acks(acks) = response else { return None };
     let [Ack { outcome: Outcome::Posted { room, seq, .. }, .. }] = acks[..] else { return None };
-    Some(Response::File { id: 0, response: FileResponse::Info(attachment_of(node, room, seq)?).into() })
+    let file = node.state().files().of_message(room, seq)?;
+    let attachment = node.state().files().get(file)?.attachment(file)?;
+    Some(Response::File { id: 0, response: FileResponse::Info(attachment).into() })
 }
 
-/// Tells a connection more about the files that a response has authorized it to see.
-pub(super) fn observe(http: &mut HttpProtocol, response: &Response, node: &Node) {
-    match response {
-        Response::File { .. } => {
-            let Some((file, hash)) = http.download() else { return };
-            *hash = node.state().files().get(file).and_then(|record| record.hash()).unwrap_or_default();
-        }
-        Response::Inbox { page, .. } => {
-            let Some(subscriber) = http.subscriber() else { return };
-            subscriber.observe_files(page, |item| attachment_of(node, item.room_id, item.seq));
-        }
-        _ => {}
+/// Tells a download the hash of its file, which the node's response lacks.
+pub(super) fn observe_hash(http: &mut HttpProtocol, node: &Node) {
+    if let Some((file, hash)) = http.download() {
+        *hash = node.state().files().get(file).and_then(|record| record.hash()).unwrap_or_default();
     }
-}
-
-fn attachment_of(node: &Node, room: RoomId, seq: Seq) -> Option<Attachment> {
-    let files = node.state().files();
-    let file = files.of_message(room, seq)?;
-    files.get(file)?.attachment(file)
 }

@@ -440,8 +440,10 @@ impl Clients {
                 self.awaited_rooms.insert(id, name);
             }
         }
-        if let Some(http) = self.table.get_mut(&id).and_then(Connection::http) {
-            files::observe(http, response, node);
+        if let Response::File { .. } = response
+            && let Some(http) = self.table.get_mut(&id).and_then(Connection::http)
+        {
+            files::observe_hash(http, node);
         }
         self.reply(id, response);
     }

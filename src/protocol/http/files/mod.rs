@@ -1,9 +1,10 @@
 //! Files over HTTP.
 //!
-//! - `upload`: the body of a publish request that is a file.
+//! - `upload`: the body of a publish request that is a file. `form`: such a body in a form.
 //! - `download`: `GET /api/v1/files/ID`, with `range` and the `headers` that make a file safe to open in a browser.
 
 mod download;
+mod form;
 mod headers;
 mod range;
 #[cfg(test)]

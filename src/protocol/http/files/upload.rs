@@ -1,6 +1,7 @@
 //! Passes the body of a publish request to a proxy session, as a file. Input is consumed only while the file has a
 //! reservation and the disk keeps up, so an upload holds one piece here and one window in the node.
 
+use super::form::FormReader;
 use crate::client::core::proxy_session::ProxyMessage;
 use crate::client::core::proxy_uploads::{NewFile, UploadStep};
 use crate::limits::{self, FILE_PIECE_BYTES};
@@ -35,6 +36,7 @@ pub(in crate::protocol::http) struct FileUpload {
     /// Whether the connection is kept alive if the whole body is read.
     stays: bool,
     body: BodyStream,
+    form: Option<FormReader>,
     /// Bytes that have not been passed on, and since when they are collected, in Unix milliseconds.
     collected: (Vec<u8>, u64),
     /// The number of bytes that were passed on, and that the node has written.
@@ -53,8 +55,13 @@ const fn bytes_due_in(span: Span) -> u64 {
 const CREDIT_MAX: u64 = bytes_due_in(limits::HTTP_FILE_GRACE);
 
 impl FileUpload {
-    pub fn start(call: &Call<'_>, message: ProxyMessage, file: NewFile) -> HttpStage {
+    pub fn start(call: &Call<'_>, message: ProxyMessage, mut file: NewFile) -> HttpStage {
         let request = call.request;
+        let content_type = request.header("Content-Type").filter(|_| !file.name.is_empty());
+        let (mut form, mut buffered) = (content_type.as_deref().and_then(FormReader::for_type), request.body.clone());
+        if let Some(form) = &mut form {
+            (form.input, file.size) = (std::mem::take(&mut buffered), None);
+        }
         HttpStage::ReceivingFile(Box::new(FileUpload {
             responder: call.responder,
             stage: UploadStage::Admitted(file),
@@ -64,7 +71,8 @@ impl FileUpload {
             awaits_continue: request.awaits_continue,
             stays: request.stays,
             body: request.unread_body.unwrap_or(BodyStream::Complete),
-            collected: (request.body.clone(), call.responder.now_ms),
+            form,
+            collected: (buffered, call.responder.now_ms),
             passed: 0,
             written: 0,
             credit: CREDIT_MAX,
@@ -99,7 +107,11 @@ impl FileUpload {
         }
         let (collected, since_ms) = &mut self.collected;
         let before = collected.len();
-        let used = self.body.read(&bytes[..bytes.len().min(FILE_PIECE_BYTES as usize)], collected)?;
+        let target = self.form.as_mut().map_or(&mut *collected, |form| &mut form.input);
+        let used = self.body.read(&bytes[..bytes.len().min(FILE_PIECE_BYTES as usize)], target)?;
+        if let Some(form) = &mut self.form {
+            form.extract(collected, self.body.is_complete())?;
+        }
         self.credit = CREDIT_MAX.min(self.credit + (collected.len() - before) as u64);
         let is_due = self.body.is_complete() || now_ms.abs_diff(*since_ms) >= limits::HTTP_FILE_WRITE_DELAY.as_ms();
         let mut rest = &collected[..];
