@@ -462,11 +462,17 @@ impl ProxySession {
             // The account or its key was removed after the protocol layer checked it.
             Event::OpenRefused { code, .. } => {
                 self.open_failed = true;
+                self.uploads.reject_all(code, &mut self.actions);
                 while let Some((&ticket, _)) = self.waiting.first_key_value() {
                     self.respond(ticket, ClientSeq(0), Outcome::Refused(code));
                 }
             }
             Event::Elsewhere { .. } => self.fail_all(),
+            // An account's session that is in use ends only if its key stops being valid.
+            Event::Expired => {
+                let code = if self.has_account() { ErrorCode::LoginNeeded } else { ErrorCode::NoSuchSession };
+                self.uploads.reject_all(code, &mut self.actions);
+            }
             Event::Opened { new: true, .. } => self.explanations.clear(),
             _ => {}
         }

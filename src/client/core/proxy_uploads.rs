@@ -164,6 +164,13 @@ impl ProxyUploads {
         actions.push_back(ProxyAction::Tell(requester, Response::Refused { id: 0, code, text: text.to_string() }));
     }
 
+    /// Rejects all uploads because the session has ended, which has removed their reservations.
+    pub fn reject_all(&mut self, code: ErrorCode, actions: &mut VecDeque<ProxyAction>) {
+        for requester in std::mem::take(&mut self.transfers).into_keys() {
+            actions.push_back(ProxyAction::Tell(requester, Response::Refused { id: 0, code, text: code.to_string() }));
+        }
+    }
+
     /// Handles a response of the node. Returns false if it does not belong to an upload.
     pub fn on_response(&mut self, now: Tick, response: &Response, actions: &mut VecDeque<ProxyAction>) -> bool {
         let (id, result) = match response {
