@@ -84,10 +84,10 @@ pub(crate) const FILE_LINK_MESSAGES_MAX: usize = 512;
 pub(crate) const FILE_LINK_INTERVAL: Span = Span::from_ms(500);
 /// The shortest silence after which a file link is closed. Otherwise it has the timeout of the main link.
 pub(crate) const FILE_LINK_SILENCE_MIN: Span = Span(4 * FILE_LINK_INTERVAL.0);
-/// Send and receive buffer size of a client socket that transfers a file, in bytes, if `net.core.wmem_max` and
-/// `net.core.rmem_max` allow it. That is 10 MB/s at a round-trip time of 100 ms.
+/// Buffer size of a client socket that transfers a file, in bytes, if `net.core.wmem_max` allows it. That is 10 MB/s
+/// at a round-trip time of 100 ms. An auto-tuned receive buffer grows to a few times `FILE_WINDOW_BYTES` instead.
 pub(crate) const FILE_SOCKET_BYTES: usize = 1024 * 1024;
-/// Maximum client sockets with such buffers. Linux doubles the size, so they take up to 128 MiB of socket memory.
+/// Maximum client sockets with such buffers. Together they take a few hundred MiB of socket memory at most.
 pub(crate) const FILE_SOCKETS_MAX: usize = 32;
 /// A read or write of a file counts as one query per this many bytes, so an iteration copies at most 2 MiB of them.
 pub(crate) const FILE_BYTES_PER_QUERY: usize = 32 * 1024;

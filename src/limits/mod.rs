@@ -464,7 +464,7 @@ pub const COMMANDS_GUARANTEED: usize = 16;
 /// Send and receive buffer size of client sockets; Linux doubles it for overhead. Auto-tuned buffers grow to 4 MiB or
 /// more, so a thousand clients that stop reading would exhaust socket memory (`tcp_mem`, an eleventh of RAM) and slow
 /// the peer links to a crawl. With this limit, 700 clients per GiB of RAM can stop reading. A client still receives at
-/// least about 64 KiB per round trip.
+/// least about 64 KiB per round trip. A receive buffer is auto-tuned until the server pauses reading from it.
 pub const CLIENT_SOCKET_BYTES: usize = 64 * 1024;
 /// Send buffer of an operator channel's socket, in bytes, if `net.core.wmem_max` allows it. A backup receives up to
 /// this much per round trip. Only a client that has proved the cluster secret gets it.

@@ -7,6 +7,7 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::IpAddr;
 
+use super::socket_buffers::ReceiveBuffer;
 use super::stream::DetectingStream;
 use crate::limits;
 use crate::model::Response;
@@ -98,6 +99,7 @@ pub struct Connection<S> {
     pub last_words: Option<Box<Response>>,
     /// The protocol state.
     pub conversation: ClientProtocol,
+    pub(super) receive_buffer: ReceiveBuffer,
     output: Buffer,
     writable: bool,
 }
@@ -122,6 +124,7 @@ impl<S: Read + Write> Connection<S> {
             is_timed: false,
             last_words: None,
             conversation,
+            receive_buffer: ReceiveBuffer::Unchecked,
             output: Buffer::default(),
             writable: true,
         }
@@ -217,6 +220,9 @@ impl<S: Read + Write> Connection<S> {
     /// # Errors
     /// Returns [`TlsRequired`] if the client must use TLS and does not.
     pub fn read(&mut self, scratch: &mut [u8]) -> Result<ReadStatus, TlsRequired> {
+        if self.receive_buffer == ReceiveBuffer::Checked {
+            self.receive_buffer = ReceiveBuffer::Unchecked;
+        }
         Ok(match self.stream.read(scratch) {
             Ok(0) => self.mark_ended(),
             Ok(n) => {

@@ -69,7 +69,6 @@ fn set_options(socket: &SockRef, is_native: bool) {
     // Keepalive detects clients whose machine has gone offline. Slow readers are safe: their kernel answers the probes.
     let _ = socket.set_tcp_keepalive(&KEEPALIVE);
     let _ = socket.set_send_buffer_size(limits::CLIENT_SOCKET_BYTES);
-    let _ = socket.set_recv_buffer_size(limits::CLIENT_SOCKET_BYTES);
 }
 
 /// The table of client connections.
@@ -292,6 +291,9 @@ impl Clients {
             if conn.queued_bytes() > output_before {
                 self.output += conn.queued_bytes() - output_before;
                 self.unsent.push(id);
+            }
+            if matches!(next, Dispatch::Held | Dispatch::RateLimited(_) | Dispatch::Backpressure) {
+                self.large_buffers.on_pause(id, conn);
             }
             match next {
                 Dispatch::Consumed { cost } => {

@@ -1,5 +1,9 @@
 //! Gives larger socket buffers to a limited number of connections that transfer files. A connection transfers at most
 //! one buffer per round trip, which is about 1 MB/s across an ocean with the normal size.
+//!
+//! Send buffers are set explicitly. A receive buffer starts at the normal size and is left to the kernel's auto-tuning,
+//! because setting it later does not raise the limit of the TCP window. It grows only while the server reads quickly,
+//! and fills only while the server does not read. It is therefore set back when the server pauses reading.
 
 use std::collections::BTreeMap;
 
@@ -11,6 +15,17 @@ use crate::limits;
 use crate::model::{FileResponse, Response};
 use crate::types::ConnId;
 use crate::util::ordered_table::OrderedTable;
+
+/// Who controls the size of a socket's receive buffer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReceiveBuffer {
+    /// The kernel. The buffer had the normal size when it was last checked, and there has been no read since.
+    Checked,
+    /// The kernel, which may have enlarged it.
+    Unchecked,
+    /// The server, which cannot be undone.
+    Fixed,
+}
 
 type Connections = OrderedTable<ConnId, Connection<TcpStream>>;
 
@@ -37,7 +52,18 @@ impl LargeBuffers {
             *has_progress = true;
         } else if self.0.len() < limits::FILE_SOCKETS_MAX {
             self.0.insert(id, true);
-            resize(conn, limits::FILE_SOCKET_BYTES);
+            set_send_buffer(conn, limits::FILE_SOCKET_BYTES);
+            if conn.receive_buffer == ReceiveBuffer::Fixed {
+                let _ = SockRef::from(&*conn.stream.socket()).set_recv_buffer_size(limits::FILE_SOCKET_BYTES);
+            }
+        }
+    }
+
+    /// Limits what a connection from which the server has stopped reading can make the kernel hold.
+    pub fn on_pause(&self, id: ConnId, conn: &mut Connection<TcpStream>) {
+        if conn.receive_buffer == ReceiveBuffer::Unchecked && !self.contains(id) {
+            conn.receive_buffer = ReceiveBuffer::Checked;
+            shrink_receive_buffer(conn);
         }
     }
 
@@ -45,7 +71,8 @@ impl LargeBuffers {
     pub fn sweep(&mut self, table: &mut Connections) {
         for (id, _) in self.0.extract_if(.., |_, has_progress| !std::mem::take(has_progress)) {
             if let Some(conn) = table.get_mut(&id) {
-                resize(conn, limits::CLIENT_SOCKET_BYTES);
+                set_send_buffer(conn, limits::CLIENT_SOCKET_BYTES);
+                shrink_receive_buffer(conn);
             }
         }
     }
@@ -59,11 +86,18 @@ impl LargeBuffers {
     }
 }
 
-fn resize(conn: &mut Connection<TcpStream>, bytes: usize) {
-    let has_own_send_buffer = conn.stream.operator_channel().is_some();
+fn set_send_buffer(conn: &mut Connection<TcpStream>, bytes: usize) {
+    // The operator channel keeps its own, larger one.
+    if conn.stream.operator_channel().is_none() {
+        let _ = SockRef::from(&*conn.stream.socket()).set_send_buffer_size(bytes);
+    }
+}
+
+fn shrink_receive_buffer(conn: &mut Connection<TcpStream>) {
     let socket = SockRef::from(&*conn.stream.socket());
-    let _ = socket.set_recv_buffer_size(bytes);
-    if !has_own_send_buffer {
-        let _ = socket.set_send_buffer_size(bytes);
+    // Linux reports twice the size that was set.
+    if socket.recv_buffer_size().is_ok_and(|bytes| bytes > 2 * limits::CLIENT_SOCKET_BYTES) {
+        let _ = socket.set_recv_buffer_size(limits::CLIENT_SOCKET_BYTES);
+        conn.receive_buffer = ReceiveBuffer::Fixed;
     }
 }

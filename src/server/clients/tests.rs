@@ -402,13 +402,12 @@ fn a_limited_number_of_transfers_have_large_socket_buffers_while_they_progress()
     let mut server = TestServer::new();
     let clients: Vec<TestClient> = (0..=limits::FILE_SOCKETS_MAX).map(|_| server.connect()).collect();
     let sizes = |server: &mut TestServer, client: &TestClient| {
-        let socket = SockRef::from(&*server.clients.table.get_mut(&client.id).unwrap().stream.socket());
-        (socket.recv_buffer_size().unwrap(), socket.send_buffer_size().unwrap())
+        SockRef::from(&*server.clients.table.get_mut(&client.id).unwrap().stream.socket()).send_buffer_size().unwrap()
     };
     let written = |offset| Response::File { id: 1, response: crate::model::FileResponse::Written { offset }.into() };
     let (first, last) = (&clients[0], &clients[limits::FILE_SOCKETS_MAX]);
     let normal = sizes(&mut server, first);
-    let is_large = |(receive, send)| receive > normal.0 && send > normal.1;
+    let is_large = |size| size > normal;
     server.clients.reply(first.id, &written(1000));
     assert_eq!(sizes(&mut server, first), normal);
     clients.iter().for_each(|client| server.clients.reply(client.id, &written(1 << 20)));
@@ -422,4 +421,31 @@ fn a_limited_number_of_transfers_have_large_socket_buffers_while_they_progress()
     server.clients.reply(last.id, &written(2 << 20));
     assert!(is_large(sizes(&mut server, first)) && is_large(sizes(&mut server, last)));
     assert_eq!(sizes(&mut server, &clients[1]), normal);
+}
+
+#[test]
+fn a_receive_buffer_that_has_grown_is_set_back_when_reading_pauses_unless_it_transfers_a_file() {
+    for is_transfer in [false, true] {
+        let mut server = TestServer::new();
+        let id = server.connect().id;
+        if is_transfer {
+            let response = crate::model::FileResponse::Written { offset: 1 << 20 }.into();
+            server.clients.reply(id, &Response::File { id: 1, response });
+        }
+        server.clients.reply(id, &Response::Fatal { text: "x".repeat(limits::OUTPUT_BYTES_MAX) });
+        let conn = server.clients.table.get_mut(&id).unwrap();
+        // This stands in for the kernel's auto-tuning.
+        SockRef::from(&*conn.stream.socket()).set_recv_buffer_size(2 * limits::CLIENT_SOCKET_BYTES).unwrap();
+        conn.input.extend(&[0]);
+        server.clients.input += 1;
+        server.clients.unread.push(id);
+        let is_normal = |server: &mut TestServer| {
+            let socket = SockRef::from(&*server.clients.table.get_mut(&id).unwrap().stream.socket());
+            socket.recv_buffer_size().unwrap() == 2 * limits::CLIENT_SOCKET_BYTES
+        };
+        server.with(|clients, node, context| clients.read(node, &mut [0; 64], context));
+        assert_eq!(is_normal(&mut server), !is_transfer);
+        (0..2).for_each(|_| server.clients.keepalive(server.now));
+        assert!(is_normal(&mut server));
+    }
 }
