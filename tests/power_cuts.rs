@@ -1,4 +1,4 @@
-//! Checks that acknowledged messages survive power cuts.
+//! Checks that acknowledged messages and files survive power cuts.
 //!
 //! SIGKILL preserves the page cache, so it cannot reveal a missing sync. These tests put the data directories of three
 //! unmodified servers on a small FUSE file system that tracks what was synced. A power cut stops all affected disks at
@@ -6,7 +6,8 @@
 //! randomly keeps, loses or tears each unsynced page, file size and directory entry. The servers restart with the data
 //! that survived. Two writers run throughout, and one of them is killed and rerun with the same `--id`. Every
 //! acknowledged message must be readable on every server, exactly once and in order. No server may exit or report
-//! corruption.
+//! corruption. A third client uploads files. Every server must serve each acknowledged one, and must end up with a copy
+//! of each and with no other copy.
 //!
 //! `cargo test` runs a few cuts, and `scripts/power_cuts.sh` runs any number. The seed decides where a cut hits and
 //! what is lost, but process scheduling is not deterministic, so a failing seed does not always fail again.
@@ -41,6 +42,8 @@ mod mount;
 mod rig;
 #[path = "power_cuts/trial.rs"]
 mod trial;
+#[path = "power_cuts/uploader.rs"]
+mod uploader;
 #[path = "power_cuts/writers.rs"]
 mod writers;
 
@@ -59,7 +62,14 @@ fn power_cuts_lose_no_acknowledged_message() {
     // The first cluster loses power while it is forming. In the second cluster, servers are also killed and syncs fail.
     if trial(2, 12, &mut coverage) && trial(4, 12, &mut coverage) {
         println!("{coverage}");
-        let counts = [coverage.one, coverage.all, coverage.mid_batch, coverage.killed, coverage.failed_syncs];
+        let counts = [
+            coverage.one,
+            coverage.all,
+            coverage.mid_batch,
+            coverage.killed,
+            coverage.failed_syncs,
+            coverage.mid_upload,
+        ];
         assert!(counts.iter().all(|&count| count > 0), "{coverage}");
     }
 }

@@ -35,6 +35,8 @@ mod files_cli;
 mod files_http;
 #[path = "processes/files_ops.rs"]
 mod files_ops;
+#[path = "processes/files_server.rs"]
+mod files_server;
 #[path = "processes/files_websocket.rs"]
 mod files_websocket;
 #[path = "processes/finding_servers.rs"]

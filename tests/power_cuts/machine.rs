@@ -60,6 +60,10 @@ pub enum OperationKind {
     LogWrite,
     /// A sync of a log segment that has unsynced data.
     LogSync,
+    /// A write to an incomplete copy of an uploaded file.
+    CopyWrite,
+    /// A sync of such a copy.
+    CopySync,
     /// Any other write, or a size change.
     Write,
     /// Any other file sync.
@@ -71,9 +75,11 @@ pub enum OperationKind {
 }
 
 impl OperationKind {
-    pub const ALL: [OperationKind; 6] = [
+    pub const ALL: [OperationKind; 8] = [
         OperationKind::LogWrite,
         OperationKind::LogSync,
+        OperationKind::CopyWrite,
+        OperationKind::CopySync,
         OperationKind::Write,
         OperationKind::Sync,
         OperationKind::DirEntry,
@@ -83,6 +89,11 @@ impl OperationKind {
     /// Returns whether this operation writes or syncs a log batch. Acknowledgments wait for these operations.
     pub fn is_mid_batch(self) -> bool {
         matches!(self, OperationKind::LogWrite | OperationKind::LogSync)
+    }
+
+    /// Returns whether this operation writes or syncs a copy of an uploaded file.
+    pub fn is_mid_upload(self) -> bool {
+        matches!(self, OperationKind::CopyWrite | OperationKind::CopySync)
     }
 }
 
@@ -309,7 +320,10 @@ impl Disk {
         };
         let file = self.file(ino)?;
         let log = file.name.ends_with(".seg");
+        let copy = file.name.strip_suffix(".part").is_some_and(|id| id.parse::<u64>().is_ok());
         Ok(match change {
+            DiskOperation::Sync(_) if copy => OperationKind::CopySync,
+            _ if copy => OperationKind::CopyWrite,
             DiskOperation::Sync(_) if log && file.is_unsynced() => OperationKind::LogSync,
             DiskOperation::Sync(_) => OperationKind::Sync,
             DiskOperation::Write(..) if log => OperationKind::LogWrite,

@@ -35,6 +35,8 @@ pub const FAST_TIMING: Options = Options {
 
 /// If a scheduled cut has not triggered within this time, it is forced.
 const CUT_AFTER: Duration = Duration::from_millis(250);
+/// Replaces `CUT_AFTER` for a cut during an upload, because uploads have pauses and may wait for a client's failover.
+const UPLOAD_CUT_AFTER: Duration = Duration::from_secs(3);
 
 /// The cluster and its disks.
 pub struct Rig {
@@ -74,7 +76,8 @@ impl Rig {
     /// Performs the scheduled power cut, restores power and restarts the affected servers.
     pub fn cut(&mut self, scheduled: &ScheduledCut, rng: &mut Rng, stats: &mut LossStats) -> CutOutcome {
         self.machine.schedule(scheduled.clone());
-        let outcome = self.machine.await_cut(CUT_AFTER);
+        let is_mid_upload = scheduled.kind.is_some_and(OperationKind::is_mid_upload);
+        let outcome = self.machine.await_cut(if is_mid_upload { UPLOAD_CUT_AFTER } else { CUT_AFTER });
         // The disks are now blocked. Kill the processes before failing their pending operations, so that they never see
         // the errors.
         self.assert_running(&scheduled.victims);
@@ -152,6 +155,7 @@ impl Rig {
                 "corrupt locations",
                 "missing",
                 "has lost",
+                "have disappeared",
                 "checkpoint installed",
                 "restarts empty",
                 "quarantines the directory",

@@ -1,4 +1,4 @@
-//! Runs a series of power cuts against a cluster with two writers.
+//! Runs a series of power cuts against a cluster with two writers and an uploader.
 
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -9,6 +9,7 @@ use syncnet::util::rng::Rng;
 use super::disk::LossStats;
 use super::machine::{Fault, OperationKind, ScheduledCut};
 use super::rig::{FAST_TIMING, IDS, Rig};
+use super::uploader::Uploader;
 use super::writers::Writer;
 
 /// Counts the situations that the power cuts covered.
@@ -21,6 +22,8 @@ pub struct Coverage {
     pub unsynced: u64,
     /// Cuts between the write of a batch and the end of its sync.
     pub mid_batch: u64,
+    /// Cuts at a write or sync of a copy of an uploaded file.
+    pub mid_upload: u64,
     /// Cuts while a server was still recovering from the previous one.
     pub during_recovery: u64,
     /// Number of cuts for each kind of interrupted operation.
@@ -31,6 +34,7 @@ pub struct Coverage {
     /// Servers that exited because a sync failed.
     pub failed_syncs: u64,
     pub acknowledged: u64,
+    files: u64,
     stats: LossStats,
 }
 
@@ -76,12 +80,13 @@ impl fmt::Display for Coverage {
         let stats = &self.stats;
         writeln!(
             f,
-            "{} power cuts: {} of one server, {} of two, {} of all; {} acknowledged messages",
+            "{} power cuts: {} of one server, {} of two, {} of all; {} acknowledged messages and {} files",
             self.cuts(),
             self.one,
             self.two,
             self.all,
-            self.acknowledged
+            self.acknowledged,
+            self.files
         )?;
         writeln!(
             f,
@@ -134,6 +139,7 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
         rig.await_healthy();
     }
     let writers = [Writer::stream("stream", rig.sender()), Writer::keyed("keyed", rig.sender())];
+    let mut uploader = Uploader::start(&rig);
     for _ in 0..cuts {
         let drive = if settled { prepare(&mut rig, &mut rng, coverage) } else { None };
         if rng.chance(20) {
@@ -152,6 +158,7 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
             Some(kind) => {
                 coverage.interrupted[kind as usize] += 1;
                 coverage.mid_batch += u64::from(kind.is_mid_batch());
+                coverage.mid_upload += u64::from(kind.is_mid_upload());
             }
             None => coverage.idle += 1,
         }
@@ -159,12 +166,14 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
         if settled {
             rig.await_healthy();
             rig.check(&writers, false);
+            uploader.check(&mut rig);
         }
     }
     rig.await_healthy();
     rig.check(&writers, true);
     coverage.acknowledged += writers.iter().map(Writer::acknowledged).sum::<u64>();
     writers.into_iter().for_each(Writer::finish);
+    coverage.files += uploader.finish(&mut rig);
     rig.finish();
 }
 
@@ -203,6 +212,7 @@ fn draw_cut(rng: &mut Rng, settled: bool, drive: Option<usize>) -> ScheduledCut 
     let after = match kind {
         None => rng.below(if settled { 40 } else { 200 }),
         Some(OperationKind::DirEntry | OperationKind::DirSync) => rng.below(3),
+        Some(OperationKind::CopyWrite | OperationKind::CopySync) => rng.below(2),
         Some(_) => rng.below(8),
     };
     ScheduledCut { drive, kind, after, write_permille: rng.below(1001), victims }

@@ -16,7 +16,7 @@ const SIZE_MIB: u64 = 24;
 const MOUNT: &str = "mount -t tmpfs -o size=24m tmpfs \"$0\" && exec \"$@\"";
 
 /// Checks whether this process may mount file systems, and prints a skip message if not.
-fn can_mount(test: &str) -> bool {
+pub fn can_mount(test: &str) -> bool {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let tried = Command::new("unshare").args(["-m", "sh", "-c", MOUNT]).arg(dir.path()).arg("true").output();
     let permitted = tried.is_ok_and(|tried| tried.status.success());
@@ -27,7 +27,7 @@ fn can_mount(test: &str) -> bool {
 }
 
 /// Starts a single server with its data directory on a small file system.
-fn start() -> Cluster {
+pub fn start() -> Cluster {
     let options =
         Options { cluster: "[log]\nsegment_size = \"1MiB\"", single_server: true, unicast: true, ..Options::default() };
     let mut cluster = Cluster::configured(options);
@@ -40,7 +40,7 @@ fn start() -> Cluster {
 }
 
 /// Returns the path of the data directory inside the server's mount namespace.
-fn data(cluster: &Cluster) -> PathBuf {
+pub fn data(cluster: &Cluster) -> PathBuf {
     let root = format!("/proc/{}/root", cluster.process("server1").as_raw_nonzero());
     Path::new(&root).join(cluster.path("server1").strip_prefix("/").expect("an absolute path"))
 }

@@ -6,6 +6,7 @@
 #![allow(dead_code)]
 
 pub mod cluster;
+pub mod copies;
 pub mod namespace;
 pub mod run;
 pub mod screen;
