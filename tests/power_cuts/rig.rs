@@ -35,7 +35,7 @@ pub const FAST_TIMING: Options = Options {
 
 /// If a scheduled cut has not triggered within this time, it is forced.
 const CUT_AFTER: Duration = Duration::from_millis(250);
-/// Replaces `CUT_AFTER` for a cut during an upload, because uploads have pauses and may wait for a client's failover.
+/// Replaces `CUT_AFTER` for a cut during an upload, because an upload takes a while to start, and may wait for a client's failover.
 const UPLOAD_CUT_AFTER: Duration = Duration::from_secs(3);
 
 /// The cluster and its disks.

@@ -145,6 +145,7 @@ fn run(mut rig: Rig, seed: u64, cuts: u64, coverage: &mut Coverage) {
         if rng.chance(20) {
             writers[1].interrupt();
         }
+        uploader.resume();
         let scheduled = draw_cut(&mut rng, settled, drive);
         let cut_outcome = rig.cut(&scheduled, &mut losses, &mut coverage.stats);
         match scheduled.victims.len() {

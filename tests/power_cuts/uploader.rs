@@ -14,8 +14,8 @@ use crate::support::copies::{copies, download, has_exactly, sample};
 use crate::support::wait_until;
 
 const ROOM: &str = "files";
-/// The pause between uploads, which limits the bytes that the checks have to download.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Limits the bytes that the checks have to download, however slow the machine is.
+const FILES_PER_CUT: u64 = 3;
 
 /// Returns the bytes of a file. A third of the files have several pieces.
 fn content(number: u64) -> Vec<u8> {
@@ -30,9 +30,24 @@ fn name(number: u64) -> String {
 #[derive(Default)]
 struct Shared {
     acknowledged: AtomicU64,
+    /// The number of the last file that may be uploaded for now.
+    allowed: AtomicU64,
     /// Stops the uploader after the current upload.
     is_finishing: AtomicBool,
     is_dropped: AtomicBool,
+}
+
+impl Shared {
+    /// Returns false if the uploader must stop instead.
+    fn await_turn(&self, number: u64) -> bool {
+        while !self.is_finishing.load(Ordering::SeqCst) && !self.is_dropped.load(Ordering::SeqCst) {
+            if number <= self.allowed.load(Ordering::SeqCst) {
+                return true;
+            }
+            std::thread::sleep(Duration::from_millis(2));
+        }
+        false
+    }
 }
 
 /// Runs one `syncnet send --file` after the other. Each must succeed, however often its server loses power.
@@ -49,6 +64,9 @@ impl Uploader {
         let uploader = Arc::clone(&shared);
         let thread = std::thread::spawn(move || {
             for number in 1.. {
+                if !uploader.await_turn(number) {
+                    return;
+                }
                 let path = dir.join(name(number));
                 fs::write(&path, content(number)).expect("a writable directory");
                 if !upload(&uploader, command(), number) {
@@ -56,20 +74,21 @@ impl Uploader {
                 }
                 fs::remove_file(path).expect("an existing file");
                 uploader.acknowledged.store(number, Ordering::SeqCst);
-                std::thread::sleep(PAUSE);
-                if uploader.is_finishing.load(Ordering::SeqCst) {
-                    return;
-                }
             }
         });
         Uploader { shared, thread: Some(thread), verified: 0 }
+    }
+
+    /// Allows a few more uploads, for the next cut.
+    pub fn resume(&self) {
+        assert!(!self.thread.as_ref().is_some_and(JoinHandle::is_finished), "the uploader has exited");
+        self.shared.allowed.store(self.shared.acknowledged.load(Ordering::SeqCst) + FILES_PER_CUT, Ordering::SeqCst);
     }
 
     /// Checks that every server serves the files that were acknowledged since the last check.
     #[track_caller]
     pub fn check(&mut self, rig: &mut Rig) {
         let acknowledged = self.shared.acknowledged.load(Ordering::SeqCst);
-        assert!(!self.thread.as_ref().is_some_and(JoinHandle::is_finished), "the uploader has exited");
         for id in IDS.into_iter().filter(|_| acknowledged > self.verified) {
             let mut files = Default::default();
             // The cluster may briefly have no quorum after a cut.
