@@ -349,6 +349,10 @@ impl Table {
                 }
                 _ => {}
             }
+            // The text can begin right after `--to NAME`.
+            if LEADING_OPTIONS.contains(&opt.long) && matches.options.iter().any(|(earlier, _)| earlier.long == "to") {
+                return Err(table.usage_error(format!("--{} must precede --to", opt.long)));
+            }
             let value = match opt.value {
                 None => None,
                 Some(name) => {

@@ -46,7 +46,11 @@ pub static SEND: Table = Table {
             Opt::value("replace", "KEY", "Replace your last message with the same KEY, for progress or status updates"),
             Opt::flag("no-create", "Fail if the room does not exist instead of creating it"),
             Opt::value("to", "NAME", "Send a direct message to NAME, or to several users: ann,bob"),
-            Opt::value("file", "FILE", "Post one message with FILE attached, or stdin for -; must precede ROOM"),
+            Opt::value(
+                "file",
+                "FILE",
+                "Post one message with FILE attached, or stdin for -; must precede ROOM or --to",
+            ),
             Opt::value("filename", "NAME", "Name of the attached file [default: its own name, or stdin]"),
         ],
         CLIENT_OPTIONS,
@@ -417,6 +421,8 @@ mod tests {
         let args = run("send --file a.log --filename b ops --file=/etc/passwd");
         assert_eq!((args.files.file, args.files.name.as_deref()), (Some("a.log".into()), Some("b")));
         assert_eq!(run("send ops tar --file x failed").files, FileArgs::default());
+        assert!(usage_error("send --to ann --file=/etc/passwd").contains("--file must precede --to"));
+        assert_eq!(run("send --file a.log --to ann").files.file, Some("a.log".into()));
         assert!(usage_error("send --file a --file b ops").contains("only once"));
         assert!(usage_error("send --filename a ops").contains("requires --file"));
         assert!(usage_error("tail --inbox --download d").contains("--download applies to a room"));
