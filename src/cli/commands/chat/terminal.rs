@@ -368,6 +368,7 @@ impl TerminalChat {
                 self.print(&format!("-- {text}"));
             }
         }
+        self.model.set_uploading(self.transfers.is_uploading());
         let mut fallback = None;
         while let Some(effect) = fallback.take().or_else(|| self.model.poll()) {
             match effect {

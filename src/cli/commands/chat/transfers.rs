@@ -35,6 +35,7 @@ pub(super) enum Report {
 }
 
 struct Running {
+    is_upload: bool,
     cancel: Sender<()>,
     /// When its progress was last printed on a new line.
     printed_at: Option<Instant>,
@@ -86,6 +87,10 @@ impl ChatTransfers {
         self.running.is_empty()
     }
 
+    pub fn is_uploading(&self) -> bool {
+        self.running.values().any(|running| running.is_upload)
+    }
+
     pub fn cancel_all(&self) {
         self.running.values().for_each(|running| _ = running.cancel.try_send(()));
     }
@@ -113,10 +118,10 @@ impl ChatTransfers {
             TransferRequest::Upload { user, room, path, text } => {
                 let name = paths::expand(&path).file_name().map_or(path.clone(), |name| name.to_string_lossy().into());
                 let options = Options { name: user, is_guess: false, ..options };
-                self.spawn(options, &name.clone(), move |connection| upload(connection, room, &path, name, text))
+                self.spawn(options, &name.clone(), true, move |connection| upload(connection, room, &path, name, text))
             }
             TransferRequest::Download { attachment, directory } => {
-                self.spawn(options, &attachment.name.clone(), move |connection| {
+                self.spawn(options, &attachment.name.clone(), false, move |connection| {
                     download(connection, &attachment, &directory)
                 })
             }
@@ -127,6 +132,7 @@ impl ChatTransfers {
         &mut self,
         options: Options,
         name: &str,
+        is_upload: bool,
         transfer: impl FnOnce(&mut Connection) -> Result<String, String> + Send + 'static,
     ) -> Result<(), String> {
         if self.running.len() == limits::CLIENT_TRANSFERS_MAX {
@@ -143,7 +149,7 @@ impl ChatTransfers {
             let _ = connection.ui.reports.send(Report::Ended(number, sanitize(&line)));
         });
         thread.map_err(|error| format!("cannot spawn thread: {error}"))?;
-        self.running.insert(number, Running { cancel, printed_at: None });
+        self.running.insert(number, Running { is_upload, cancel, printed_at: None });
         Ok(())
     }
 }

@@ -24,6 +24,7 @@ pub(super) struct ChatFiles {
     shown: VecDeque<(u64, Attachment)>,
     last_number: u64,
     requests: VecDeque<TransferRequest>,
+    pub is_uploading: bool,
 }
 
 impl ChatFiles {
@@ -53,11 +54,15 @@ impl ChatModel {
         self.files.requests.pop_front()
     }
 
+    pub(crate) fn set_uploading(&mut self, is_uploading: bool) {
+        self.files.is_uploading = is_uploading;
+    }
+
     pub(super) fn execute_file_command(&mut self, command: FileCommand) {
         let request = match command {
             FileCommand::Upload { path, text } => {
                 let Some(room) = self.current else { return self.report_no_room(None) };
-                self.last_sent_room = Some(room);
+                (self.last_sent_room, self.files.is_uploading) = (Some(room), true);
                 TransferRequest::Upload { user: self.name.clone(), room, path, text }
             }
             FileCommand::Download { number, directory } => {

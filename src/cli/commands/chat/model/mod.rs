@@ -458,6 +458,9 @@ impl ChatModel {
             }) {
                 return self.note("your last message is still pending; try again once it is sent");
             }
+            if self.files.is_uploading {
+                return self.note("your last message is still being uploaded; wait, or type /cancel");
+            }
             if self.is_elsewhere(self.last_sent_room) {
                 return;
             }

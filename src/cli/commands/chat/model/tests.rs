@@ -367,3 +367,11 @@ fn stale_leader_is_not_shown_without_a_quorum() {
     chat.typed("/whereami");
     assert!(chat.printed("without a quorum") && !chat.printed("leader"), "{:?}", chat.lines);
 }
+
+#[test]
+fn undo_waits_for_an_upload_instead_of_deleting_an_earlier_message() {
+    let mut chat = Harness::in_lobby();
+    chat.typed("/upload wrong.log");
+    chat.typed("/undo");
+    assert!(chat.printed.last().is_some_and(|line| line.contains("still being uploaded")), "{:?}", chat.printed);
+}
