@@ -38,7 +38,12 @@ impl Downloads {
     pub fn save(&mut self, attachment: &Attachment) -> Result<Option<PathBuf>, Failure> {
         self.connection.discard_events();
         self.connection.ui.start(&attachment.name);
-        let result = files::download(&mut self.connection, attachment, &self.directory, self.timeout);
+        let mut download = || files::download(&mut self.connection, attachment, &self.directory, self.timeout);
+        let mut result = download();
+        // This connection may notice a restore only now, although the file is from the new history.
+        if result.as_ref().is_err_and(|failure| rejection_of(failure) == Some(ErrorCode::HistoryChanged)) {
+            result = download();
+        }
         self.connection.ui.file = None;
         let failure = match result {
             Ok(path) => return Ok(Some(path)),

@@ -69,9 +69,7 @@ impl Client {
         let id = self.room_id(room, self.connector.deadline())?;
         let upload = post.into_upload(id, path.file_name().unwrap_or_default().to_string_lossy().into_owned());
         let timeout = Some(self.connector.timeout);
-        let uploaded = self.with_connection(|connection| {
-            files::upload(connection, &mut source, upload, timeout).map_err(|error| transfer_error(connection, error))
-        })?;
+        let uploaded = self.transfer(|connection| files::upload(connection, &mut source, upload, timeout))?;
         self.receipt(room, id, uploaded.outcome)
     }
 
@@ -84,10 +82,19 @@ impl Client {
     pub fn download(&mut self, attachment: &Attachment, directory: impl AsRef<Path>) -> Result<PathBuf, Error> {
         let directory = DownloadDirectory::open(directory.as_ref()).map_err(Error::File)?;
         let timeout = Some(self.connector.timeout);
-        self.with_connection(|connection| {
-            let path = files::download(connection, &attachment.file, &directory, timeout);
-            path.map_err(|error| transfer_error(connection, error))
-        })
+        self.transfer(|connection| files::download(connection, &attachment.file, &directory, timeout))
+    }
+
+    /// Runs a transfer. A rejection or a local error keeps the connection, which then still cancels the reservation.
+    fn transfer<T>(&mut self, run: impl FnOnce(&mut Connection) -> Result<T, FileFailure<Error>>) -> Result<T, Error> {
+        let result = self.with_connection(|connection| {
+            match run(connection).map_err(|failure| transfer_error(connection, failure)) {
+                Err(error @ (Error::Rejected { .. } | Error::File(_))) => Ok(Err(error)),
+                result => result.map(Ok),
+            }
+        })?;
+        // The room may have been deleted, so resolve its name again next time.
+        result.inspect_err(|_| self.rooms.clear())
     }
 
     fn room_id(&mut self, room: &str, deadline: Option<Instant>) -> Result<RoomId, Error> {
