@@ -107,11 +107,12 @@ impl Proposer {
     pub fn enqueue_forwarded(&mut self, command: Blob, level: FeatureLevel) {
         let metadata = match command::decode(&command) {
             Ok(Command::Act(operation)) if operation.act.level() > level => return,
-            Ok(Command::Mentioning(_) | Command::Server(ServerCommand::BackedUp { .. } | ServerCommand::Files(_)))
+            Ok(Command::Mentioning(_) | Command::Server(ServerCommand::BackedUp { .. }))
                 if level < FeatureLevel::NOTIFICATIONS =>
             {
                 return;
             }
+            Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,
             Ok(Command::Leader(_)) | Err(_) => return,
             Ok(command) => CommandMetadata::of(&command),

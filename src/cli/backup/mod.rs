@@ -16,6 +16,7 @@ use super::commands::render::sanitize;
 use super::commands::time::{format_utc, now_ms, rfc3339};
 use super::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, interrupts};
 use crate::limits;
+use crate::model::format_bytes;
 use crate::model::{count_files, list_files};
 use crate::storage::backup::{self, Absence, Backup, BackupError, Created, Pruned, WriteLock};
 use crate::storage::files::{CopyKind, FILES_DIR};
@@ -224,14 +225,6 @@ fn prune(command: &BackupCommand, keep: Option<Span>) -> Result<(), Failure> {
 
 fn count(number: u64, singular: &str, plural: &str) -> String {
     format!("{number} {}", if number == 1 { singular } else { plural })
-}
-
-fn format_bytes(bytes: u64) -> String {
-    let unit = [("GiB", 1u64 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)].into_iter().find(|(_, size)| bytes >= *size);
-    unit.map_or_else(
-        || count(bytes, "byte", "bytes"),
-        |(name, size)| format!("{:.1} {name}", bytes as f64 / size as f64),
-    )
 }
 
 fn print(command: &BackupCommand, text: &str, fields: &Value) -> Result<(), Failure> {

@@ -122,12 +122,12 @@ impl Message {
     /// Returns whether `later`, which names this message, is a version of it rather than a new message.
     fn is_continued_by(&self, later: &RoomEvent<'_>) -> bool {
         let is_closed = matches!(self.state, State::Done | State::Disputed | State::Resolved);
-        let fires = notice_of(later).is_some_and(|notice| notice.is_firing() && !notice.has_tag(MARKED_DONE_TAG));
+        let fires = later.what.notice().is_some_and(|notice| notice.is_firing() && !notice.has_tag(MARKED_DONE_TAG));
         !(self.is_deleted || is_closed && fires)
     }
 
     fn add_version(&mut self, event: &RoomEvent<'static>) {
-        self.state = match notice_of(event).filter(|notice| notice.is_firing()) {
+        self.state = match event.what.notice().filter(|notice| notice.is_firing()) {
             Some(notice) if notice.has_tag(MARKED_DONE_TAG) => State::Disputed,
             Some(_) => State::Firing,
             None if self.is_alert => State::Resolved,
@@ -213,7 +213,7 @@ impl Timeline {
     pub(crate) fn repeats_resolution(&self, event: &RoomEvent<'_>) -> bool {
         let earlier = self.replaced_by(event).and_then(|at| self.0.get(at));
         earlier.is_some_and(|earlier| {
-            let is_tagged = notice_of(event).is_some_and(|notice| notice.has_tag(RESOLVED_TAG));
+            let is_tagged = event.what.notice().is_some_and(|notice| notice.has_tag(RESOLVED_TAG));
             let is_resolved = earlier.state == State::Resolved || is_tagged;
             is_resolved && earlier.item.seq < event.seq && earlier.item.what == event.what
         })
@@ -276,16 +276,8 @@ fn names(later: &RoomEvent<'_>, author: &str, keys: &[&str], ids: impl IntoItera
     !key.is_empty() && later.user == author && (keys.contains(&key) || Lamport::from_message_id(key).is_some_and(is_id))
 }
 
-fn notice_of<'a>(event: &'a RoomEvent<'_>) -> Option<&'a Notice<'a>> {
-    match &event.what {
-        EventKind::Notice(notice) => Some(notice),
-        EventKind::File(message) => Some(&message.notice),
-        _ => None,
-    }
-}
-
 fn key_of<'a>(event: &'a RoomEvent<'_>) -> &'a str {
-    notice_of(event).map_or("", |notice| &notice.key)
+    event.what.notice().map_or("", |notice| &notice.key)
 }
 
 #[cfg(test)]
