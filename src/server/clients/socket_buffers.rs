@@ -67,9 +67,12 @@ impl LargeBuffers {
         }
     }
 
-    /// Restores the buffers of the connections that have made no progress since the last call.
+    /// Restores the buffers of the connections that have made no progress since the last call. One with a full buffer keeps
+    /// it, because shrinking would free no memory, and would keep a slow reader's socket blocked for longer.
     pub fn sweep(&mut self, table: &mut Connections) {
-        for (id, _) in self.0.extract_if(.., |_, has_progress| !std::mem::take(has_progress)) {
+        let is_flushed = |id: &ConnId| table.get(id).is_none_or(Connection::is_flushed);
+        let idle = self.0.extract_if(.., |id, has_progress| !std::mem::take(has_progress) && is_flushed(id));
+        for (id, _) in idle.collect::<Vec<_>>() {
             if let Some(conn) = table.get_mut(&id) {
                 set_send_buffer(conn, limits::CLIENT_SOCKET_BYTES);
                 shrink_receive_buffer(conn);

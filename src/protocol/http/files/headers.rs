@@ -11,7 +11,7 @@ const INLINE_TYPES: [&str; 4] = ["image/png", "image/jpeg", "image/gif", "image/
 const TEXT_TYPES: [&str; 2] = ["text/plain; charset=utf-8", "text/plain; charset=utf-16"];
 
 /// Browsers need the inline styles to display an image.
-pub(super) const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
+pub(super) const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox";
 
 /// A superset of what RFC 8187 requires to be escaped.
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');

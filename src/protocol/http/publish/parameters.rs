@@ -80,7 +80,7 @@ pub fn read(request: &HttpRequest) -> Result<Draft, HttpError> {
 /// Returns true if the request has a name for its body. With `Attach`, the name belongs to that URL.
 pub fn names_file(request: &HttpRequest) -> bool {
     let name = parameter(request, FILENAME).unwrap_or_default();
-    !plain_text::repair_line(&name).is_empty() && parameter(request, ATTACH).is_none()
+    request.method != "GET" && !plain_text::repair_line(&name).is_empty() && parameter(request, ATTACH).is_none()
 }
 
 /// Returns the value of the first nonempty header named in `names`, or else of the first such query parameter.
