@@ -34,6 +34,12 @@ impl FileMonitor {
         }
     }
 
+    /// Records that copies cannot be read. Returns false if that is already being reported.
+    pub fn on_unreadable(&mut self, now: Tick, text: &str) -> bool {
+        let before = self.rejected.replace((FileId(0), text.to_owned(), now.after(limits::FILE_REJECTION_SHOWN)));
+        before.is_none_or(|(.., until)| until <= now)
+    }
+
     /// Records a new copy. Returns whether it is that of a current or recent upload.
     pub fn on_finished(&mut self, file: FileId) -> bool {
         self.rejected.take_if(|(rejected, ..)| *rejected == file);

@@ -38,6 +38,8 @@ struct Sweep {
 pub(super) struct Inventory {
     copies: BTreeMap<FileId, LocalCopy>,
     is_scanned: bool,
+    /// Whether there has been a file since the start. A failed removal may have left a copy of it.
+    has_had_files: bool,
     /// When to scan the directory again. `None` while a scan is running.
     scan_at: Option<Tick>,
     sweep: Option<Sweep>,
@@ -98,15 +100,19 @@ impl Inventory {
 
     fn set(&mut self, file: FileId, copy: LocalCopy) {
         self.copies.insert(file, copy);
+        self.has_had_files = true;
         self.reported.remove(&file);
         self.swept = None;
     }
 
-    /// Returns when the next scan and the next step of a sweep are due. Without any files, neither is.
+    /// Returns when the next scan and the next step of a sweep are due. Neither is on a server that never had a file.
     fn due(&self, state: &State) -> [Option<Tick>; 2] {
         let has_files = !self.copies.is_empty() || state.files().len() > 0;
         let has_changed = self.swept.is_none() || (has_files && self.swept != Some(state.applied()));
-        [self.scan_at.filter(|_| has_files), (self.sweep.is_some() || has_changed).then_some(self.sweep_at)]
+        [
+            self.scan_at.filter(|_| has_files || self.has_had_files),
+            (self.sweep.is_some() || has_changed).then_some(self.sweep_at),
+        ]
     }
 
     pub fn deadline(&self, state: &State) -> Option<Tick> {

@@ -162,6 +162,12 @@ impl Node {
                 self.files.inventory.on_corrupt(file);
                 self.reconcile_file(file);
             }
+            FileReport::Unreadable { cause } => {
+                let text = format!("cannot read the directory \"files\": {cause}");
+                if self.files.monitor.on_unreadable(self.now.tick, &text) {
+                    self.log_event(LogLevel::Error, text);
+                }
+            }
             FileReport::Removed { file } => self.files.inventory.on_removed(file),
         }
     }

@@ -84,6 +84,10 @@ pub enum FileReport {
         file: FileId,
         cause: String,
     },
+    /// Copies cannot be read, for example for lack of permission. They count as missing until a scan can read them.
+    Unreadable {
+        cause: String,
+    },
     Removed {
         file: FileId,
     },

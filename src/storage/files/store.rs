@@ -89,23 +89,30 @@ impl<D: Disk> FileStore<D> {
 
     fn scan(&mut self) {
         let (mut found, mut missing) = (Vec::new(), Vec::new());
-        if let Some(listed) = self.list() {
+        let mut unreadable = None;
+        if let Ok(listed) = self.list().map_err(|error| unreadable = Some(error)) {
             let gone = self.known.extract_if(.., |file, kind| listed.get(file) != Some(kind));
             missing.extend(gone.map(|(file, _)| file));
             let new: Vec<_> = listed.into_iter().filter(|(file, _)| !self.known.contains_key(file)).collect();
             // A process that was killed may have renamed a copy without syncing the directory.
-            if !new.is_empty() && self.disk.sync_dir(FILES_DIR).is_ok() {
-                found.extend(new.into_iter().filter_map(|(file, kind)| Some((file, self.load(file, kind)?))));
+            if !new.is_empty() && self.disk.sync_dir(FILES_DIR).map_err(|error| unreadable = Some(error)).is_ok() {
+                for (file, kind) in new {
+                    match self.load(file, kind) {
+                        Ok(content) => found.push((file, content)),
+                        Err(error) => unreadable = Some(error),
+                    }
+                }
             }
         }
+        self.reports.extend(unreadable.map(|error| FileReport::Unreadable { cause: error.to_string() }));
         self.reports.push(FileReport::Scanned { found, missing });
     }
 
-    /// Lists the complete and corrupt copies, and removes leftovers. Returns `None` if the directory cannot be read.
-    fn list(&self) -> Option<BTreeMap<FileId, CopyKind>> {
+    /// Lists the complete and corrupt copies, and removes leftovers.
+    fn list(&self) -> io::Result<BTreeMap<FileId, CopyKind>> {
         let names = match self.disk.list(FILES_DIR) {
             Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
-            names => names.ok()?,
+            names => names?,
         };
         let mut copies: Vec<_> = names.iter().filter_map(|name| CopyKind::parse(name)).collect();
         // A complete copy comes before a corrupt one of the same file, and supersedes it.
@@ -120,23 +127,18 @@ impl<D: Disk> FileStore<D> {
                 let _ = self.disk.remove(&kind.path(file));
             }
         }
-        Some(listed)
+        Ok(listed)
     }
 
-    /// Returns the content of a copy that a scan has found, which is `None` if it is corrupt. Returns nothing if that
-    /// cannot be decided now.
-    fn load(&mut self, file: FileId, kind: CopyKind) -> Option<Option<FileContent>> {
-        let opened = (kind == CopyKind::Complete).then(|| self.open(file, kind));
-        if matches!(&opened, Some(Err(error)) if !is_corruption(error)) {
-            return None;
-        }
+    /// Returns the content of a copy that a scan has found, or `None` if it is corrupt.
+    fn load(&mut self, file: FileId, kind: CopyKind) -> io::Result<Option<FileContent>> {
+        let opened = match (kind == CopyKind::Complete).then(|| self.open(file, kind)) {
+            Some(Err(error)) if !is_corruption(&error) => return Err(error),
+            opened => opened,
+        };
         self.known.insert(file, kind);
-        match opened {
-            Some(Ok(reader)) => return Some(Some(reader.content().clone())),
-            Some(Err(error)) => self.mark_corrupt(file, &error),
-            None => {}
-        }
-        Some(None)
+        let reader = opened.and_then(|opened| opened.map_err(|error| self.mark_corrupt(file, &error)).ok());
+        Ok(reader.map(|reader| reader.content().clone()))
     }
 
     fn open(&self, file: FileId, kind: CopyKind) -> io::Result<CopyReader<D::File>> {
@@ -228,7 +230,12 @@ impl<D: Disk> FileStore<D> {
         match &read {
             Err(error) if error.kind() == ErrorKind::NotFound => self.scan(),
             Err(error) if is_corruption(error) => self.mark_corrupt(file, error),
-            Ok(_) | Err(_) => {}
+            Err(error) => {
+                self.known.remove(&file);
+                self.reports
+                    .extend([FileReport::Unreadable { cause: error.to_string() }, FileReport::Removed { file }]);
+            }
+            Ok(_) => {}
         }
         read.ok()?
     }
