@@ -115,7 +115,8 @@ impl Node {
             Request::File { request, .. } => {
                 let bytes = match request {
                     FileRequest::Write { bytes, .. } => bytes.len(),
-                    FileRequest::Read { length, .. } => u64::from(*length).min(limits::FILE_PIECE_BYTES) as usize,
+                    // Any read verifies a whole piece.
+                    FileRequest::Read { .. } => limits::FILE_PIECE_BYTES as usize,
                     FileRequest::Finish { .. } | FileRequest::Info { .. } => 0,
                 };
                 1 + bytes / limits::FILE_BYTES_PER_QUERY

@@ -33,6 +33,8 @@ impl ExceededLimit {
 impl fmt::Display for ExceededLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const RAISE: &str = "or ask an administrator to raise the limit";
+        // Guests cannot delete messages.
+        const RETAIN: &str = "or to set files.retention";
         let file = |size: Option<u64>| size.map_or("the file".into(), |it| format!("the file ({})", format_bytes(it)));
         match *self {
             ExceededLimit::Disabled => f.write_str("uploads are turned off: files.size_max is 0 B"),
@@ -42,7 +44,7 @@ impl fmt::Display for ExceededLimit {
             }
             ExceededLimit::UserQuota { size, used, limit } => write!(
                 f,
-                "{} exceeds your quota: files.user_quota is {}, and you use {}; delete messages with files, {RAISE}",
+                "{} exceeds your quota: files.user_quota is {}, and you use {}; delete messages with files, {RAISE} {RETAIN}",
                 file(size),
                 format_bytes(limit),
                 format_bytes(used)
@@ -50,7 +52,7 @@ impl fmt::Display for ExceededLimit {
             ExceededLimit::TotalQuota { size, used, limit } => write!(
                 f,
                 "{} exceeds the cluster's quota: files.total_quota is {}, and {} are in use; delete messages with \
-                 files, {RAISE}",
+                 files, {RAISE} {RETAIN}",
                 file(size),
                 format_bytes(limit),
                 format_bytes(used)

@@ -15,7 +15,7 @@ impl Node {
         if self.cluster.role() != ReplicaRole::Leader || self.state.level() < FeatureLevel::FILES {
             return false;
         }
-        let decision = self.changed_limits().or_else(|| self.durable_uploads()).or_else(|| self.departed_holder());
+        let decision = self.durable_uploads().or_else(|| self.changed_limits()).or_else(|| self.departed_holder());
         decision.is_some_and(|decision| {
             self.proposer.propose_alone(self.now, &mut self.cluster, &self.state, LeaderCommand::Files(decision))
         })

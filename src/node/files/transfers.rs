@@ -22,6 +22,8 @@ pub(super) struct Transfer {
     pub is_finishing: bool,
     /// The server that receives the upload, and the number of pieces that it has.
     offer: Option<(ServerId, u64)>,
+    /// `accepted` when no server last had the next piece.
+    stalled_at: u64,
     /// The first piece that has not been requested.
     next_piece: u64,
     /// Pieces that have arrived before an earlier one. They are within the window.
@@ -231,12 +233,14 @@ impl Node {
             transfer.early.insert(index, piece);
             return;
         }
-        // Keep the bytes so far for the client or another source, unless they hold up other files.
         (transfer.offer, transfer.next_piece) = (None, 0);
-        let is_in_the_way = !is_upload && (transfer.accepted == 0 || !transfers.wanted.is_empty());
-        if transfers.delaying_failure(now, file).is_none() {
-            transfers.record_failure(now, file, None);
+        if transfers.failures.get(&file).is_some_and(|failure| now < failure.retry_at) {
+            return;
         }
+        // Keep the bytes so far for the client or another source, unless the copy is stuck and holds up other files.
+        let is_stuck = std::mem::replace(&mut transfer.stalled_at, transfer.accepted) == transfer.accepted;
+        let is_in_the_way = !is_upload && is_stuck && (transfer.accepted == 0 || !transfers.wanted.is_empty());
+        transfers.record_failure(now, file, None);
         if is_in_the_way {
             self.abort_transfer(file);
         }
