@@ -89,16 +89,16 @@ fn restore(cluster: &mut Cluster, source: &str, options: &str) -> Value {
 fn a_directory_of_files_that_cannot_be_read_is_reported() {
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     cluster.syncnet(&["send", "--file", "-", "ops"], "a log").code(0);
-    let files = cluster.data("server1").join("files");
+    let files = cluster.data_dir("server1").join("files");
     fs::rename(&files, cluster.path("moved")).unwrap();
     fs::write(&files, "").unwrap();
-    assert_ne!(cluster.tail("server1", "ops", 0, &["--timeout", "1", "--download", "saved"]).status, Some(0));
+    assert!(!cluster.tail("server1", "ops", 0, &["--timeout", "1", "--download", "saved"]).status.success());
     wait_until("the report", || cluster.status(&[]).stdout.contains("cannot read the directory \"files\""));
 
     fs::remove_file(&files).unwrap();
     fs::rename(cluster.path("moved"), &files).unwrap();
     wait_until("the copy", || {
-        cluster.tail("server1", "ops", 0, &["--timeout", "1", "--download", "saved"]).status == Some(0)
+        cluster.tail("server1", "ops", 0, &["--timeout", "1", "--download", "saved"]).status.success()
     });
 }
 

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use super::render::{self, Style};
 use crate::limits;
-use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, Notice, RESOLVED_TAG, RoomEvent};
+use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, RESOLVED_TAG, RoomEvent};
 use crate::types::{Lamport, Seq};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
