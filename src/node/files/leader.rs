@@ -133,6 +133,11 @@ impl FileGate<'_> {
             }
             *(if has_source(active) { &mut waiting } else { &mut self.unreachable }) += count;
         }
+        // Any majority has a copy of every file. Without one, a file may only seem to be lost.
+        let connected: Vec<_> = active.voters().filter_map(|voter| cluster.connected_directory(voter.id)).collect();
+        if self.unreachable > 0 && !has_majority(cluster, active, &connected) {
+            return Err(ChangeError::Busy);
+        }
         if waiting == 0 { Ok(()) } else { Err(ChangeError::CopyingFiles(waiting as u64)) }
     }
 }
