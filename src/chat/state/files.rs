@@ -16,6 +16,17 @@ use crate::model::{Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Out
 use crate::types::{DirectoryId, FeatureLevel, FileId, LogIndex, RoomId, Seq, SessionId};
 
 impl State {
+    /// Returns every reserved or posted file, with the data directories that have reported a copy.
+    pub fn file_holders(&self) -> impl Iterator<Item = (FileId, &[DirectoryId])> {
+        self.files.after(FileId(0)).map(|(file, record)| (file, &record.holders[..]))
+    }
+
+    /// Returns whether a file may be posted, or has been.
+    #[must_use]
+    pub fn is_file_durable(&self, file: FileId) -> bool {
+        self.files.get(file).is_some_and(|record| record.reservation().is_none_or(|upload| upload.is_durable))
+    }
+
     // --- Operations ---
 
     pub(super) fn reserve_file(
