@@ -258,7 +258,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         ],
     ),
     // HTTP clients have no outbox, so a proxy session posts for them.
-    ("protocol", &["client::core::proxy_session", "protocol::wire"]),
+    ("protocol", &["client::core::proxy_session", "client::core::proxy_uploads", "protocol::wire"]),
     (
         "server",
         &[
@@ -267,6 +267,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "protocol::wire",
             "client::core::proxy_session",
             "client::core::proxy_pool",
+            "client::core::proxy_uploads",
             // A joining server is the client of a member.
             "client::members",
             "client::operator_channel",

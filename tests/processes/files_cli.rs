@@ -12,7 +12,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::run::RunOutput;
+use crate::support::run::{RunOutput, run};
 use crate::support::terminal::Terminal;
 use crate::support::{TIMEOUT, wait_until};
 
@@ -307,6 +307,25 @@ fn the_chat_uploads_and_downloads() {
     relay.release();
     chat.enter_last("/quit");
     assert_eq!(chat.wait_for_exit(), Some(0), "{chat:?}");
+}
+
+#[test]
+fn search_finds_the_name_of_a_file_after_an_edit_but_not_the_old_text() {
+    let cluster = single_server("");
+    let mut login = cluster.command("syncnet", &["login", "--new", "ann"]);
+    login.env("SYNCNET_PASSWORD", "ann's password");
+    run(login, "").code(0);
+    fs::write(cluster.path("crash.log"), "a log").unwrap();
+    let mut chat = Terminal::start(&cluster.command("syncnet", &["lobby"]));
+    chat.expect_text("you are in lobby");
+    chat.enter("/upload crash.log hunter2");
+    chat.expect_text("✓ uploaded crash.log");
+    chat.expect_text("ann: hunter2 [file: crash.log");
+    chat.enter("/edit from db1");
+    let search = |word| cluster.syncnet(&["search", word], "").stdout;
+    wait_until("the edit", || search("db1").contains("from db1"));
+    assert!(search("crash").contains("ann: [file: crash.log"), "{}", search("crash"));
+    assert_eq!(search("hunter2"), "");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use super::post::{Post, Receipt};
 use super::subscription::{Start, Subscription};
 use crate::chat::admission::fold_room;
 use crate::client::core::calls::Query;
-use crate::client::files::{self, DownloadDirectory, FileSource};
+use crate::client::files::{self, DownloadDirectory, FileFailure, FileSource};
 use crate::limits;
 use crate::model::{AccountRequest, ErrorCode, Operation, Outcome};
 use crate::types::RoomId;
