@@ -46,6 +46,7 @@ for given; do
     log=$work/$name.log
     case $mix in
         authorization) filter=the_reference_model_permits ;;
+        file-access) filter=a_file_has_the_permissions ;;
         *) filter=$mix ;;
     esac
     patch --silent --force --fuzz=0 -p1 <"$file"

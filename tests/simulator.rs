@@ -25,6 +25,10 @@ const FIXED_AUTHORIZATION: u64 = 50;
 const FIXED_ALERTS: u64 = 50;
 /// The number of fixed seeds of the membership mix.
 const FIXED_MEMBERSHIP: u64 = 60;
+/// The number of fixed seeds of the files mix.
+const FIXED_FILES: u64 = 30;
+/// The number of fixed seeds of the file access mix.
+const FIXED_FILE_ACCESS: u64 = 12;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
 
@@ -116,6 +120,16 @@ fn invariants_hold_while_the_membership_changes() {
 }
 
 #[test]
+fn acknowledged_files_survive_and_leave_no_orphans() {
+    assert_seeds_pass(Mix::Files, 1, FIXED_FILES, 1, 1);
+}
+
+#[test]
+fn a_file_has_the_permissions_of_its_room() {
+    assert_seeds_pass(Mix::FileAccess, 1, FIXED_FILE_ACCESS, 1, 1);
+}
+
+#[test]
 fn regression_seeds_and_commit_seeds_pass() {
     let drawn = commit_seeds().into_iter();
     let drawn = drawn.flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
@@ -128,7 +142,7 @@ fn regression_seeds_and_commit_seeds_pass() {
 
 #[test]
 fn runs_are_deterministic() {
-    for mix in [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts, Mix::Membership] {
+    for mix in Mix::ALL {
         let case = Case::new(mix, 7);
         assert_eq!(case.run().coverage, case.run().coverage);
     }
@@ -221,10 +235,7 @@ fn server_reports_live_state_that_diverges_from_the_log() {
 fn case_from_env() -> Option<Case> {
     let seed = env_number("SYNCNET_SEED")?;
     let mix = std::env::var("SYNCNET_MIX").unwrap_or_else(|_| "swarm".to_string());
-    let mut case = Case::new(
-        Mix::from_name(&mix).expect("SYNCNET_MIX: standard, swarm, early, authorization, alerts or membership"),
-        seed,
-    );
+    let mut case = Case::new(Mix::from_name(&mix).expect("SYNCNET_MIX: the name of a mix"), seed);
     if let Ok(name) = std::env::var("SYNCNET_SABOTAGE") {
         case.sabotage = Some(Sabotage::from_name(&name).expect("SYNCNET_SABOTAGE: the name of a sabotage"));
     }
@@ -269,10 +280,7 @@ fn many() {
     let mixes = match std::env::var("SYNCNET_MIX").as_deref() {
         Ok("both") | Err(_) => vec![Mix::Standard, Mix::Swarm],
         Ok(name) => {
-            vec![
-                Mix::from_name(name)
-                    .expect("SYNCNET_MIX: standard, swarm, early, authorization, alerts, membership or both"),
-            ]
+            vec![Mix::from_name(name).expect("SYNCNET_MIX: the name of a mix, or both")]
         }
     };
     let from = env_number("SYNCNET_FROM").unwrap_or(1);

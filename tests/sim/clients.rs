@@ -87,6 +87,8 @@ pub(super) enum PendingRequest {
     Login,
     /// An operation on a private room.
     Private,
+    /// The reservation or the message of a direct upload.
+    File(Ticket),
     /// A message search.
     Search,
     /// A lookup of an existing room.
@@ -273,6 +275,7 @@ impl World {
     /// Restarts a client with a new session and no state.
     pub fn restart_client(&mut self, at: usize) {
         self.disconnect(at);
+        self.abandon_transfers(at);
         for pending in std::mem::take(&mut self.clients[at].pending_requests).into_values() {
             if let PendingRequest::Admin(request) = pending {
                 self.on_operator_rejected(&request);
@@ -327,6 +330,11 @@ impl World {
         self.step_client(at, Input::Timer);
     }
 
+    /// Returns whether a client simulates the first release, which supports only protocol version 1.
+    pub(super) fn is_first_release(&self, at: usize) -> bool {
+        at % 2 == 1 && self.operator.at.is_none()
+    }
+
     fn drain_client(&mut self, at: usize) {
         while let Some(output) = self.clients[at].core.poll() {
             match output {
@@ -338,8 +346,7 @@ impl World {
                     };
                     let mut bytes = Vec::new();
                     encode_request(&request, &mut bytes);
-                    if matches!(request, Request::Hello { .. }) && at % 2 == 1 && self.operator.at.is_none() {
-                        // Every other client simulates the first release, which supports only protocol version 1.
+                    if matches!(request, Request::Hello { .. }) && self.is_first_release(at) {
                         bytes[11] = 1;
                     }
                     if self.sabotage == Some(Sabotage::RenumberedRetries) {
@@ -378,9 +385,12 @@ impl World {
             }
             Event::Unknown { ticket } => {
                 self.coverage.increment("unknown outcomes");
-                self.clients[at].pending_requests.remove(&ticket);
+                if let Some(PendingRequest::File(transfer)) = self.clients[at].pending_requests.remove(&ticket) {
+                    self.end_direct(transfer);
+                }
                 Ok(())
             }
+            Event::File(event) => self.on_file_event(at, event),
             Event::Item(item) => self.check_event(at, &item),
             Event::Gap { room, positions, .. } => {
                 self.coverage.increment("gaps reported to clients");
@@ -475,6 +485,7 @@ impl World {
                 client.closed = true;
                 client.pending_requests.clear();
                 client.subscriptions.clear();
+                self.abandon_transfers(at);
                 Ok(())
             }
             Event::Disconnected { .. } => {
@@ -492,6 +503,8 @@ impl World {
             {
                 Ok(())
             }
+            // These explain the rejection of a direct upload, or the timeout of a transfer.
+            Event::Remark(_) if self.plan.has_files => Ok(()),
             Event::Remark(text) => Err(format!("{} received an unexpected remark: {text}", self.clients[at].name)),
             _ => Ok(()),
         };
@@ -536,6 +549,7 @@ impl World {
                 }
                 self.oracle.acknowledged(&text, seen, session, seq, outcome)
             }
+            (PendingRequest::File(transfer), _) => self.on_direct_outcome(transfer, outcome),
             (PendingRequest::Private, Outcome::Room { room, .. }) => {
                 self.coverage.increment("private rooms");
                 self.enter_private_room(at, *room);

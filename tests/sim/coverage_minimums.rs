@@ -1,13 +1,14 @@
 //! Minimum coverage counts for each mix. They ensure that a passing run actually exercised the code. The values are per
 //! thousand seeds and are scaled to the number of seeds in the run. They are about half of the measured counts (a third
-//! for the swarm, whose seeds vary more).
+//! for the swarm and the mixes with files, whose seeds vary more).
 
 use super::mixes::Mix;
 use super::plan::SERVERS_REPAIR;
 
 /// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
-    if seeds < SEEDS_MIN {
+    let has_files = matches!(mix, Mix::Files | Mix::FileAccess);
+    if seeds < if has_files { FILE_SEEDS_MIN } else { SEEDS_MIN } {
         return vec![("worlds", seeds)];
     }
     let rates = match mix {
@@ -17,8 +18,11 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Authorization => AUTHORIZATION,
         Mix::Alerts => ALERTS,
         Mix::Membership => MEMBERSHIP,
+        Mix::Files => FILES,
+        Mix::FileAccess => FILE_ACCESS,
     };
-    let repairs = if SERVERS_REPAIR && !matches!(mix, Mix::Authorization | Mix::Alerts) { REPAIRS } else { &[] };
+    let repairs =
+        if SERVERS_REPAIR && !has_files && !matches!(mix, Mix::Authorization | Mix::Alerts) { REPAIRS } else { &[] };
     let share = |&(name, rate): &(&'static str, u64)| (name, rate * seeds / 1000);
     // Allow three standard deviations, because rare events vary by chance.
     let spread = |(name, minimum): (&'static str, u64)| (name, minimum.saturating_sub(3 * minimum.isqrt()));
@@ -37,10 +41,12 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
 
 /// Runs with fewer seeds do not have enough variety for a coverage check.
 const SEEDS_MIN: u64 = 50;
+/// The same for the mixes with files, whose minimums are lower.
+const FILE_SEEDS_MIN: u64 = 12;
 /// A counter is not checked if its scaled minimum is below this value.
 const EXPECTED_MIN: u64 = 10;
 
-/// Minimum coverage of self-repair, in every mix except `Authorization`.
+/// Minimum coverage of self-repair, in the mixes that corrupt logs often.
 const REPAIRS: &[(&str, u64)] = &[
     ("checkpoints created", 500),
     ("checkpoint transfers", 50),
@@ -373,4 +379,69 @@ const MEMBERSHIP: &[(&str, u64)] = &[
     ("removed servers that exited", 3_300),
     ("replicas added", 360),
     ("voters replaced", 780),
+];
+
+const FILES: &[(&str, u64)] = &[
+    ("bits flipped in copies", 550),
+    ("copies deleted", 55),
+    ("copies finished", 28_000),
+    ("copies removed", 7_200),
+    ("copies that did not fit", 1_600),
+    ("copies that failed on the disk", 92),
+    ("copies truncated", 140),
+    ("copies with the wrong hash", 350),
+    ("corrupt copies found", 770),
+    ("crashes inside file jobs", 400),
+    ("damaged copies replaced", 620),
+    ("deleted copies found", 37),
+    ("disks lost", 220),
+    ("downloads through the client core", 2_800),
+    ("failovers during uploads", 1_700),
+    ("file messages lost", 12_000),
+    ("file messages stalled", 4_700),
+    ("file_disk_full", 160),
+    ("file_quota_exceeded", 740),
+    ("file_too_large", 850),
+    ("files acknowledged", 6_500),
+    ("files changed during their upload", 510),
+    ("files checked at membership changes", 22_000),
+    ("files compared on all disks", 4_200),
+    ("files expired", 680),
+    ("files of deleted messages", 1_000),
+    ("files of deleted rooms", 160),
+    ("files that outlived all founders", 220),
+    ("files trimmed", 350),
+    ("files without any intact copy", 37),
+    ("files_full", 1_400),
+    ("pages lost in copies", 530),
+    ("power cuts", 880),
+    ("ranges downloaded", 13_000),
+    ("reports of different copies", 18),
+    ("reservations without a size", 2_800),
+    ("uploads cancelled", 2_100),
+    ("uploads expired", 1_000),
+    ("uploads resumed in the middle", 220),
+    ("uploads rewound by the client core", 4_200),
+    ("uploads through the client core", 3_600),
+    ("voters replaced", 370),
+    ("waits for a majority", 440),
+];
+
+const FILE_ACCESS: &[(&str, u64)] = &[
+    ("cancellations without effect", 2_000),
+    ("downloads over HTTP", 8_200),
+    ("files described", 15_000),
+    ("files of other rooms hidden", 4_200),
+    ("files posted", 6_000),
+    ("files read with the cluster secret", 200),
+    ("files read", 34_000),
+    ("files reserved", 13_000),
+    ("missing files rejected", 58_000),
+    ("no_such_file", 6_500),
+    ("reads over WebSocket", 230_000),
+    ("requests for visible files rejected", 36_000),
+    ("upload steps permitted", 14_000),
+    ("uploads cancelled", 2_900),
+    ("uploads finished", 9_100),
+    ("uploads of other keys hidden", 22_000),
 ];

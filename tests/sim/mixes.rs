@@ -1,4 +1,4 @@
-//! A mix is a distribution from which a seed draws its plan. There are six mixes:
+//! A mix is a distribution from which a seed draws its plan. There are eight mixes:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
@@ -7,6 +7,8 @@
 //! - `Authorization` checks requests of many principals against a reference model.
 //! - `Alerts` checks open alerts, escalations and inboxes against reference models.
 //! - `Membership` adds, replaces and removes servers under the workload and faults of the standard mix.
+//! - `Files` adds files to the workload of the standard or the membership mix.
+//! - `FileAccess` is a short run of the authorization mix in which the principals also use files.
 
 use std::sync::Arc;
 
@@ -33,9 +35,22 @@ pub enum Mix {
     Authorization,
     Alerts,
     Membership,
+    Files,
+    FileAccess,
 }
 
 impl Mix {
+    pub const ALL: [Mix; 8] = [
+        Mix::Standard,
+        Mix::Swarm,
+        Mix::Early,
+        Mix::Authorization,
+        Mix::Alerts,
+        Mix::Membership,
+        Mix::Files,
+        Mix::FileAccess,
+    ];
+
     pub const fn name(self) -> &'static str {
         match self {
             Mix::Standard => "standard",
@@ -44,13 +59,13 @@ impl Mix {
             Mix::Authorization => "authorization",
             Mix::Alerts => "alerts",
             Mix::Membership => "membership",
+            Mix::Files => "files",
+            Mix::FileAccess => "file-access",
         }
     }
 
     pub fn from_name(name: &str) -> Option<Mix> {
-        [Mix::Standard, Mix::Swarm, Mix::Early, Mix::Authorization, Mix::Alerts, Mix::Membership]
-            .into_iter()
-            .find(|mix| mix.name() == name)
+        Mix::ALL.into_iter().find(|mix| mix.name() == name)
     }
 
     /// Generates the plan for a seed.
@@ -62,6 +77,8 @@ impl Mix {
             Mix::Authorization => authorization(seed),
             Mix::Alerts => alerts(seed),
             Mix::Membership => maybe_require_login(membership(seed)),
+            Mix::Files => files(seed),
+            Mix::FileAccess => Plan { has_files: true, ..authorization(seed) },
         }
     }
 }
@@ -135,6 +152,43 @@ fn membership(seed: u64) -> Plan {
     plan.workload.window = plan.workload.window.max(8_192);
     plan.faults.extend([Fault::LostDisk, Fault::FlippedBit, Fault::DeadMachine, Fault::DeadMachine]);
     plan.fault_interval = Delay::new(200_000, *rng.pick(&[2_000_000, 5_000_000]).expect("two"));
+    plan.fault_span = Delay::new(50_000, *rng.pick(&[1_000_000, 3_000_000]).expect("two"));
+    plan.fault_period = Span::from_ms(15_000);
+    plan
+}
+
+/// Generates a plan for the files mix. In half of the seeds, the membership changes.
+fn files(seed: u64) -> Plan {
+    let mut rng = Rng::new(seed ^ 0xF11E_91A9);
+    let mut plan = if seed % 2 == 1 { standard(seed) } else { membership(seed) };
+    let (mut config, founders) = ((*plan.config).clone(), plan.servers());
+    if seed.is_multiple_of(6) && founders <= 3 {
+        (plan.replaces_founders, plan.spares) = (true, founders + 1);
+    }
+    let mut pick = |values: &[u64]| *rng.pick(values).expect("a value");
+    let limits = &mut config.files;
+    limits.size_max = pick(&[600_000, 3_000_000, 3_000_000]);
+    limits.user_quota = pick(&[700_000, 4_000_000, 20_000_000]);
+    limits.total_quota = pick(&[1_500_000, 8_000_000, 40_000_000]);
+    limits.upload_timeout = Span::from_ms(pick(&[3_000, 8_000]));
+    limits.retention = Some(pick(&[0, 0, 0, 0, 4_000])).filter(|ms| *ms > 0).map(Span::from_ms);
+    if rng.chance(40) {
+        // Only accounts can delete rooms.
+        config.chat.auth = AuthMode::Closed;
+    }
+    if rng.chance(50) {
+        // Otherwise most seeds would trim their files within seconds.
+        config.log.retention = Retention::Forever;
+    }
+    plan.config = Arc::new(config);
+    (plan.has_files, plan.standard) = (true, false);
+    plan.workload.count = rng.between(3, 5) as usize;
+    plan.workload.interval = Delay::new(20_000, 700_000);
+    (plan.workload.files, plan.workload.window) = (60, 128 * 1024);
+    for fault in [Fault::DamagedCopies, Fault::CrashInFileJob, Fault::TightDisk, Fault::FileLink, Fault::LostDisk] {
+        plan.faults.extend(std::iter::repeat_n(fault, *rng.pick(&[1, 4, 12]).expect("three")));
+    }
+    plan.fault_interval = Delay::new(100_000, *rng.pick(&[1_200_000, 3_000_000]).expect("two"));
     plan.fault_span = Delay::new(50_000, *rng.pick(&[1_000_000, 3_000_000]).expect("two"));
     plan.fault_period = Span::from_ms(15_000);
     plan

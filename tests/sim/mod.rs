@@ -14,6 +14,7 @@
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
 //! - `authorization` and `alerts` are mixes with their own clients and reference models.
 //! - `membership` adds operators and joining servers to the usual workload, for the mix of that name.
+//! - `files` adds uploads, downloads and their faults to the usual workload, for the mix of that name.
 //!
 //! The standard mix runs three servers with default timeouts for one virtual minute, with at least 500 client
 //! operations and a fault every five seconds. The swarm varies all of these. Both depend only on the seed:
@@ -90,6 +91,7 @@ pub mod durability;
 pub mod expiry;
 pub mod fault_sequences;
 pub mod faults;
+pub mod files;
 pub mod http_clients;
 pub mod leadership_transfer;
 pub mod membership;

@@ -68,6 +68,9 @@ impl World {
             Fault::FlippedBit => self.flip_random_bit(at),
             Fault::LostDisk => self.lose_disk(at, span),
             Fault::DeadMachine => self.destroy_machine(at),
+            Fault::DamagedCopies | Fault::CrashInFileJob | Fault::TightDisk | Fault::FileLink => {
+                self.inject_file_fault(fault, at, span);
+            }
             _ => self.inject_triggered_fault(fault, at, span),
         }
     }
@@ -151,7 +154,7 @@ impl World {
             let is_complete = durable.is_some_and(|durable| durable >= all) || !self.may_vote(server.at);
             server.at == at || (!server.corrupted && is_complete)
         };
-        all > 0 && self.tolerates_loss_of(at) && self.servers.iter().all(holds)
+        all > 0 && self.tolerates_loss_of(at) && self.servers.iter().all(holds) && self.files_survive_loss_of(at)
     }
 
     /// Flips a synced bit in one of the server's files, or makes its page unreadable.

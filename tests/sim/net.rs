@@ -352,6 +352,7 @@ impl World {
                 self.schedule_after(silence, SimEvent::IdleCheck { at, of: from, epoch });
                 // Some seeds simulate one server with an older protocol version.
                 let is_old = self.plan.seed.is_multiple_of(8) && at.min(from) == 0 && !self.plan.changes_members();
+                let is_old = is_old && !self.plan.has_files;
                 let is_old =
                     is_old && self.operator.at.is_none() && self.authorization.is_none() && self.responses.is_none();
                 let version = if is_old { VERSIONS.0 } else { VERSIONS.1 };

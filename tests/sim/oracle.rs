@@ -13,11 +13,12 @@ use syncnet::model::{EventKind, Notice, Operation, Outcome, RoomEvent};
 use syncnet::node::Node;
 use syncnet::protocol::wire::entry;
 use syncnet::protocol::wire::peer::PeerMessage;
-use syncnet::types::{ClientSeq, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId, Term};
+use syncnet::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId, Term};
 
 use super::accounts::{PrivateRoomAccess, check_author};
 use super::coverage::Coverage;
 use super::expiry::{self, ExpiryChecker};
+use super::files::table::FileTable;
 use super::membership::history::MembershipHistory;
 use super::plan::server_id;
 use super::sequences::SequenceChecker;
@@ -76,6 +77,7 @@ pub struct Oracle {
     sequences: SequenceChecker,
     pub private_access: PrivateRoomAccess,
     pub members: MembershipHistory,
+    pub files: FileTable,
 }
 
 impl Oracle {
@@ -100,6 +102,7 @@ impl Oracle {
             sequences: SequenceChecker::default(),
             private_access: PrivateRoomAccess::default(),
             members: MembershipHistory::default(),
+            files: FileTable::default(),
         }
     }
 
@@ -339,6 +342,7 @@ impl Oracle {
         if applied.items.iter().any(|(_, _, seq)| *seq != Seq(0)) {
             authorized?;
         }
+        self.files.apply((index, stamp, command), (&self.model, &applied), coverage)?;
         self.private_access.record(command, &self.model);
         let logged = !applied.items.is_empty();
         if logged && let Command::Leader(LeaderCommand::AuditMembers { entry, text, .. }) = command {
@@ -482,6 +486,21 @@ impl Oracle {
         Ok(())
     }
 
+    /// Checks the acknowledgment of a message with a file.
+    pub fn acknowledged_file(&self, text: &str, file: FileId, outcome: &Outcome) -> Result<(), String> {
+        let Outcome::Posted { room, seq, position, .. } = *outcome else {
+            return Err(format!("file {file} had the unexpected outcome {outcome:?}"));
+        };
+        let logged = self.event_at(room, position)?;
+        let has_file =
+            matches!(&logged.kind, EventKind::File(it) if it.attachment.id == file && it.notice.text == text);
+        ensure!(
+            has_file && logged.seq == seq,
+            "file {file} was acknowledged as {outcome:?}, but the log has {logged:?}"
+        );
+        Ok(())
+    }
+
     /// Records a rejected message and checks that it was not stored.
     pub fn check_rejected(&mut self, text: &str) -> Result<(), String> {
         if let Some((room, position)) = self.texts.get(text) {
@@ -504,6 +523,7 @@ impl Oracle {
             && logged.client_seq == item.client_seq
             && logged.user == item.user
             && (logged.kind == item.what
+                || matches!(&logged.kind, EventKind::File(it) if EventKind::Notice(it.text_form().into()) == item.what)
                 || EventKind::Message(message_text(&logged.kind).into()) == item.what
                 || (*item == item.clone().redacted() && is_deleted));
         if is_match { Ok(()) } else { Err(format!("a client received {item:?}, but the log has {logged:?}")) }
@@ -555,6 +575,7 @@ fn message_text(kind: &EventKind<'_>) -> String {
     match kind {
         EventKind::Message(text) => text.to_string(),
         EventKind::Notice(notice) => notice.plain(),
+        EventKind::File(message) => message.text_form().plain(),
         _ => String::new(),
     }
 }

@@ -74,6 +74,11 @@ pub enum Fault {
     StaleLeader,
     /// A machine fails for good, and an operator has to remove it.
     DeadMachine,
+    /// This and the next three faults are injected only in the files mix.
+    DamagedCopies,
+    CrashInFileJob,
+    TightDisk,
+    FileLink,
     /// This and the following faults are injected only by `triggers`, never by a plan.
     KillAfterOverwrite,
     IsolateNewLeader,
@@ -143,6 +148,8 @@ pub struct WorkloadPlan {
     pub rare: u64,
     /// The percentage of messages with an idempotency key. Some of them are resent, possibly in another session.
     pub keyed: u64,
+    /// The percentage of actions that upload, download or delete a file.
+    pub files: u64,
     /// The maximum number of bytes in flight to one client. When it is reached, the server must wait.
     pub window: usize,
 }
@@ -155,6 +162,10 @@ pub struct Plan {
     pub config: Arc<Config>,
     /// The number of further machines, which may join later. If there are none, the membership never changes.
     pub spares: usize,
+    /// Whether the operators only replace the servers that formed the cluster, one after the other.
+    pub replaces_founders: bool,
+    /// Whether the servers run their file stores.
+    pub has_files: bool,
     /// The latency between servers.
     pub link: Delay,
     pub datagram: Delay,
@@ -268,6 +279,8 @@ impl Plan {
             seed: 1,
             config: Arc::new(config(servers, &rings)),
             spares: 0,
+            replaces_founders: false,
+            has_files: false,
             link: Delay::new(200, 300),
             datagram: Delay::new(200, 300),
             loss: 0,
@@ -291,6 +304,7 @@ impl Plan {
                 closes: 0,
                 rare: 0,
                 keyed: 0,
+                files: 0,
                 window: 64 * 1024,
             },
             faults: Vec::new(),
@@ -345,6 +359,8 @@ impl Plan {
             seed,
             config: Arc::new(config),
             spares: 0,
+            replaces_founders: false,
+            has_files: false,
             link: Delay { low: quick, high: quick * rng.between(1, 20), slow: rng.below(4) },
             datagram: Delay { low: quick, high: quick * rng.between(1, 40), slow: rng.below(4) },
             loss: if rng.chance(50) { rng.between(0, 30) } else { 0 },
@@ -368,6 +384,7 @@ impl Plan {
                 closes: rng.below(4),
                 rare: rng.below(15),
                 keyed: 0,
+                files: 0,
                 window: *rng.pick(&[600, 8_192, 65_536]).expect("three"),
             },
             faults: Vec::new(),

@@ -25,6 +25,8 @@ const CLIENT_GRACE: Span = Span::from_ms(5_000);
 /// Replaces `CLIENT_GRACE` if the membership changes. Operators finish their changes, and a client may time out at
 /// every machine that was switched off.
 const MEMBERSHIP_GRACE: Span = Span::from_ms(20_000);
+/// Added if there are files. A membership change waits for copies, which may wait for their longest retry delay.
+const FILE_GRACE: Span = Span::from_ms(40_000);
 
 /// How many times to poll for presence to converge.
 const PRESENCE_TRIES: usize = 100;
@@ -78,9 +80,9 @@ impl Case {
         world.log_trace(|| world.plan.summary());
         let started = world.now;
         let run = match self.mix {
-            Mix::Authorization => super::authorization::run,
+            Mix::Authorization | Mix::FileAccess => super::authorization::run,
             Mix::Alerts => super::alerts::run,
-            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership => simulate,
+            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files => simulate,
         };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
         let virtual_ms = world.now.since(started).as_ms();
@@ -165,6 +167,7 @@ fn simulate(world: &mut World) {
     world.heal_all();
     let slower = world.plan.config.timing.election_timeout.0 / 500_000;
     let grace = if world.plan.changes_members() { MEMBERSHIP_GRACE } else { CLIENT_GRACE };
+    let grace = if world.plan.has_files { Span(grace.0 + FILE_GRACE.0) } else { grace };
     let timeout = Span(CONVERGENCE_TIMEOUT.0 * slower.max(1) + grace.0);
     match world.await_convergence(timeout) {
         Ok(took) => {
@@ -201,6 +204,10 @@ fn simulate(world: &mut World) {
     }
     let result = check_checkpoints_succeed(world);
     world.check(result);
+    if world.plan.has_files {
+        let result = world.settle_files();
+        world.check(result);
+    }
     let operations = world.coverage.get("client operations");
     if world.only.is_none() && world.plan.standard && operations < STANDARD_OPERATIONS_MIN {
         world.fail(format!("the workload ran only {operations} operations"));

@@ -13,6 +13,8 @@ use syncnet::model::{Response, SecretString};
 use syncnet::node::{Effect, HashJob, HashResult, Input, Node, Setup};
 use syncnet::protocol::wire::command::decode_operation;
 use syncnet::protocol::wire::datagram::{DatagramEnvelope, encode_datagram};
+use syncnet::protocol::wire::peer::PeerMessage;
+use syncnet::storage::files::FileJob;
 use syncnet::storage::log::reader::LogReader;
 use syncnet::storage::log::reader::queue::{ReaderJob, ReaderQueue};
 use syncnet::storage::log::recovery::{LogOptions, OpenError};
@@ -28,6 +30,7 @@ use syncnet::util::rng::Rng;
 use super::clock::Clock;
 use super::disk::ServerDisk;
 use super::durability::DurabilityModel;
+use super::files::worker::FileWorker;
 use super::membership::machines::JoinState;
 use super::net::LinkData;
 use super::plan::server_id;
@@ -120,6 +123,7 @@ pub struct Process {
     pub(super) maintenance: MaintenanceWorker<ServerDisk>,
     /// The time of the maintenance worker's next step.
     pub(super) next_maintenance: Option<Tick>,
+    pub(super) files: FileWorker,
     datagrams: u64,
     /// The proxy sessions for HTTP clients.
     pub proxy_sessions: ProxyPool,
@@ -306,6 +310,7 @@ impl World {
             reading: false,
             maintenance,
             next_maintenance: None,
+            files: FileWorker::new(&server.disk, self.plan.config.log.segment_size),
             datagrams: 0,
             proxy_sessions: ProxyPool::new(own, server.incarnation),
             ready: BTreeSet::new(),
@@ -317,6 +322,10 @@ impl World {
         let step = DiskStep::Prewrite;
         self.schedule_after(Span::from_ms(5), SimEvent::Disk { server: at, incarnation, step });
         self.schedule_maintenance(at, self.now.after(Span::from_ms(5)));
+        // Without a scan, the node does nothing about files.
+        if self.plan.has_files {
+            self.file_job(at, FileJob::Scan);
+        }
         self.wake_server(at);
     }
 
@@ -553,6 +562,7 @@ impl World {
             Effect::Append(append) => self.write(at, append),
             Effect::Index(items) => self.reader_job(at, ReaderJob::Index(items)),
             Effect::Read(request) => self.reader_job(at, ReaderJob::Read(request)),
+            Effect::Peer(to, message @ PeerMessage::File(_)) => self.send_on_file_link(at, to, &message),
             Effect::Peer(to, message) => {
                 self.watch_votes(at, to, &message);
                 let result = self.oracle.on_send(at, to, &message);
@@ -582,6 +592,7 @@ impl World {
                 self.answer_workload(conn, &response);
                 self.queue_response(at, conn, &response);
                 self.route_member_response(conn, &response);
+                self.route_file_response(conn, &response);
                 match &response {
                     Response::Redirect { .. } => self.coverage.increment("redirects"),
                     Response::Resend { .. } => self.coverage.increment("resends requested"),
@@ -641,7 +652,7 @@ impl World {
             Effect::Seed(rooms) => self.reader_job(at, ReaderJob::Seed(rooms)),
             Effect::Trim(index) => self.reader_job(at, ReaderJob::Trim(index)),
             Effect::Keep(job) => self.maintenance_job(at, job),
-            Effect::File(_) => {} // STUB(sim)
+            Effect::File(job) => self.file_job(at, job),
             Effect::Hash(job, work) => match self.authorization.as_mut().map(|it| it.hash_delay()) {
                 Some(delay) => {
                     let incarnation = self.servers[at].incarnation;
@@ -683,7 +694,9 @@ impl World {
         let counted = self.quorums.observe(at, process.node.cluster(), &mut self.coverage);
         let authorized = self.check_authorization();
         self.check(authorized.and(result).and(counted));
-        if self.oracle.members.current_index() != membership_index {
+        let has_membership_changed = self.oracle.members.current_index() != membership_index;
+        self.check_committed_files(has_membership_changed);
+        if has_membership_changed {
             self.aim_fault_at_commit(at);
         }
     }

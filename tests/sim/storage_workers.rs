@@ -69,7 +69,7 @@ impl World {
         self.begin_write(at);
     }
 
-    fn disk_delay(&mut self, at: usize, delay: Span) -> Span {
+    pub(super) fn disk_delay(&self, at: usize, delay: Span) -> Span {
         let server = &self.servers[at];
         let hangs = server.disk_hangs_until.since(self.now);
         Span(delay.0 * server.disk_factor + hangs.0)

@@ -24,6 +24,10 @@ impl World {
         if self.clients[at].closed {
             return self.restart_client(at);
         }
+        if plan.files > 0 && !self.is_first_release(at) && self.clients[at].rng.chance(plan.files) {
+            self.file_action(at);
+            return self.step_client(at, Input::Timer);
+        }
         if self.operator.at.is_some() && self.clients[at].rng.chance(15) {
             self.private_room_action(at);
             return self.step_client(at, Input::Timer);
@@ -129,7 +133,7 @@ impl World {
         self.submit(at, pending, operation);
     }
 
-    fn submit(&mut self, at: usize, pending: PendingRequest, operation: Operation<'static>) {
+    pub(super) fn submit(&mut self, at: usize, pending: PendingRequest, operation: Operation<'static>) {
         let client = &mut self.clients[at];
         let ticket = client.ticket(pending);
         client.call(Call::Submit { ticket, act: operation, deadline: None });

@@ -18,6 +18,7 @@ use super::clients::{Conn, SimClient};
 use super::coverage::Coverage;
 use super::fault_sequences::{FaultSequences, Step};
 use super::faults::{Healing, InjectedFault};
+use super::files::{FileStep, FileWorkload};
 use super::http_clients::HttpClient;
 use super::membership::{MembershipEvent, MembershipWorkload};
 use super::net::{LinkData, Net};
@@ -39,6 +40,8 @@ pub enum SimEvent {
     Read { server: usize, incarnation: u64 },
     /// A step of a server's maintenance worker.
     Maintenance { server: usize, incarnation: u64 },
+    /// A server's file thread completes its next job.
+    FileJob { server: usize, incarnation: u64 },
     /// A delayed password hash is ready.
     Hashed { server: usize, incarnation: u64, job: u64, result: HashResult },
     /// A server starts.
@@ -81,6 +84,8 @@ pub enum SimEvent {
     SequenceStep(Step),
     /// A step of a membership change, or a fault aimed at one.
     Membership(MembershipEvent),
+    /// A step of a file transfer.
+    File(FileStep),
 }
 
 /// The event queue, ordered by time and then by insertion. The heap holds only keys; the events stay in their slots.
@@ -132,6 +137,7 @@ pub struct World {
     /// Present in the alerts mix only.
     pub responses: Option<Vec<Received>>,
     pub membership: MembershipWorkload,
+    pub files: FileWorkload,
     pub quorums: QuorumChecker,
     pub coverage: Coverage,
     pub sabotage: Option<Sabotage>,
@@ -170,6 +176,8 @@ impl World {
         let count = plan.machines();
         let file = |at| (at < plan.servers()).then(|| Arc::clone(&plan.config));
         let servers = (0..count).map(|at| Server::new(at, file(at), &mut rng)).collect();
+        let mut oracle = Oracle::new(count);
+        oracle.files.limits = (plan.workload.files > 0).then_some(plan.config.files);
         World {
             now: Tick::from_ms(1_000),
             queue: EventQueue::default(),
@@ -180,10 +188,11 @@ impl World {
             operator: Operator::default(),
             conns: BTreeMap::new(),
             conn_count: 0,
-            oracle: Oracle::new(count),
+            oracle,
             authorization: None,
             responses: None,
             membership: MembershipWorkload::new(plan.seed),
+            files: FileWorkload::new(plan.seed),
             quorums: QuorumChecker::new(count),
             coverage: Coverage::default(),
             sabotage: None,
@@ -254,6 +263,8 @@ impl World {
                 self.arrive(server, Arrival::Input(Input::Hashed(job, result)));
             }
             SimEvent::Hashed { .. } => {}
+            SimEvent::FileJob { server, incarnation } => self.run_file_job(server, incarnation),
+            SimEvent::File(step) => self.on_file_step(step),
             SimEvent::Start { server } => self.start(server),
             SimEvent::LinkData { from, to, epoch, data, number } => {
                 self.link_data_arrives(from, to, epoch, data, number)
@@ -285,6 +296,7 @@ impl World {
             SimEvent::Iteration { server, .. }
             | SimEvent::Disk { server, .. }
             | SimEvent::Read { server, .. }
+            | SimEvent::FileJob { server, .. }
             | SimEvent::Maintenance { server, .. } => server,
             SimEvent::IdleCheck { at, .. } => at,
             _ => return None,

@@ -2,12 +2,12 @@
 //! position.
 //!
 //! A replica of the real state machine is used only to get the result of each command. The checks never read the
-//! replica's state.
+//! replica's state, except to see whether a cancellation has removed a file, which its result hides.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::command::{Command, KeyId, LeaderCommand, ServerCommand, Stamp};
-use syncnet::chat::{OperationStatus, Reply, State};
+use syncnet::chat::{OperationStatus, Reply, ServerFileCommand, State};
 use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, SequencedOperation};
@@ -15,6 +15,7 @@ use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
 
 use super::backups::Backups;
+use super::files::{self, FileHints};
 use super::model::{Context, Credential, Model, Permission, Room, RoomKind};
 use super::operations::{self, Actor};
 use super::requests::{Requests, SentText, Target, key_number};
@@ -25,6 +26,7 @@ use crate::sim::coverage::Coverage;
 pub struct Checker {
     pub requests: Requests,
     pub backups: Backups,
+    pub files: FileHints,
     pub model: Model,
     pub timelines: BTreeMap<RoomId, Timeline>,
     /// Every event that carries a message text.
@@ -46,6 +48,7 @@ impl Checker {
         Checker {
             requests: Requests::default(),
             backups: Backups::default(),
+            files: FileHints::default(),
             history: vec![(LogIndex(0), model.clone())],
             model,
             timelines: BTreeMap::new(),
@@ -84,6 +87,7 @@ impl Checker {
                 println!("entry {} at {}: {kind:?}: {command:?}", entry.index, stamp.time_ms);
             }
             counts.increment(kind.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?);
+            self.files.listed = self.replica.file_holders().map(|(file, _)| file).collect();
             names::pin_tokens(&mut self.model);
             if self.history.last().is_some_and(|(_, last)| *last != self.model) {
                 if trace {
@@ -159,6 +163,10 @@ impl Checker {
                 Ok("other commands")
             }
             (Command::Server(ServerCommand::BackedUp { index }), _, None) => self.backups.check_record(*index),
+            (Command::Server(ServerCommand::Files(ServerFileCommand::Stored { copies, .. })), _, None) => {
+                self.files.contents.extend(copies.iter().cloned());
+                Ok("other commands")
+            }
             (_, _, None) => Ok("other commands"),
             (_, result, Some(_)) => Err(format!("a retry or unknown command changed a timeline, with {result:?}")),
         }
@@ -183,7 +191,14 @@ impl Checker {
             sent.map_or(Ok(()), |sent| self.check_intent(sent, actor, item.room))?;
         }
         match (operation, item, outcome) {
-            (Operation::Post { .. } | Operation::Notify { .. } | Operation::Report { .. }, Some(item), _) => {
+            (
+                Operation::Post { .. }
+                | Operation::Notify { .. }
+                | Operation::Report { .. }
+                | Operation::PostFile { .. },
+                Some(item),
+                _,
+            ) => {
                 actor.require(&self.model, Permission::Write(item.room))?;
                 if let Some(account) = actor.account {
                     names::confirm(&mut self.model, item.room, account);
@@ -196,7 +211,17 @@ impl Checker {
                 };
                 let message = Message::new(item, actor.into(), key, self.index);
                 let kind = self.timelines.entry(item.room).or_default().post(message)?;
-                Ok(if matches!(operation, Operation::Report { .. }) { "reports posted" } else { kind })
+                match operation {
+                    Operation::Report { .. } => Ok("reports posted"),
+                    Operation::PostFile { attachment, .. } => {
+                        files::post(&mut self.model, actor, attachment.id, item).map(|()| "files posted")
+                    }
+                    _ => Ok(kind),
+                }
+            }
+            (Operation::ReserveFile { .. } | Operation::CancelFile { .. }, None, _) => {
+                let has_removed = self.replica.file_holders().count() < self.files.listed.len();
+                files::apply(&mut self.model, actor, (operation, outcome), has_removed)
             }
             (Operation::SetEscalation { .. }, Some(item), _) => {
                 let mut message = Message::new(item, actor.into(), "", self.index);

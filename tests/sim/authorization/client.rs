@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::model::{AccountRequest, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
+use syncnet::model::{AccountRequest, FileRequest, Operation, OperationHeader, Request, RoomEvent, SequencedOperation};
 use syncnet::protocol::native::encode_request;
-use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId};
+use syncnet::types::{ClientSeq, FileId, Lamport, LogIndex, RoomId};
 
 use super::codecs::{self, Decoded, Session};
 use super::model::{Context, Credential, KeyNumber};
@@ -37,6 +37,8 @@ pub struct Client {
     pub secret: [u8; 16],
     pub session: Option<Session>,
     pub has_session_failed: bool,
+    /// Whether its only request is a download over HTTP.
+    pub is_download: bool,
     /// Bytes that the server has not consumed yet.
     pub sent: Vec<u8>,
     pending: BTreeMap<u64, Pending>,
@@ -55,7 +57,18 @@ impl Client {
             Protocol::Http => {}
         }
         let (pending, histories) = Default::default();
-        Client { protocol, sender, key, secret, session: None, has_session_failed: false, sent, pending, histories }
+        Client {
+            protocol,
+            sender,
+            key,
+            secret,
+            session: None,
+            has_session_failed: false,
+            is_download: false,
+            sent,
+            pending,
+            histories,
+        }
     }
 
     pub fn present(&mut self, credential: Credential) {
@@ -87,6 +100,12 @@ impl Client {
         self.pending.entry(id).or_default().requests.push((self.sender.applied, request));
     }
 
+    pub fn expect_download(&mut self, file: FileId) {
+        self.is_download = true;
+        let request = Request::File { id: 0, request: FileRequest::Info { file } };
+        self.pending.entry(0).or_default().requests.push((self.sender.applied, request));
+    }
+
     /// Sends an operation if a session is open. The author name is `user` if given, and the session's user name
     /// otherwise.
     pub fn operate(&mut self, operation: Operation<'static>, user: Option<&str>, requests: &mut Requests) {
@@ -94,6 +113,7 @@ impl Client {
         if let Operation::Post { room, .. }
         | Operation::Notify { room, .. }
         | Operation::Report { room, .. }
+        | Operation::PostFile { room, .. }
         | Operation::Amend { room, .. } = &operation
             && let Some(text) = operation.event_kind().text()
         {
@@ -117,6 +137,7 @@ impl Client {
         let responses = match self.protocol {
             Protocol::Native => codecs::decode_native(bytes),
             Protocol::WebSocket => codecs::decode_websocket(bytes),
+            Protocol::Http if self.is_download => codecs::decode_download(bytes),
             Protocol::Http => codecs::decode_http_stream(bytes),
         };
         let context = Context { file_auth: self.sender.file_auth, time_ms };

@@ -3,16 +3,19 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use syncnet::model::{
-    AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, EventKind, HistoryCheck, Operation, Request,
-    Response, RoomChange, RoomEvent, RoomRole,
+    AccountRequest, AccountResponse, AccountRole, AdminRequest, Amendment, ErrorCode, EventKind, FileRequest,
+    FileResponse, HistoryCheck, Operation, Request, Response, RoomChange, RoomEvent, RoomRole,
 };
 use syncnet::protocol::native::{VERSIONS, decode_response};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::types::{ClientSeq, Lamport, RoomId, SessionId};
 
+use super::file_workload::FIRST_FILE_REQUEST;
+use super::files::FileDisclosure;
 use super::members::MemberResponse;
 use super::notifications;
 use super::reads::Disclosure;
+use super::timeline::DELETED;
 
 pub const UPGRADE_HEADERS: &str = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
                                    Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
@@ -85,6 +88,18 @@ fn native_response(response: Response) -> Decoded {
         Response::Account { id, told: AccountResponse::Keys(_) } => (id, vec![Disclosure::Keys]),
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
         Response::Backup { id, response } => (id, vec![Disclosure::Backup(*response)]),
+        Response::File { id, response } => (
+            id,
+            vec![Disclosure::File(match *response {
+                FileResponse::Stored(_) => FileDisclosure::Stored,
+                FileResponse::Info(_) => FileDisclosure::Info,
+                FileResponse::Data { offset, bytes } => FileDisclosure::Data { offset, bytes: bytes.to_vec() },
+                _ => FileDisclosure::Progress,
+            })],
+        ),
+        Response::Refused { id, code, text } if id >= FIRST_FILE_REQUEST => {
+            (id, vec![Disclosure::File(FileDisclosure::Rejected { code: code.name().to_string(), text })])
+        }
         Response::Members { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::List)]),
         Response::MembersChanged { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::Result(id))]),
         Response::Alerts { id, alerts, .. } => (id, notifications::alerts(alerts)),
@@ -99,15 +114,20 @@ fn native_response(response: Response) -> Decoded {
 
 /// Encodes a request as a WebSocket frame. Returns `None` if the request has no JSON encoding here.
 pub fn encode_websocket(request: &Request) -> Option<Vec<u8>> {
-    let text = request_json(request)?.to_string();
-    let mut frame = vec![0x81];
-    match text.len() {
+    let (opcode, payload) = match request {
+        Request::File { id, request: FileRequest::Write { file, offset, bytes } } => {
+            (0x82, [&[1][..], &id.to_be_bytes(), &file.0.to_be_bytes(), &offset.to_be_bytes(), &bytes[..]].concat())
+        }
+        _ => (0x81, request_json(request)?.to_string().into_bytes()),
+    };
+    let mut frame = vec![opcode];
+    match payload.len() {
         length @ ..126 => frame.push(0x80 | length as u8),
         length => frame.extend([0x80 | 126, (length >> 8) as u8, length as u8]),
     }
     let mask = [1, 2, 3, 4];
     frame.extend(mask);
-    frame.extend(text.bytes().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask));
+    frame.extend(payload.iter().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask));
     Some(frame)
 }
 
@@ -135,6 +155,15 @@ fn request_json(request: &Request) -> Option<Value> {
         Request::Alerts { id, after, watch } => json!({"type": "alerts", "id": id, "after": after, "watch": watch}),
         Request::Inbox { id, watch, .. } => json!({"type": "inbox", "id": id, "from": {"last": 10}, "watch": watch}),
         Request::NotificationSettings { id, room } => json!({"type": "notification_settings", "id": id, "room": room}),
+        Request::File { id, request: FileRequest::Finish { file, size } } => {
+            json!({"type": "finish_file", "id": id, "file": file, "size": size})
+        }
+        Request::File { id, request: FileRequest::Info { file } } => {
+            json!({"type": "file_info", "id": id, "file": file})
+        }
+        Request::File { id, request: FileRequest::Read { file, offset, length } } => {
+            json!({"type": "read_file", "id": id, "file": file, "offset": offset, "length": length})
+        }
         Request::Account { id, once, ask } => {
             let mut object = match &**ask {
                 AccountRequest::Whoami => json!({"type": "whoami"}),
@@ -166,6 +195,12 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
         Operation::Join { room } => json!({"join": {"room": room.shown}}),
         Operation::Leave { room } => json!({"leave": {"room": room}}),
         Operation::Topic { room, text } => json!({"topic": {"room": room, "text": text}}),
+        Operation::ReserveFile { room, size, .. } => json!({"reserve_file": {"room": room, "size": size}}),
+        Operation::PostFile { room, notice, attachment: it, .. } => {
+            let attachment = json!({"id": it.id, "name": it.name, "size": it.size, "type": it.media_type});
+            json!({"post_file": {"room": room, "text": notice.text, "attachment": attachment}})
+        }
+        Operation::CancelFile { file } => json!({"cancel_file": {"file": file}}),
         Operation::Close => json!("close"),
         Operation::Gather { name, people } => {
             let people: Vec<_> = people.iter().map(|name| &name.shown).collect();
@@ -198,7 +233,7 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
     })
 }
 
-/// Parses the text frames of a WebSocket.
+/// Parses the frames of a WebSocket. A binary frame, which has bytes of a file, becomes an object too.
 fn websocket_objects(mut bytes: &[u8]) -> Vec<Value> {
     let mut objects = Vec::new();
     while let [opcode, length, rest @ ..] = bytes {
@@ -207,6 +242,9 @@ fn websocket_objects(mut bytes: &[u8]) -> Vec<Value> {
         let (payload, rest) = rest.split_at(extended.unwrap_or(usize::from(*length)));
         if *opcode == 0x81 {
             objects.push(serde_json::from_slice(payload).expect("a JSON frame"));
+        } else if *opcode == 0x82 {
+            let number = |at: usize| u64::from_be_bytes(*payload[at..].first_chunk().expect("a header"));
+            objects.push(json!({"type": "file_data", "id": number(1), "offset": number(9), "bytes": payload[17..]}));
         }
         bytes = rest;
     }
@@ -223,6 +261,7 @@ fn json_response(object: &Value) -> Decoded {
     let list = |name: &str| object[name].as_array().expect("a list").iter();
     let room = |value: &Value| RoomId(number(&value["room"]));
     let event = |value: &Value, is_search_hit| match value["event"].as_str() {
+        _ if value["text"] == DELETED && !value["attachment"].is_null() => panic!("a deleted file is shown: {value}"),
         Some("message" | "notice" | "edited" | "reminder") => Disclosure::Text {
             lamport: Lamport(number(&value["lamport"])),
             text: string(&value["text"]),
@@ -257,6 +296,19 @@ fn json_response(object: &Value) -> Decoded {
         "notification_settings" => notifications::settings(Deserialize::deserialize(object).expect("settings")),
         "unreached" => notifications::unreached(room(object)),
         "refused" if object["code"] == "malformed" => panic!("the server cannot parse a request: {object}"),
+        "refused" if id >= FIRST_FILE_REQUEST => {
+            vec![Disclosure::File(FileDisclosure::Rejected {
+                code: string(&object["code"]),
+                text: string(&object["text"]),
+            })]
+        }
+        "file_written" | "file_expected" | "file_replicating" => vec![Disclosure::File(FileDisclosure::Progress)],
+        "file_stored" => vec![Disclosure::File(FileDisclosure::Stored)],
+        "file_info" => vec![Disclosure::File(FileDisclosure::Info)],
+        "file_data" => {
+            let bytes = list("bytes").map(|byte| number(byte) as u8).collect();
+            vec![Disclosure::File(FileDisclosure::Data { offset: number(&object["offset"]), bytes })]
+        }
         _ => Vec::new(),
     };
     Decoded::Data(id, disclosures)
@@ -277,4 +329,27 @@ pub fn decode_http_stream(bytes: &[u8]) -> Vec<Decoded> {
         is_search_hit: false,
     };
     vec![Decoded::Data(0, objects.iter().map(message).collect())]
+}
+
+/// Decodes the response to the download of a file that has a single piece.
+pub fn decode_download(bytes: &[u8]) -> Vec<Decoded> {
+    let Some((head, body)) = std::str::from_utf8(bytes).expect("UTF-8").split_once("\r\n\r\n") else {
+        return Vec::new();
+    };
+    let rejection = |code: ErrorCode| {
+        let error: Value = serde_json::from_str(body).expect("a JSON error");
+        FileDisclosure::Rejected {
+            code: code.name().to_string(),
+            text: error["error"].as_str().expect("a text").to_string(),
+        }
+    };
+    let disclosure = match head.split(' ').nth(1).expect("a status") {
+        "200" => FileDisclosure::Data { offset: 0, bytes: body.into() },
+        "401" => rejection(ErrorCode::LoginNeeded),
+        "403" if body.contains("suspended") => rejection(ErrorCode::Suspended),
+        "404" => rejection(ErrorCode::NoSuchFile),
+        "429" | "503" => rejection(ErrorCode::Busy),
+        _ => rejection(ErrorCode::NotPermitted),
+    };
+    vec![Decoded::Data(0, vec![Disclosure::File(disclosure)])]
 }

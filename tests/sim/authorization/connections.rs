@@ -146,6 +146,7 @@ impl World {
         let counter = match client.protocol {
             Protocol::Native => "reads over the native protocol",
             Protocol::WebSocket => "reads over WebSocket",
+            Protocol::Http if client.is_download => "downloads over HTTP",
             Protocol::Http if is_streamed => "reads over HTTP",
             // Other HTTP responses only echo the request.
             Protocol::Http => return None,

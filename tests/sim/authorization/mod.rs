@@ -5,7 +5,8 @@
 //! | `model`, `names`, `timeline` | the reference model: permissions, room names, messages |
 //! | `checker`, `credentials`, `operations` | check each successful command at its log position |
 //! | `reads`, `members`, `notifications` | check each response at the serving server's applied position |
-//! | `workload`, `requests` | generate and record requests |
+//! | `files` | checks the commands and responses about files, in the file access mix |
+//! | `workload`, `file_workload`, `requests` | generate and record requests |
 //! | `client`, `codecs`, `connections` | send the requests through the server's real codecs |
 //!
 //! These checks cover only safety: every request that succeeded must have been permitted. `coverage_minimums` ensures
@@ -17,6 +18,8 @@ mod client;
 mod codecs;
 mod connections;
 mod credentials;
+mod file_workload;
+mod files;
 mod members;
 mod model;
 mod names;
@@ -51,6 +54,8 @@ use workload::Workload;
 /// enough for reminders set in the first phase to fire, which takes a minute. The total stays below two minutes, which
 /// is how long servers recognize a retried account change.
 const PHASES: [(u64, u64); 3] = [(18_000, 18), (50_000, 2_000), (12_000, 60)];
+/// The phases of the file access mix, which does not wait for reminders.
+const FILE_PHASES: [(u64, u64); 1] = [(9_000, 18)];
 const CONNECTIONS: u64 = 12;
 const HASH_DELAY: Delay = Delay { low: 1_000, high: 80_000, slow: 10 };
 const AUTHS: [AuthMode; 5] = [AuthMode::Open, AuthMode::Open, AuthMode::Open, AuthMode::Accounts, AuthMode::Closed];
@@ -91,7 +96,9 @@ pub fn run(world: &mut World) {
     world.run_for(Span::from_ms(3_000));
     world.faults_active = true;
     world.schedule_after(Span::from_ms(2_000), SimEvent::Fault);
-    for (duration, pace) in PHASES {
+    world.authorization().checker.requests.includes_files = world.plan.has_files;
+    let phases = if world.plan.has_files { &FILE_PHASES[..] } else { &PHASES };
+    for &(duration, pace) in phases {
         let end = world.now.after(Span::from_ms(duration));
         while world.now < end && world.run_for(Span(rng.below(2_000 * pace))) {
             // Sometimes run several steps at the same instant, so that their requests race to enter the log.
@@ -138,7 +145,7 @@ fn step(world: &mut World, rng: &mut Rng) -> Option<()> {
     let (at, client) = (connection.server, &mut connection.client);
     let time_ms = world.servers[at].clock.now(world.now).wall_ms;
     client.sender.applied = world.servers[at].node()?.state().applied();
-    if rng.chance(if client.has_session_failed {
+    if rng.chance(if client.has_session_failed || client.is_download {
         50
     } else if connection.is_streaming {
         20
@@ -197,6 +204,9 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
             client.present(Credential::Key(key));
             client.send(&Request::Attach { session, secret });
         }
+        None if protocol == Protocol::Http && world.plan.has_files && workload.rng.chance(70) => {
+            workload.download(address.is_loopback());
+        }
         None if protocol == Protocol::Http => {}
         None if is_operator && protocol == Protocol::Native && has_secret && world.conn_count.is_multiple_of(2) => {
             client.present(Credential::Operator);
@@ -210,8 +220,8 @@ fn connect(world: &mut World, rng: &mut Rng, resumed: Option<(KeyNumber, [u8; 16
         None => workload.open_session(),
     }
     let (life, conversation) = (server.incarnation, connections::accept(node, protocol, address));
-    let connection =
-        Connection { client, server: at, life, address, is_streaming: false, is_closing: false, conversation };
+    let is_streaming = client.is_download;
+    let connection = Connection { client, server: at, life, address, is_streaming, is_closing: false, conversation };
     connections.insert(ConnId(world.conn_count), connection);
     world.wake_server(at);
     Some(())

@@ -7,7 +7,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::model::{AccountRole, AuthMode, NotificationLevel, RoomRole, Scope};
-use syncnet::types::{AccountId, LogIndex, RoomId};
+use syncnet::types::{AccountId, FileId, LogIndex, RoomId};
+
+use super::files::File;
 
 /// Identifies a key in the workload's key pool. The key's secret is this byte repeated 32 times.
 pub type KeyNumber = u8;
@@ -153,6 +155,8 @@ pub struct Model {
     pub levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
     /// The delay and the users of each room's escalation.
     pub escalations: BTreeMap<RoomId, (u64, Vec<AccountId>)>,
+    /// Every file that was reserved and not cancelled.
+    pub files: BTreeMap<FileId, File>,
 }
 
 impl Model {

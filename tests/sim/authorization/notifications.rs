@@ -6,6 +6,7 @@ use syncnet::model::{
 use syncnet::types::{AccountId, LogIndex, RoomId, Seq};
 
 use super::checker::Checker;
+use super::files::own_text;
 use super::model::{Credential, Model, Permission, RoomKind};
 use super::reads::{Disclosure, Read};
 use super::timeline::Message;
@@ -67,8 +68,8 @@ impl Notification {
     /// Checks that a text is from its room, and that neither it nor its message was deleted by `applied`.
     pub fn check_text(&self, checker: &Checker, applied: LogIndex) -> Result<(), String> {
         let (room, seq, text) = match self {
-            Notification::Alert(alert) => (alert.room_id, alert.seq, &alert.text),
-            Notification::Item(item) if item.seq > Seq(0) => (item.room_id, item.seq, &item.text),
+            Notification::Alert(alert) => (alert.room_id, alert.seq, alert.text.as_str()),
+            Notification::Item(item) if item.seq > Seq(0) => (item.room_id, item.seq, own_text(&item.text)),
             _ => return Ok(()),
         };
         let messages = &checker.timelines.get(&room).ok_or("the room has no messages")?.messages;

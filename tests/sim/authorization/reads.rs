@@ -5,6 +5,7 @@ use syncnet::types::{Lamport, LogIndex, RoomId};
 
 use super::checker::Checker;
 use super::credentials::accepts_password;
+use super::files::{self, FileDisclosure};
 use super::members::{self, MemberResponse};
 use super::model::{Context, Credential, Model, Permission};
 use super::names;
@@ -40,6 +41,7 @@ pub enum Disclosure {
     Membership(MemberResponse),
     Notification(Notification),
     Backup(BackupResponse),
+    File(FileDisclosure),
     /// An account request has succeeded.
     Success,
 }
@@ -79,7 +81,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             ("lookups read", permits(Permission::Read(*room)))
         }
         Disclosure::Text { lamport, text, is_search_hit } => {
-            let room = check_text(checker, *lamport, text, read.applied)?;
+            let room = check_text(checker, *lamport, files::own_text(text), read.applied)?;
             let kind = if text == DELETED { "deleted texts hidden" } else { "texts read" };
             (if *is_search_hit { "search hits read" } else { kind }, permits(Permission::Read(room)))
         }
@@ -122,6 +124,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             (notification.counter(), holds(&|model, it| notification.is_permitted(checker, read, model, it)))
         }
         Disclosure::Backup(response) => return checker.backups.check_response(response, read),
+        Disclosure::File(disclosure) => return files::check(checker, disclosure, read),
         Disclosure::Membership(response) => return members::check(checker, *response, read),
         Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
         // The effects of account requests are checked through the log. A login or a `user add` with a wrong password

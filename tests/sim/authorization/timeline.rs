@@ -6,6 +6,7 @@ use syncnet::cli::commands::backlog::{Backlog, replaces};
 use syncnet::model::{Amendment, RoomEvent};
 use syncnet::types::{AccountId, LogIndex, Position, Seq};
 
+use super::files::own_text;
 use super::model::{Context, Credential, Key, KeyNumber, Model, Permission};
 use super::operations::Actor;
 
@@ -325,7 +326,7 @@ impl Timeline {
         {
             let is_replaced = message.replaced_at.is_some_and(|position| position <= end);
             let expected = (!is_replaced).then(|| message.text_at(end));
-            let actual = shown.get(seq).and_then(|item| item.what.text()?.split(" (edited by ").next());
+            let actual = shown.get(seq).and_then(|item| item.what.text()?.split(" (edited by ").next()).map(own_text);
             ensure!(actual == expected, "the client shows {actual:?} instead of {expected:?} for {message:?}");
         }
         Ok(())

@@ -56,7 +56,7 @@ impl Workload<'_> {
     }
 
     /// Picks a value from `likely` most of the time, and from `all` otherwise.
-    fn prefer<T: Clone>(&mut self, likely: &[T], all: &[T]) -> T {
+    pub(super) fn prefer<T: Clone>(&mut self, likely: &[T], all: &[T]) -> T {
         if !likely.is_empty() && self.rng.chance(85) { self.pick(likely) } else { self.pick(all) }
     }
 
@@ -64,7 +64,7 @@ impl Workload<'_> {
         Context { file_auth: self.client.sender.file_auth, time_ms: self.time_ms }
     }
 
-    fn permits(&self, permission: Permission<'_>) -> bool {
+    pub(super) fn permits(&self, permission: Permission<'_>) -> bool {
         self.client.sender.credentials.iter().any(|it| self.checker.model.permits(*it, permission, self.context()))
     }
 
@@ -86,7 +86,7 @@ impl Workload<'_> {
         format!("{}{}", self.prefer(&["pay"], &["Pay"]), (self.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
     }
 
-    fn room(&mut self, permission: fn(RoomId) -> Permission<'static>) -> RoomId {
+    pub(super) fn room(&mut self, permission: fn(RoomId) -> Permission<'static>) -> RoomId {
         let existing = self.checker.model.rooms.keys().copied();
         let likely: Vec<RoomId> =
             existing.clone().rev().filter(|room| self.permits(permission(*room))).take(3).collect();
@@ -102,7 +102,7 @@ impl Workload<'_> {
         self.rng.pick(&recent).copied()
     }
 
-    fn text(&mut self) -> String {
+    pub(super) fn text(&mut self) -> String {
         format!("{} {}.", self.pick(WORDS), self.checker.requests.texts.len())
     }
 
@@ -168,6 +168,9 @@ impl Workload<'_> {
             let id = self.pick(REQUEST_IDS);
             let request = self.notification_request(id);
             self.client.query(id, request, &mut self.checker.requests);
+        }
+        if self.checker.requests.includes_files {
+            self.send_file_requests();
         }
         if self.rng.chance(if is_operator { 40 } else { 3 }) {
             let (id, request) = (self.pick(REQUEST_IDS), self.checker.backups.request(self.rng, &self.client.sender));
@@ -361,16 +364,11 @@ impl Workload<'_> {
         }
     }
 
-    /// Sends an HTTP request with a randomly chosen credential. Returns true if the request starts a stream, in which
-    /// case no further request may be sent on the connection.
-    pub fn send_http_request(&mut self, is_local: bool) -> bool {
-        let (key, name) = (self.key(true), self.room_name(0));
-        let bound: Vec<String> =
-            self.checker.model.keys.get(&key).iter().flat_map(|key| key.rooms.keys().cloned()).collect();
-        let room = self.prefer(&bound, &[name]);
+    /// Picks the credential of an HTTP request, usually `key`, and returns the request's headers.
+    pub(super) fn http_headers(&mut self, key: KeyNumber, is_local: bool) -> String {
         let bearer = |token: &str| format!("Authorization: Bearer {token}\r\n");
         let anonymous = if is_local { Credential::Anonymous } else { Credential::Invalid };
-        let (credential, mut headers) = match self.rng.below(16) {
+        let (credential, headers) = match self.rng.below(16) {
             0 => (Credential::Invalid, "X-Forwarded-For: 192.0.2.1\r\n".to_string()),
             1 => (anonymous, bearer("wrong")),
             2 | 3 => (anonymous, String::new()),
@@ -378,7 +376,17 @@ impl Workload<'_> {
             _ => (Credential::Bearer(key), bearer(&KeySecret([key; 32]).token())),
         };
         self.client.sender.credentials = vec![credential];
-        headers += "Host: localhost\r\n";
+        headers + "Host: localhost\r\n"
+    }
+
+    /// Sends an HTTP request with a randomly chosen credential. Returns true if the request starts a stream, in which
+    /// case no further request may be sent on the connection.
+    pub fn send_http_request(&mut self, is_local: bool) -> bool {
+        let (key, name) = (self.key(true), self.room_name(0));
+        let bound: Vec<String> =
+            self.checker.model.keys.get(&key).iter().flat_map(|key| key.rooms.keys().cloned()).collect();
+        let room = self.prefer(&bound, &[name]);
+        let mut headers = self.http_headers(key, is_local);
         if self.rng.chance(25) {
             let (other, format, poll) = (self.room_name(1), self.pick(&["json", "sse", "ws"]), self.rng.below(2));
             let rooms = if self.rng.chance(30) { format!("{room},{other}") } else { room };

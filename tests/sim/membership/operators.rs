@@ -75,6 +75,14 @@ impl World {
         if !self.faults_active {
             return dead.map(|id| MemberChange::Remove(vec![id]));
         }
+        if self.plan.replaces_founders && dead.is_none() {
+            let old = voters.into_iter().find(|&id| server_index(id) < self.plan.servers())?;
+            let new = others.into_iter().find(|&id| server_index(id) >= self.plan.servers());
+            if new.is_none() {
+                self.add_machines(&list.membership);
+            }
+            return Some(MemberChange::Replace { old, new: new? });
+        }
         let rng = &mut self.membership.rng;
         let dead = dead.filter(|_| rng.chance(80));
         let old = dead.or(list.leader.filter(|_| rng.chance(40))).or(rng.pick(&voters).copied())?;
@@ -102,14 +110,15 @@ impl World {
         let is_spare = |&at: &usize| {
             !self.servers[at].is_in_service() && !self.is_member(at) && membership.member(server_id(at)).is_none()
         };
-        let mut spares: Vec<usize> = (0..self.servers.len()).filter(is_spare).collect();
+        let first = if self.plan.replaces_founders { self.plan.servers() } else { 0 };
+        let mut spares: Vec<usize> = (first..self.servers.len()).filter(is_spare).collect();
         self.membership.rng.shuffle(&mut spares);
         spares.truncate(self.membership.rng.between(1, 2) as usize);
         for &at in &spares {
             let taken: Vec<_> = self.servers.iter().filter_map(|server| Some(server.own_config()?.ring)).collect();
             let free: Vec<_> = (0..RING_POSITIONS).map(RingPosition).filter(|ring| !taken.contains(ring)).collect();
             let ring = *self.membership.rng.pick(&free).expect("more ring positions than machines");
-            let is_replica = self.membership.rng.chance(25);
+            let is_replica = self.membership.rng.chance(25) || self.plan.replaces_founders;
             self.add_machine(at, ring, is_replica);
         }
         !spares.is_empty()

@@ -1,0 +1,119 @@
+//! A server's file thread, simulated as scheduled events. It runs the real file store, one job at a time.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use syncnet::node::Input;
+use syncnet::storage::files::{FileJob, FileReport, FileStore, StoreError};
+use syncnet::storage::log::disk::Disk;
+use syncnet::types::Span;
+
+use crate::sim::disk::ServerDisk;
+use crate::sim::plan::server_id;
+use crate::sim::server::Arrival;
+use crate::sim::world::{SimEvent, World};
+
+pub struct FileWorker {
+    store: FileStore<ServerDisk>,
+    /// The first job is running.
+    jobs: VecDeque<FileJob>,
+}
+
+impl FileWorker {
+    pub fn new(disk: &ServerDisk, segment_size: u64) -> FileWorker {
+        // The failed syncs that the disk counts must end the process, and those of files need not.
+        let disk = ServerDisk { failed: Arc::default(), ..disk.clone() };
+        FileWorker { store: FileStore::new(disk, segment_size), jobs: VecDeque::new() }
+    }
+}
+
+impl World {
+    pub fn file_job(&mut self, at: usize, job: FileJob) {
+        let Some(process) = &mut self.servers[at].process else { return };
+        process.files.jobs.push_back(job);
+        if process.files.jobs.len() == 1 {
+            self.begin_file_job(at);
+        }
+    }
+
+    fn begin_file_job(&mut self, at: usize) {
+        let server = &self.servers[at];
+        let delay = match server.process.as_ref().and_then(|process| process.files.jobs.front()) {
+            None => return,
+            Some(FileJob::Read { .. } | FileJob::Scan) => self.plan.read.draw(&mut self.files.rng),
+            Some(FileJob::Finish { .. }) => self.plan.sync.draw(&mut self.files.rng).times(2),
+            Some(_) => self.plan.write.draw(&mut self.files.rng),
+        };
+        let (incarnation, delay) = (server.incarnation, self.disk_delay(at, delay));
+        self.schedule_after(delay, SimEvent::FileJob { server: at, incarnation });
+    }
+
+    pub fn run_file_job(&mut self, at: usize, incarnation: u64) {
+        let server = &mut self.servers[at];
+        let Some(process) = server.process.as_mut().filter(|_| server.incarnation == incarnation) else { return };
+        let Some(job) = process.files.jobs.pop_front() else { return };
+        let (disk, used) = (server.disk.disk.clone(), server.disk.disk.used());
+        let is_write = matches!(job, FileJob::Write { .. });
+        let finished = if let FileJob::Finish { file, .. } = job { Some(file) } else { None };
+        let removed = if let FileJob::Remove { file } = job { Some(file) } else { None };
+        // Most crashes wait for the job with the most steps.
+        let may_crash = self.faults_active && (finished.is_some() || removed.is_some() || is_write);
+        let is_due = may_crash && (finished.is_some() || self.files.rng.chance(20));
+        let mut crash = if is_due { self.files.crashes.remove(&at) } else { None };
+        if let Some(rng) = &mut crash {
+            disk.stop_after(rng.below(if finished.is_some() { 5 } else { 2 }));
+        }
+        let reports = process.files.store.run(job);
+        let result = self.observe_copies(at, finished, &reports);
+        self.check(result);
+        if let Some(file) = removed {
+            self.check_majority(file, "after a server has removed its copy");
+        }
+        if is_write && disk.used() > used {
+            self.check_reserve(at);
+        }
+        if crash.is_some() {
+            disk.kill();
+        }
+        // Otherwise the errors were transient, and the process continues.
+        if let Some(mut rng) = crash.take_if(|rng| rng.chance(65)) {
+            self.coverage.increment("crashes inside file jobs");
+            if rng.chance(50) {
+                self.kill(at);
+            } else {
+                self.power_cut(at);
+            }
+            return self.schedule_after(Span(rng.between(1_000, 1_000_000)), SimEvent::Start { server: at });
+        }
+        for report in reports {
+            self.count_report(&report);
+            self.arrive(at, Arrival::Input(Input::File(report)));
+        }
+        self.begin_file_job(at);
+    }
+
+    /// Returns the space that files must leave to the log on a small disk.
+    pub(super) fn log_reserve(&self) -> u64 {
+        4 * self.plan.config.log.segment_size + (16 << 20)
+    }
+
+    fn check_reserve(&mut self, at: usize) {
+        let (free, reserve) = (self.servers[at].disk.space().expect("the free space").free, self.log_reserve());
+        if free < reserve {
+            self.fail(format!("{} wrote a file, and left the log only {free} of {reserve} bytes", server_id(at)));
+        }
+    }
+
+    fn count_report(&mut self, report: &FileReport) {
+        self.coverage.increment(match report {
+            FileReport::Finished { .. } => "copies finished",
+            FileReport::Removed { .. } => "copies removed",
+            FileReport::Corrupt { .. } => "corrupt copies found",
+            FileReport::Scanned { missing, .. } if !missing.is_empty() => "deleted copies found",
+            FileReport::Failed { error: StoreError::Full { .. }, .. } => "copies that did not fit",
+            FileReport::Failed { error: StoreError::Mismatch, .. } => "copies with the wrong hash",
+            FileReport::Failed { .. } => "copies that failed on the disk",
+            _ => return,
+        });
+    }
+}
