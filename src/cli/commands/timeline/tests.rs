@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::model::{Attachment, FileMessage};
+use crate::model::{Attachment, FileMessage, Notice};
 use crate::types::{ClientSeq, Position, RoomId, SessionId};
 
 #[test]

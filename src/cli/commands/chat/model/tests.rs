@@ -139,23 +139,23 @@ fn message(position: u64, session: SessionId, text: &str) -> Event {
 #[test]
 fn joins_and_shows_history_and_new_messages() {
     let mut chat = Harness::in_lobby();
-    assert!(chat.lines("you are in lobby"));
+    assert!(chat.printed("you are in lobby"));
     assert!(matches!(chat.calls.last(), Some(Call::Subscribe { from: StartAt::Last(10), .. })));
     chat.event(message(4, SessionId(2), "old"));
     chat.event(message(7, SessionId(2), "new"));
-    assert!(chat.lines("00:00:00 bob: old") && chat.lines("00:00:00 bob: new"));
+    assert!(chat.printed("00:00:00 bob: old") && chat.printed("00:00:00 bob: new"));
 }
 
 #[test]
 fn own_messages_are_not_echoed_but_appear_in_history() {
     let mut chat = Harness::in_lobby();
     chat.event(message(5, SESSION, "my old message"));
-    assert!(chat.lines("my old message"));
+    assert!(chat.printed("my old message"));
     chat.event(message(7, SESSION, "my new message"));
-    assert!(!chat.lines("my new message"));
+    assert!(!chat.printed("my new message"));
     chat.typed("/history");
     chat.event(message(7, SESSION, "my new message"));
-    assert!(chat.lines("my new message"));
+    assert!(chat.printed("my new message"));
 }
 
 #[test]
@@ -163,16 +163,16 @@ fn messages_typed_while_disconnected_stay_pending_until_acknowledged() {
     let mut chat = Harness::in_lobby();
     chat.typed("first");
     let ticket = chat.last_ticket();
-    assert!(!chat.lines("pending"));
+    assert!(!chat.printed("pending"));
     chat.event(lost());
-    assert!(chat.lines("connection to server3 lost"));
-    assert!(chat.lines("… pending (1)"));
+    assert!(chat.printed("connection to server3 lost"));
+    assert!(chat.printed("… pending (1)"));
     chat.typed("second");
-    assert!(chat.lines("… pending (2)"));
+    assert!(chat.printed("… pending (2)"));
     chat.event(connected("server2"));
-    assert!(chat.lines("reconnected to server2"));
+    assert!(chat.printed("reconnected to server2"));
     chat.done(ticket, posted());
-    assert!(chat.lines("✓ sent, 1 pending"));
+    assert!(chat.printed("✓ sent, 1 pending"));
     let ticket = chat.last_ticket();
     chat.done(ticket, posted());
     assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent");
@@ -183,7 +183,7 @@ fn messages_typed_while_disconnected_stay_pending_until_acknowledged() {
 fn input_typed_before_joining_is_sent_after_joining() {
     let mut chat = Harness::new();
     chat.typed("early");
-    assert!(chat.lines("… pending (1)"));
+    assert!(chat.printed("… pending (1)"));
     assert_eq!(chat.posts(), 0);
     let ticket = chat.last_ticket();
     chat.done(ticket, in_room());
@@ -201,7 +201,7 @@ fn input_typed_ahead_goes_to_the_requested_room() {
     chat.done(ticket, in_room_of(RoomId(2), "ops"));
     let ticket = chat.last_ticket();
     chat.done(ticket, Outcome::Refused(ErrorCode::RoomExists));
-    assert!(chat.lines("✗ not sent: lost") && chat.lines("✗ not sent: /topic lost"));
+    assert!(chat.printed("✗ not sent: lost") && chat.printed("✗ not sent: /topic lost"));
     // The outcome of joining the lobby is unknown, so the chat retries.
     let ticket = chat.last_ticket();
     chat.event(Event::Unknown { ticket });
@@ -261,7 +261,7 @@ fn transcript_includes_own_messages() {
     let mut chat = Harness::in_lobby();
     chat.model.is_recorded = true;
     chat.event(message(7, SESSION, "mine"));
-    assert!(chat.lines("mine"));
+    assert!(chat.printed("mine"));
 }
 
 #[test]
@@ -270,7 +270,7 @@ fn joining_a_missing_room_fails_and_suggests_creating_it() {
     chat.typed("/join ops");
     let ticket = chat.last_ticket();
     chat.done(ticket, Outcome::Refused(ErrorCode::NoSuchRoom));
-    assert!(chat.lines("room ops does not exist; /create ops creates it"));
+    assert!(chat.printed("room ops does not exist; /create ops creates it"));
     chat.typed("/create ops");
     let ticket = chat.last_ticket();
     chat.done(ticket, in_room());
@@ -282,7 +282,7 @@ fn name_in_use_quits_with_a_hint() {
     let mut chat = Harness::new();
     chat.event(Event::OpenRefused { code: ErrorCode::NameTaken, text: "taken".into() });
     assert_eq!(chat.quit, Some(5));
-    assert!(chat.lines("another name with syncnet -u NAME"));
+    assert!(chat.printed("another name with syncnet -u NAME"));
 }
 
 #[test]
@@ -317,7 +317,7 @@ fn room_with_a_pending_leave_is_not_rejoined() {
     assert_eq!(chat.last_ticket(), ticket);
     // The client was gone so long that the cluster already ended the membership.
     chat.done(ticket, Outcome::Refused(ErrorCode::NotMember));
-    assert!(chat.lines("you have left lobby"));
+    assert!(chat.printed("you have left lobby"));
 }
 
 #[test]
@@ -361,11 +361,11 @@ fn stale_leader_is_not_shown_without_a_quorum() {
     let mut chat = Harness::in_lobby();
     chat.model.connection.leader_reported(ServerId::new("server3").unwrap());
     chat.typed("/whereami");
-    assert!(chat.lines("leader is server3"));
+    assert!(chat.printed("leader is server3"));
     chat.event(Event::NoQuorum);
     chat.lines.clear();
     chat.typed("/whereami");
-    assert!(chat.lines("without a quorum") && !chat.lines("leader"), "{:?}", chat.lines);
+    assert!(chat.printed("without a quorum") && !chat.printed("leader"), "{:?}", chat.lines);
 }
 
 #[test]
@@ -373,5 +373,5 @@ fn undo_waits_for_an_upload_instead_of_deleting_an_earlier_message() {
     let mut chat = Harness::in_lobby();
     chat.typed("/upload wrong.log");
     chat.typed("/undo");
-    assert!(chat.lines.last().is_some_and(|line| line.contains("still being uploaded")), "{:?}", chat.lines);
+    assert!(chat.printed("still being uploaded"));
 }
