@@ -72,7 +72,7 @@ impl Event {
             EventKind::Message(text) => Notice { text, ..Notice::default() },
             EventKind::Notice(notice) => *notice,
             EventKind::File(message) => {
-                attachment = Some(Attachment { file: message.attachment, url: message.url });
+                attachment = Some(Attachment { file: message.attachment.into(), url: message.url });
                 message.notice
             }
             EventKind::Amended(seq, amendment) => {

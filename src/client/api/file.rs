@@ -11,7 +11,7 @@ use crate::model;
 /// The file of a [`Message`](crate::Message). Pass it to [`Client::download`](crate::Client::download).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attachment {
-    pub(super) file: model::Attachment,
+    pub(super) file: Box<model::Attachment>,
     pub(super) url: String,
 }
 

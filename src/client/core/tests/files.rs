@@ -53,7 +53,8 @@ impl ClientFixture {
     fn respond(&mut self, request: &str, response: FileResponse) -> Vec<String> {
         let known = self.events.len();
         let mut requests = self.receive(Response::File { id: field(request, "id"), response: response.into() });
-        for event in self.events[known..].to_vec() {
+        let events = self.events[known..].to_vec();
+        for event in events {
             if let Event::File(FileEvent::BytesNeeded { ticket, offset, length }) = event {
                 let bytes = Blob::new(&vec![0; length]);
                 requests.extend(self.call(Call::File(FileCall::Bytes { ticket, offset, bytes })));
