@@ -100,7 +100,7 @@ fn a_backup_is_private_and_incremental_and_verify_names_a_corrupt_file() {
 
     post(&cluster, 1, 10);
     assert!(create(&cluster)["added_bytes"].as_u64().unwrap() < 2_000);
-    assert_eq!(syncnetctl(&cluster, "backup prune copy").code(0).stdout, "dropped no history; freed 0 bytes\n");
+    assert_eq!(syncnetctl(&cluster, "backup prune copy").code(0).stdout, "dropped no history; freed 0 B\n");
     assert_eq!(verify(&cluster)["messages_posted"], 3);
 
     let pack = cluster.path("copy/00000001.pack");

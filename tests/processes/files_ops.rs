@@ -89,7 +89,7 @@ fn restore(cluster: &mut Cluster, source: &str, options: &str) -> Value {
 fn a_directory_of_files_that_cannot_be_read_is_reported() {
     let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
     cluster.syncnet(&["send", "--file", "-", "ops"], "a log").code(0);
-    let files = cluster.data_dir("server1").join("files");
+    let files = cluster.path("server1/files");
     fs::rename(&files, cluster.path("moved")).unwrap();
     fs::write(&files, "").unwrap();
     assert!(!cluster.tail("server1", "ops", 0, &["--timeout", "1", "--download", "saved"]).status.success());

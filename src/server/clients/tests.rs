@@ -416,6 +416,7 @@ fn a_limited_number_of_transfers_have_large_socket_buffers_while_they_progress()
 
     for _ in 0..2 {
         server.clients.reply(first.id, &written(2 << 20));
+        server.with(|clients, node, context| clients.flush(node, &mut SendBudget::default(), context));
         server.clients.keepalive(server.now);
     }
     server.clients.reply(last.id, &written(2 << 20));
@@ -427,7 +428,7 @@ fn a_limited_number_of_transfers_have_large_socket_buffers_while_they_progress()
 fn a_receive_buffer_that_has_grown_is_set_back_when_reading_pauses_unless_it_transfers_a_file() {
     for is_transfer in [false, true] {
         let mut server = TestServer::new();
-        let id = server.connect().id;
+        let TestClient { id, mut stream, .. } = server.connect();
         if is_transfer {
             let response = crate::model::FileResponse::Written { offset: 1 << 20 }.into();
             server.clients.reply(id, &Response::File { id: 1, response });
@@ -446,6 +447,13 @@ fn a_receive_buffer_that_has_grown_is_set_back_when_reading_pauses_unless_it_tra
         server.with(|clients, node, context| clients.read(node, &mut [0; 64], context));
         assert_eq!(is_normal(&mut server), !is_transfer);
         (0..2).for_each(|_| server.clients.keepalive(server.now));
+        assert_eq!(is_normal(&mut server), !is_transfer, "a slow reader keeps its buffers");
+        while !server.clients.is_flushed(true) {
+            server.clients.ready(id, false, true);
+            server.with(|clients, node, context| clients.flush(node, &mut SendBudget::default(), context));
+            assert!(stream.read(&mut [0; 65_536]).unwrap() > 0);
+        }
+        server.clients.keepalive(server.now);
         assert!(is_normal(&mut server));
     }
 }
