@@ -184,7 +184,9 @@ impl Node {
         let waiting = self.continuity.by_event.extract_if((key, ConnId(0))..=(key, ConnId(u64::MAX)), |_| true);
         for (_, conn) in waiting.collect::<Vec<_>>() {
             let Some((id, mark)) = self.continuity.checks.remove(&conn) else { continue };
-            let result = match stored {
+            // The room may have been deleted or hidden during the read.
+            let may_read = mark.room == EventMark::LOG || matches!(self.room_for(conn, mark.room), Ok(Some(_)));
+            let result = match stored.filter(|_| may_read) {
                 None => HistoryCheck::Unknown,
                 Some(time) if time == Some(mark.fingerprint) => HistoryCheck::Intact,
                 Some(_) => HistoryCheck::Changed,
