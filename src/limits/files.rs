@@ -124,8 +124,9 @@ pub(crate) const CLIENT_SHOWN_FILES_MAX: usize = 1_000;
 
 /// The capacity of the channels to and from the file thread. Further jobs wait in the event loop.
 pub(crate) const FILE_JOBS_MAX: usize = 256;
-/// Bytes written to a file between syncs. A sync of the log may have to wait for this many.
-pub(crate) const FILE_SYNC_BYTES: u64 = 4 << 20;
+/// Bytes written to a file between syncs. A sync of the log may have to wait for this many, so its latency during an upload
+/// is about proportional to this value.
+pub(crate) const FILE_SYNC_BYTES: u64 = 1 << 20;
 /// The minimum interval between comparisons of the file table with the disk's contents. With a full table, one takes a
 /// few milliseconds.
 pub(crate) const FILE_SWEEP_INTERVAL: Span = Span::from_ms(1_000);
