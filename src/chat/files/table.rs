@@ -90,7 +90,7 @@ impl Files {
         self.after(FileId(0)).filter_map(|(id, record)| Some((id, record.post().and(record.content.as_ref())?)))
     }
 
-    pub(in crate::chat) fn checksum(&self) -> u64 {
+    pub fn checksum(&self) -> u64 {
         self.checksum
     }
 

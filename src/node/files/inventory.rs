@@ -1,7 +1,8 @@
 //! Makes the disk follow the file table: fetches what is listed and missing, removes what is no longer listed, and
 //! reports to the log where the table is wrong about this server.
 //!
-//! Uploads and incomplete copies are compared in every iteration. A periodic sweep compares all other files.
+//! Uploads and incomplete copies are compared in every iteration. A sweep compares all other files whenever the
+//! table, the disk or the members have changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -13,7 +14,8 @@ use crate::limits;
 use crate::model::FileContent;
 use crate::node::Node;
 use crate::storage::files::FileJob;
-use crate::types::{FileId, LogIndex, Tick};
+use crate::types::{FileId, Tick};
+use crate::util::rng::mix;
 
 /// What the file store has reported about a copy.
 #[derive(Clone, Debug)]
@@ -45,8 +47,10 @@ pub(super) struct Inventory {
     sweep: Option<Sweep>,
     /// The earliest time for the next sweep.
     sweep_at: Tick,
-    /// The applied index at the start of the last sweep, unless the disk has differed from the table since.
-    swept: Option<LogIndex>,
+    /// Whether nothing has changed since the start of the last sweep, and that sweep left no work.
+    is_swept: bool,
+    /// A hash of the table and the members, as of the last iteration.
+    fingerprint: u64,
     /// The files about which the table is wrong, and that are reported at the end of this iteration.
     unreported: BTreeSet<FileId>,
     /// The files that were reported recently, and when they may be reported again.
@@ -95,23 +99,22 @@ impl Inventory {
 
     pub fn on_removed(&mut self, file: FileId) {
         self.copies.remove(&file);
-        self.swept = None;
+        self.is_swept = false;
     }
 
     fn set(&mut self, file: FileId, copy: LocalCopy) {
         self.copies.insert(file, copy);
         self.has_had_files = true;
         self.reported.remove(&file);
-        self.swept = None;
+        self.is_swept = false;
     }
 
     /// Returns when the next scan and the next step of a sweep are due. Neither is on a server that never had a file.
     fn due(&self, state: &State) -> [Option<Tick>; 2] {
         let has_files = !self.copies.is_empty() || state.files().len() > 0;
-        let has_changed = self.swept.is_none() || (has_files && self.swept != Some(state.applied()));
         [
             self.scan_at.filter(|_| has_files || self.has_had_files),
-            (self.sweep.is_some() || has_changed).then_some(self.sweep_at),
+            (self.sweep.is_some() || !self.is_swept).then_some(self.sweep_at),
         ]
     }
 
@@ -128,6 +131,9 @@ impl Node {
                 self.start_fetch(file);
             }
         }
+        let fingerprint = self.file_fingerprint();
+        let inventory = &mut self.files.inventory;
+        inventory.is_swept &= std::mem::replace(&mut inventory.fingerprint, fingerprint) == fingerprint;
         let [scan, sweep] = self.files.inventory.due(&self.state).map(|at| at.is_some_and(|at| at <= self.now.tick));
         if scan {
             self.files.inventory.scan_at = None;
@@ -138,10 +144,20 @@ impl Node {
         }
     }
 
+    /// Hashes everything outside this server's disk on which the result of a sweep depends.
+    fn file_fingerprint(&self) -> u64 {
+        let table = self.state.files();
+        let Some((index, membership)) = self.cluster.membership().filter(|_| table.len() > 0) else {
+            return table.checksum();
+        };
+        let directories = membership.members.iter().filter_map(|member| self.cluster.connected_directory(member.id));
+        directories.fold(mix(table.checksum() ^ index.0), |hash, directory| mix(hash ^ directory.0))
+    }
+
     fn continue_sweep(&mut self) {
         let inventory = &mut self.files.inventory;
         let mut sweep = inventory.sweep.take().unwrap_or_else(|| {
-            inventory.swept = Some(self.state.applied());
+            inventory.is_swept = true;
             Sweep::default()
         });
         for _ in 0..limits::FILE_SWEEP_STEP {
@@ -161,7 +177,7 @@ impl Node {
     fn end_sweep(&mut self, Sweep { mut missing, counts, .. }: Sweep) {
         self.files.inventory.sweep_at = self.now.tick.after(limits::FILE_SWEEP_INTERVAL);
         if !self.publish_file_counts(counts) || !missing.is_empty() {
-            self.files.inventory.swept = None;
+            self.files.inventory.is_swept = false;
         }
         // While the log is being replayed, the table lists files that were removed long ago.
         let is_current = self.apply_progress.is_caught_up();
@@ -176,6 +192,8 @@ impl Node {
             if file.0 <= self.state.clock().lamport.0 {
                 self.abort_transfer(file);
                 self.remove_copy(file);
+            } else {
+                self.files.inventory.is_swept = false;
             }
             return false;
         };
@@ -192,7 +210,7 @@ impl Node {
         }
         if has_copy != is_holder {
             self.files.inventory.unreported.insert(file);
-            self.files.inventory.swept = None;
+            self.files.inventory.is_swept = false;
         }
         !has_copy && listed.is_some()
     }

@@ -1,9 +1,11 @@
-//! Tests of what clients see of files: the text of a limit, and the URL in events, inbox items and search hits.
+//! Tests of files on one server: the text of a limit, the URL in events, inbox items and search hits, and sweeps.
 
 use super::*;
 use crate::chat::ServerFileCommand;
 use crate::chat::command::ServerCommand;
 use crate::model::{EventKind, FileContent, Search};
+use crate::storage::files::{FileJob, FileReport};
+use crate::types::FileId;
 
 const ROOM: RoomId = RoomId::LOBBY;
 
@@ -12,6 +14,28 @@ impl Team {
         let mut file = Config::clone(&self.server.node.file);
         change(&mut file);
         self.server.step(Input::Reload(Some(file.into())));
+    }
+
+    fn post_empty_file(&mut self) -> FileId {
+        self.submit(ANN, Operation::ReserveFile { room: ROOM, size: Some(0), dedup: None });
+        let file = self.server.node.state.files().uploads().next().unwrap();
+        let copies = vec![(file, FileContent::default())];
+        let report = ServerFileCommand::Stored { directory: self.server.node.sender().directory, copies };
+        self.server.node.push_command(&Command::Server(ServerCommand::Files(report)));
+        self.server.step(Input::Timer);
+        let notice = Notice { text: "@bob".into(), ..Notice::default() }.into();
+        let attachment = FileContent::default().attachment(file, "/var/a b.log").into();
+        self.submit(ANN, Operation::PostFile { room: ROOM, notice, attachment, dedup: None });
+        file
+    }
+
+    fn find_copy(&mut self, file: FileId) {
+        let found = vec![(file, Some(FileContent::default()))];
+        self.server.step(Input::File(FileReport::Scanned { found, missing: Vec::new() }));
+    }
+
+    fn has_removed(&self, file: FileId) -> bool {
+        self.server.effects.iter().any(|effect| matches!(effect, Effect::File(job) if *job == FileJob::Remove { file }))
     }
 }
 
@@ -35,15 +59,7 @@ fn every_form_of_a_message_has_the_url_of_its_file() {
     let subscribe = |from| Request::Subscribe { id: 1, room: ROOM, from, until: StopAt::Forever };
     team.request(ANN, subscribe(StartAt::Last(0)));
     team.server.receive();
-    team.submit(ANN, Operation::ReserveFile { room: ROOM, size: Some(0), dedup: None });
-    let file = team.server.node.state.files().uploads().next().unwrap();
-    let copies = vec![(file, FileContent::default())];
-    let report = ServerFileCommand::Stored { directory: team.server.node.sender().directory, copies };
-    team.server.node.push_command(&Command::Server(ServerCommand::Files(report)));
-    team.server.step(Input::Timer);
-    let notice = Notice { text: "@bob".into(), ..Notice::default() }.into();
-    let attachment = FileContent::default().attachment(file, "/var/a b.log").into();
-    team.submit(ANN, Operation::PostFile { room: ROOM, notice, attachment, dedup: None });
+    let file = team.post_empty_file();
 
     let url = format!("https://example.org/chat/api/v1/files/{file}/a%20b.log");
     let url_of =
@@ -62,4 +78,33 @@ fn every_form_of_a_message_has_the_url_of_its_file() {
     team.server.step(Input::Timer);
     let Some(Response::Found { hits, .. }) = team.responses(BOB).pop() else { panic!("no hits") };
     assert_eq!(url_of(&hits.hits[0].item.what), url);
+}
+
+#[test]
+fn a_change_of_the_table_starts_a_sweep_and_a_message_does_not() {
+    let mut team = Team::new();
+    let file = team.post_empty_file();
+    team.find_copy(file);
+    team.server.run(1_500);
+    let deadline = team.server.node.files_deadline();
+    team.post(ANN, ROOM, "hello");
+    assert_eq!(team.server.node.files_deadline(), deadline);
+
+    let lost = ServerFileCommand::Lost { directory: team.server.node.sender().directory, files: vec![file] };
+    team.server.node.push_command(&Command::Server(ServerCommand::Files(lost)));
+    team.server.step(Input::Timer);
+    team.server.run(1_500);
+    assert_eq!(team.server.node.state.files().get(file).unwrap().holders.len(), 1, "the sweep reports the copy again");
+}
+
+#[test]
+fn a_copy_that_is_ahead_of_the_log_is_removed_only_once_the_log_has_passed_it() {
+    let mut team = Team::new();
+    let file = FileId(team.server.node.state.clock().lamport.0 + 2);
+    team.find_copy(file);
+    team.server.run(1_500);
+    assert!(!team.has_removed(file));
+    ["one", "two"].into_iter().for_each(|text| _ = team.post(ANN, ROOM, text));
+    team.server.run(1_500);
+    assert!(team.has_removed(file));
 }
