@@ -4,14 +4,13 @@ use crate::metrics::MetricsPage;
 use crate::model::{FileRequest, FileResponse};
 use crate::node::Node;
 use crate::protocol::wire::files::FilePeerMessage;
-use crate::storage::files::FileReport;
 
 /// Counters since the process started.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FileCounters {
     uploads: u64,
-    repairs: u64,
-    corruptions: u64,
+    pub repairs: u64,
+    pub corruptions: u64,
     received: Traffic,
     sent: Traffic,
 }
@@ -58,16 +57,6 @@ impl FileCounters {
 }
 
 impl Node {
-    pub(super) fn count_file_report(&mut self, report: &FileReport) {
-        let (monitor, counters) = (&mut self.files.monitor, &mut self.files.counters);
-        match report {
-            FileReport::Finished { file, .. } => counters.repairs += u64::from(!monitor.on_finished(*file)),
-            FileReport::Failed { file, error, .. } => monitor.on_failed(self.now.tick, *file, error),
-            FileReport::Corrupt { .. } => counters.corruptions += 1,
-            _ => {}
-        }
-    }
-
     pub(in crate::node) fn write_file_metrics(&self, metrics: &mut MetricsPage) {
         let (health, counters) = (self.current_file_health(), &self.files.counters);
         let help = "The value of files.total_quota.";

@@ -140,7 +140,6 @@ impl Node {
     }
 
     pub(super) fn on_file_report(&mut self, report: FileReport) {
-        self.count_file_report(&report);
         match report {
             FileReport::Scanned { found, missing } => {
                 if !missing.is_empty() {
@@ -151,14 +150,20 @@ impl Node {
             }
             FileReport::Written { file, bytes, copy } => self.files.transfers.on_written(file, bytes, copy),
             FileReport::Finished { file, content } => {
+                let is_upload = self.files.monitor.on_finished(file);
+                self.files.counters.repairs += u64::from(!is_upload);
                 self.files.transfers.on_finished(file);
                 self.files.inventory.on_finished(file, content);
                 self.reconcile_file(file);
             }
-            FileReport::Failed { file, token, error } => self.on_transfer_failed(file, token, &error),
+            FileReport::Failed { file, token, error } => {
+                self.files.monitor.on_failed(self.now.tick, file, &error);
+                self.on_transfer_failed(file, token, &error);
+            }
             FileReport::Piece { token, piece } => self.on_local_piece(token, piece),
             FileReport::Corrupt { file, cause } => {
                 self.log_event(LogLevel::Warn, format!("this server's copy of file {file} is corrupt: {cause}"));
+                self.files.counters.corruptions += 1;
                 self.files.inventory.on_corrupt(file);
                 self.reconcile_file(file);
             }
