@@ -24,6 +24,10 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         "command" => commands().iter().map(|command| command::encode(command).to_vec()).collect(),
         // A piece of two bytes.
         "message" => vec![[&[9, 3, 1, 7, 0, 0, 1][..], &[5; 32], b"\x02hi"].concat()],
+        "upload" => {
+            let form = "b\r\n--ab\r\nA: b\r\r\n10\r\n\n\r\n--a\r\n\r\n--ab--\r\n0\r\n\r\n";
+            ["2;a=b\r\nhi\r\n1\r\n!\r\n0\r\nTrailer: x\r\n\r\nGET", form].map(Vec::from).into()
+        }
         "download" => ["Range: bytes=2-5\r\nIf-None-Match: W/\"a\", \"b\"", "Range: bytes=-3"].map(Vec::from).into(),
         "file_content" => {
             let jpeg = b"\xff\xd8\xff\xe0\0\x04ab\xff\xc0\0\x11\x08\0\x03\0\x02\x03";

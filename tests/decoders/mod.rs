@@ -72,6 +72,7 @@ pub const ALL: &[Decoder] = &[
     // Webhooks parse JSON.
     decoder("http", http, 8 * KIB, 64),
     decoder("webhook", webhook, 32 * KIB, 512),
+    decoder("upload", upload, 8 * KIB, 32),
     decoder("download", download, 32 * KIB, 64),
     decoder("command", command, 4 * KIB, 64),
     decoder("entry", entry, 4 * KIB, 64),
@@ -202,6 +203,24 @@ pub fn http(bytes: &[u8]) -> bool {
         conversation.write_response(&Response::Refused { id: 0, code: ErrorCode::Busy, text: String::new() }, &mut out);
     }
     found
+}
+
+/// Reads a chunked body as a file and as a form, and checks that the result does not depend on how the bytes arrive.
+pub fn upload(bytes: &[u8]) -> bool {
+    let read = |content_type: &str, step: usize| {
+        let (mut body, mut file, mut used) = (http::FileBody::chunked(content_type), Vec::new(), 0);
+        for end in (0..bytes.len()).step_by(step).map(|start| bytes.len().min(start.saturating_add(step))) {
+            used += body.read(&bytes[used..end], &mut file).ok()?;
+        }
+        assert!(file.len() <= used);
+        body.is_complete().then_some((file, used))
+    };
+    let is_valid = |content_type: &&str| {
+        let whole = read(content_type, usize::MAX);
+        [1, 7].into_iter().for_each(|step| assert_eq!(read(content_type, step), whole));
+        whole.is_some()
+    };
+    ["image/png", "multipart/form-data; boundary=ab"].into_iter().filter(is_valid).count() > 0
 }
 
 /// Downloads a file with these request headers, and checks that no read is outside of the file.

@@ -43,6 +43,7 @@ mod upgrade;
 mod upload;
 
 pub(crate) use error::HttpError;
+pub use files::FileBody;
 pub use hosts::AllowedHosts;
 pub(crate) use publish::AUTHOR;
 pub(crate) use rejected::RejectedRequest;

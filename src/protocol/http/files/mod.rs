@@ -1,8 +1,9 @@
 //! Files over HTTP.
 //!
-//! - `upload`: the body of a publish request that is a file. `form`: such a body in a form.
+//! - `upload`: the body of a publish request that is a file. `body`, `form`: its framing.
 //! - `download`: `GET /api/v1/files/ID`, with `range` and the `headers` that make a file safe to open in a browser.
 
+mod body;
 mod download;
 mod form;
 mod headers;
@@ -11,6 +12,7 @@ mod range;
 mod tests;
 mod upload;
 
+pub use body::FileBody;
 pub(super) use download::FileDownload;
 pub(super) use upload::FileUpload;
 

@@ -1,7 +1,7 @@
 //! Passes the body of a publish request to a proxy session, as a file. Input is consumed only while the file has a
 //! reservation and the disk keeps up, so an upload holds one piece here and one window in the node.
 
-use super::form::FormReader;
+use super::FileBody;
 use crate::client::core::proxy_session::ProxyMessage;
 use crate::client::core::proxy_uploads::{NewFile, UploadStep};
 use crate::limits::{self, FILE_PIECE_BYTES};
@@ -35,8 +35,7 @@ pub(in crate::protocol::http) struct FileUpload {
     awaits_continue: bool,
     /// Whether the connection is kept alive if the whole body is read.
     stays: bool,
-    body: BodyStream,
-    form: Option<FormReader>,
+    body: FileBody,
     /// Bytes that have not been passed on, and since when they are collected, in Unix milliseconds.
     collected: (Vec<u8>, u64),
     /// The number of bytes that were passed on, and that the node has written.
@@ -58,10 +57,9 @@ impl FileUpload {
     pub fn start(call: &Call<'_>, message: ProxyMessage, mut file: NewFile) -> HttpStage {
         let request = call.request;
         let content_type = request.header("Content-Type").filter(|_| !file.name.is_empty());
-        let (mut form, mut buffered) = (content_type.as_deref().and_then(FormReader::for_type), request.body.clone());
-        if let Some(form) = &mut form {
-            (form.input, file.size) = (std::mem::take(&mut buffered), None);
-        }
+        let mut body = FileBody::new(request.unread_body.unwrap_or(BodyStream::Complete), content_type.as_deref());
+        let buffered = body.start_with(request.body.clone());
+        file.size.take_if(|_| body.is_form());
         HttpStage::ReceivingFile(Box::new(FileUpload {
             responder: call.responder,
             stage: UploadStage::Admitted(file),
@@ -70,8 +68,7 @@ impl FileUpload {
             base_url: super::base_url(request, call.access.public_url.as_ref()).unwrap_or_default(),
             awaits_continue: request.awaits_continue,
             stays: request.stays,
-            body: request.unread_body.unwrap_or(BodyStream::Complete),
-            form,
+            body,
             collected: (buffered, call.responder.now_ms),
             passed: 0,
             written: 0,
@@ -107,11 +104,7 @@ impl FileUpload {
         }
         let (collected, since_ms) = &mut self.collected;
         let before = collected.len();
-        let target = self.form.as_mut().map_or(&mut *collected, |form| &mut form.input);
-        let used = self.body.read(&bytes[..bytes.len().min(FILE_PIECE_BYTES as usize)], target)?;
-        if let Some(form) = &mut self.form {
-            form.extract(collected, self.body.is_complete())?;
-        }
+        let used = self.body.read(&bytes[..bytes.len().min(FILE_PIECE_BYTES as usize)], collected)?;
         self.credit = CREDIT_MAX.min(self.credit + (collected.len() - before) as u64);
         let is_due = self.body.is_complete() || now_ms.abs_diff(*since_ms) >= limits::HTTP_FILE_WRITE_DELAY.as_ms();
         let mut rest = &collected[..];
