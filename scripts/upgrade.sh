@@ -3,10 +3,10 @@
 # Tests a rolling upgrade from each release to the current source tree, while that release's clients post and read. Fails
 # if a message is lost, duplicated or reordered, or if a writer stalls for longer than a server restart takes.
 #
-#   scripts/upgrade.sh [--from COMMIT]
+#   scripts/upgrade.sh [--from COMMIT] [--build-only]
 #
-# Builds each release (or only COMMIT) from the git history and caches it in target/upgrade. Exits with 77 if a commit
-# is missing from the history.
+# Builds each release (or only COMMIT) from the git history and caches it in target/upgrade. --build-only stops after
+# that. Exits with 77 if a commit is missing from the history.
 
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
@@ -14,12 +14,14 @@ cd "$(dirname "$script")/.."
 
 releases=(655b252 30973f4)
 from=
+build_only=()
 while (($# > 0)); do
     case $1 in
     --from)
         from=${2:?--from requires a commit}
         shift
         ;;
+    --build-only) build_only=(--build-only) ;;
     -h | --help)
         sed -n '3,/^$/s/^# \{0,1\}//p' "$script"
         exit 0
@@ -35,7 +37,7 @@ done
 if [[ -z $from ]]; then
     status=0
     for from in "${releases[@]}"; do
-        "$script" --from "$from" || status=$?
+        "$script" --from "$from" "${build_only[@]}" || status=$?
         ((status == 0 || status == 77)) || break
     done
     exit "$status"
@@ -55,4 +57,5 @@ if [[ ! -x $release/debug/syncnetd ]]; then
     CARGO_BUILD_BUILD_DIR=$PWD/target cargo build --locked --bins --profile test --config 'profile.test.lto="off"' \
         --config profile.test.package.syncnet.opt-level=0 --manifest-path "$release/source/Cargo.toml" --target-dir "$release"
 fi
+((${#build_only[@]} == 0)) || exit 0
 SYNCNET_RELEASE=$release/debug SYNCNET_RELEASE_COMMIT=$commit cargo test --locked --test release upgrade:: -- --nocapture
