@@ -446,7 +446,8 @@ pub const OUTPUT_BYTES_MAX: usize = 512 * 1024;
 /// `OUTPUT_BYTES_GUARANTEED` of output, one query per iteration and `COMMANDS_GUARANTEED` commands in flight. If the
 /// maximum number of clients all stop reading, they then cost about 320 MiB plus one response each, instead of 10 GiB.
 pub const CLIENTS_OUTPUT_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Bytes of responses that the server always queues for a client, even above `CLIENTS_OUTPUT_BYTES_MAX`.
+/// Bytes of responses that the server always queues for a client, even above `CLIENTS_OUTPUT_BYTES_MAX`. A read of a file
+/// then returns at most this many.
 pub const OUTPUT_BYTES_GUARANTEED: usize = 16 * 1024;
 /// Maximum bytes of a client's output that the TLS layer holds before writing them to the socket. This is one
 /// maximum-size record. It does not count toward the other limits, and costs 320 MiB if the maximum number of clients

@@ -14,7 +14,7 @@ use crate::types::{Blob, FileId, Span};
 /// The start of the HTTP path of every file.
 pub(crate) const FILES_PATH: &str = "/api/v1/files/";
 
-/// Everything but the unreserved characters of RFC 3986.
+/// Everything but the unreserved characters of RFC 3986, which are also safe in a header parameter (RFC 8187).
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// A file as its message describes it.
@@ -36,7 +36,11 @@ impl Attachment {
     /// Returns the path at which every server's HTTP port serves the file.
     #[must_use]
     pub fn path(&self) -> String {
-        format!("{FILES_PATH}{}/{}", self.id, utf8_percent_encode(&self.name, ESCAPED))
+        format!("{FILES_PATH}{}/{}", self.id, self.percent_encoded_name())
+    }
+
+    pub(crate) fn percent_encoded_name(&self) -> String {
+        utf8_percent_encode(&self.name, ESCAPED).to_string()
     }
 }
 
@@ -191,7 +195,8 @@ pub enum FileResponse {
     /// A majority has the file. The client sets the name, and posts the attachment.
     Stored(Attachment),
     Info(Attachment),
-    /// Verified bytes of the file. Empty only if the request's length is 0 or its offset is at or beyond the end.
+    /// Verified bytes of the file, possibly fewer than requested. Empty only if the request's length is 0 or its offset is
+    /// at or beyond the end.
     Data {
         offset: u64,
         bytes: Blob,

@@ -19,6 +19,7 @@ use super::membership::MembershipRecorder;
 use super::peers::Peers;
 use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
+use super::proxy_sessions::ProxySessions;
 use super::signals::{SignalAction, Signals};
 use super::startup::http_access;
 use super::timers::Timers;
@@ -28,19 +29,15 @@ use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
 use super::workers::secrets::{ReloadedSecrets, SecretReloader};
 use super::workers::storage::{StorageResult, StorageWorkers};
-use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey};
+use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey, metrics};
 use crate::client::core::proxy_pool::ProxyPool;
-use crate::client::core::proxy_session::{ProxyAction, ProxyMessage};
-use crate::client::core::proxy_uploads::UploadStep;
 use crate::limits;
-use crate::metrics::{MetricsPage, seconds};
 use crate::model::{AuthMode, Response};
 use crate::node::{Effect, Input, Node};
-use crate::protocol::wire::auth::key_id;
 use crate::protocol::{ClientProtocol, http, native};
 use crate::storage::log::data_directory::DataDir;
 use crate::storage::log::data_loss::DataLoss;
-use crate::types::{AccountId, AppendId, ConnId, LogLevel, Now, Tick, Usage};
+use crate::types::{AppendId, ConnId, LogLevel, Now, Tick, Usage};
 use crate::util::machine;
 
 /// The poll token of the native client listener. Connections get tokens above [`LAST_FIXED_TOKEN`].
@@ -104,7 +101,7 @@ pub struct Server {
     listeners: Listeners,
     local_clients: LocalClients,
     clients: Clients,
-    proxy_sessions: ProxyPool,
+    proxy_sessions: ProxySessions,
     /// The HTTP access settings.
     access: Arc<http::HttpAccess>,
     peers: Peers,
@@ -190,7 +187,7 @@ impl Server {
             listeners: parts.listeners,
             local_clients: parts.local_clients,
             clients: parts.clients,
-            proxy_sessions: parts.proxy_sessions,
+            proxy_sessions: ProxySessions::new(parts.proxy_sessions),
             access: parts.access,
             peers: parts.peers,
             datagrams: parts.datagrams,
@@ -460,6 +457,7 @@ impl Server {
             }
         }
         self.has_storage_results = reads == limits::LOG_RESPONSES_MAX;
+        self.node.set_output_congested(self.clients.is_congested());
         self.files.reports()?.into_iter().for_each(|report| self.node.step(self.now, Input::File(report)));
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
@@ -555,78 +553,16 @@ impl Server {
     /// Handles the clients' [`LocalRequest`]s and then runs the proxy sessions. Returns whether any proxy session
     /// produced output.
     fn run_local_requests(&mut self) -> bool {
-        let now = self.now.tick;
         for (requester, local_request) in std::mem::take(&mut self.clients.errands) {
             match local_request {
-                LocalRequest::Post(posting) => {
-                    let account = self.prepare_post(&posting);
-                    self.proxy_sessions.post_as(now, requester, *posting, account);
-                }
+                LocalRequest::Post(message) => self.proxy_sessions.post(self.now.tick, requester, *message, &self.node),
                 LocalRequest::Metrics => {
-                    let metrics = self.render_metrics();
-                    self.clients.send_metrics(requester, &metrics);
+                    let page = metrics::render(self.now, &self.node, &self.disk, &self.loop_stats, &self.clients);
+                    self.clients.send_metrics(requester, &page);
                 }
             }
         }
-        for (requester, step) in std::mem::take(&mut self.clients.file_uploads.steps) {
-            let account = if let UploadStep::Start(message, _) = &step { self.prepare_post(message) } else { None };
-            self.proxy_sessions.upload(now, requester, step, account);
-        }
-        self.proxy_sessions.timer(now);
-        let mut worked = false;
-        while let Some((session, output)) = self.proxy_sessions.poll() {
-            worked = true;
-            match output {
-                ProxyAction::Connect(origin) => {
-                    let conn = self.ids.allocate();
-                    self.proxy_sessions.connected(now, session, conn);
-                    self.node.step(self.now, Input::AgentCame(conn, origin));
-                }
-                ProxyAction::Ask(conn, request) => self.node.step(self.now, Input::Client(conn, request)),
-                ProxyAction::Disconnect(conn) => self.node.step(self.now, Input::ClientGone(conn)),
-                ProxyAction::Tell(requester, response) => {
-                    self.clients.reply_from_proxy(requester, &response, &self.node)
-                }
-            }
-        }
-        worked
-    }
-
-    /// Updates the proxy sessions' cache of rooms, and returns the account that posts a message.
-    fn prepare_post(&mut self, message: &ProxyMessage) -> Option<AccountId> {
-        self.proxy_sessions.forget_rooms_before(self.node.rooms_changed());
-        self.node.state().accounts().key(&key_id(&message.key.0)).map(|key| key.account)
-    }
-
-    /// Renders the Prometheus metrics of the node, the event loop and the process.
-    fn render_metrics(&self) -> String {
-        let mut page = MetricsPage::default();
-        self.node.write_metrics(&mut page);
-        self.disk.write_metrics(&mut page);
-        self.loop_stats.write_metrics(&mut page);
-        let help = "Number of open client connections.";
-        page.labeled("gauge", "syncnet_connections", help, "door", self.clients.count_by_protocol());
-        let help = "Utilization of each bounded table and queue, from 0 to 1.";
-        page.labeled(
-            "gauge",
-            "syncnet_used_ratio",
-            help,
-            "of",
-            self.node.fill_levels().chain(self.clients.utilization()),
-        );
-        let version = [(env!("CARGO_PKG_VERSION"), 1)];
-        page.labeled("gauge", "syncnet_build_info", "Version of the running server.", "version", version);
-        let (usage, started_ms) =
-            (machine::usage(), self.now.wall_ms.saturating_sub(self.now.tick.since(Tick(0)).as_ms()));
-        let cpu = seconds(usage.user_us + usage.system_us);
-        page.counter("process_cpu_seconds_total", "Total user and system CPU time in seconds.", cpu);
-        page.gauge("process_resident_memory_bytes", "Resident memory size in bytes.", usage.resident_bytes);
-        page.gauge(
-            "process_start_time_seconds",
-            "Start time of the process in seconds since the Unix epoch.",
-            started_ms / 1000,
-        );
-        page.into_text()
+        self.proxy_sessions.run(self.now, &mut self.node, &mut self.clients, &mut self.ids)
     }
 
     fn apply_effect(&mut self, effect: Effect) -> Result<(), ServerError> {

@@ -176,6 +176,29 @@ fn a_download_honors_ranges_and_entity_tags() {
 }
 
 #[test]
+fn stalled_downloads_stay_within_the_output_budget_and_do_not_stop_others() {
+    let cluster = start("", true);
+    let file = data(2_000_000);
+    let url = upload(&cluster, "/ops", &file, &["Filename: core.bin"]).url();
+    let path = &url[url.find("/api/").unwrap()..];
+    let start_download = |_| {
+        let mut socket = connect(&cluster, "server1");
+        write!(socket, "GET {path} HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n").unwrap();
+        socket
+    };
+    let stalled: Vec<TcpStream> = (0..600).map(start_download).collect();
+    stalled.iter().for_each(|socket| assert_eq!(socket.peek(&mut [0]).unwrap(), 1));
+    assert!(curl(&cluster, &[&url]).body == file);
+    cluster.syncnet(&["tail", "--no-follow", "--after", "0", "--download", "saved", "ops"], "").code(0);
+    assert!(fs::read(cluster.path("saved/core.bin")).unwrap() == file);
+    let metrics = cluster.get("server1", "/metrics");
+    let used = metrics.lines().find_map(|line| line.strip_prefix("syncnet_used_ratio{of=\"client_output_bytes\"} "));
+    // Beyond the budget, each client may hold two short responses. With whole pieces, the ratio exceeds 2.
+    let used: f64 = used.unwrap().parse().unwrap();
+    assert!((1.0..1.4).contains(&used), "{used}");
+}
+
+#[test]
 fn only_raster_images_are_displayed() {
     let cluster = start("", true);
     for (name, bytes, kind, content_type) in [

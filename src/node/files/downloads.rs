@@ -28,6 +28,8 @@ pub(super) struct Downloads {
     reads: BTreeMap<ConnId, VecDeque<Read>>,
     /// The connections whose first read has not started, in turn.
     waiting: VecDeque<ConnId>,
+    /// Whether the responses that wait for clients exceed their memory budget.
+    is_congested: bool,
 }
 
 impl Downloads {
@@ -53,6 +55,11 @@ impl Downloads {
 }
 
 impl Node {
+    /// Sets whether responses must be short. Each client that stops reading would otherwise hold two more pieces.
+    pub(crate) fn set_output_congested(&mut self, is_congested: bool) {
+        self.files.downloads.is_congested = is_congested;
+    }
+
     /// Returns a posted file if the connection may read its room, or makes a backup.
     fn file_for(&self, conn: ConnId, file: FileId) -> Result<(&FileRecord, Attachment), ErrorCode> {
         self.authorize_any_read(conn)?;
@@ -78,7 +85,7 @@ impl Node {
         length: u32,
     ) -> Result<(), Rejection> {
         self.file_for(conn, file)?;
-        let Downloads { reads, waiting } = &mut self.files.downloads;
+        let Downloads { reads, waiting, .. } = &mut self.files.downloads;
         let reads = reads.entry(conn).or_default();
         if reads.len() >= limits::FILE_READS_PER_CLIENT_MAX {
             return Err(Rejection::new(ErrorCode::Busy, "wait for the responses to the previous reads"));
@@ -113,11 +120,11 @@ impl Node {
         let Some(Read { id, file, offset, length }) = self.files.downloads.first(conn) else { return };
         self.files.downloads.remove_first(conn);
         let start = (offset % FILE_PIECE_BYTES) as usize;
+        let length_max = if self.files.downloads.is_congested { limits::OUTPUT_BYTES_GUARANTEED } else { usize::MAX };
+        let end = start.saturating_add(length_max.min(length as usize));
         let bytes = self.file_for(conn, file).and_then(|(_, attachment)| match piece {
             _ if offset >= attachment.size => Ok(Blob::empty()),
-            Some(piece) if start < piece.len() => {
-                Ok(piece.slice(start..piece.len().min(start.saturating_add(length as usize))))
-            }
+            Some(piece) if start < piece.len() => Ok(piece.slice(start..piece.len().min(end))),
             _ => Err(ErrorCode::FileUnavailable),
         });
         let result = bytes.map(|bytes| FileResponse::Data { offset, bytes }).map_err(Rejection::from);

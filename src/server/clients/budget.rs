@@ -15,11 +15,16 @@ pub struct ClientQuota {
     pub queries: usize,
 }
 
+/// Returns whether the responses queued for all clients exceed their budget.
+pub(super) fn is_congested(queued_bytes: usize) -> bool {
+    queued_bytes > limits::CLIENTS_OUTPUT_BYTES_MAX
+}
+
 impl ClientQuota {
     /// Returns the quota of each client, given the total bytes of responses queued for all clients.
     #[must_use]
     pub fn for_backlog(queued_bytes: usize) -> ClientQuota {
-        if queued_bytes > limits::CLIENTS_OUTPUT_BYTES_MAX {
+        if is_congested(queued_bytes) {
             ClientQuota {
                 output: limits::OUTPUT_BYTES_GUARANTEED,
                 commands: limits::COMMANDS_GUARANTEED,

@@ -169,6 +169,10 @@ impl Clients {
         !self.unsent.is_empty()
     }
 
+    pub(super) fn is_congested(&self) -> bool {
+        budget::is_congested(self.output)
+    }
+
     /// Returns whether all responses have been written to their sockets. If `wait_for_blocked` is false, connections
     /// with a full socket buffer are ignored.
     #[must_use]

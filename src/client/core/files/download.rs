@@ -1,6 +1,7 @@
 //! The state machine of one download.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use super::{Effect, FileEvent, TransferError};
 use crate::client::core::calls::Ticket;
@@ -16,15 +17,17 @@ pub(super) struct Downloader {
     size: Option<u64>,
     /// The number of bytes delivered.
     received: u64,
-    /// The ids of the unanswered requests, each with the offset at which the next one starts.
-    requests: VecDeque<(u64, u64)>,
+    /// The offset of the next read.
+    requested: u64,
+    /// The ids of the unanswered requests, each with the bytes that it asks for.
+    requests: VecDeque<(u64, Range<u64>)>,
     /// The number of pieces that the application has not consumed yet.
     unconsumed: usize,
 }
 
 impl Downloader {
     pub fn new(ticket: Ticket, file: FileId) -> Downloader {
-        Downloader { ticket, file, size: None, received: 0, requests: VecDeque::new(), unconsumed: 0 }
+        Downloader { ticket, file, size: None, received: 0, requested: 0, requests: VecDeque::new(), unconsumed: 0 }
     }
 
     pub fn has_request(&self, id: u64) -> bool {
@@ -38,6 +41,7 @@ impl Downloader {
     /// Forgets what belongs to the connection.
     pub fn rewind(&mut self) {
         self.requests.clear();
+        self.requested = self.received;
     }
 
     pub fn on_consumed(&mut self) {
@@ -45,31 +49,39 @@ impl Downloader {
     }
 
     pub fn next_request(&mut self, id: u64) -> Option<FileRequest> {
-        let (file, offset) = (self.file, self.requests.back().map_or(self.received, |(_, end)| *end));
+        let (file, offset) = (self.file, self.requested);
         let (request, length) = match self.size {
             None if self.requests.is_empty() => (FileRequest::Info { file }, 0),
             Some(size) if offset < size && self.unconsumed + self.requests.len() < limits::CLIENT_FILE_PIECES_MAX => {
-                let length = FILE_PIECE_BYTES.min(size - offset);
+                let length = (FILE_PIECE_BYTES - offset % FILE_PIECE_BYTES).min(size - offset);
                 (FileRequest::Read { file, offset, length: length as u32 }, length)
             }
             _ => return None,
         };
-        self.requests.push_back((id, offset + length));
+        self.requested += length;
+        self.requests.push_back((id, offset..self.requested));
         Some(request)
     }
 
     /// Handles the response to one of its requests. Returns `None` if the response is invalid.
     pub fn on_response(&mut self, id: u64, response: FileResponse) -> Option<Vec<Effect>> {
-        let (ticket, (_, end)) = (self.ticket, self.requests.pop_front_if(|(first, _)| *first == id)?);
+        let (ticket, (_, range)) = (self.ticket, self.requests.pop_front_if(|(first, _)| *first == id)?);
         let event = match (response, self.size) {
             (FileResponse::Info(attachment), None) if attachment.id == self.file => {
                 self.size = Some(attachment.size);
                 FileEvent::Described { ticket, attachment }
             }
             (FileResponse::Data { offset, bytes }, Some(_))
-                if offset == self.received && bytes.len() as u64 == end - offset =>
+                if offset == range.start && (1..=range.end - offset).contains(&(bytes.len() as u64)) =>
             {
-                (self.received, self.unconsumed) = (end, self.unconsumed + 1);
+                // After a short response, the reads that were already sent start beyond the gap.
+                if offset != self.received {
+                    return Some(vec![Effect::Progress]);
+                }
+                (self.received, self.unconsumed) = (offset + bytes.len() as u64, self.unconsumed + 1);
+                if self.received < range.end {
+                    self.requested = self.received;
+                }
                 FileEvent::Data { ticket, offset, bytes }
             }
             _ => return None,

@@ -158,6 +158,34 @@ fn a_download_waits_for_its_consumer_and_continues_at_its_offset() {
 }
 
 #[test]
+fn a_download_delivers_every_byte_once_however_short_the_responses_are() {
+    let content: Vec<u8> = (0..SIZE).map(|offset| (offset % 251) as u8).collect();
+    for seed in 0..5 {
+        let (mut client, mut rng) = (ClientFixture::new(&["a:1"]), crate::util::rng::Rng::new(seed));
+        client.call(Call::File(FileCall::Download { ticket: TICKET, file: FILE, timeout: None }));
+        client.handshake();
+        let info = client.receive(cluster_info(1, 1, &["a:1"])).remove(0);
+        let (mut reads, mut saved) = (VecDeque::from(client.respond(&info, FileResponse::Info(attachment()))), vec![]);
+        while let Some(read) = reads.pop_front() {
+            let (offset, length) = (field(&read, "offset"), field(&read, "length"));
+            assert!(offset % limits::FILE_PIECE_BYTES + length <= limits::FILE_PIECE_BYTES, "{read}");
+            let length = if rng.chance(50) { length } else { rng.between(1, length) };
+            let bytes = Blob::new(&content[offset as usize..][..length as usize]);
+            client.events.clear();
+            reads.extend(client.respond(&read, FileResponse::Data { offset, bytes }));
+            for event in client.events.clone() {
+                if let Event::File(FileEvent::Data { bytes, .. }) = event {
+                    saved.extend_from_slice(&bytes);
+                    reads.extend(client.call(Call::File(FileCall::Consumed { ticket: TICKET })));
+                }
+            }
+        }
+        assert!(saved == content, "seed {seed}");
+        assert!(client.events.contains(&Event::File(FileEvent::Downloaded { ticket: TICKET })));
+    }
+}
+
+#[test]
 fn a_program_sees_a_file_as_a_notice_unless_it_opts_in() {
     let mut client = ClientFixture::new(&["a:1"]);
     let message = FileMessage { notice: Notice::default(), attachment: attachment(), url: String::new() };

@@ -1,7 +1,5 @@
 //! The headers that describe a file. Files share the web UI's origin, so a browser must never run one.
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-
 use crate::model::Attachment;
 
 /// The types that a browser may display. None of them can contain a script.
@@ -13,9 +11,6 @@ const TEXT_TYPES: [&str; 2] = ["text/plain; charset=utf-8", "text/plain; charset
 /// Browsers need the inline styles to display an image.
 pub(super) const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox";
 
-/// A superset of what RFC 8187 requires to be escaped.
-const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
-
 pub(super) fn content_type(file: &Attachment) -> &'static str {
     let mut safe = INLINE_TYPES.into_iter().chain(TEXT_TYPES);
     safe.find(|safe| *safe == file.media_type).unwrap_or("application/octet-stream")
@@ -26,5 +21,5 @@ pub(super) fn disposition(file: &Attachment) -> String {
     let kind = if INLINE_TYPES.contains(&&*file.media_type) { "inline" } else { "attachment" };
     let is_plain = |c: char| matches!(c, ' '..='~') && !matches!(c, '"' | '\\' | '/' | '%' | ';');
     let ascii: String = file.name.chars().map(|c| if is_plain(c) { c } else { '_' }).collect();
-    format!("{kind}; filename=\"{ascii}\"; filename*=UTF-8''{}", utf8_percent_encode(&file.name, ESCAPED))
+    format!("{kind}; filename=\"{ascii}\"; filename*=UTF-8''{}", file.percent_encoded_name())
 }
