@@ -12,13 +12,20 @@ import { cluster, modules, person, until } from "./stage.mjs";
 
 const MIB = 1024 * 1024;
 
-/** Runs in the page. Holds back the writes and reads of files beyond a budget, and records the types of blob URLs. */
+/**
+ * Runs in the page. Holds back the writes and reads of files beyond a budget, makes the server return at most `read_max`
+ * bytes per read, and records the types of blob URLs.
+ */
 function instrument() {
   const [send, create] = [WebSocket.prototype.send, URL.createObjectURL];
   const held = [];
   let budget = Infinity;
   WebSocket.prototype.send = function (data) {
     const is_transfer = typeof data !== "string" || data.includes('"read_file"');
+    if (is_transfer && typeof data === "string" && globalThis.read_max) {
+      const request = JSON.parse(data);
+      data = JSON.stringify({ ...request, length: Math.min(request.length, globalThis.read_max) });
+    }
     if (is_transfer && (budget -= 1) < 0) held.push([this, data]);
     else send.call(this, data);
   };
@@ -123,6 +130,9 @@ async function paste_drop_and_pick(mara, jonas, { folder }) {
   assert.deepEqual(await jonas.page.locator("#log .file-name").allTextContents(), names);
   assert.equal((await jonas.texts()).at(-1), "db2 at noon");
   assert.ok((await download(jonas, "日志 1.bin")).equals(dump));
+  await jonas.page.evaluate(() => (globalThis.read_max = 100_000));
+  assert.ok((await download(jonas, "日志 1.bin")).equals(dump), "short responses leave no gap");
+  await jonas.page.evaluate(() => delete globalThis.read_max);
   assert.equal((await download(jonas, "empty.txt")).length, 0);
   await press(jonas.page, "Enlarge image.png");
   await jonas.page.waitForFunction(() => document.querySelector("dialog[open] img")?.naturalWidth === 640);

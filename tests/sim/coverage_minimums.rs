@@ -416,6 +416,7 @@ const FILES: &[(&str, u64)] = &[
     ("pages lost in copies", 530),
     ("power cuts", 880),
     ("ranges downloaded", 13_000),
+    ("reads shortened", 1_000),
     ("reports of different copies", 18),
     ("reservations without a size", 2_800),
     ("uploads cancelled", 2_100),

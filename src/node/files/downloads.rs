@@ -56,7 +56,7 @@ impl Downloads {
 
 impl Node {
     /// Sets whether responses must be short. Each client that stops reading would otherwise hold two more pieces.
-    pub(crate) fn set_output_congested(&mut self, is_congested: bool) {
+    pub fn set_output_congested(&mut self, is_congested: bool) {
         self.files.downloads.is_congested = is_congested;
     }
 

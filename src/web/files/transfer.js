@@ -105,28 +105,36 @@ export async function receive_file(channel, file, length, { signal, on_progress 
   // The browser can keep blobs on disk, unlike arrays.
   /** @type {Blob[]} */
   const pieces = [];
+  let received = 0;
   // An empty file is read too, to learn whether it still exists.
-  const count = Math.max(1, Math.ceil(length / PIECE_BYTES));
-  while (pieces.length < count) {
+  const is_complete = () => pieces.length > 0 && received >= length;
+  while (!is_complete()) {
     const socket = await channel.connect(signal);
-    /** @type {Promise<Response>[]} */
+    /** @type {{ offset: number, end: number, pending: Promise<Response> }[]} */
     const unanswered = [];
-    while (pieces.length < count && socket.state === "open") {
-      while (unanswered.length < Math.min(READS_MAX, count - pieces.length)) {
-        const offset = (pieces.length + unanswered.length) * PIECE_BYTES;
-        const request = { type: "read_file", file, offset, length: Math.min(PIECE_BYTES, length - offset) };
-        unanswered.push(socket.read(request, signal));
+    let [requested, reads_max] = [received, READS_MAX];
+    while (!is_complete() && socket.state === "open") {
+      while (unanswered.length === 0 || (unanswered.length < reads_max && requested < length)) {
+        const [offset, end] = [requested, Math.min(length, requested - (requested % PIECE_BYTES) + PIECE_BYTES)];
+        const pending = socket.read({ type: "read_file", file, offset, length: end - offset }, signal);
+        unanswered.push({ offset, end, pending });
+        requested = end;
       }
-      const response = await /** @type {Promise<Response>} */ (unanswered.shift());
+      const [{ offset, end, pending }] = unanswered.splice(0, 1);
+      const response = await pending;
       signal.throwIfAborted();
-      if (response.bytes) pieces.push(new Blob([response.bytes]));
-      else leave_or_throw(socket, response);
-      on_progress?.(Math.min(length, pieces.length * PIECE_BYTES));
+      if (!response.bytes) leave_or_throw(socket, response);
+      // A server that is short of memory sends fewer bytes. A read that was already sent then starts beyond the gap.
+      if (!response.bytes || offset !== received) continue;
+      const piece = new Blob([response.bytes]);
+      if (piece.size === 0 && offset < end) throw new Rejection({ text: "The server sent an incomplete file." });
+      pieces.push(piece);
+      received += piece.size;
+      [requested, reads_max] = received < end ? [received, 1] : [requested, READS_MAX];
+      on_progress?.(received);
     }
   }
-  const content = new Blob(pieces, { type: "application/octet-stream" });
-  if (content.size !== length) throw new Rejection({ text: "The server sent an incomplete file." });
-  return content;
+  return new Blob(pieces, { type: "application/octet-stream" });
 }
 
 /**

@@ -170,6 +170,7 @@ impl World {
 
     pub(super) fn on_direct_response(&mut self, conn: ConnId, response: Response) -> Result<(), String> {
         let Some(ticket) = self.direct_on(conn) else { return Ok(()) };
+        let length_max = if self.is_output_congested() { 16 << 10 } else { u64::MAX };
         let transfer = self.files.direct.get_mut(&ticket).expect("the transfer");
         let (client, file) = (transfer.client, transfer.file.expect("a file"));
         let (id, response) = match response {
@@ -201,6 +202,8 @@ impl World {
             (FileResponse::Data { offset: from, bytes }, Kind::Download { offset, end, .. }) if from == start => {
                 let (size, piece) = (self.files.sources[&file].size, PIECE as u64);
                 let expected = length.min(size.saturating_sub(start)).min(piece - start % piece);
+                self.coverage.add("reads shortened", u64::from(expected > length_max));
+                let expected = expected.min(length_max);
                 ensure!(bytes.len() as u64 == expected, "a read returned {} bytes instead of {expected}", bytes.len());
                 *offset += expected;
                 let is_done = *offset >= size.min(*end);

@@ -28,8 +28,15 @@ impl FileWorker {
 }
 
 impl World {
+    /// Returns whether the servers of this run are short of memory for responses, so that their reads return few bytes.
+    pub(super) fn is_output_congested(&self) -> bool {
+        self.plan.seed.is_multiple_of(5)
+    }
+
     pub fn file_job(&mut self, at: usize, job: FileJob) {
+        let is_congested = self.is_output_congested();
         let Some(process) = &mut self.servers[at].process else { return };
+        process.node.set_output_congested(is_congested);
         process.files.jobs.push_back(job);
         if process.files.jobs.len() == 1 {
             self.begin_file_job(at);

@@ -19,6 +19,8 @@ pub(super) struct Downloader {
     received: u64,
     /// The offset of the next read.
     requested: u64,
+    /// Whether the last response was shorter than requested. A read beyond the next one would probably be wasted.
+    is_short: bool,
     /// The ids of the unanswered requests, each with the bytes that it asks for.
     requests: VecDeque<(u64, Range<u64>)>,
     /// The number of pieces that the application has not consumed yet.
@@ -27,7 +29,16 @@ pub(super) struct Downloader {
 
 impl Downloader {
     pub fn new(ticket: Ticket, file: FileId) -> Downloader {
-        Downloader { ticket, file, size: None, received: 0, requested: 0, requests: VecDeque::new(), unconsumed: 0 }
+        Downloader {
+            ticket,
+            file,
+            size: None,
+            received: 0,
+            requested: 0,
+            is_short: false,
+            requests: VecDeque::new(),
+            unconsumed: 0,
+        }
     }
 
     pub fn has_request(&self, id: u64) -> bool {
@@ -52,6 +63,7 @@ impl Downloader {
         let (file, offset) = (self.file, self.requested);
         let (request, length) = match self.size {
             None if self.requests.is_empty() => (FileRequest::Info { file }, 0),
+            Some(_) if self.is_short && !self.requests.is_empty() => return None,
             Some(size) if offset < size && self.unconsumed + self.requests.len() < limits::CLIENT_FILE_PIECES_MAX => {
                 let length = (FILE_PIECE_BYTES - offset % FILE_PIECE_BYTES).min(size - offset);
                 (FileRequest::Read { file, offset, length: length as u32 }, length)
@@ -79,7 +91,8 @@ impl Downloader {
                     return Some(vec![Effect::Progress]);
                 }
                 (self.received, self.unconsumed) = (offset + bytes.len() as u64, self.unconsumed + 1);
-                if self.received < range.end {
+                self.is_short = self.received < range.end;
+                if self.is_short {
                     self.requested = self.received;
                 }
                 FileEvent::Data { ticket, offset, bytes }
