@@ -43,7 +43,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
 
 fn general(decoder: &str) -> Vec<Vec<u8>> {
     match decoder {
-        "download" | "file_content" | "file_copy" => Vec::new(),
+        "upload" | "download" | "file_content" | "file_copy" => Vec::new(),
         "frames" => vec![requests().into_iter().flat_map(|body| framed(&body)).collect()],
         "request" => requests(),
         "response" => responses(),
