@@ -34,9 +34,26 @@ median() { sort -g "$work/$1" | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) 
 
 highest() { sort -g "$work/$1" | tail -n 1; }
 
+# Waits until small synced writes have been quick for three seconds. A disk that discards the blocks of the previous step's
+# deleted files can stall for several seconds afterwards, which would be charged to the next step.
+await_idle_disk() {
+    sync -f "$work"
+    python3 - "$work/probe" <<'PYTHON'
+import os, sys, time
+
+probe = os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT | os.O_DSYNC)
+began = quiet_since = time.monotonic()
+while (now := time.monotonic()) < min(quiet_since + 3, began + 60):
+    os.pwrite(probe, bytes(512), 0)
+    if time.monotonic() - now > 0.02:
+        quiet_since = time.monotonic()
+    time.sleep(0.01)
+PYTHON
+}
+
 # Python's hashlib uses OpenSSL's SHA-256, and releases the interpreter lock, as reads and writes do.
 baseline() {
-    sync -f "$work"
+    await_idle_disk
     python3 - "$work/file.bin" >>"$work/baseline" <<'PYTHON'
 import concurrent.futures, hashlib, os, sys, time
 
@@ -99,11 +116,11 @@ download_curl() {
 
 # transfer CLIENT: measures an upload and a download on a new cluster, and appends the results to the files CLIENT.*.
 transfer() {
-    local client=$1 id began first_term last_term deadline
+    local client=$1 id began first_term last_term deadline periods
     local -A resident
     for id in "${ids[@]}"; do start "$id"; done
     await_preferred_leader
-    sync -f "$work"
+    await_idle_disk
     rm -f "$work/stop" "$work/periods"
     for _ in 1 2 3; do chat || die "syncnetctl bench publish failed"; done
     highest periods >>"$work/idle"
@@ -126,6 +143,7 @@ transfer() {
     wait "${background_pids[0]}" || die "syncnetctl bench publish failed during the upload"
     background_pids=()
     highest periods >>"$work/$client.p99"
+    periods=$(awk '{ printf " %.0f", $1 }' "$work/periods")
 
     mkdir "$work/downloads"
     began=$(now)
@@ -139,6 +157,7 @@ transfer() {
     printf '  %-8s acknowledged %s s, three copies %s s, download %s s, term %s to %s\n' "$client" \
         "$(tail -n 1 "$work/$client.acknowledged")" "$(tail -n 1 "$work/$client.copied")" \
         "$(tail -n 1 "$work/$client.download")" "$first_term" "$last_term"
+    echo "           p99 of each period in ms:$periods"
     for id in "${ids[@]}"; do
         kill_server "$id"
         rm -rf "${work:?}/$id"
