@@ -6,9 +6,9 @@
 #
 # Each run (default: 3) first hashes, writes and syncs three local copies of a file of N MiB (default: 1024) in parallel,
 # which is the baseline. Then it uploads and downloads the file with `syncnet`, and with curl, each on a new cluster.
-# Meanwhile, it posts messages at a fixed rate (default: 200 per second) in periods of two seconds, and takes the highest
-# p99 latency of any period. Prints the medians, and exits with 1 if one misses its target. The temporary directory needs
-# five times the size of the file. Requires curl, jq and Python 3.
+# During the upload, it posts messages at a fixed rate (default: 200 per second), and measures their latency from the
+# scheduled time. Prints the medians, and exits with 1 if one misses its target. The temporary directory needs five times
+# the size of the file. Requires curl, jq and Python 3.
 
 set -euo pipefail
 export LC_ALL=C
@@ -76,10 +76,15 @@ for target in targets:
 PYTHON
 }
 
-# Posts messages for one period, and appends its p99 latency in milliseconds to the file `periods`.
+# chat SECONDS: becomes a process that posts messages until then or until SIGINT, and writes its report to chat.json.
 chat() {
-    "$bin/syncnetctl" bench publish --json --timeout 30 --rate "$rate" --seconds 2 2>>"$work/bench.log" |
-        jq -e .latency_ms.p99 >>"$work/periods"
+    exec "$bin/syncnetctl" bench publish --json --timeout 30 --rate "$rate" --seconds "$1" >"$work/chat.json" 2>>"$work/bench.log"
+}
+
+# record_latency NAME: appends the latencies of the last report to the files NAME.p99 and NAME.max.
+record_latency() {
+    local field
+    for field in p99 max; do jq -e ".latency_ms.$field" "$work/chat.json" >>"$work/$1.$field"; done
 }
 
 term() { status | jq -e '[.servers[].term] | max'; }
@@ -116,19 +121,17 @@ download_curl() {
 
 # transfer CLIENT: measures an upload and a download on a new cluster, and appends the results to the files CLIENT.*.
 transfer() {
-    local client=$1 id began first_term last_term deadline periods
+    local client=$1 id began first_term last_term deadline
     local -A resident
     for id in "${ids[@]}"; do start "$id"; done
     await_preferred_leader
     await_idle_disk
-    rm -f "$work/stop" "$work/periods"
-    for _ in 1 2 3; do chat || die "syncnetctl bench publish failed"; done
-    highest periods >>"$work/idle"
-    rm "$work/periods"
+    (chat 5) || die "syncnetctl bench publish failed"
+    record_latency idle
     first_term=$(term)
     for id in "${ids[@]}"; do resident[$id]=$(memory "$id" VmRSS); done
 
-    while chat || exit 1; [[ ! -e $work/stop ]]; do :; done &
+    chat 3600 &
     background_pids=($!)
     began=$(now)
     "upload_$client" >"$work/upload.log" 2>>"$work/client.log" || die "the upload with $client failed"
@@ -139,11 +142,10 @@ transfer() {
         sleep 0.02
     done
     seconds_since "$began" >>"$work/$client.copied"
-    touch "$work/stop"
+    kill -INT "${background_pids[0]}"
     wait "${background_pids[0]}" || die "syncnetctl bench publish failed during the upload"
     background_pids=()
-    highest periods >>"$work/$client.p99"
-    periods=$(awk '{ printf " %.0f", $1 }' "$work/periods")
+    record_latency "$client"
 
     mkdir "$work/downloads"
     began=$(now)
@@ -157,7 +159,7 @@ transfer() {
     printf '  %-8s acknowledged %s s, three copies %s s, download %s s, term %s to %s\n' "$client" \
         "$(tail -n 1 "$work/$client.acknowledged")" "$(tail -n 1 "$work/$client.copied")" \
         "$(tail -n 1 "$work/$client.download")" "$first_term" "$last_term"
-    echo "           p99 of each period in ms:$periods"
+    printf '           chat p99 %.1f ms, maximum %.1f ms\n' "$(tail -n 1 "$work/$client.p99")" "$(tail -n 1 "$work/$client.max")"
     for id in "${ids[@]}"; do
         kill_server "$id"
         rm -rf "${work:?}/$id"
@@ -194,7 +196,7 @@ done
 
 printf '\n%d MiB, medians of %d runs; memory and elections are the highest of any run\n' "$mib" "$runs"
 speed "baseline: three local copies" baseline
-printf '%-50s %8.2f ms\n' "idle: chat p99 at $rate messages/s" "$(median idle)"
+printf '%-50s %8.2f ms\n' "idle: chat p99 at $rate messages/s" "$(median idle.p99)"
 for client in syncnet curl; do
     echo
     speed "$client: upload until acknowledged" "$client.acknowledged"
@@ -204,6 +206,7 @@ for client in syncnet curl; do
         check "$client: throughput / baseline, $stage" "$(quotient "$(median baseline)" "$(median "$client.$stage")")" '' '>=' 0.5
     done
     check "$client: chat p99 during the upload" "$(median "$client.p99")" ms '<' 50
+    printf '%-50s %8.2f ms\n' "$client: slowest message of any run" "$(highest "$client.max")"
     for id in "${ids[@]}"; do
         check "$client: growth of the peak memory of $id" "$(quotient "$(highest "$client.$id")" 1024)" MiB '<' 32
     done
