@@ -286,8 +286,10 @@ fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
 #[test]
 fn the_nginx_example_serves_the_cluster_at_the_root_and_below_a_path() {
     if let Some((cluster, _nginx)) = the_example_serves_the_cluster("nginx") {
-        let log = fs::read_to_string(cluster.path("access.log")).unwrap();
-        assert!(log.contains("/root/1/raw") && !log.contains(TOKEN), "{log}");
+        let log = || fs::read_to_string(cluster.path("access.log")).unwrap();
+        // nginx logs a stream only once it has noticed that the client is gone.
+        wait_until("the stream is logged", || log().contains("/root/1/raw"));
+        assert!(!log().contains(TOKEN), "{}", log());
     }
 }
 

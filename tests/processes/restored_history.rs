@@ -1,6 +1,7 @@
 //! Tests clients that keep running while the cluster is restored, or while its servers are replaced.
 
 use std::fs;
+use std::net::TcpListener;
 use std::process::Command;
 use std::time::Duration;
 
@@ -96,8 +97,13 @@ fn a_writer_never_posts_into_the_room_that_has_its_old_id() {
     let mut writer = cluster.spawn_syncnet(&["send", "--json", "ops"]);
     writer.write_stdin("lost\n");
     await_output(&writer, "seq");
-    writer.signal(Signal::STOP);
     cluster.kill_all();
+    // Wait until the writer dials again. It could not know the outcome of lines that it sent on the old connection.
+    let listener = TcpListener::bind(cluster.address("server1")).unwrap();
+    listener.set_nonblocking(true).unwrap();
+    wait_until("the writer reconnects", || listener.accept().is_ok());
+    writer.signal(Signal::STOP);
+    drop(listener);
     put_copies_back(&mut cluster);
     // The same steps give another client the writer's session id, and another room the id of ops.
     send(&cluster, "other", &numbered("other", 1));
