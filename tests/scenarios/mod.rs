@@ -1,8 +1,8 @@
-//! Runs every scenario in `tests/scenarios`. The commands are documented in `sim::script`.
-
-mod sim;
+//! Runs every scenario in this directory. The commands are documented in `sim::script`.
 
 use std::path::Path;
+
+use crate::sim;
 
 #[test]
 fn all_scenarios_pass() {

@@ -24,7 +24,10 @@ impl Cluster {
     /// Reports that all records drained since the last call were written by the append `id`.
     pub fn appended(&mut self, id: AppendId) {
         let is_record = |output: &ClusterOutput| matches!(output, ClusterOutput::Record(_));
-        debug_assert!(!self.outputs.iter().any(is_record), "a record would count as durable before it is written");
+        // The test profile has no debug assertions.
+        if cfg!(unoptimized) {
+            assert!(!self.outputs.iter().any(is_record), "a record would count as durable before it is written");
+        }
         self.durability.appended(id, self.now.tick);
     }
 
