@@ -269,7 +269,16 @@ impl Node {
                 {
                     *hash = hash_result.made;
                 }
-                self.send_change(requester, command)
+                let checked = match &command.change {
+                    // The invitation may have been revoked while the password was hashed. A retry may have used it up.
+                    Change::Register { invitation: invitation @ Some(_), key: Some(key), .. }
+                        if self.state.accounts().key(&key.id).is_none() =>
+                    {
+                        self.check_invitation(*invitation)
+                    }
+                    _ => Ok(None),
+                };
+                checked.and_then(|_| self.send_change(requester, command))
             }
         };
         if result == Err(ErrorCode::WrongPassword) && self.connections.get(requester.conn).is_none() {

@@ -226,6 +226,17 @@ impl Node {
         Ok(None)
     }
 
+    /// Checks that a user may register at this server. Returns the invitation if it is valid.
+    pub(super) fn check_invitation(&self, invitation: Option<KeyId>) -> Result<Option<KeyId>, ErrorCode> {
+        let invitation = invitation.filter(|code| self.state.accounts().is_valid_invitation(code, self.now.wall_ms));
+        // The state machine checks this too, but only against the replicated `auth` mode. This server's own setting may
+        // be stricter.
+        if invitation.is_none() && self.auth() != AuthMode::Open {
+            return Err(ErrorCode::BadInvitation);
+        }
+        Ok(invitation)
+    }
+
     fn register(
         &mut self,
         requester: AccountCaller,
@@ -237,12 +248,7 @@ impl Node {
         let name = admission::fold_user(name)?;
         self.count_attempt(requester, None)?;
         let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
-        let invitation = invitation.filter(|code| self.state.accounts().is_valid_invitation(code, self.now.wall_ms));
-        // The state machine checks this too, but only against the replicated `auth` mode. This server's own setting may
-        // be stricter.
-        if invitation.is_none() && self.auth() != AuthMode::Open {
-            return Err(ErrorCode::BadInvitation);
-        }
+        let invitation = self.check_invitation(invitation)?;
         self.confusables.check_account(&self.state, &name, false)?;
         let is_counted = self.state.is_hardened() && requester.origin != Origin(0);
         let by = if is_counted { Actor::Network(requester.origin) } else { Actor::Anonymous };
