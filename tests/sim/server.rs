@@ -631,7 +631,8 @@ impl World {
                 ]
                 .iter()
                 .any(|text| event.text.contains(text));
-                if event.level == LogLevel::Error && (is_disagreement || !any_corrupt) {
+                let is_injected = self.servers[at].process.as_ref().is_some_and(|it| it.files.explains(&event.text));
+                if event.level == LogLevel::Error && (is_disagreement || !(any_corrupt || is_injected)) {
                     self.fail(format!("{} logged an error: {}", server_id(at), event.text));
                 }
                 if self.keep_log_lines {

@@ -106,7 +106,10 @@ pub fn post(model: &mut Model, actor: Actor, id: FileId, item: &RoomEvent<'_>) -
 /// Checks a response. Returns the name of the coverage counter to increment.
 pub fn check(checker: &Checker, disclosure: &FileDisclosure, read: &Read) -> Result<&'static str, String> {
     let [(sent, Request::File { request, .. })] = &read.requests[..] else {
-        return Err("a response belongs to no file request".to_string());
+        // A server that closes an idle HTTP connection sends status 503, in case a request is on its way.
+        let is_closing = matches!(disclosure, FileDisclosure::Rejected { code, .. } if code == ErrorCode::Busy.name());
+        ensure!(is_closing && read.requests.is_empty(), "a response belongs to no file request");
+        return Ok("idle connections closed");
     };
     let (id, context) = (request.file(), read.context);
     let holds_since = |from, rule: &dyn Fn(&Model, &File, Credential) -> bool| {

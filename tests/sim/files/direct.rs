@@ -162,6 +162,7 @@ impl World {
 
     /// Sends a server's response on its way, if it belongs to a direct transfer.
     pub fn route_file_response(&mut self, conn: ConnId, response: &Response) {
+        self.files.has_awaited_upgrade |= matches!(response, Response::Refused { code: ErrorCode::NotYet, .. });
         if matches!(response, Response::File { .. } | Response::Refused { .. }) && self.direct_on(conn).is_some() {
             let response = Box::new(response.clone());
             self.schedule_after(Span(self.plan.client.high), SimEvent::File(FileStep::Response { conn, response }));
@@ -278,6 +279,10 @@ impl World {
                 self.reconnect_after(ticket, Span(0));
             }
             Outcome::Refused(ErrorCode::FileNotStored) => self.reconnect_after(ticket, RETRY_DELAY),
+            // At the first release's level, the log has this code in place of `NotYet`.
+            Outcome::Refused(ErrorCode::Malformed) if file.is_none() && self.files.has_awaited_upgrade => {
+                self.end_direct(ticket);
+            }
             Outcome::Refused(code) => {
                 self.end_direct(ticket);
                 return self.check_upload_rejection(source, file, code);

@@ -58,6 +58,8 @@ pub struct FileWorkload {
     last_ticket: u64,
     /// The servers whose disks fail inside a job that writes. Most of them crash there.
     crashes: BTreeMap<usize, Rng>,
+    /// Whether a server has rejected an operation because the feature level was too low.
+    has_awaited_upgrade: bool,
 }
 
 impl FileWorkload {
@@ -72,6 +74,7 @@ impl FileWorkload {
             direct: BTreeMap::new(),
             // Above the tickets of other calls.
             last_ticket: 1 << 40,
+            has_awaited_upgrade: false,
             crashes: BTreeMap::new(),
         }
     }

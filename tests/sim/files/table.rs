@@ -78,6 +78,13 @@ impl FileTable {
                     self.unchecked.push((*id, "when it is declared durable"));
                 }
             }
+            Command::Server(ServerCommand::Files(ServerFileCommand::Lost { .. }))
+            | Command::Leader(LeaderCommand::Files(LeaderFileCommand::ForgetHolder { .. })) => {
+                // An upload that loses a holder may not be posted until it is declared durable again.
+                for (id, file) in self.files.iter_mut().filter(|(_, file)| file.message.is_none()) {
+                    file.is_durable &= state.is_file_durable(*id);
+                }
+            }
             Command::Leader(LeaderCommand::Files(LeaderFileCommand::Expire)) => {
                 let is_older = |file: &ModelFile, span: Span| stamp.age_ms >= file.since_ms + span.as_ms();
                 self.remove(coverage, "uploads expired", |id, file| {

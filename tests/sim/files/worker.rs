@@ -15,6 +15,7 @@ use crate::sim::world::{SimEvent, World};
 
 pub struct FileWorker {
     store: FileStore<ServerDisk>,
+    disk: ServerDisk,
     /// The first job is running.
     jobs: VecDeque<FileJob>,
 }
@@ -23,7 +24,12 @@ impl FileWorker {
     pub fn new(disk: &ServerDisk, segment_size: u64) -> FileWorker {
         // The failed syncs that the disk counts must end the process, and those of files need not.
         let disk = ServerDisk { failed: Arc::default(), ..disk.clone() };
-        FileWorker { store: FileStore::new(disk, segment_size), jobs: VecDeque::new() }
+        FileWorker { store: FileStore::new(disk.clone(), segment_size), disk, jobs: VecDeque::new() }
+    }
+
+    /// Returns whether a logged error is that of a scan whose sync of the directory a fault has failed.
+    pub fn explains(&self, error: &str) -> bool {
+        self.disk.failed_syncs() > 0 && error.starts_with("cannot read the directory \"files\"")
     }
 }
 
