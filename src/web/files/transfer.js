@@ -106,7 +106,10 @@ export async function receive_file(channel, file, length, { signal, on_progress 
   /** @type {Blob[]} */
   const pieces = [];
   let received = 0;
-  // An empty file is read too, to learn whether it still exists.
+  /**
+   * An empty file is read too, to learn whether it still exists.
+   * @returns {boolean}
+   */
   const is_complete = () => pieces.length > 0 && received >= length;
   while (!is_complete()) {
     const socket = await channel.connect(signal);
