@@ -15,7 +15,7 @@ use syncnet::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, pa
 use syncnet::cli::args::{Parsed, UsageError};
 use syncnet::cli::commands::render::{Style, sanitize};
 use syncnet::cli::commands::time::{LocalClock, now_ms, rfc3339};
-use syncnet::cli::commands::{accounts, settings, stdout_is_closed, tail};
+use syncnet::cli::commands::{accounts, rooms, settings, stdout_is_closed, tail};
 use syncnet::cli::setup;
 use syncnet::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use syncnet::cli::status::report::{ClusterReport, format_events};
@@ -66,6 +66,7 @@ fn main() -> ExitCode {
         | Command::Lead { .. }
         | Command::Member(_)
         | Command::Config(_)
+        | Command::Room(_)
         | Command::Admin { .. } => {}
     }
     let is_check = args.command == Command::Status { form: StatusFormat::Check };
@@ -81,7 +82,10 @@ fn main() -> ExitCode {
     let mut warnings = operator.target.warnings.clone();
     // Some clusters report their status to guests, so only an administration command fails without a key.
     let key = operator.key().unwrap_or_else(|error| {
-        warnings.extend(Some(error.0).filter(|_| !matches!(args.command, Command::Admin { .. } | Command::Config(_))));
+        warnings.extend(
+            Some(error.0)
+                .filter(|_| !matches!(args.command, Command::Admin { .. } | Command::Config(_) | Command::Room(_))),
+        );
         None
     });
     if !is_check {
@@ -103,6 +107,10 @@ fn main() -> ExitCode {
                 Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
             }
         }
+        Command::Room(command) => match rooms::run(&operator, trust, command, Duration::from_micros(args.timeout.0)) {
+            Ok(text) => print_with_warnings(&text, &[]),
+            Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
+        },
         // Handled above.
         Command::Bench(_)
         | Command::Verify { .. }

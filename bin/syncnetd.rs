@@ -10,6 +10,7 @@ use std::process::ExitCode;
 use syncnet::cli::args::{Parsed, syncnetd};
 use syncnet::cli::setup::{self, SetupError};
 use syncnet::config::{self, Config, JoinOptions};
+use syncnet::model::RoomOrdering;
 use syncnet::server::ServerError;
 use syncnet::server::event_loop::{ExitReason, Server};
 use syncnet::server::workers::certificates;
@@ -184,8 +185,9 @@ fn summarize(config: &Config, warnings: impl Iterator<Item = String>) -> String 
         1 => "peer links encrypted with the cluster secret",
         _ => "peer links encrypted with the current or next cluster secret",
     };
+    let ordering = if config.ordering == RoomOrdering::Home { ", ordering home" } else { "" };
     text + &format!(
-        "  {secret}; election {:?}, leader {:?}, routing {:?}\n",
+        "  {secret}; election {:?}, leader {:?}, routing {:?}{ordering}\n",
         config.election, config.leader, config.routing
     )
     .to_lowercase()

@@ -7,6 +7,8 @@
 mod decoders;
 #[path = "decoders/file_samples.rs"]
 mod file_samples;
+#[path = "decoders/home_samples.rs"]
+mod home_samples;
 #[path = "decoders/json.rs"]
 mod json;
 #[path = "decoders/samples.rs"]

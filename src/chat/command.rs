@@ -11,6 +11,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::files::{LeaderFileCommand, ServerFileCommand};
+use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
 use crate::config::{Setting, SettingSet};
 use crate::limits;
@@ -99,8 +100,8 @@ pub struct OpenCommand {
     pub origin: Origin,
 }
 
-/// A change to accounts, keys, invitations, bans or settings. It is idempotent, so a server retries it until it is
-/// applied.
+/// A change to accounts, keys, invitations, bans, settings or rooms. It is idempotent, so a server retries it until it
+/// is applied.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct AccountCommand<'a> {
     /// A unique id that is used to detect retries of this command and to route the reply to the waiting client.
@@ -109,7 +110,7 @@ pub struct AccountCommand<'a> {
     pub by: Actor,
     /// The requester's name, for the audit log.
     pub author: Cow<'a, str>,
-    /// The name of the affected account, for the audit log and for leave events in its rooms.
+    /// The name of the affected account or public room, for the audit log and for leave events.
     pub name: Cow<'a, str>,
     pub change: Change,
 }
@@ -205,6 +206,8 @@ pub enum Change {
     },
     /// Records a cluster-wide setting. Requires feature level 7.
     Configure(Setting),
+    /// Moves or deletes a room. Requires feature level 7.
+    Room(RoomId, RoomAction),
 }
 
 /// A key to be added to an account.
@@ -282,6 +285,8 @@ impl AccountCommand<'_> {
             Change::Ban { network, .. } => format!("banned {network}"),
             Change::Unban { network } => format!("let {network} in again"),
             Change::Configure(setting) => format!("set {} to {setting}", setting.key()),
+            Change::Room(_, RoomAction::Move(to)) => format!("moved the room {name} to {to}"),
+            Change::Room(_, RoomAction::Delete) => format!("deleted the room {name}"),
         }
     }
 
@@ -319,6 +324,8 @@ pub enum ServerCommand {
     BackedUp { index: LogIndex },
     /// Reports on the server's copies of files. Requires feature level 7.
     Files(ServerFileCommand),
+    /// A step of a transaction that moves or deletes a room. Requires feature level 7.
+    Homes(ServerHomeCommand),
 }
 
 /// A command that only the leader submits.
@@ -357,6 +364,8 @@ pub enum LeaderCommand<'a> {
     Restored { first_id: u64, revokes_credentials: bool, user: Cow<'a, str>, text: Cow<'a, str> },
     /// Changes the file table. Requires feature level 7.
     Files(LeaderFileCommand),
+    /// Concerns the homes of rooms. Requires feature level 7.
+    Homes(LeaderHomeCommand),
 }
 
 impl<'a> Command<'a> {
@@ -383,7 +392,8 @@ impl<'a> Command<'a> {
                 ServerCommand::Touch { .. }
                 | ServerCommand::Seen { .. }
                 | ServerCommand::BackedUp { .. }
-                | ServerCommand::Files(_),
+                | ServerCommand::Files(_)
+                | ServerCommand::Homes(_),
             )
             | Command::Leader(_)
             | Command::Account(_) => None,
@@ -418,6 +428,7 @@ impl<'a> Command<'a> {
                 LeaderCommand::Expire { .. }
                 | LeaderCommand::ForgetKeys
                 | LeaderCommand::Files(_)
+                | LeaderCommand::Homes(_)
                 | LeaderCommand::Settings(_)
                 | LeaderCommand::RecordSettings(_)
                 | LeaderCommand::Trim { .. }

@@ -59,6 +59,12 @@ impl Room {
         self.group.as_deref().map_or(Privacy::Everybody, |group| group.privacy)
     }
 
+    /// Returns whether the room can be renamed, archived or deleted. The lobby cannot. Neither can a direct message,
+    /// because all of its participants are equal.
+    pub(super) fn is_changeable(&self) -> bool {
+        self.id != RoomId::LOBBY && self.privacy() != Privacy::Direct
+    }
+
     /// Returns the accounts that can see a private room. Empty for a public room.
     pub fn private_members(&self) -> impl Iterator<Item = AccountId> {
         let group = self.group.as_deref().filter(|group| group.privacy != Privacy::Everybody);

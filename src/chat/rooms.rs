@@ -35,6 +35,10 @@ impl Rooms {
         self.insert(Room::new(id, Name::new(&name.shown, &name.folded)))
     }
 
+    pub(super) fn public_count(&self) -> usize {
+        self.by_name.len()
+    }
+
     /// Adds a room. The caller must ensure that its id is unused and, if it is public, that no public room has its
     /// name.
     pub fn insert(&mut self, room: Room) -> &mut Room {

@@ -15,6 +15,7 @@ mod alerts;
 mod amendments;
 mod commands;
 mod files;
+mod homes;
 mod inbox;
 mod members;
 mod notifications;
@@ -42,6 +43,7 @@ use super::digest::Digest;
 use super::editable::Editable;
 use super::event_locations::EventLocations;
 use super::files::{Files, LeaderFileCommand};
+use super::homes::Homes;
 use super::inbox::Inbox;
 use super::names::Names;
 use super::notification_settings::NotificationTable;
@@ -101,6 +103,7 @@ pub struct State {
     pub(super) idempotency_keys: IdempotencyKeys,
     pub(super) last_backup: LastBackup,
     pub(super) files: Files,
+    pub(super) homes: Homes,
 }
 
 /// The latest successful backup. Both fields are 0 if there has been none.
@@ -156,6 +159,7 @@ impl State {
             idempotency_keys: IdempotencyKeys::default(),
             last_backup: LastBackup::default(),
             files: Files::default(),
+            homes: Homes::default(),
         }
     }
 
@@ -176,6 +180,7 @@ impl State {
     pub fn begin(&mut self, index: LogIndex) {
         assert_eq!(index, self.applied.next(), "log entries must be applied in order");
         self.applied = index;
+        self.homes.end_batch();
         self.prune_trimmed();
     }
 
@@ -193,10 +198,11 @@ impl State {
         self.clock.age_ms = self.clock.age_ms.max(stamp.age_ms);
 
         let mut events = EventLocations::default();
-        let result = match stale_reservation {
+        let result = self.fence(command).unwrap_or_else(|| match stale_reservation {
             Some(operation) => self.skip_operation(&operation.head, ErrorCode::Busy),
             None => self.dispatch(stamp, command, &mut events),
-        };
+        });
+        self.end_transaction(&result);
         if self.files.len() > 0 {
             self.digest.files(self.files.checksum());
         }
@@ -427,6 +433,11 @@ impl State {
         self.rooms.len()
     }
 
+    /// Returns the number of public rooms, without the audit log.
+    pub(crate) fn public_room_count(&self) -> u64 {
+        self.rooms.public_count().saturating_sub(usize::from(self.accounts.audit_room.is_some())) as u64
+    }
+
     /// Returns the id, latest event position and latest message number of every room.
     pub fn room_ends(&self) -> impl Iterator<Item = (RoomId, Position, Seq)> + '_ {
         let rooms = self.rooms.after(RoomId(0));
@@ -461,9 +472,9 @@ impl State {
 
     // --- Commands for the leader to propose ---
 
-    /// Returns up to `max` commands for the expiries, reminders and escalations that are due at `age_ms`, a timestamp on the log's
-    /// monotonic clock. The same commands are returned until they have been applied, so the leader waits for them to be
-    /// applied before calling this again.
+    /// Returns up to `max` commands for the timeouts, expiries, reminders and escalations that are due at `age_ms`, a
+    /// timestamp on the log's monotonic clock. The same commands are returned until they have been applied, so the leader
+    /// waits for them to be applied before calling this again.
     #[must_use]
     pub fn due(&self, age_ms: u64, max: usize) -> Vec<Command<'static>> {
         let release_ms = self.settings.name_release_ms;
@@ -489,7 +500,8 @@ impl State {
         let expires_files = self.file_expiry_due().is_some_and(|due_ms| due_ms <= age_ms);
         // Repeating the settings changes nothing but the clock.
         let records_age = self.age_record_due().is_some_and(|due_ms| due_ms <= age_ms);
-        releases
+        self.due_aborts(age_ms)
+            .chain(releases)
             .chain(expiries)
             .chain(forget.map(|_| LeaderCommand::ForgetKeys))
             .chain(expires_files.then_some(LeaderCommand::Files(LeaderFileCommand::Expire)))
@@ -515,6 +527,7 @@ impl State {
             self.reminders.next().map(|(at_ms, ..)| at_ms),
             self.alerts.escalations().next().map(|(at_ms, _)| at_ms),
             self.age_record_due(),
+            self.homes.transactions.all().map(|transaction| transaction.deadline_ms).min(),
         ]
         .into_iter()
         .flatten()

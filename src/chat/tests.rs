@@ -4,6 +4,7 @@ mod accounts;
 mod alerts;
 mod file_removal;
 mod files;
+mod homes;
 mod identities;
 mod outsiders;
 mod random;

@@ -10,7 +10,7 @@ use crate::limits;
 use crate::model::AuthMode;
 
 /// Reads each cluster-wide setting.
-const CLUSTER_WIDE: [fn(&Config) -> Setting; 16] = [
+const CLUSTER_WIDE: [fn(&Config) -> Setting; 17] = [
     |config| Setting::Auth(config.chat.auth),
     |config| Setting::MessageSizeMax(config.chat.message_size_max),
     |config| Setting::MessagesPerSecond(config.chat.messages_per_second),
@@ -24,6 +24,7 @@ const CLUSTER_WIDE: [fn(&Config) -> Setting; 16] = [
     |config| Setting::Election(config.election),
     |config| Setting::Leader(config.leader),
     |config| Setting::Routing(config.routing),
+    |config| Setting::Ordering(config.ordering),
     |config| Setting::HeartbeatInterval(config.timing.heartbeat_interval),
     |config| Setting::FailureTimeout(config.timing.failure_timeout),
     |config| Setting::ElectionTimeout(config.timing.election_timeout),

@@ -28,7 +28,7 @@ use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
 use crate::limits;
-use crate::model::{AuthMode, FileLimits};
+use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub use http::HttpTrust;
@@ -57,6 +57,7 @@ pub struct Config {
     pub election: Election,
     pub leader: LeaderMode,
     pub routing: Routing,
+    pub ordering: RoomOrdering,
     pub timing: Timing,
     /// The multicast group for heartbeats. `None` means unicast.
     pub multicast: Option<std::net::SocketAddrV4>,

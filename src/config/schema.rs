@@ -17,7 +17,7 @@ use super::{
     Retention, Routing, ServerConfig, Timing, is_loopback,
 };
 use crate::limits;
-use crate::model::AuthMode;
+use crate::model::{AuthMode, RoomOrdering};
 use crate::types::{RingPosition, ServerId, Span};
 
 /// A validated configuration whose secrets have not been loaded yet.
@@ -68,6 +68,8 @@ struct RawCluster {
     election: Option<RawElection>,
     leader: Option<RawLeader>,
     routing: Option<RawRouting>,
+    #[serde(default)]
+    ordering: RoomOrdering,
     #[serde(default)]
     local_addresses: Vec<Spanned<String>>,
     listen_loopback: Option<bool>,
@@ -158,7 +160,8 @@ impl Validator<'_> {
     }
 
     fn validate(&self, raw: RawConfig) -> Result<ParsedConfig, ConfigError> {
-        let RawCluster { name, secret_file, election, leader, routing, local_addresses, listen_loopback } = raw.cluster;
+        let RawCluster { name, secret_file, election, leader, routing, ordering, local_addresses, listen_loopback } =
+            raw.cluster;
         let is_valid = !name.get_ref().trim().is_empty() && !name.get_ref().chars().any(char::is_control);
         if !is_valid || name.get_ref().len() > limits::CLUSTER_NAME_BYTES_MAX {
             let max = limits::CLUSTER_NAME_BYTES_MAX;
@@ -188,6 +191,7 @@ impl Validator<'_> {
                 None | Some(RawRouting::Forward) => Routing::Forward,
                 Some(RawRouting::Redirect) => Routing::Redirect,
             },
+            ordering,
             timing: self.timing(&raw.timing)?,
             multicast: self.multicast(raw.heartbeat.multicast.as_ref())?,
             interface: self.interface(raw.heartbeat.interface.as_ref())?,

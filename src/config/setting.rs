@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::quantity::{format_duration, format_size};
 use super::{Config, Election, LeaderMode, Retention, Routing};
-use crate::model::{AuthMode, FileLimits};
+use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::Span;
 
 /// A cluster-wide setting with its value. The order of variants, also of the types in them, is part of the log format.
@@ -30,6 +30,7 @@ pub enum Setting {
     FileUserQuota(u64),
     FileTotalQuota(u64),
     FileRetention(Option<Span>),
+    Ordering(RoomOrdering),
 }
 
 impl Setting {
@@ -46,6 +47,7 @@ impl Setting {
             Setting::Election(_) => "cluster.election",
             Setting::Leader(_) => "cluster.leader",
             Setting::Routing(_) => "cluster.routing",
+            Setting::Ordering(_) => "cluster.ordering",
             Setting::HeartbeatInterval(_) => "timing.heartbeat_interval",
             Setting::FailureTimeout(_) => "timing.failure_timeout",
             Setting::ElectionTimeout(_) => "timing.election_timeout",
@@ -67,6 +69,7 @@ impl Setting {
             Setting::Election(election) => config.election = election,
             Setting::Leader(mode) => config.leader = mode,
             Setting::Routing(routing) => config.routing = routing,
+            Setting::Ordering(ordering) => config.ordering = ordering,
             Setting::HeartbeatInterval(span) => config.timing.heartbeat_interval = span,
             Setting::FailureTimeout(span) => config.timing.failure_timeout = span,
             Setting::ElectionTimeout(span) => config.timing.election_timeout = span,
@@ -116,6 +119,7 @@ impl fmt::Display for Setting {
             Setting::Leader(LeaderMode::Sticky) => f.write_str("sticky"),
             Setting::Routing(Routing::Forward) => f.write_str("forward"),
             Setting::Routing(Routing::Redirect) => f.write_str("redirect"),
+            Setting::Ordering(ordering) => f.write_str(ordering.name()),
         }
     }
 }
@@ -139,6 +143,10 @@ impl SettingSet {
     /// Returns the value for the key of `like`.
     pub(crate) fn get(&self, like: Setting) -> Option<Setting> {
         self.iter().find(|setting| discriminant(setting) == discriminant(&like))
+    }
+
+    pub(crate) fn ordering(&self) -> Option<RoomOrdering> {
+        self.iter().find_map(|setting| if let Setting::Ordering(ordering) = setting { Some(ordering) } else { None })
     }
 
     /// Adds or replaces a value. Returns false if the set already had it.

@@ -526,7 +526,7 @@ impl Cluster {
     }
 
     /// Returns the members whose link has been active within the failure timeout.
-    fn working_members(&self) -> Vec<ServerId> {
+    pub(crate) fn working_members(&self) -> Vec<ServerId> {
         let works = |server: &ServerId| self.peer(*server).is_some_and(PeerState::has_working_link);
         self.linked_members().into_iter().filter(works).collect()
     }

@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
 
-use super::SettingInfo;
+use super::{RoomHome, RoomRequest, SettingInfo};
 use crate::types::Network;
 
 /// The authentication mode: what clients without an account (guests) may do. Ordered from least to most strict.
@@ -172,6 +172,8 @@ pub enum AccountRequest {
     RemoveKey { name: String, which: String },
     /// A request that requires an administrator.
     Administer(AdminRequest),
+    /// Lists, moves or deletes rooms.
+    Rooms(RoomRequest),
 }
 
 impl AccountRequest {
@@ -181,6 +183,7 @@ impl AccountRequest {
             self,
             AccountRequest::Whoami
                 | AccountRequest::Keys { .. }
+                | AccountRequest::Rooms(RoomRequest::List { .. })
                 | AccountRequest::Administer(
                     AdminRequest::Accounts { .. }
                         | AdminRequest::Invitations
@@ -267,6 +270,8 @@ pub enum AccountResponse {
     Invitations(Vec<InvitationInfo>),
     Bans(Vec<BanInfo>),
     Settings(Vec<SettingInfo>),
+    /// One page of rooms in id order, and whether more pages follow.
+    Rooms(Vec<RoomHome>, bool),
 }
 
 /// An account as shown to its owner and to administrators. For an operator, who has the cluster secret but no account,

@@ -134,6 +134,8 @@ pub enum ErrorCode {
     FileDiskFull,
     /// No reachable server has an intact copy of the file.
     FileUnavailable,
+    /// The transaction to move or delete a room was aborted.
+    Aborted,
     /// A code from a newer release. Only its number is known.
     Other(u32),
 }
@@ -152,7 +154,7 @@ impl From<u32> for ErrorCode {
 
 impl ErrorCode {
     /// All known codes, indexed by number.
-    const ALL: [ErrorCode; 61] = [
+    const ALL: [ErrorCode; 62] = [
         ErrorCode::NoSuchRoom,
         ErrorCode::RoomExists,
         ErrorCode::NameTaken,
@@ -214,6 +216,7 @@ impl ErrorCode {
         ErrorCode::FileNotStored,
         ErrorCode::FileDiskFull,
         ErrorCode::FileUnavailable,
+        ErrorCode::Aborted,
     ];
 
     /// Returns the number used in the binary formats.
@@ -314,6 +317,7 @@ impl ErrorCode {
             ErrorCode::FileNotStored => "file_not_stored",
             ErrorCode::FileDiskFull => "file_disk_full",
             ErrorCode::FileUnavailable => "file_unavailable",
+            ErrorCode::Aborted => "aborted",
             ErrorCode::Other(_) => "unknown",
         }
     }
@@ -448,6 +452,9 @@ impl ErrorCode {
             ErrorCode::FileNotStored => "a majority of the servers does not have the file yet; finish the upload first",
             ErrorCode::FileDiskFull => "the servers have no disk space for the file; ask an administrator to free some",
             ErrorCode::FileUnavailable => "no reachable server has an intact copy of the file; try again later",
+            ErrorCode::Aborted => {
+                "the transaction was aborted, and the room is unchanged; the server log has the cause"
+            }
             ErrorCode::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
         }
     }

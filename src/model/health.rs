@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{ConfigIssue, ConfigIssueKind, FileHealth, MembershipStatus, StatusRow};
+use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus, StatusRow};
 use crate::limits;
 use crate::types::ServerId;
 
@@ -28,6 +28,9 @@ pub struct ServerHealth {
     /// `None` if there are no files. The native protocol has it at the end of the status.
     #[serde(skip)]
     pub files: Option<FileHealth>,
+    /// `None` if the leader orders all rooms. The native protocol has it after `files`.
+    #[serde(skip)]
+    pub homes: Option<HomeStatus>,
 }
 
 impl StatusRow {

@@ -15,6 +15,7 @@
 //! - [`Search`]: a message search query.
 //! - [`ClusterHistory`]: a server's recent cluster history.
 //! - [`Membership`]: the servers of the cluster.
+//! - [`RoomHome`] and [`HomeStatus`]: which server orders a room.
 //! - [`ClusterInfo`] and [`EventMark`]: how a client notices new servers and a replaced history.
 
 mod account;
@@ -27,6 +28,7 @@ mod file;
 mod file_health;
 mod health;
 mod history;
+mod homes;
 mod inbox;
 mod member_list;
 mod membership;
@@ -57,6 +59,8 @@ pub(crate) use file_health::{count_files, list_files};
 pub use health::{CertificateStatus, CertificateValidity, ServerHealth};
 pub(crate) use health::{describe_missing_link, format_date};
 pub use history::{ActivityChange, ClusterEvent, ClusterHistory, Sample, ServerActivity};
+pub(crate) use homes::HomesJson;
+pub use homes::{Abort, AbortCause, HomeStatus, RoomHome, RoomOrdering, RoomRequest, ServerRooms, TransactionCounts};
 pub use inbox::{Escalation, InboxItem, InboxPage, InboxReason, NotificationLevel, NotificationSettings};
 pub(crate) use inbox::{INBOX_TOPIC_PREFIX, format_delay};
 pub use member_list::{MemberList, MemberState, MembershipStatus};

@@ -5,6 +5,7 @@
 mod handlers;
 mod passwords;
 mod rate_limits;
+mod rooms;
 mod tickets;
 
 use std::collections::BTreeMap;
@@ -12,6 +13,7 @@ use std::collections::BTreeMap;
 use super::Node;
 use super::connections::Caller;
 use super::feature_levels::ACCOUNTS_LEVEL;
+use crate::chat::Requester;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, KeyId, PasswordHash};
@@ -159,6 +161,7 @@ impl Node {
                 self.authorize(conn, Permission::Administer).and(handlers::validate_request(&request))
             }
             AccountRequest::RemoveKey { .. }
+            | AccountRequest::Rooms(_)
             | AccountRequest::Administer(
                 AdminRequest::Change { .. }
                 | AdminRequest::Uninvite { .. }
@@ -213,8 +216,13 @@ impl Node {
             Err(ErrorCode::LoginNeeded) if self.may_have_missed_key(requester.conn) => {
                 self.reject(requester.conn, requester.id, ErrorCode::Busy)
             }
-            Err(code) => self.reject(requester.conn, requester.id, code),
+            Err(code) => self.reject_change(requester, code),
         }
+    }
+
+    fn reject_change(&mut self, AccountCaller { conn, id, ticket, .. }: AccountCaller, code: ErrorCode) {
+        let text = self.abort_message(Requester::Ticket(ticket)).unwrap_or_else(|| code.to_string());
+        self.reply(conn, Response::Refused { id, code, text });
     }
 
     /// Returns whether the connection's key could be valid but unknown here, because it may have been issued while this
@@ -321,7 +329,7 @@ impl Node {
         if let Some(budget) = budget {
             self.pending_auth.limits.change(now, self.config.servers.len(), budget)?;
         }
-        self.push_command(&Command::Account(command.clone().into()));
+        self.push_change(command.clone());
         let (retry_at, expires_at) = (now.after(RETRY_INTERVAL), now.after(limits::PROXY_TIMEOUT));
         self.pending_auth.last_change += 1;
         self.pending_auth
@@ -330,11 +338,18 @@ impl Node {
         Ok(())
     }
 
+    fn push_change(&mut self, command: AccountCommand<'_>) {
+        match command.change {
+            Change::Room(room, action) => self.coordinate_change((room, action), command),
+            _ => self.push_command(&Command::Account(command.into())),
+        }
+    }
+
     /// Responds to the requests that were waiting for a change that has now been applied.
     pub(super) fn on_change_applied(&mut self, ticket: u64, result: Result<(), ErrorCode>) {
         let waiting: Vec<_> =
             self.pending_auth.pending_changes.extract_if(.., |_, pending| pending.command.ticket == ticket).collect();
-        for (_, PendingChange { requester: AccountCaller { conn, id, .. }, command, .. }) in waiting {
+        for (_, PendingChange { requester: requester @ AccountCaller { conn, id, .. }, command, .. }) in waiting {
             match result {
                 Ok(()) => {
                     // A successful login or registration also authenticates this connection as the account.
@@ -345,7 +360,7 @@ impl Node {
                     }
                     self.reply(conn, Response::Account { id, told: AccountResponse::Done });
                 }
-                Err(code) => self.reject(conn, id, code),
+                Err(code) => self.reject_change(requester, code),
             }
         }
     }
@@ -368,8 +383,8 @@ impl Node {
                 continue;
             }
             pending.retry_at = now.after(RETRY_INTERVAL);
-            let command = Command::Account(pending.command.clone().into());
-            self.push_command(&command);
+            let command = pending.command.clone();
+            self.push_change(command);
         }
     }
 }

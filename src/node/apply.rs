@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::fanout::Channel;
 use super::{Effect, Iteration, LogLevel, Node, PendingRead};
-use crate::chat::command::{Command, LeaderCommand, Stamp};
-use crate::chat::{OperationStatus, Reply};
+use crate::chat::command::{Change, Command, LeaderCommand, Stamp};
+use crate::chat::{OperationStatus, Reply, RoomAction};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind};
 use crate::limits;
 use crate::model::{
-    Ack, Amendment, ErrorCode, Name, Operation, Outcome, Response, RoomEvent, RoomRole, SequencedOperation,
+    Ack, Amendment, ErrorCode, Name, Operation, Outcome, Response, RoomChange, RoomEvent, RoomRole, SequencedOperation,
 };
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
@@ -212,8 +212,13 @@ impl Node {
         command: &Command,
         iteration: &mut Iteration,
     ) {
-        let trimmed = self.state.trimmed();
+        let (trimmed, ordering) = (self.state.trimmed(), self.state.homes().ordering());
         let extra_cost = command.operation().map_or(0, |operation| self.extra_cost(&operation.act));
+        if let Command::Account(command) = command
+            && let Change::Room(room, RoomAction::Delete) = command.change
+        {
+            iteration.extra_cost += self.extra_cost(&Operation::Change { room, change: RoomChange::Deleted });
+        }
         let applied = self.state.command(stamp, command);
         match command {
             Command::Mentioning(mentioning) => {
@@ -226,6 +231,7 @@ impl Node {
             _ => {}
         }
         self.confusables.applied(&self.state, command);
+        self.on_applied_for_homes(command, &applied.result, ordering);
         if self.state.trimmed() > trimmed {
             iteration.deferred.push_back(Effect::Trim(self.state.trimmed()));
             self.fanout.trim();
@@ -261,7 +267,13 @@ impl Node {
                     // different accounts.
                     self.apply_progress.rooms_changed = index;
                 }
-                self.apply_progress.access_changes.accounts = true;
+                // The abort of a transaction also has this reply, and changes nothing.
+                if let Command::Account(command) = command {
+                    match command.change {
+                        Change::Room(room, _) => drop(self.apply_progress.access_changes.rooms.insert(room)),
+                        _ => self.apply_progress.access_changes.accounts = true,
+                    }
+                }
                 self.on_change_applied(ticket, result);
             }
             Reply::Opened { secret, result } => {
@@ -284,6 +296,7 @@ impl Node {
                         if let Some(operation) = command.operation() {
                             self.explain_file_limit(conn, operation, &outcome);
                         }
+                        self.explain_abort(conn, session, seq);
                         self.connections.applied(self.now.tick, conn, seq);
                         self.acks.entry(conn).or_default().push(Ack { seq, outcome });
                     }

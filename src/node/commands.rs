@@ -12,15 +12,15 @@ use crate::model::{
 };
 use crate::protocol::wire::command;
 use crate::protocol::wire::peer::PeerMessage;
-use crate::types::{ClientSeq, ConnId, FeatureLevel, GroupId, Lamport, SessionId};
+use crate::types::{Blob, ClientSeq, ConnId, FeatureLevel, GroupId, Lamport, SessionId, Term};
 
 impl Node {
-    /// Encodes and queues a command that this server generated, or a client command that `admit` modified.
+    /// Encodes and queues a command that this server generated.
     pub(super) fn push_command(&mut self, command: &Command<'_>) {
         self.queue_command(CommandMetadata::of(command), |out| command::encode_into(command, out));
     }
 
-    fn queue_command(&mut self, facts: CommandMetadata, write: impl FnOnce(&mut Vec<u8>)) {
+    pub(super) fn queue_command(&mut self, facts: CommandMetadata, write: impl FnOnce(&mut Vec<u8>)) {
         self.commands.push_with(write);
         self.facts.push(facts);
     }
@@ -30,6 +30,7 @@ impl Node {
         let OperationHeader { session, seq, unacknowledged, .. } = operation.head;
         if let Some(outcome) = self.known_outcome(conn, session, seq) {
             self.explain_file_limit(conn, &operation, &outcome);
+            self.explain_abort(conn, session, seq);
             self.connections.applied(self.now.tick, conn, seq);
             return self.acks.entry(conn).or_default().push(Ack { seq, outcome });
         }
@@ -41,22 +42,26 @@ impl Node {
             SequenceCheck::NotOpen => {
                 self.reject(conn, seq.0, ErrorCode::NotOpen);
             }
-            SequenceCheck::Next => match self.admit(conn, &mut operation) {
-                Ok(is_modified) => match self.resolve_mentions(conn, &operation) {
-                    Some(mentions) => self.push_command(&Command::Mentioning((operation, mentions).into())),
-                    None if is_modified => self.push_command(&Command::Act(operation)),
-                    None => self.queue_command(CommandMetadata::of(&Command::Act(operation)), |out| {
-                        out.extend_from_slice(bytes)
-                    }),
-                },
-                Err(code) => {
-                    // Consume the sequence number, so that later operations are still accepted.
-                    let head = OperationHeader { session, seq, unacknowledged, lamport: Lamport::default() };
-                    // Every server must be able to decode the error code.
-                    let code = if self.state.level() > FeatureLevel::RELEASED { code } else { code.to_legacy() };
-                    self.push_command(&Command::Server(ServerCommand::Skip { head, code }));
-                }
-            },
+            SequenceCheck::Next => {
+                let head = operation.head;
+                let (command, is_modified) = match self.admit(conn, &mut operation) {
+                    Ok(is_modified) => match self.resolve_mentions(conn, &operation) {
+                        Some(mentions) => (Command::Mentioning((operation, mentions).into()), true),
+                        None => (Command::Act(operation), is_modified),
+                    },
+                    Err(code) => {
+                        // Consume the sequence number, so that later operations are still accepted.
+                        let head = OperationHeader { session, seq, unacknowledged, lamport: Lamport::default() };
+                        // Every server must be able to decode the error code.
+                        let code = if self.state.level() > FeatureLevel::RELEASED { code } else { code.to_legacy() };
+                        (Command::Server(ServerCommand::Skip { head, code }), true)
+                    }
+                };
+                self.route_operation(conn, head, &command, |out| match is_modified {
+                    true => command::encode_into(&command, out),
+                    false => out.extend_from_slice(bytes),
+                });
+            }
         }
     }
 
@@ -147,23 +152,36 @@ impl Node {
         let commands = self.commands.take();
         let facts = self.facts.drain(..);
         if self.cluster.role() == ReplicaRole::Leader {
-            let held = commands.zip(facts);
-            held.for_each(|(command, facts)| self.proposer.enqueue(command, facts));
+            let (held, level) = (commands.zip(facts), self.state.level());
+            held.for_each(|(command, facts)| self.proposer.enqueue_from(self.me, command, facts, level));
             return;
         }
         let Some(leader) = self.cluster.leader() else { return };
         let (group, term) = (GroupId::ROOT, self.cluster.term());
-        let mut bytes = 0;
-        let mut frame = Vec::new();
-        for command in commands {
-            if bytes + command.len() > limits::APPEND_BYTES_MAX && !frame.is_empty() {
-                let commands = std::mem::take(&mut frame);
-                self.effects.push_back(Effect::Peer(leader, PeerMessage::Forward { group, term, commands }));
-                bytes = 0;
-            }
-            bytes += command.len();
-            frame.push(command);
+        for commands in split_into_frames(commands) {
+            self.effects.push_back(Effect::Peer(leader, PeerMessage::Forward { group, term, commands }));
         }
-        self.effects.push_back(Effect::Peer(leader, PeerMessage::Forward { group, term, commands: frame }));
     }
+
+    /// Returns whether this server is the leader of `term` and has capacity for commands from another server.
+    pub(super) fn accepts_forwarded(&self, term: Term, commands: &[Blob]) -> bool {
+        let bytes = commands.iter().map(|command| command.len()).sum();
+        self.cluster.role() == ReplicaRole::Leader && term == self.cluster.term() && self.proposer.has_capacity(bytes)
+    }
+}
+
+/// Groups commands so that each group fits into a peer message.
+pub(super) fn split_into_frames(commands: impl IntoIterator<Item = Blob>) -> Vec<Vec<Blob>> {
+    let (mut frames, mut bytes) = (Vec::<Vec<Blob>>::new(), 0);
+    for command in commands {
+        bytes += command.len();
+        match frames.last_mut().filter(|_| bytes <= limits::APPEND_BYTES_MAX) {
+            Some(frame) => frame.push(command),
+            None => {
+                bytes = command.len();
+                frames.push(vec![command]);
+            }
+        }
+    }
+    frames
 }

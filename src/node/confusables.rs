@@ -66,6 +66,10 @@ impl Confusables {
                 Change::Delete { account } if state.accounts().get(account).is_none() => {
                     self.accounts.set(account.0, None)
                 }
+                Change::Room(room, _) if state.room(room).is_none() => {
+                    self.rooms.set(room.0, None);
+                    self.add_new(state);
+                }
                 _ => self.add_new(state),
             },
             Command::Act(SequencedOperation { act: Operation::Create { .. }, .. }) => self.add_new(state),

@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::homes::Lane;
 use super::rate_limiter::RateLimiter;
 use crate::chat::command::{KeyId, OpenCommand, SecretHash};
 use crate::limits;
@@ -21,6 +22,9 @@ const STALL_TIMEOUT: Span = Span::from_ms(2_000);
 /// How long to wait before requesting a resend after a sequence gap in the log or a rejected forward. The delay lets
 /// one request cover a burst of failures.
 pub(super) const RESEND_DELAY: Span = Span::from_ms(20);
+
+/// Replaces `STALL_TIMEOUT` while some of the pending commands are known to be in doubt.
+const DOUBT_TIMEOUT: Span = Span::from_ms(100);
 
 /// A connection that has sent its hello. Thousands of connections may be idle, so the state that only busy connections
 /// need is boxed.
@@ -71,6 +75,18 @@ struct PendingWork {
     commands: SmallQueue<(ClientSeq, usize)>,
     /// The total size of `commands`.
     bytes: usize,
+    /// The route of `commands`, if rooms are ordered by their homes.
+    lane: Lane,
+    /// Commands below this number may have been lost, even if those before them are still being applied.
+    in_doubt: ClientSeq,
+}
+
+impl PendingWork {
+    /// Forgets the commands, and returns their size.
+    fn discard_commands(&mut self) -> usize {
+        (self.commands, self.lane, self.in_doubt) = Default::default();
+        std::mem::take(&mut self.bytes)
+    }
 }
 
 impl Connection {
@@ -213,6 +229,23 @@ impl Connections {
         !full && self.unapplied_bytes < limits::UNAPPLIED_BYTES_MAX
     }
 
+    /// Returns the lane of a connection with pending commands, and the sequence number of the oldest one.
+    pub fn lane(&mut self, conn: ConnId) -> Option<(&mut Lane, ClientSeq)> {
+        let pending = self.conns.get_mut(&conn)?.pending.as_deref_mut()?;
+        Some((&mut pending.lane, pending.commands.get(0)?.0))
+    }
+
+    /// Returns the lanes of the connections with pending work.
+    pub fn lanes(&self) -> impl Iterator<Item = (ConnId, &Lane)> {
+        self.timers.iter().filter_map(|(_, conn)| Some((*conn, &self.conns.get(conn)?.pending.as_ref()?.lane)))
+    }
+
+    /// Returns whether a command up to `seq` has been sent on its route, and is not applied yet.
+    pub fn is_in_flight(&self, conn: ConnId, seq: ClientSeq) -> bool {
+        let Some(pending) = self.conns.get(&conn).and_then(|conn| conn.pending.as_ref()) else { return false };
+        pending.commands.get(0).is_some_and(|(oldest, _)| *oldest <= seq.min(pending.lane.last_sent()))
+    }
+
     /// Removes a connection and releases everything that it held.
     pub fn close(&mut self, conn: ConnId) {
         self.unbind(conn);
@@ -242,8 +275,7 @@ impl Connections {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
         let Some(bound) = entry.bound.take() else { return };
         if let Some(pending) = &mut entry.pending {
-            self.unapplied_bytes -= std::mem::take(&mut pending.bytes);
-            pending.commands = SmallQueue::default();
+            self.unapplied_bytes -= pending.discard_commands();
         }
         self.by_session.remove(&bound.session);
         self.presence_changes.insert(bound.session);
@@ -339,7 +371,8 @@ impl Connections {
             progress = true;
         }
         if progress && pending.opening.is_none() {
-            let at = entry.awaits_outcome().then(|| now.after(STALL_TIMEOUT));
+            let is_in_doubt = pending.commands.get(0).is_some_and(|(oldest, _)| *oldest < pending.in_doubt);
+            let at = entry.awaits_outcome().then(|| now.after(if is_in_doubt { DOUBT_TIMEOUT } else { STALL_TIMEOUT }));
             self.set_timer(conn, at);
         }
     }
@@ -361,6 +394,15 @@ impl Connections {
         }
     }
 
+    /// Like [`Connections::schedule_resend`], but progress postpones the request only briefly, until the commands that are
+    /// pending now are all applied.
+    pub fn doubt(&mut self, conn: ConnId, at: Tick) {
+        if let Some(Connection { bound: Some(bound), pending: Some(pending), .. }) = self.conns.get_mut(&conn) {
+            pending.in_doubt = bound.next;
+        }
+        self.schedule_resend(conn, at);
+    }
+
     /// Discards the pending commands and expects the client to resend, starting at `from`.
     pub fn restart(&mut self, now: Tick, conn: ConnId, from: ClientSeq) {
         let Some(entry) = self.conns.get_mut(&conn) else { return };
@@ -368,8 +410,7 @@ impl Connections {
         bound.saw_out_of_order = false;
         bound.next = from;
         let pending = entry.pending_mut();
-        self.unapplied_bytes -= std::mem::take(&mut pending.bytes);
-        pending.commands = SmallQueue::default();
+        self.unapplied_bytes -= pending.discard_commands();
         self.set_timer(conn, Some(now.after(STALL_TIMEOUT)));
     }
 
@@ -566,6 +607,19 @@ mod tests {
         assert_eq!(connections.deadline(), None);
         connections.schedule_resend(CONN, later);
         assert_eq!(connections.deadline(), None, "nothing is pending");
+    }
+
+    #[test]
+    fn progress_does_not_hide_the_loss_of_later_commands() {
+        let mut connections = bound();
+        take(&mut connections, 1, 1);
+        take(&mut connections, 2, 1);
+        connections.doubt(CONN, NOW.after(RESEND_DELAY));
+        take(&mut connections, 3, 1);
+        connections.applied(NOW, CONN, ClientSeq(1));
+        assert_eq!(connections.deadline(), Some(NOW.after(DOUBT_TIMEOUT)));
+        connections.applied(NOW, CONN, ClientSeq(2));
+        assert_eq!(connections.deadline(), Some(NOW.after(STALL_TIMEOUT)));
     }
 
     #[test]

@@ -110,6 +110,7 @@ impl Node {
                     | AdminRequest::Settings { .. }
                     | AdminRequest::Configure { .. },
                 ) => limits::WHO_QUERY_COST,
+                AccountRequest::Rooms(_) => limits::WHO_QUERY_COST + self.state.room_count() / limits::ROOMS_PER_QUERY,
                 _ => 1,
             },
             Request::File { request, .. } => {

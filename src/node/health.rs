@@ -74,6 +74,7 @@ impl Node {
             membership: self.membership_status(),
             config: self.settings.issues().to_vec(),
             files: self.file_health(),
+            homes: self.home_status(),
         }
     }
 

@@ -302,7 +302,7 @@ impl Node {
     }
 
     /// Returns how many committed entries a server lacks, or `None` if this server does not hear from it.
-    fn lag_of(&self, server: ServerId) -> Option<u64> {
+    pub(super) fn lag_of(&self, server: ServerId) -> Option<u64> {
         if server == self.me {
             return Some(0);
         }

@@ -145,6 +145,7 @@ impl Node {
         self.write_health_metrics(metrics);
         self.write_member_metrics(metrics);
         self.write_file_metrics(metrics);
+        self.write_home_metrics(metrics);
         self.access.rejections.write_metrics(metrics);
     }
 

@@ -19,6 +19,7 @@
 //! - `maintenance`: checkpoints and corruption.
 //! - `backup`: copying the log to a client.
 //! - `files`: uploads, downloads and the copies of files.
+//! - `homes`: ordering by the home of a room, and two-phase commit.
 //! - `history`, `health`: cluster history, and problems to report to operators.
 //! - `presence`: who is connected.
 //! - `proposer`: what the leader adds.
@@ -41,6 +42,7 @@ mod feature_levels;
 mod files;
 mod health;
 mod history;
+mod homes;
 mod identity;
 mod inbox;
 mod interface;
@@ -178,6 +180,7 @@ pub struct Node {
     watchers: watchers::Watchers,
     continuity: continuity::Continuity,
     files: files::FileService,
+    homes: homes::HomeService,
 }
 
 impl Node {
@@ -256,6 +259,7 @@ impl Node {
             watchers: watchers::Watchers::default(),
             continuity: continuity::Continuity::default(),
             files: files::FileService::new(now.tick, seed),
+            homes: homes::HomeService::default(),
         };
         node.refresh_config();
         Ok(node)
@@ -276,6 +280,7 @@ impl Node {
                 self.cluster.link_up(now, server, directory, boot);
                 self.send_full_presence(server);
                 self.on_member_link_changed(server);
+                self.on_home_link_changed(server);
                 self.announce_auth(server, version);
                 self.announce_settings(server, version);
                 if self.announced.0 == Some(server) {
@@ -286,6 +291,7 @@ impl Node {
             Input::LinkDown { server } => {
                 self.forget_presence(server);
                 self.on_member_link_changed(server);
+                self.on_home_link_changed(server);
                 self.cluster.link_down(now, server);
                 self.forget_removed_servers();
             }
@@ -351,6 +357,7 @@ impl Node {
             self.maintenance.deadline(),
             self.backups.deadline(),
             self.files_deadline(),
+            self.homes_deadline(),
             self.queries.deadline(),
             self.continuity.deadline(),
             self.pending_auth.deadline(),
@@ -416,16 +423,11 @@ impl Node {
                 self.cluster.message(now, from, message);
             }
             PeerMessage::Forward { group, term, commands } => {
-                let level = self.state.level();
                 self.cluster.link_activity(now, from);
-                let bytes: usize = commands.iter().map(|command| command.len()).sum();
-                let accepted = self.cluster.role() == ReplicaRole::Leader
-                    && term == self.cluster.term()
-                    && group == GroupId::ROOT
-                    && self.proposer.has_capacity(bytes);
-                if accepted {
+                if group == GroupId::ROOT && self.accepts_forwarded(term, &commands) {
                     self.cluster.forwarded(now, from);
-                    commands.into_iter().for_each(|command| self.proposer.enqueue_forwarded(command, level));
+                    let level = self.state.level();
+                    commands.into_iter().for_each(|command| self.proposer.enqueue_forwarded(from, command, level));
                 } else {
                     let rejection = PeerMessage::ForwardRefused { group, term: self.cluster.term() };
                     self.effects.push_back(Effect::Peer(from, rejection));
@@ -442,6 +444,7 @@ impl Node {
             PeerMessage::Heartbeat(heartbeat) => self.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.on_presence(from, is_all, here, &gone),
             PeerMessage::File(message) => self.on_file_message(from, message),
+            PeerMessage::Home(message) => self.on_home_message(from, message),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
         }
@@ -468,6 +471,7 @@ impl Node {
         let mut records = Vec::new();
         let mut iteration = Iteration::default();
         loop {
+            self.advance_homes();
             self.route_commands();
             let mut quiet = !self.run_proposer();
             quiet &= !self.advance_membership();
@@ -661,6 +665,7 @@ impl Node {
         if self.cluster.leader().is_some() {
             // Commands may have been lost if they were sent to the previous leader, or dropped while there was no
             // leader.
+            self.notify_submitters();
             self.connections.schedule_resend_all(self.now.tick);
             self.retry_due();
         }

@@ -7,16 +7,18 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::feature_levels::ACCOUNTS_LEVEL;
-use crate::chat::State;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
+use crate::chat::{LeaderHomeCommand, ServerHomeCommand, State};
 use crate::config::{Config, Retention, SettingSet};
 use crate::consensus::Cluster;
 use crate::consensus::message::EntryKind;
 use crate::limits;
-use crate::model::{AuthMode, Operation};
+use crate::model::{AuthMode, Operation, SequencedOperation};
 use crate::protocol::wire::{command, entry};
 use crate::storage::maintenance::{RetainedCheckpoint, RetentionStatus};
-use crate::types::{Blob, BlobBuilder, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, SessionId, Span, Tick};
+use crate::types::{
+    Blob, BlobBuilder, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, ServerId, SessionId, Span, Tick,
+};
 
 /// The maximum number of name releases and session expiries proposed at once.
 const DUE_MAX: usize = 256;
@@ -41,7 +43,7 @@ struct OpenEntry {
     bytes: usize,
 }
 
-/// The metadata needed to stamp a command.
+/// The metadata needed to stamp a command, or several that must stay together in one entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct CommandMetadata {
     /// The command's session and sequence number, if it belongs to a session.
@@ -50,15 +52,24 @@ pub(super) struct CommandMetadata {
     seen: Lamport,
     /// Whether the command can share a log entry with other commands.
     is_batchable: bool,
+    creates_room: bool,
+    /// The number of commands.
+    count: u8,
 }
 
 impl CommandMetadata {
     pub fn of(command: &Command<'_>) -> CommandMetadata {
         let head = command.head();
-        // A new room or session takes its id from the entry's index, so its command needs its own entry.
+        let creates_room = matches!(
+            command,
+            Command::Act(SequencedOperation { act: Operation::Create { .. } | Operation::Gather { .. }, .. })
+        );
+        // A new room, session or transaction takes its id from the entry's index, so its command needs its own entry.
         let (seen, is_batchable) = match command {
             Command::Open(open) => (open.lamport, false),
-            Command::Account(_) => (Lamport(0), false),
+            Command::Account(_) | Command::Server(ServerCommand::Homes(ServerHomeCommand::Prepare(_))) => {
+                (Lamport(0), false)
+            }
             // These can be expensive, and apply can only pause between entries.
             Command::Act(operation)
                 if matches!(
@@ -68,14 +79,35 @@ impl CommandMetadata {
             {
                 (operation.head.lamport, false)
             }
-            Command::Act(operation) => {
-                (operation.head.lamport, !matches!(operation.act, Operation::Create { .. } | Operation::Gather { .. }))
-            }
+            Command::Act(operation) => (operation.head.lamport, !creates_room),
             Command::Server(_) | Command::Leader(_) | Command::Mentioning(_) => {
                 (head.map_or(Lamport(0), |head| head.lamport), true)
             }
         };
-        CommandMetadata { number: head.map(|head| (head.session, head.seq)), seen, is_batchable }
+        CommandMetadata {
+            number: head.map(|head| (head.session, head.seq)),
+            seen,
+            is_batchable,
+            creates_room,
+            count: 1,
+        }
+    }
+
+    /// Returns whether the command was already applied, and can be skipped. The server that the client is connected to
+    /// finds the outcome in its own state.
+    pub fn is_applied(self, state: &State) -> bool {
+        self.number.is_some_and(|(session, seq)| state.session(session).is_some_and(|session| seq <= session.last))
+    }
+
+    /// Returns the metadata of this command with the header of a home's batch before it.
+    pub fn with_header(self) -> CommandMetadata {
+        CommandMetadata { number: None, count: self.count + 1, ..self }
+    }
+
+    /// Returns the metadata of these commands with one more, or `None` if they cannot share an entry.
+    pub fn followed_by(self, next: CommandMetadata) -> Option<CommandMetadata> {
+        let fits = self.is_batchable && next.is_batchable && usize::from(self.count) < limits::ENTRY_COMMANDS_MAX;
+        fits.then(|| CommandMetadata { seen: self.seen.max(next.seen), count: self.count + 1, ..self })
     }
 }
 
@@ -102,9 +134,20 @@ impl Proposer {
         self.queue.push_back((command, metadata));
     }
 
-    /// Like [`enqueue`](Proposer::enqueue), for a command from another server. It is dropped if it is malformed,
+    /// Like [`enqueue`](Proposer::enqueue), but records `server` as the home of a room that the command creates. This
+    /// happens with either ordering, so that existing rooms have homes after a switch.
+    pub fn enqueue_from(&mut self, server: ServerId, command: Blob, metadata: CommandMetadata, level: FeatureLevel) {
+        if !metadata.creates_room || level < FeatureLevel::HOMES {
+            return self.enqueue(command, metadata);
+        }
+        let mut both = command.to_vec();
+        command::encode_into(&Command::Leader(LeaderCommand::Homes(LeaderHomeCommand::Created { server })), &mut both);
+        self.enqueue(Blob::new(&both), CommandMetadata { count: 2, ..metadata });
+    }
+
+    /// Like [`enqueue_from`](Proposer::enqueue_from), for another server. It is dropped if it is malformed,
     /// leader-only, or not yet supported by all servers. Its client will be asked to resend.
-    pub fn enqueue_forwarded(&mut self, command: Blob, level: FeatureLevel) {
+    pub fn enqueue_forwarded(&mut self, from: ServerId, command: Blob, level: FeatureLevel) {
         let metadata = match command::decode(&command) {
             Ok(Command::Act(operation)) if operation.act.level() > level => return,
             Ok(Command::Mentioning(_) | Command::Server(ServerCommand::BackedUp { .. }))
@@ -113,11 +156,12 @@ impl Proposer {
                 return;
             }
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
+            Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
             Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,
             Ok(Command::Leader(_)) | Err(_) => return,
             Ok(command) => CommandMetadata::of(&command),
         };
-        self.enqueue(command, metadata);
+        self.enqueue_from(from, command, metadata, level);
     }
 
     /// Drops the queue after losing leadership. Clients will resend.
@@ -153,14 +197,11 @@ impl Proposer {
             && let Some((bytes, metadata)) = self.queue.pop_front()
         {
             self.queued_bytes -= bytes.len();
-            // Skip commands that were already applied. The server that the client is connected to finds the outcome in
-            // its own state.
-            let is_applied = |(session, seq)| state.session(session).is_some_and(|session| seq <= session.last);
-            if metadata.number.is_some_and(is_applied) {
+            if metadata.is_applied(state) {
                 continue;
             }
             let follows = stamper.stamp(now, metadata.seen);
-            if metadata.is_batchable && follows && open.fits(bytes.len(), bytes_max) {
+            if metadata.is_batchable && follows && open.fits(metadata.count, bytes.len(), bytes_max) {
                 self.stamped.extend_last(&bytes);
             } else {
                 self.stamped.push_with(|out| entry::payload_into(&stamper.stamp, &bytes, out));
@@ -168,8 +209,9 @@ impl Proposer {
                 open = OpenEntry::default();
             }
             used += bytes.len();
+            stamper.stamp.lamport.0 = stamper.stamp.lamport.0.saturating_add(u64::from(metadata.count) - 1);
             if metadata.is_batchable {
-                open.commands += 1;
+                open.commands += usize::from(metadata.count);
                 open.bytes += bytes.len();
             }
         }
@@ -237,9 +279,11 @@ impl Proposer {
 }
 
 impl OpenEntry {
-    /// Returns whether another command fits in this entry.
-    fn fits(self, bytes: usize, bytes_max: usize) -> bool {
-        (1..limits::ENTRY_COMMANDS_MAX).contains(&self.commands) && self.bytes + bytes <= bytes_max
+    /// Returns whether `count` more commands fit in this entry.
+    fn fits(self, count: u8, bytes: usize, bytes_max: usize) -> bool {
+        self.commands > 0
+            && self.commands + usize::from(count) <= limits::ENTRY_COMMANDS_MAX
+            && self.bytes + bytes <= bytes_max
     }
 }
 
@@ -275,7 +319,7 @@ impl Stamper {
 
 /// Returns the maximum total size of the commands in one entry. It is capped at an eighth of a segment, which matters
 /// only in tests with tiny segments.
-fn entry_bytes_max(config: &Config) -> usize {
+pub(super) fn entry_bytes_max(config: &Config) -> usize {
     let part = usize::try_from(config.log.segment_size / 8).unwrap_or(usize::MAX);
     part.min(limits::ENTRY_COMMANDS_BYTES_MAX)
 }

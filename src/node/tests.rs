@@ -37,6 +37,7 @@ pub(super) fn config(retention: Retention) -> Config {
         election: Election::Highest,
         leader: LeaderMode::Preferred,
         routing: Routing::Forward,
+        ordering: crate::model::RoomOrdering::Leader,
         timing: Timing {
             heartbeat_interval: span(100),
             failure_timeout: span(500),
@@ -429,7 +430,11 @@ fn commands_are_batched_but_creations_get_their_own_entry() {
         commands: commands.iter().map(command::encode).collect(),
     };
     let applied = server.node.state().applied();
-    server.step(Input::Peer(ServerId::new("server2").unwrap(), forward));
+    let sender = ServerId::new("server2").unwrap();
+    server.step(Input::Peer(sender, forward));
+    // The leader records the sender as the new room's home.
+    let created = LeaderCommand::Homes(crate::chat::LeaderHomeCommand::Created { server: sender });
+    commands.insert(limits::ENTRY_COMMANDS_MAX + 7, Command::Leader(created));
     let (mut last, mut sizes) = (Lamport(0), Vec::new());
     let mut sent = commands.iter();
     for index in applied.0 + 1..=server.node.state().applied().0 {
@@ -437,12 +442,12 @@ fn commands_are_batched_but_creations_get_their_own_entry() {
         let mut size = 0;
         for (stamp, command) in entry::parse_commands(&entry.payload).unwrap().map(Result::unwrap) {
             assert_eq!(Some(&command), sent.next());
-            assert!(stamp.lamport > last && stamp.lamport > command.head().unwrap().lamport);
+            assert!(stamp.lamport > last && command.head().is_none_or(|head| stamp.lamport > head.lamport));
             (last, size) = (stamp.lamport, size + 1);
         }
         sizes.push(size);
     }
-    assert_eq!(sizes, [limits::ENTRY_COMMANDS_MAX, 6, 1, 2, 2]);
+    assert_eq!(sizes, [limits::ENTRY_COMMANDS_MAX, 6, 2, 2, 2]);
 }
 
 #[test]

@@ -152,6 +152,8 @@ impl FeatureLevel {
     pub(crate) const SETTINGS: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, messages can have files.
     pub(crate) const FILES: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, rooms have homes.
+    pub(crate) const HOMES: FeatureLevel = FeatureLevel(7);
 }
 
 impl Lamport {

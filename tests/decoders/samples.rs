@@ -38,7 +38,7 @@ use crate::decoders::{CHECKPOINT, DIRECTORY, SEGMENT};
 
 /// Returns the valid samples for a decoder.
 pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
-    [general(decoder), crate::file_samples::for_decoder(decoder)].concat()
+    [general(decoder), crate::file_samples::for_decoder(decoder), crate::home_samples::for_decoder(decoder)].concat()
 }
 
 fn general(decoder: &str) -> Vec<Vec<u8>> {

@@ -9,6 +9,7 @@ use super::super::alerts::{Alert, AlertId};
 use super::super::command::KeyId;
 use super::super::files::{FileRecord, FileStage};
 use super::super::grants::{Grant, waiting_name};
+use super::super::homes::{Lease, Outcomes, Transaction};
 use super::super::inbox::{Audience, Reference};
 use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
@@ -18,8 +19,8 @@ use super::super::state::{LastBackup, MemberAudit, State};
 use super::super::versions::{Slot, Tenure, Version};
 use super::{SnapshotError, chunks};
 use crate::limits;
-use crate::model::{FileLimits, NotificationLevel};
-use crate::types::{AccountId, FeatureLevel, FileId, Lamport, LogIndex, Position, RoomId, Seq, SessionId};
+use crate::model::{FileLimits, NotificationLevel, RoomOrdering};
+use crate::types::{AccountId, FeatureLevel, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
 /// A batch of table entries in a checkpoint. Its contents are not part of the library's API.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -56,6 +57,11 @@ enum Record {
     MemberAudit(MemberAudit),
     FileLimits(FileLimits),
     File(FileId, Box<FileRecord>),
+    Ordering(RoomOrdering),
+    Home(RoomId, ServerId),
+    Lease(ServerId, Lease),
+    Transaction(Box<Transaction>),
+    TransactionOutcomes(Outcomes),
 }
 
 impl Records {
@@ -64,7 +70,8 @@ impl Records {
             table.map(move |(key, value)| record(key, value))
         }
         let settings = &state.notification_settings;
-        let backup = state.last_backup;
+        let (backup, homes) = (state.last_backup, &state.homes);
+        let outcomes = Some(homes.transactions.outcomes.clone()).filter(|it| *it != Outcomes::default());
         let creators = state.reminders.creators.iter().map(|(message, creator)| (*message, *creator));
         let records = each(state.accounts.grants.iter(), Record::Grant)
             .chain(each(state.accounts.owners.iter(), Record::AccountOwner))
@@ -92,7 +99,12 @@ impl Records {
             .chain(settings.escalations.iter().map(|(room, policy)| Record::Escalation(*room, policy.clone())))
             .chain((state.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(state.member_audit.clone())))
             .chain(Some(state.files.limits()).filter(|it| *it != FileLimits::default()).map(Record::FileLimits))
-            .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())));
+            .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())))
+            .chain(homes.is_on().then_some(Record::Ordering(homes.ordering())))
+            .chain(each(homes.all(), Record::Home))
+            .chain(each(homes.leases(), Record::Lease))
+            .chain(homes.transactions.all().map(|transaction| Record::Transaction(transaction.clone().into())))
+            .chain(outcomes.map(Record::TransactionOutcomes));
         // An alert can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
         chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
@@ -184,6 +196,26 @@ impl Record {
                 (std::mem::replace(&mut state.files.limits, limits) == FileLimits::default()).then_some(())
             }
             Record::File(id, record) => restore_file(state, id, *record),
+            Record::Ordering(ordering) => {
+                (ordering != state.homes.ordering() && !state.homes.is_on()).then(|| state.homes.set_ordering(ordering))
+            }
+            Record::Home(room, home) => {
+                let room = state.rooms.get(room).filter(|room| state.homes.home(room.id).is_none())?;
+                state.homes.set_home(room, Some(home));
+                Some(())
+            }
+            Record::Lease(server, lease) => {
+                (lease.epoch <= state.applied && state.homes.add_lease(server, lease)).then_some(())
+            }
+            Record::Transaction(transaction) => {
+                // The participants are the leaseholders, the coordinator and the new home.
+                let fits = transaction.id <= state.applied && transaction.awaited.len() <= limits::SERVERS_MAX + 2;
+                (fits && state.homes.transactions.begin(*transaction)).then_some(())
+            }
+            Record::TransactionOutcomes(outcomes) => {
+                (std::mem::replace(&mut state.homes.transactions.outcomes, outcomes) == Outcomes::default())
+                    .then_some(())
+            }
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;

@@ -33,13 +33,17 @@ impl State {
         Reply::Account { ticket: command.ticket, result }
     }
 
+    pub(super) fn principal_of_actor(&self, actor: Actor) -> Principal<'_> {
+        match actor {
+            Actor::Anonymous | Actor::Network(_) => Principal::Guest,
+            Actor::Key(key) => self.accounts.principal(&key, self.clock.time_ms),
+            Actor::Operator => Principal::Operator,
+        }
+    }
+
     /// Checks that the requester may make the change.
     fn authorize_account_command(&self, command: &AccountCommand<'_>) -> Result<(), ErrorCode> {
-        let principal = match &command.by {
-            Actor::Anonymous | Actor::Network(_) => Principal::Guest,
-            Actor::Key(key) => self.accounts.principal(key, self.clock.time_ms),
-            Actor::Operator => Principal::Operator,
-        };
+        let principal = self.principal_of_actor(command.by);
         let admin_check = authorize(self.auth, principal, Permission::Administer);
         let own = |account: AccountId| match principal {
             Principal::Account(own, _) if own.id == account => {
@@ -99,10 +103,11 @@ impl State {
             | Change::Ban { .. }
             | Change::Unban { .. }
             | Change::Configure(_) => admin_check,
+            Change::Room(room, action) => self.authorize_room_action(command.by, *room, *action),
         }
     }
 
-    /// Applies an authorized change. Returns whether it modified anything.
+    /// Applies an authorized change. Returns whether there is anything to audit.
     fn apply_account_change(
         &mut self,
         index: LogIndex,
@@ -173,6 +178,7 @@ impl State {
             }
             Change::Unban { network } => Ok(self.bans.remove(network)),
             Change::Configure(setting) => Ok(self.configure(*setting)),
+            Change::Room(room, action) => self.apply_room_action(command.by, *room, *action),
         }
     }
 

@@ -16,6 +16,7 @@ impl State {
                 self.server_file_command(command);
                 Reply::None
             }
+            ServerCommand::Homes(command) => self.server_home_command(command),
             ServerCommand::Skip { head, code } => self.skip_operation(head, *code),
             ServerCommand::Touch { sessions, .. } => {
                 for session in sessions {
@@ -52,6 +53,7 @@ impl State {
         match command {
             LeaderCommand::Release { session, user } => self.release_idle_session(*session, user, events),
             LeaderCommand::Files(command) => self.leader_file_command(command),
+            LeaderCommand::Homes(command) => return self.leader_home_command(*command),
             LeaderCommand::Expire { session } => self.expire(*session),
             LeaderCommand::ForgetKeys => {
                 if let Some(until_ms) = self.clock.age_ms.checked_sub(self.settings.session_expiry_ms) {

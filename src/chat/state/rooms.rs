@@ -282,8 +282,7 @@ impl State {
         let own = self.account_of(id)?;
         let target_room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
         let privacy = target_room.privacy();
-        // The lobby cannot be changed. Neither can a direct message, because all of its participants are equal.
-        if room == RoomId::LOBBY || privacy == Privacy::Direct {
+        if !target_room.is_changeable() {
             return Err(ErrorCode::NotPermitted);
         }
         match change {
@@ -299,7 +298,7 @@ impl State {
                 if self.is_hardened() && target_room.name.folded != name.folded {
                     self.rooms.renamed.insert(room, self.applied);
                 }
-                self.vacate_name(own, room);
+                self.vacate_name(Owner::Account(own), room);
                 self.rooms.rename(room, name);
                 self.rooms.claim_name(own, room);
                 self.rooms.contest_vacant_name(room, None);
@@ -315,9 +314,7 @@ impl State {
                 }
             }
             RoomChange::Deleted => {
-                self.vacate_name(own, room);
-                self.evict_sessions(room, |_, _| true);
-                self.remove_room(room);
+                self.delete_room(Owner::Account(own), room);
                 return Ok(Outcome::Done);
             }
         }
@@ -325,12 +322,18 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Records the current name of a public room that `account` is about to rename or delete, so that a private room
+    pub(super) fn delete_room(&mut self, by: Owner, id: RoomId) {
+        self.vacate_name(by, id);
+        self.evict_sessions(id, |_, _| true);
+        self.remove_room(id);
+    }
+
+    /// Records the current name of a public room that `by` is about to rename or delete, so that a private room
     /// cannot take the name over.
-    fn vacate_name(&mut self, account: AccountId, id: RoomId) {
+    fn vacate_name(&mut self, by: Owner, id: RoomId) {
         if let Some(room) = self.rooms.get(id).filter(|room| self.is_hardened() && room.privacy() == Privacy::Everybody)
         {
-            let (name, entry) = (room.name.folded.clone(), self.entry(Owner::Account(account), ()));
+            let (name, entry) = (room.name.folded.clone(), self.entry(by, ()));
             self.rooms.private.vacated.insert_evicting(name, entry, limits::VACATED_NAMES_MAX);
         }
     }
@@ -338,6 +341,7 @@ impl State {
     fn remove_room(&mut self, id: RoomId) {
         if let Some(room) = self.rooms.remove(id) {
             self.deleted_room_messages += room.seq.0;
+            self.homes.set_home(&room, None);
             self.forget_messages(id);
             self.remove_files_of(id);
             self.read_markers.forget_room(id);

@@ -32,6 +32,7 @@ impl State {
             match setting {
                 Setting::Auth(auth) => self.auth = auth,
                 Setting::SessionExpiry(span) => self.settings.session_expiry_ms = span.as_ms(),
+                Setting::Ordering(ordering) => self.homes.set_ordering(ordering),
                 _ => setting.write_to_file_limits(&mut self.files.limits),
             }
         }

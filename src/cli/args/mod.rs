@@ -7,6 +7,7 @@ pub mod bench;
 mod completions;
 pub mod member;
 pub mod restore;
+pub mod rooms;
 pub mod settings;
 pub mod setup;
 pub mod syncnet;
@@ -129,6 +130,10 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &accounts::KEYS_LIST,
         &accounts::AUDIT,
         &restore::RESTORE,
+        &rooms::ROOM,
+        &rooms::LIST,
+        &rooms::MOVE,
+        &rooms::DELETE,
         &settings::CONFIG,
         &settings::GET,
         &settings::SET,

@@ -8,6 +8,7 @@ use super::backup::{self, BackupCommand};
 use super::bench::{self, Bench, COMMON};
 use super::completions::{self, COMPLETIONS};
 use super::member::{self, MemberCommand};
+use super::rooms::{self, RoomCommand};
 use super::settings::{self, ConfigCommand};
 use super::setup::{self, SERVER_ID, SetupCommand};
 use super::{Opt, Parsed, Table, UsageError};
@@ -46,6 +47,7 @@ pub static MAIN: Table = Table {
         ("watch", "Show cluster status and refresh it periodically"),
         ("lead", "Transfer leadership to another server"),
         ("member", "List and change the servers of the cluster"),
+        ("room", "List, move or delete rooms"),
         ("demo", "Run a temporary local cluster"),
         ("user", "Manage user accounts"),
         ("invite", "Manage invitations for new accounts"),
@@ -274,6 +276,8 @@ pub enum Command {
     },
     /// Show or change cluster-wide settings.
     Config(ConfigCommand),
+    /// List, move or delete rooms.
+    Room(RoomCommand),
     /// Create or renew TLS certificates.
     Cert {
         /// Cluster configuration from `--config`.
@@ -339,6 +343,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         "lead" if table == &MAIN => Some(&LEAD),
         "member" if table == &MAIN => Some(&member::MEMBER),
         "set-address" if table == &member::MEMBER => Some(&member::SET_ADDRESS),
+        "room" if table == &MAIN => Some(&rooms::ROOM),
+        _ if table == &rooms::ROOM => rooms::table(word),
         "demo" if table == &MAIN => Some(&DEMO),
         "log" if table == &MAIN => Some(&LOG),
         "verify" if table == &LOG => Some(&VERIFY),
@@ -365,6 +371,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
     };
     let admin = accounts::parse_admin(table, &mut matches)?;
     let config = settings::parse(table, &mut matches)?;
+    let room = rooms::parse(table, &mut matches)?;
     let setup = setup::parse(table, &mut matches)?;
     let backup = backup::parse(table, &mut matches)?;
     let member = member::parse(table, &mut matches)?;
@@ -379,6 +386,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         Command::Admin { admin, json, config }
     } else if let Some(config) = config {
         Command::Config(config)
+    } else if let Some(room) = room {
+        Command::Room(room)
     } else if let Some(setup) = setup {
         Command::Setup(setup)
     } else if let Some(backup) = backup {
@@ -421,7 +430,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
             directory.ok_or_else(|| table.usage_error("DIR is missing; specify a server's data directory"))?;
         let json = matches.flag("json");
         if table == &VERIFY { Command::Verify { directory, json } } else { Command::Dump { directory, json, from, to } }
-    } else if table != &MAIN && table != &LOG && table != &settings::CONFIG && table != &bench::BENCH {
+    } else if ![&MAIN, &LOG, &settings::CONFIG, &rooms::ROOM, &bench::BENCH].contains(&table) {
         Command::Bench(bench::parse(table, &matches)?)
     } else {
         let words: Vec<&str> = table.subcommands.iter().map(|(name, _)| *name).collect();

@@ -11,6 +11,7 @@ pub(crate) mod meter;
 pub mod remembering;
 pub mod render;
 pub mod requester;
+pub mod rooms;
 pub mod search;
 pub mod send;
 pub mod send_file;

@@ -10,6 +10,7 @@ use crate::client::core::calls::{Event, Options, Query};
 use crate::client::link::Client;
 use crate::model::ErrorCode;
 use crate::tls::trust::TlsConnector;
+use crate::types::FeatureLevel;
 
 /// An exit code and an error message.
 pub type Failure = (u8, String);
@@ -41,6 +42,16 @@ impl Requester {
     /// Returns the exit code and message if the query is rejected or times out.
     pub fn query(&mut self, query: Query) -> Result<Event, Failure> {
         self.try_query(query)?.map_err(|(code, text)| (rejection_code(code), text))
+    }
+
+    /// Fails if the server is too old for `command`. It would close the connection instead of rejecting the request.
+    pub(crate) fn require_level(&mut self, level: FeatureLevel, command: &str) -> Result<(), Failure> {
+        match self.try_query(Query::Status)? {
+            Ok(Event::Status { row, .. }) if row.supports < level => {
+                Err((EXIT_REJECTED, format!("{} does not support `{command}`: upgrade it", row.id)))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Returns the address of the last server that was connected.

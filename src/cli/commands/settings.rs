@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::json::to_json;
 use super::render::{columns, sanitize};
 use super::requester::{Failure, Requester};
-use super::{EXIT_REJECTED, EXIT_USAGE, rejection_code};
+use super::{EXIT_USAGE, rejection_code};
 use crate::cli::args::settings::ConfigCommand;
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
@@ -37,12 +37,7 @@ pub fn run(
 ) -> Result<Report, Failure> {
     let options = operator.options().map_err(|error| (EXIT_USAGE, error.0))?;
     let mut requester = Requester::start(options, trust, Some(timeout))?;
-    // A server of an earlier release would close the connection instead of rejecting the request.
-    if let Ok(Event::Status { row, .. }) = requester.try_query(Query::Status)?
-        && row.supports < FeatureLevel::SETTINGS
-    {
-        return Err((EXIT_REJECTED, format!("{} does not support `syncnetctl config`: upgrade it", row.id)));
-    }
+    requester.require_level(FeatureLevel::SETTINGS, "syncnetctl config")?;
     let mut send = |request| {
         requester.reset_timeout(timeout);
         match requester.try_query(Query::Account(AccountRequest::Administer(request)))? {

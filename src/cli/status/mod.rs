@@ -7,6 +7,7 @@ mod discovery;
 mod failures;
 mod files;
 pub mod health;
+mod homes;
 pub mod members;
 pub mod query;
 pub mod ready;

@@ -5,11 +5,12 @@ use serde::Serialize;
 use super::config_issues;
 use super::files::{self, JsonCopies, JsonFiles};
 use super::health::{Health, ServerRow, Verdict, is_unreachable, missing_links, reported_faults};
+use super::homes;
 use super::query::Survey;
 use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
-use crate::model::{CertificateValidity, ClusterEvent, MemberRole, Role, StatusRow};
+use crate::model::{CertificateValidity, ClusterEvent, HomesJson, MemberRole, Role, StatusRow};
 use crate::types::{FeatureLevel, ServerId};
 
 /// Number of events shown below the table, chosen to fit a 24-line screen.
@@ -85,6 +86,7 @@ impl ClusterReport {
             text += &format!("\nMembers: {}", voters::describe_voters(roles.iter().copied()));
         }
         text.extend(files::summary(rows).map(|line| format!("\n{line}")));
+        text.extend(homes::summary(rows).iter().map(|(label, line)| format!("\n{label}: {line}")));
         text += &format!("\n{}\n", sanitize(&self.verdict.to_string()));
         text.extend(files::advice(rows).iter().map(|advice| format!("{advice}\n")));
         if let Some(advice) = self.outage_advice() {
@@ -179,6 +181,7 @@ impl ClusterReport {
             notes: config_issues::notes(&self.survey.rows),
             missing_links: missing_links(&self.survey.rows).into_iter().collect(),
             files: JsonFiles::new(&self.survey.rows),
+            homes: homes::latest(&self.survey.rows).map(HomesJson::of),
         };
         // Serializing strings and numbers cannot fail.
         serde_json::to_string(&report).unwrap_or_default()
@@ -211,6 +214,9 @@ impl ClusterReport {
                 None => "leader none".to_string(),
             });
         }
+        let known = previous.map_or_else(Vec::new, |report| homes::summary(&report.survey.rows));
+        let changed = homes::summary(&self.survey.rows).into_iter().filter(|line| !known.contains(line));
+        lines.extend(changed.map(|(label, line)| format!("{} {line}", label.to_lowercase())));
         if previous.map(|report| &report.verdict) != Some(&self.verdict) {
             lines.push(sanitize(&format!("health {}", self.verdict)));
         }
@@ -290,6 +296,8 @@ struct JsonReport<'a> {
     missing_links: Vec<(ServerId, ServerId)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     files: Option<JsonFiles<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    homes: Option<HomesJson<'a>>,
 }
 
 /// For an offline server, all fields except the ID, status, ring position and address are `null`.

@@ -51,6 +51,7 @@ fn a_value_means_the_same_as_in_the_file() {
         ("cluster.election", "lcr"),
         ("cluster.leader", "sticky"),
         ("cluster.routing", "redirect"),
+        ("cluster.ordering", "home"),
         ("timing.heartbeat_interval", "50ms"),
         ("timing.failure_timeout", "2s"),
         ("timing.election_timeout", "1500ms"),

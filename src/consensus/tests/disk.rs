@@ -185,6 +185,7 @@ pub fn config(servers: usize, election: Election, leader: LeaderMode) -> Config 
         election,
         leader,
         routing: Routing::Forward,
+        ordering: crate::model::RoomOrdering::Leader,
         timing: Timing {
             heartbeat_interval: Span::from_ms(100),
             failure_timeout: Span::from_ms(500),

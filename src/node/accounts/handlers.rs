@@ -11,7 +11,7 @@ use crate::chat::command::{Actor, Change, KeyId, NewKey};
 use crate::limits;
 use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
-    ErrorCode, InvitationInfo, KeyInfo, KeySpec, Response, SecretString,
+    ErrorCode, InvitationInfo, KeyInfo, KeySpec, Response, RoomRequest, SecretString,
 };
 use crate::protocol::wire::auth;
 use crate::types::{AccountId, ConnId, FeatureLevel, Origin};
@@ -105,6 +105,7 @@ impl Node {
                 let (by, author) = self.author(conn);
                 self.propose_change(requester, by, &author, &name, Change::RemoveKeys { account, keys })?;
             }
+            AccountRequest::Rooms(request) => return self.handle_room_request(requester, request),
             AccountRequest::Administer(request) => {
                 self.authorize(conn, Permission::Administer)?;
                 return self.administer(requester, request);
@@ -315,7 +316,7 @@ impl Node {
     }
 
     /// Returns the actor and the author name to record for a change requested on this connection.
-    fn author(&self, conn: ConnId) -> (Actor, String) {
+    pub(super) fn author(&self, conn: ConnId) -> (Actor, String) {
         match (self.principal_of(conn), self.key_of(conn)) {
             (Principal::Operator, _) => (Actor::Operator, format!("operator of {}", self.me)),
             (Principal::Account(account, _), Some(key)) => (Actor::Key(key), account.name.shown.to_string()),
@@ -380,7 +381,7 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
     }
 }
 
-/// Returns whether a request that refers to an account, key, invitation or setting is small enough to defer. An
+/// Returns whether a request that refers to an account, key, invitation, setting or room is small enough to defer. An
 /// oversized request cannot match anything, so it does not need to wait.
 pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
     let bytes = match request {
@@ -392,6 +393,8 @@ pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
             AccountChange::Password(new) | AccountChange::PasswordAndRevoke(new) => name.len().max(new.0.len()),
             _ => name.len(),
         },
+        AccountRequest::Rooms(RoomRequest::Move { room, .. } | RoomRequest::Delete { room }) => room.len(),
+        AccountRequest::Rooms(RoomRequest::List { .. }) => 0,
         _ => return false,
     };
     bytes <= limits::PASSWORD_BYTES.1

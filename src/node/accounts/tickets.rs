@@ -3,7 +3,7 @@
 use sha2::{Digest, Sha256};
 
 use crate::chat::command::KeyId;
-use crate::model::{AccountChange, AccountRequest, AdminRequest};
+use crate::model::{AccountChange, AccountRequest, AdminRequest, RoomRequest};
 use crate::protocol::wire::auth;
 
 /// Hashes a client's retry key together with the principal, the operation and its target, so that an unrelated request
@@ -30,7 +30,11 @@ pub(super) fn ticket(retry_key: u64, key: Option<KeyId>, is_operator: bool, requ
 fn operation(request: &AccountRequest) -> String {
     let number = |id: KeyId| u128::from_le_bytes(id.0);
     match request {
-        AccountRequest::Whoami | AccountRequest::Keys { .. } => "query".to_string(),
+        AccountRequest::Whoami | AccountRequest::Keys { .. } | AccountRequest::Rooms(RoomRequest::List { .. }) => {
+            "query".to_string()
+        }
+        AccountRequest::Rooms(RoomRequest::Move { room, to }) => format!("move-room {to} {room}"),
+        AccountRequest::Rooms(RoomRequest::Delete { room }) => format!("delete-room {room}"),
         AccountRequest::Login { name, .. } => format!("login {name}"),
         AccountRequest::Register { name, .. } => format!("register {name}"),
         AccountRequest::Logout => "logout".to_string(),

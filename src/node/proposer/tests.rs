@@ -75,7 +75,7 @@ fn drops_forwarded_leader_only_commands() {
     let trim = Command::Leader(LeaderCommand::Trim { index: LogIndex(1) });
     let mut proposer = Proposer::default();
     for (command, queued) in [(trim, 0), (Command::Leader(LeaderCommand::ForgetKeys), 0), (touch, 1)] {
-        proposer.enqueue_forwarded(command::encode(&command), FeatureLevel::RELEASED);
+        proposer.enqueue_forwarded(crate::types::ServerId::UNNAMED, command::encode(&command), FeatureLevel::RELEASED);
         assert_eq!(proposer.queue.len(), queued, "{command:?}");
     }
 }

@@ -30,7 +30,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "main.js" "base/dialog.js" "base/dom.js" "base/store.js" "base/time.js" "talk/alerts.js" "talk/chat.js" "talk/link.js" "talk/rooms.js"
     "talk/session.js" "messages/composer.js" "messages/messages.js" "messages/rows.js" "around/about.js" "around/keys.js" "around/notify.js"
     "around/people.js" "around/search.js" "around/settings.js" "around/sidebar.js" "around/switcher.js" "around/welcome.js"
-    "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
+    "cluster/homes.js" "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
     "talk/inbox.js" "talk/mentions.js" "talk/reading.js" "talk/timeline.js" "talk/watcher.js" "messages/alert.js" "around/overview.js"
     "around/notification_settings.js" "talk/handling.js" "talk/unread.js" "base/site.js" "talk/diagnosis.js" "talk/invitation.js"
     "talk/continuity.js" "talk/drafts.js" "base/policy.js"

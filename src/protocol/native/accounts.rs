@@ -23,6 +23,7 @@ pub(super) fn write_request(request: &AccountRequest, out: &mut FieldWriter<'_>)
         AccountRequest::AddKey(key) => out.field(5u8).record(|out| write_offer(key, out)),
         AccountRequest::Keys { name } => out.field((6u8, name)),
         AccountRequest::RemoveKey { name, which } => out.field((7u8, name, which)),
+        AccountRequest::Rooms(request) => out.field((19u8, request)),
         AccountRequest::Administer(request) => {
             write_admin_request(request, out);
             out
@@ -72,6 +73,7 @@ pub(super) fn read_request(fields: &mut FieldReader<'_>) -> Result<AccountReques
         5 => AccountRequest::AddKey(fields.record(read_offer)?),
         6 => AccountRequest::Keys { name: fields.field()? },
         7 => AccountRequest::RemoveKey { name: fields.field()?, which: fields.field()? },
+        19 => AccountRequest::Rooms(fields.field()?),
         other => AccountRequest::Administer(read_admin_request(other, fields)?),
     })
 }
@@ -115,6 +117,7 @@ pub(super) fn write_response(response: &AccountResponse, out: &mut FieldWriter<'
         AccountResponse::Settings(all) => out.field(6u8).records(all, |setting, out| {
             out.field(setting);
         }),
+        AccountResponse::Rooms(all, more) => out.field((7u8, all, more)),
     };
 }
 
@@ -127,6 +130,7 @@ pub(super) fn read_response(fields: &mut FieldReader<'_>) -> Result<AccountRespo
         4 => AccountResponse::Invitations(fields.records(read_invitation)?),
         5 => AccountResponse::Bans(fields.records(read_ban)?),
         6 => AccountResponse::Settings(fields.records(FieldReader::field)?),
+        7 => AccountResponse::Rooms(fields.field()?, fields.field()?),
         other => return Err(unknown_tag("response", other)),
     })
 }

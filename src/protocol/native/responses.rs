@@ -460,8 +460,11 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     if out.version >= RECORDS_VERSION {
         out.field((row.level, row.supports, row.serves)).field((row.configured_auth, row.has_untracked_alerts));
         out.field(&row.health).field(&row.web_url);
-        if row.health.files.is_some() {
+        if row.health.files.is_some() || row.health.homes.is_some() {
             out.field(&row.health.files);
+        }
+        if row.health.homes.is_some() {
+            out.field(&row.health.homes);
         }
     }
 }
@@ -489,7 +492,7 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
             _ => Default::default(),
         };
     if fields.version >= RECORDS_VERSION {
-        health.files = fields.field()?;
+        (health.files, health.homes) = (fields.field()?, fields.field()?);
     }
     Ok(StatusRow {
         id,

@@ -7,8 +7,8 @@ use serde::Serialize;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use crate::model::{
     AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse,
-    HistoryCheck, Hit, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy,
-    Response, RoomEvent, RoomInfo, RoomRole, Watched,
+    HistoryCheck, Hit, HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome,
+    Privacy, Response, RoomEvent, RoomInfo, RoomRole, Watched,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -112,6 +112,9 @@ enum WebSocketResponse<'a> {
         /// Empty while the configured servers are the members, and all vote.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         members: Vec<MemberJson>,
+        /// Absent if the leader orders all rooms.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        homes: Option<HomesJson<'a>>,
     },
     Past {
         id: u64,
@@ -369,6 +372,7 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             commit: row.commit,
             uptime: row.uptime_ms,
             warnings: row.warnings(),
+            homes: row.health.homes.as_ref().map(HomesJson::of),
             members: row.health.membership.roles.iter().map(|&(id, role)| MemberJson { id, role }).collect(),
         },
         Response::Past { id, past } => WebSocketResponse::Past { id: *id, past },

@@ -1,6 +1,5 @@
 //! The command encoding, used both on the wire and in the log: kind, version, length, body. The bytes that a client
 //! sends are stored in the log unchanged (see [`super::entry`]). Kind numbers are assigned here and must never change.
-//! Kinds 48, 49 and 50 are reserved for commands that span replication groups (prepare, decide, forget).
 
 use std::borrow::Cow;
 
@@ -54,6 +53,8 @@ const REMIND: u16 = 44;
 const ESCALATE: u16 = 45;
 const MENTIONING: u16 = 46;
 const BACKED_UP: u16 = 47;
+const SERVER_HOMES: u16 = 48;
+const LEADER_HOMES: u16 = 49;
 const SERVER_FILES: u16 = 51;
 const LEADER_FILES: u16 = 52;
 const ACCOUNT: u16 = 64;
@@ -92,7 +93,9 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
         Command::Server(ServerCommand::Seen { marks }) => write_command(SEEN, marks, out),
         Command::Server(ServerCommand::BackedUp { index }) => write_command(BACKED_UP, index, out),
         Command::Server(ServerCommand::Files(command)) => write_command(SERVER_FILES, command, out),
+        Command::Server(ServerCommand::Homes(command)) => write_command(SERVER_HOMES, command, out),
         Command::Leader(command) => match command {
+            LeaderCommand::Homes(command) => write_command(LEADER_HOMES, command, out),
             LeaderCommand::Files(command) => write_command(LEADER_FILES, command, out),
             LeaderCommand::Remind { room, seq, user, text } => write_command(REMIND, (room, seq, user, text), out),
             LeaderCommand::Escalate { room, alert, seq, user, text } => {
@@ -216,6 +219,8 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
         BACKED_UP => Command::Server(ServerCommand::BackedUp { index: read_body(body, "backed up")? }),
+        SERVER_HOMES => Command::Server(ServerCommand::Homes(read_body(body, "transaction step")?)),
+        LEADER_HOMES => Command::Leader(LeaderCommand::Homes(read_body(body, "home decision")?)),
         SERVER_FILES => Command::Server(ServerCommand::Files(read_body(body, "file report")?)),
         LEADER_FILES => Command::Leader(LeaderCommand::Files(read_body(body, "file decision")?)),
         REMIND => {

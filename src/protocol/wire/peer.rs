@@ -7,6 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::files::FilePeerMessage;
+use super::homes::HomeMessage;
 use super::{Error, append, decode, encode, frame};
 use crate::config::SettingSet;
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
@@ -114,6 +115,8 @@ pub enum PeerMessage {
     Settings(Box<AnnouncedSettings>),
     /// A message about the bytes of a file.
     File(FilePeerMessage),
+    /// A message about room homes.
+    Home(HomeMessage),
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -129,7 +132,7 @@ pub struct AnnouncedSettings {
 }
 
 /// Deserializes blobs into a single shared allocation.
-fn deserialize_shared_blobs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
+pub(super) fn deserialize_shared_blobs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
     let mut pieces = BlobBuilder::default();
     for piece in Vec::<&'de [u8]>::deserialize(deserializer)? {
         pieces.push(piece);
@@ -163,6 +166,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::ConfiguredAuth(_)
             | PeerMessage::Settings(_)
             | PeerMessage::File(_)
+            | PeerMessage::Home(_)
             | PeerMessage::Presence { .. } => false,
         };
         if !used_fast_path {

@@ -2,6 +2,7 @@
 
 import { at, button, is_busy, make, shape } from "../base/dom.js";
 import { exactly } from "../base/time.js";
+import { homes_section } from "./homes.js";
 import { list, spare, warn } from "./servers.js";
 import { TIME, tracks } from "./tracks.js";
 import { Watch } from "./watch.js";
@@ -90,6 +91,7 @@ export class Cluster {
       make("dl", { class: "figures" }, ...figures.map(([name, figure]) => make("div", {}, make("dt", {}, name), make("dd", {}, figure)))),
       make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server, this.chat.link.roles),
       make("h2", {}, "Servers"), table(watch, servers, commit, this.chat.link.roles),
+      ...homes_section(said.map((one) => one.status)),
       make("h2", {}, "Events"),
       make("ol", { class: "events" }, ...past.events.toReversed().map((/** @type {any} */ event) =>
         make("li", {}, make("time", {}, exactly(event.at_ms)), make("b", {}, event.server), make("span", {}, event.text)))),

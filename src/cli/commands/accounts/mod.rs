@@ -280,6 +280,7 @@ pub fn format_response(response: &AccountResponse, summary: &str, json: bool) ->
         AccountResponse::Keys(infos) => keys(infos, json),
         AccountResponse::Invitations(infos) => invitations(infos, json),
         AccountResponse::Bans(infos) => bans(infos, json),
+        AccountResponse::Rooms(rooms, _) => super::rooms::format_all(rooms, json),
         AccountResponse::Settings(infos) => super::settings::format_all(infos, json),
     }
 }

@@ -2,7 +2,7 @@
 
 use super::OfflineDirectory;
 use super::fields::{FieldValue, Fields};
-use super::file_commands;
+use super::{file_commands, home_commands};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
@@ -236,6 +236,7 @@ fn command(command: &Command) -> Fields {
         |name: &str, head: &OperationHeader| of(name).number("session", head.session.0).number("seq", head.seq.0);
     match command {
         Command::Server(ServerCommand::Files(command)) => file_commands::server_command(command),
+        Command::Server(ServerCommand::Homes(command)) => home_commands::server_command(command),
         Command::Act(SequencedOperation { head, user, act: operation }) => {
             let by = |name: &str| from(name, head).text("user", &**user);
             match operation {
@@ -335,6 +336,7 @@ fn command(command: &Command) -> Fields {
             of("seen").with("marks", FieldValue::Rows(marks.iter().map(mark).collect()))
         }
         Command::Leader(command) => match command {
+            LeaderCommand::Homes(command) => home_commands::leader_command(*command),
             LeaderCommand::Files(command) => file_commands::leader_command(command),
             LeaderCommand::Release { session, user } => {
                 of("release").number("session", session.0).text("user", &**user)

@@ -1,0 +1,94 @@
+//! Runs `syncnetctl room`.
+
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::json::to_json;
+use super::render::{columns, sanitize};
+use super::requester::{Failure, Requester};
+use super::{EXIT_USAGE, rejection_code};
+use crate::cli::args::rooms::RoomCommand;
+use crate::client::core::calls::{Event, Query};
+use crate::client::target::Operator;
+use crate::model::{AccountRequest, AccountResponse, Privacy, RoomHome, RoomRequest};
+use crate::tls::trust::TlsConnector;
+use crate::types::{FeatureLevel, RoomId, ServerId};
+
+/// Runs the command, and returns what it prints. The timeout applies to each request.
+///
+/// # Errors
+/// Returns the exit code and message of the first request that fails.
+pub fn run(
+    operator: &Operator,
+    trust: TlsConnector,
+    RoomCommand { mut request, json }: RoomCommand,
+    timeout: Duration,
+) -> Result<String, Failure> {
+    let options = operator.options().map_err(|error| (EXIT_USAGE, error.0))?;
+    let mut requester = Requester::start(options, trust, Some(timeout))?;
+    requester.require_level(FeatureLevel::HOMES, "syncnetctl room")?;
+    let mut rooms = Vec::new();
+    loop {
+        requester.reset_timeout(timeout);
+        let response = requester.try_query(Query::Account(AccountRequest::Rooms(request.clone())))?;
+        let response = response.map_err(|(code, text)| (rejection_code(code), text))?;
+        let Event::Account { told: AccountResponse::Rooms(page, more), .. } = response else { break };
+        let Some(last) = page.last().map(|room| room.id) else { break };
+        rooms.extend(page);
+        if !more {
+            break;
+        }
+        request = RoomRequest::List { after: last };
+    }
+    let lines = match request {
+        RoomRequest::List { .. } => format_all(&rooms, json),
+        RoomRequest::Move { room, to } if json => {
+            vec![to_json(&JsonChange { name: &room, home: Some(to), deleted: false })]
+        }
+        RoomRequest::Move { room, to } => vec![format!("the home of {} is now {to}", sanitize(&room))],
+        RoomRequest::Delete { room } if json => vec![to_json(&JsonChange { name: &room, home: None, deleted: true })],
+        RoomRequest::Delete { room } => vec![format!("deleted the room {}", sanitize(&room))],
+    };
+    Ok(lines.iter().map(|line| format!("{line}\n")).collect())
+}
+
+fn visibility(room: &RoomHome) -> &'static str {
+    match room.privacy {
+        Privacy::Everybody => "public",
+        Privacy::Members => "private",
+        Privacy::Direct => "direct",
+    }
+}
+
+/// Formats rooms as a table, or as one JSON object per line.
+pub(super) fn format_all(rooms: &[RoomHome], json: bool) -> Vec<String> {
+    if json {
+        let object = |room: &RoomHome| {
+            let RoomHome { id, ref name, home, ordered_by, .. } = *room;
+            to_json(&JsonRoom { name, home, ordered_by, visibility: visibility(room), id })
+        };
+        return rooms.iter().map(object).collect();
+    }
+    let server = |id: Option<ServerId>| id.map_or_else(|| "-".to_string(), |id| id.to_string());
+    let rows =
+        rooms.iter().map(|it| [sanitize(&it.name), server(it.home), server(it.ordered_by), visibility(it).into()]);
+    let heading = ["ROOM", "HOME", "ORDERED BY", "VISIBILITY"].map(str::to_string);
+    columns(&std::iter::once(heading).chain(rows).collect::<Vec<_>>()).0
+}
+
+#[derive(Serialize)]
+struct JsonRoom<'a> {
+    name: &'a str,
+    home: Option<ServerId>,
+    ordered_by: Option<ServerId>,
+    visibility: &'static str,
+    id: RoomId,
+}
+
+#[derive(Serialize)]
+struct JsonChange<'a> {
+    name: &'a str,
+    home: Option<ServerId>,
+    deleted: bool,
+}

@@ -1,0 +1,28 @@
+//! Describes the rooms per server and the transactions, with `ordering = "home"`.
+
+use super::health::ServerRow;
+use crate::model::{HomeStatus, ServerRooms, TransactionCounts};
+
+/// Returns the report of the server that is most up to date.
+pub(super) fn latest(rows: &[ServerRow]) -> Option<&HomeStatus> {
+    let online = rows.iter().filter_map(|row| row.answer.as_ref());
+    online.max_by_key(|row| (row.serves, row.applied))?.health.homes.as_ref()
+}
+
+/// Returns the label and the text of each line. There are none if the leader orders all rooms.
+pub(super) fn summary(rows: &[ServerRow]) -> Vec<(&'static str, String)> {
+    let Some(HomeStatus { servers, transactions, last_abort }) = latest(rows) else { return Vec::new() };
+    let TransactionCounts { committed, aborted, open } = transactions;
+    let mut outcomes = format!("{committed} committed, {aborted} aborted, {open} open");
+    outcomes.extend(last_abort.map(|abort| format!(" (last abort: {abort})")));
+    vec![("Rooms", servers.iter().map(describe).collect::<Vec<_>>().join(", ")), ("Transactions", outcomes)]
+}
+
+fn describe(&ServerRooms { server, home_rooms, ordered_rooms, is_active }: &ServerRooms) -> String {
+    let own = if is_active { home_rooms } else { 0 };
+    match ordered_rooms.saturating_sub(own) {
+        0 if own < home_rooms => format!("{server} {home_rooms} (the leader stands in)"),
+        0 => format!("{server} {home_rooms}"),
+        _ => format!("{server} {home_rooms} (orders {ordered_rooms} as the leader)"),
+    }
+}
