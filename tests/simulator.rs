@@ -30,6 +30,8 @@ const FIXED_MEMBERSHIP: u64 = 60;
 const FIXED_FILES: u64 = 30;
 /// The number of fixed seeds of the file access mix.
 const FIXED_FILE_ACCESS: u64 = 12;
+/// The number of fixed seeds of the homes mix.
+const FIXED_HOMES: u64 = 40;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
 
@@ -118,6 +120,11 @@ fn alerts_escalations_and_inboxes_match_the_reference_models() {
 #[test]
 fn invariants_hold_while_the_membership_changes() {
     assert_seeds_pass(Mix::Membership, 1, FIXED_MEMBERSHIP, 1, 1);
+}
+
+#[test]
+fn rooms_keep_the_order_of_their_homes() {
+    assert_seeds_pass(Mix::Homes, 1, FIXED_HOMES, 1, 1);
 }
 
 #[test]

@@ -503,6 +503,10 @@ impl World {
             {
                 Ok(())
             }
+            Event::Remark(text) if text.starts_with("the transaction was aborted") => {
+                self.last_remark = text;
+                Ok(())
+            }
             // These explain the rejection of a direct upload, or the timeout of a transfer.
             Event::Remark(_) if self.plan.has_files => Ok(()),
             Event::Remark(text) => Err(format!("{} received an unexpected remark: {text}", self.clients[at].name)),

@@ -8,7 +8,7 @@ use super::plan::SERVERS_REPAIR;
 /// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let has_files = matches!(mix, Mix::Files | Mix::FileAccess);
-    if seeds < if has_files { FILE_SEEDS_MIN } else { SEEDS_MIN } {
+    if seeds < if has_files || mix == Mix::Homes { FILE_SEEDS_MIN } else { SEEDS_MIN } {
         return vec![("worlds", seeds)];
     }
     let rates = match mix {
@@ -20,9 +20,13 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Membership => MEMBERSHIP,
         Mix::Files => FILES,
         Mix::FileAccess => FILE_ACCESS,
+        Mix::Homes => HOMES,
     };
-    let repairs =
-        if SERVERS_REPAIR && !has_files && !matches!(mix, Mix::Authorization | Mix::Alerts) { REPAIRS } else { &[] };
+    let repairs = if SERVERS_REPAIR && !has_files && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes) {
+        REPAIRS
+    } else {
+        &[]
+    };
     let share = |&(name, rate): &(&'static str, u64)| (name, rate * seeds / 1000);
     // Allow three standard deviations, because rare events vary by chance.
     let spread = |(name, minimum): (&'static str, u64)| (name, minimum.saturating_sub(3 * minimum.isqrt()));
@@ -41,7 +45,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
 
 /// Runs with fewer seeds do not have enough variety for a coverage check.
 const SEEDS_MIN: u64 = 50;
-/// The same for the mixes with files, whose minimums are lower.
+/// The same for the mixes with files or homes, whose minimums are lower.
 const FILE_SEEDS_MIN: u64 = 12;
 /// A counter is not checked if its scaled minimum is below this value.
 const EXPECTED_MIN: u64 = 10;
@@ -445,4 +449,23 @@ const FILE_ACCESS: &[(&str, u64)] = &[
     ("uploads cancelled", 2_900),
     ("uploads finished", 9_100),
     ("uploads of other keys hidden", 22_000),
+];
+
+const HOMES: &[(&str, u64)] = &[
+    ("detours through the leader", 120),
+    ("faults during transactions", 1_000),
+    ("leases granted", 6_000),
+    ("leases revoked", 3_000),
+    ("operations forwarded to a home", 19_000),
+    ("operations of a stale home", 40),
+    ("operations on a wrong route", 250),
+    ("operations ordered by a home", 40_000),
+    ("operations ordered by a stand-in", 35_000),
+    ("rooms deleted by an operator", 1_600),
+    ("rooms deleted by their owners", 1_000),
+    ("rooms moved", 3_100),
+    ("switches to ordering by homes", 1_000),
+    ("switches to ordering by the leader", 350),
+    ("transactions aborted by a new leader", 140),
+    ("transactions aborted for a failed server", 700),
 ];

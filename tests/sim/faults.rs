@@ -344,7 +344,7 @@ impl World {
                 return Some(format!("{} is the leader, expected {highest}", server_id(leader)));
             }
         }
-        if let Some(text) = self.membership_blocker() {
+        if let Some(text) = self.membership_blocker().or_else(|| self.home_blocker()) {
             return Some(text);
         }
         for server in self.servers.iter().filter(|server| server.is_in_service()) {

@@ -1,4 +1,4 @@
-//! A mix is a distribution from which a seed draws its plan. There are eight mixes:
+//! A mix is a distribution from which a seed draws its plan. There are nine mixes:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
@@ -9,11 +9,12 @@
 //! - `Membership` adds, replaces and removes servers under the workload and faults of the standard mix.
 //! - `Files` adds files to the workload of the standard or the membership mix.
 //! - `FileAccess` is a short run of the authorization mix in which the principals also use files.
+//! - `Homes` orders rooms by their homes, switches the ordering, and moves and deletes rooms, in other mixes' plans.
 
 use std::sync::Arc;
 
 use syncnet::config::{Config, Election, LeaderMode, Retention, Routing};
-use syncnet::model::AuthMode;
+use syncnet::model::{AuthMode, RoomOrdering};
 use syncnet::types::Span;
 use syncnet::util::rng::Rng;
 
@@ -37,10 +38,11 @@ pub enum Mix {
     Membership,
     Files,
     FileAccess,
+    Homes,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 8] = [
+    pub const ALL: [Mix; 9] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Early,
@@ -49,6 +51,7 @@ impl Mix {
         Mix::Membership,
         Mix::Files,
         Mix::FileAccess,
+        Mix::Homes,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -61,6 +64,7 @@ impl Mix {
             Mix::Membership => "membership",
             Mix::Files => "files",
             Mix::FileAccess => "file-access",
+            Mix::Homes => "homes",
         }
     }
 
@@ -79,6 +83,7 @@ impl Mix {
             Mix::Membership => maybe_require_login(membership(seed)),
             Mix::Files => files(seed),
             Mix::FileAccess => Plan { has_files: true, ..authorization(seed) },
+            Mix::Homes => homes(seed),
         }
     }
 }
@@ -191,6 +196,32 @@ fn files(seed: u64) -> Plan {
     plan.fault_interval = Delay::new(100_000, *rng.pick(&[1_200_000, 3_000_000]).expect("two"));
     plan.fault_span = Delay::new(50_000, *rng.pick(&[1_000_000, 3_000_000]).expect("two"));
     plan.fault_period = Span::from_ms(15_000);
+    plan
+}
+
+/// Generates a plan for the homes mix: that of the standard, swarm, membership or files mix, with shorter runs.
+fn homes(seed: u64) -> Plan {
+    let mut rng = Rng::new(seed ^ 0x40E5_91A9);
+    let mut plan = match seed % 8 {
+        0 => files(seed / 8),
+        1 | 2 => membership(seed),
+        3 | 4 => extend_swarm(Plan::draw(seed)),
+        _ => Plan { fault_interval: Delay::new(200_000, 4_000_000), ..standard(seed) },
+    };
+    let config = Arc::make_mut(&mut plan.config);
+    if rng.chance(70) {
+        config.ordering = RoomOrdering::Home;
+    }
+    if rng.chance(50) {
+        // Only accounts own rooms.
+        config.chat.auth = AuthMode::Closed;
+    }
+    (plan.moves_rooms, plan.standard) = (true, false);
+    plan.workload.rooms = rng.between(2, 4) as usize;
+    // The busiest plans of the swarm would take most of the time.
+    plan.workload.interval.high = plan.workload.interval.high.max(300_000);
+    plan.workload.burst = plan.workload.burst.min(8);
+    plan.fault_period = plan.fault_period.min(Span::from_ms(20_000));
     plan
 }
 

@@ -15,6 +15,7 @@
 //! - `authorization` and `alerts` are mixes with their own clients and reference models.
 //! - `membership` adds operators and joining servers to the usual workload, for the mix of that name.
 //! - `files` adds uploads, downloads and their faults to the usual workload, for the mix of that name.
+//! - `homes` checks the order that homes choose, and adds moves, deletions and switches for the mix of that name.
 //!
 //! The standard mix runs three servers with default timeouts for one virtual minute, with at least 500 client
 //! operations and a fault every five seconds. The swarm varies all of these. Both depend only on the seed:
@@ -92,6 +93,7 @@ pub mod expiry;
 pub mod fault_sequences;
 pub mod faults;
 pub mod files;
+pub mod homes;
 pub mod http_clients;
 pub mod leadership_transfer;
 pub mod membership;

@@ -19,6 +19,7 @@ use super::accounts::{PrivateRoomAccess, check_author};
 use super::coverage::Coverage;
 use super::expiry::{self, ExpiryChecker};
 use super::files::table::FileTable;
+use super::homes::order::HomeChecker;
 use super::membership::history::MembershipHistory;
 use super::plan::server_id;
 use super::sequences::SequenceChecker;
@@ -78,6 +79,7 @@ pub struct Oracle {
     pub private_access: PrivateRoomAccess,
     pub members: MembershipHistory,
     pub files: FileTable,
+    pub homes: HomeChecker,
 }
 
 impl Oracle {
@@ -103,6 +105,7 @@ impl Oracle {
             private_access: PrivateRoomAccess::default(),
             members: MembershipHistory::default(),
             files: FileTable::default(),
+            homes: HomeChecker::default(),
         }
     }
 
@@ -161,6 +164,9 @@ impl Oracle {
 
     /// Records the votes and durability acknowledgments in an outgoing peer message.
     pub fn on_send(&mut self, at: usize, to: ServerId, message: &PeerMessage) -> Result<(), String> {
+        if let PeerMessage::Home(message) = message {
+            return self.homes.on_sent(server_id(at), message);
+        }
         let PeerMessage::Cluster(message) = message else {
             return Ok(());
         };
@@ -349,7 +355,9 @@ impl Oracle {
             self.members.audited(*entry, text)?;
         }
         self.expiry.after(&before, (stamp, command), &self.model, logged, coverage)?;
-        self.sequences.check_applied((index, command), has_session, logged, &self.model)?;
+        let leader = self.entries.last().and_then(|entry| self.leaders.get(&entry.term)).map(|at| server_id(*at));
+        let is_fenced = self.homes.apply((index, leader), command, (&self.model, &applied), coverage)?;
+        self.sequences.check_applied((index, command), has_session && !is_fenced, &applied, &self.model)?;
         let keyed = match command.operation().map(|operation| &operation.act) {
             // These operations, and other commands such as an operator's, may repeat a text.
             Some(Operation::Report { .. } | Operation::SetEscalation { .. }) | None => true,

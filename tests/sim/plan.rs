@@ -166,6 +166,8 @@ pub struct Plan {
     pub replaces_founders: bool,
     /// Whether the servers run their file stores.
     pub has_files: bool,
+    /// Whether an operator switches the ordering, and moves and deletes rooms.
+    pub moves_rooms: bool,
     /// The latency between servers.
     pub link: Delay,
     pub datagram: Delay,
@@ -225,6 +227,7 @@ pub fn config(servers: usize, rings: &[u16]) -> Config {
         election: Election::Highest,
         leader: LeaderMode::Preferred,
         routing: Routing::Forward,
+        ordering: syncnet::model::RoomOrdering::Leader,
         timing: Timing {
             heartbeat_interval: ms(100),
             failure_timeout: ms(500),
@@ -281,6 +284,7 @@ impl Plan {
             spares: 0,
             replaces_founders: false,
             has_files: false,
+            moves_rooms: false,
             link: Delay::new(200, 300),
             datagram: Delay::new(200, 300),
             loss: 0,
@@ -361,6 +365,7 @@ impl Plan {
             spares: 0,
             replaces_founders: false,
             has_files: false,
+            moves_rooms: false,
             link: Delay { low: quick, high: quick * rng.between(1, 20), slow: rng.below(4) },
             datagram: Delay { low: quick, high: quick * rng.between(1, 40), slow: rng.below(4) },
             loss: if rng.chance(50) { rng.between(0, 30) } else { 0 },

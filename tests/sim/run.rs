@@ -11,6 +11,7 @@ use syncnet::util::rng::Rng;
 
 use super::coverage::Coverage;
 use super::faults::InjectedFault;
+use super::homes::HomeEvent;
 use super::mixes::{Mix, STANDARD_OPERATIONS_MIN, STANDARD_SPAN};
 use super::plan::{Fault, server_id};
 use super::sabotage::Sabotage;
@@ -82,7 +83,7 @@ impl Case {
         let run = match self.mix {
             Mix::Authorization | Mix::FileAccess => super::authorization::run,
             Mix::Alerts => super::alerts::run,
-            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files => simulate,
+            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files | Mix::Homes => simulate,
         };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
         let virtual_ms = world.now.since(started).as_ms();
@@ -138,6 +139,9 @@ fn simulate(world: &mut World) {
     world.start_operator();
     world.start_member_operators();
     world.schedule_leadership_transfers();
+    if world.plan.moves_rooms {
+        world.schedule_after(Span::from_ms(500), SimEvent::Home(HomeEvent::Action));
+    }
     if world.plan.independent_faults {
         let callers = Rng::new(world.plan.seed ^ 0xCA11).below(4);
         world.start_http_clients(callers as usize);
@@ -206,6 +210,10 @@ fn simulate(world: &mut World) {
     world.check(result);
     if world.plan.has_files {
         let result = world.settle_files();
+        world.check(result);
+    }
+    if world.plan.moves_rooms {
+        let result = world.check_room_lists();
         world.check(result);
     }
     let operations = world.coverage.get("client operations");

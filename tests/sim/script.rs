@@ -2,17 +2,20 @@
 //! `expect` advance virtual time. `expect` waits up to 1 s for its condition, unless `within` sets another timeout.
 //!
 //! - Setup, before any other command: `servers N`, `spares N` (machines that can join), `rings 2 0 1`, `election
-//!   highest|lcr`, `leader preferred|sticky`, `routing forward|redirect`.
+//!   highest|lcr`, `leader preferred|sticky`, `routing forward|redirect`, `ordering home`.
+//! - `for victim in server1 server2` runs the scenario once per value, with `$victim` replaced. Several such lines run
+//!   every combination.
 //! - Processes: `start|kill|power-cut|pause|resume|stop` with `all` or server names, `hang-disk server1 2s`, `fill-disk
 //!   server1 5s`, `clock server1 -1h`.
 //! - Network: `partition server1 | server2 server3`, `cut server1 server2`, `one-way server1 -> server2`, `reset
 //!   server1 server2`, `multicast dead|works`, `heal`. `cut-link server1 server2` and `one-way-link server1 -> server2`
-//!   let datagrams through.
+//!   let datagrams through. `isolate both|in|out server1` cuts a server off from all others.
 //! - Clients: `client ann server1 server2` (the servers to try, in order; an undeclared client knows all), `create ann
 //!   ops`, `create-again ann ops`, `join ann ops`, `say ann ops hello world` (two messages), `follow ann ops`, `read
 //!   ann ops`, `rename ann bea`.
 //! - Membership: `member add server4`, `member add server4 replica`, `member promote|remove server1 server2`, `member
 //!   replace server1 server4`, `switch-off server1` (for good).
+//! - Room homes: see `homes::script`.
 //! - Expectations: see [`Script::expect`].
 
 use std::collections::BTreeMap;
@@ -21,10 +24,11 @@ use std::sync::Arc;
 use syncnet::client::core::calls::{Input, room_name, user_name};
 use syncnet::config::{Config, Election, LeaderMode, Routing};
 use syncnet::consensus::ReplicaRole;
-use syncnet::model::{EventKind, MemberChange, MemberRole, Operation, StartAt};
+use syncnet::model::{EventKind, MemberChange, MemberRole, Operation, RoomOrdering, StartAt};
 use syncnet::types::{RingPosition, RoomId, Seq, Span, Tick};
 
 use super::faults::Healing;
+use super::homes::script::ScriptedRequest;
 use super::plan::{Plan, format_time, server_id};
 use super::world::{SimEvent, World};
 
@@ -38,12 +42,22 @@ pub struct Script {
     plan: Plan,
     world: Option<World>,
     clients: BTreeMap<String, usize>,
+    pub(super) request: ScriptedRequest,
     trace: bool,
 }
 
 /// Runs a scenario. An error gives the line, the expectation and the actual value.
 pub fn run(name: &str, text: &str, trace: bool) -> Result<(), String> {
-    let mut script = Script { plan: Plan::fault_free(3), world: None, clients: BTreeMap::new(), trace };
+    if let Some(line) = text.lines().find(|line| line.starts_with("for ")) {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let ["for", variable, "in", values @ ..] = &words[..] else { return Err(format!("{name}: invalid {line}")) };
+        return values.iter().try_for_each(|value| {
+            let text = text.replacen(line, "", 1).replace(&format!("${variable}"), value);
+            run(&format!("{name} {variable}={value}"), &text, trace)
+        });
+    }
+    let (clients, request) = Default::default();
+    let mut script = Script { plan: Plan::fault_free(3), world: None, clients, request, trace };
     for (number, line) in text.lines().enumerate() {
         let line = line.split('#').next().unwrap_or_default().trim();
         if line.is_empty() {
@@ -74,7 +88,7 @@ fn parse_span(text: &str) -> Result<Span, String> {
 }
 
 impl Script {
-    fn world(&mut self) -> &mut World {
+    pub(super) fn world(&mut self) -> &mut World {
         let (plan, trace) = (&self.plan, self.trace);
         self.world.get_or_insert_with(|| {
             let mut world = World::new(plan.clone());
@@ -107,24 +121,24 @@ impl Script {
         text
     }
 
-    fn server(&self, name: &str) -> Result<usize, String> {
+    pub(super) fn server(&self, name: &str) -> Result<usize, String> {
         let found = (0..self.plan.machines()).find(|&at| server_id(at).as_str() == name);
         found.ok_or_else(|| format!("unknown server {name}"))
     }
 
-    fn servers(&self, names: &[&str]) -> Result<Vec<usize>, String> {
+    pub(super) fn servers(&self, names: &[&str]) -> Result<Vec<usize>, String> {
         match names {
             [] | ["all"] => Ok((0..self.plan.machines()).collect()),
             names => names.iter().map(|name| self.server(name)).collect(),
         }
     }
 
-    fn room(&mut self, name: &str) -> Result<RoomId, String> {
+    pub(super) fn room(&mut self, name: &str) -> Result<RoomId, String> {
         let known = self.world().oracle.known_rooms.get(name).copied();
         known.ok_or_else(|| format!("room {name} has not been created"))
     }
 
-    fn client_index(&mut self, name: &str) -> usize {
+    pub(super) fn client_index(&mut self, name: &str) -> usize {
         if let Some(&at) = self.clients.get(name) {
             return at;
         }
@@ -158,6 +172,7 @@ impl Script {
             ["leader", "sticky"] => self.configure(|config| config.leader = LeaderMode::Sticky),
             ["routing", "forward"] => self.configure(|config| config.routing = Routing::Forward),
             ["routing", "redirect"] => self.configure(|config| config.routing = Routing::Redirect),
+            ["ordering", "home"] => self.configure(|config| config.ordering = RoomOrdering::Home),
             ["wait", time] => {
                 let time = parse_span(time)?;
                 self.world().run_for(time);
@@ -204,7 +219,7 @@ impl Script {
             }
             ["expect", rest @ ..] => self.expect(rest),
             _ => self.network(words).or_else(|unknown| match unknown {
-                None => self.client_command(words),
+                None => self.home_command(words).unwrap_or_else(|| self.client_command(words)),
                 Some(text) => Err(text),
             }),
         }
@@ -226,6 +241,13 @@ impl Script {
             ["cut", a, b] => {
                 let (a, b) = (self.server(a)?, self.server(b)?);
                 cuts.extend([(a, b), (b, a)]);
+            }
+            ["isolate", direction, name] => {
+                let at = self.server(name)?;
+                for other in (0..self.plan.machines()).filter(|other| *other != at) {
+                    cuts.extend((*direction != "in").then_some((at, other)));
+                    cuts.extend((*direction != "out").then_some((other, at)));
+                }
             }
             ["one-way", a, "->", b] => cuts.push((self.server(a)?, self.server(b)?)),
             ["cut-link", a, b] => {
@@ -324,7 +346,7 @@ impl Script {
         }
     }
 
-    fn submit(&mut self, name: &str, operation: Operation<'static>) -> Result<(), String> {
+    pub(super) fn submit(&mut self, name: &str, operation: Operation<'static>) -> Result<(), String> {
         let at = self.client_index(name);
         self.world().submit_operation(at, operation);
         self.world().step_client(at, Input::Timer);
@@ -498,7 +520,7 @@ impl Script {
                 let missing = self.world().convergence_blocker();
                 equal("the cluster to be healthy", missing.is_none(), true, &missing)
             }
-            _ => Err("a known expectation".into()),
+            _ => self.evaluate_homes(words).unwrap_or_else(|| Err("a known expectation".into())),
         }
     }
 

@@ -4,8 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use syncnet::chat::State;
 use syncnet::chat::command::Command;
+use syncnet::chat::{Applied, Reply, State};
+use syncnet::model::OperationHeader;
 use syncnet::types::{ClientSeq, LogIndex, SessionId};
 
 #[derive(Clone, Debug, Default)]
@@ -20,21 +21,26 @@ impl SequenceChecker {
         command.head().is_some_and(|head| model.session(head.session).is_some())
     }
 
-    /// Checks an applied command. `produced_event` is true if it produced a room event.
+    /// Checks an applied command. `counts` is true if it belongs to an existing session, and was not fenced off.
     pub fn check_applied(
         &mut self,
         (index, command): (LogIndex, &Command),
-        has_session: bool,
-        produced_event: bool,
+        counts: bool,
+        applied: &Applied,
         model: &State,
     ) -> Result<(), String> {
-        let Some(head) = command.head().filter(|_| has_session) else {
-            return Ok(());
+        let head = match (command.head(), &applied.result) {
+            (Some(head), _) if counts => *head,
+            // The abort of a transaction stands in for the operation that requested it.
+            (None, &Reply::Act { session, seq, .. }) if model.session(session).is_some() => {
+                OperationHeader { session, seq, ..OperationHeader::default() }
+            }
+            _ => return Ok(()),
         };
         let accepted = self.accepted.entry(head.session).or_default();
         if head.seq == accepted.next() {
             *accepted = head.seq;
-        } else if produced_event {
+        } else if !applied.items.is_empty() {
             return Err(format!(
                 "entry {index} produced an event for sequence number {} of session {}, whose last was {accepted}",
                 head.seq, head.session

@@ -9,7 +9,7 @@ use syncnet::client::core::proxy_pool::ProxyPool;
 use syncnet::config::{Config, ServerConfig};
 use syncnet::consensus::message::Entry;
 use syncnet::limits;
-use syncnet::model::{Response, SecretString};
+use syncnet::model::{Request, Response, SecretString};
 use syncnet::node::{Effect, HashJob, HashResult, Input, Node, Setup};
 use syncnet::protocol::wire::command::decode_operation;
 use syncnet::protocol::wire::datagram::{DatagramEnvelope, encode_datagram};
@@ -509,6 +509,15 @@ impl World {
     pub fn step(&mut self, at: usize, input: Input) {
         let now = self.servers[at].now(self.now);
         self.trace_input(at, &input);
+        match &input {
+            Input::Peer(_, PeerMessage::Home(message)) => {
+                self.oracle.homes.on_received(server_id(at), message, &mut self.coverage)
+            }
+            Input::Client(_, Request::Act(operation)) => {
+                self.oracle.homes.on_client_operation(server_id(at), &operation.head)
+            }
+            _ => {}
+        }
         let result = self.quorums.on_input(at, &input);
         self.check(result);
         let Some(process) = &mut self.servers[at].process else {
@@ -526,7 +535,10 @@ impl World {
         self.log_trace(|| format!("{} < operation from {conn}: {:?}", server_id(at), decode_operation(bytes)));
         let Some(process) = &mut self.servers[at].process else { return };
         match decode_operation(bytes) {
-            Ok(operation) => process.node.submit_operation(now, ConnId(conn), operation, bytes),
+            Ok(operation) => {
+                self.oracle.homes.on_client_operation(server_id(at), &operation.head);
+                process.node.submit_operation(now, ConnId(conn), operation, bytes)
+            }
             Err(error) => {
                 return self.fail(format!("cannot decode an operation that the protocol layer accepted: {error}"));
             }
@@ -593,6 +605,7 @@ impl World {
                 self.queue_response(at, conn, &response);
                 self.route_member_response(conn, &response);
                 self.route_file_response(conn, &response);
+                self.homes.on_response(conn, &response);
                 match &response {
                     Response::Redirect { .. } => self.coverage.increment("redirects"),
                     Response::Resend { .. } => self.coverage.increment("resends requested"),

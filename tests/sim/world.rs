@@ -19,6 +19,7 @@ use super::coverage::Coverage;
 use super::fault_sequences::{FaultSequences, Step};
 use super::faults::{Healing, InjectedFault};
 use super::files::{FileStep, FileWorkload};
+use super::homes::{HomeEvent, HomeWorkload};
 use super::http_clients::HttpClient;
 use super::membership::{MembershipEvent, MembershipWorkload};
 use super::net::{LinkData, Net};
@@ -86,6 +87,8 @@ pub enum SimEvent {
     Membership(MembershipEvent),
     /// A step of a file transfer.
     File(FileStep),
+    /// An action of the homes mix.
+    Home(HomeEvent),
 }
 
 /// The event queue, ordered by time and then by insertion. The heap holds only keys; the events stay in their slots.
@@ -138,6 +141,9 @@ pub struct World {
     pub responses: Option<Vec<Received>>,
     pub membership: MembershipWorkload,
     pub files: FileWorkload,
+    pub homes: HomeWorkload,
+    /// What a client was last told about an aborted transaction.
+    pub last_remark: String,
     pub quorums: QuorumChecker,
     pub coverage: Coverage,
     pub sabotage: Option<Sabotage>,
@@ -193,6 +199,8 @@ impl World {
             responses: None,
             membership: MembershipWorkload::new(plan.seed),
             files: FileWorkload::new(plan.seed),
+            homes: HomeWorkload::new(plan.seed),
+            last_remark: String::new(),
             quorums: QuorumChecker::new(count),
             coverage: Coverage::default(),
             sabotage: None,
@@ -281,6 +289,7 @@ impl World {
             SimEvent::HttpRequest { client: caller, generation } => self.send_http_request(caller, generation),
             SimEvent::TransferLeadership { rng } => self.request_leadership_transfer(rng),
             SimEvent::HttpResponse { requester, answer: response } => self.on_http_response(requester, &response),
+            SimEvent::Home(event) => self.on_home_event(event),
             SimEvent::Fault => self.next_fault(),
             SimEvent::Trigger(number) => self.next_trigger(number),
             SimEvent::PowerCut { server } if self.faults_active => self.power_cut(server),

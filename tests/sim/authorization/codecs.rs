@@ -86,6 +86,9 @@ fn native_response(response: Response) -> Decoded {
             vec![Disclosure::Identity { name: info.name, is_administrator: info.rank == AccountRole::Administrator }],
         ),
         Response::Account { id, told: AccountResponse::Keys(_) } => (id, vec![Disclosure::Keys]),
+        Response::Account { id, told: AccountResponse::Rooms(rooms, _) } => {
+            (id, rooms.iter().map(|room| Disclosure::Room(room.id)).collect())
+        }
         Response::Account { id, .. } => (id, vec![Disclosure::Directory]),
         Response::Backup { id, response } => (id, vec![Disclosure::Backup(*response)]),
         Response::File { id, response } => (

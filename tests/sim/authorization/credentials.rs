@@ -1,8 +1,11 @@
 //! Checks successful account changes: a client must have requested each one, and the model must permit that request.
 
+use syncnet::chat::RoomAction;
 use syncnet::chat::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
 use syncnet::config::Setting;
-use syncnet::model::{AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, SecretString};
+use syncnet::model::{
+    AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, RoomRequest, SecretString,
+};
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{AccountId, LogIndex};
 
@@ -88,6 +91,10 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
         (AccountRequest::Administer(AdminRequest::Configure { key, value, .. }), Change::Configure(setting)) => {
             key == setting.key() && *value == setting.to_string()
         }
+        (AccountRequest::Rooms(RoomRequest::Move { to, .. }), Change::Room(_, action)) => {
+            *action == RoomAction::Move(*to)
+        }
+        (AccountRequest::Rooms(RoomRequest::Delete { .. }), Change::Room(_, action)) => *action == RoomAction::Delete,
         _ => false,
     }
 }
@@ -145,6 +152,10 @@ fn authorize(
             let is_repeat = existing.is_some_and(|account| account.password == password.0 && account.rank >= *rank);
             ensure!(is_repeat || is_free(name), "user add of the existing account {name} is not a repeat");
         }
+        (_, Change::Room(room, RoomAction::Delete)) if credential != Credential::Operator => {
+            require(Permission::ManageRoom(*room))?
+        }
+        (_, Change::Room(room, _)) => require(Permission::Administer).and(require(Permission::Read(*room)))?,
         _ => require(Permission::Administer)?,
     }
     Ok(())
@@ -242,6 +253,12 @@ fn execute(
             "auth set by administrators"
         }
         (_, Change::Configure(_)) => "other settings changed",
+        (_, Change::Room(room, RoomAction::Delete)) => {
+            super::operations::vacate_name(model, *room);
+            model.rooms.remove(room);
+            "rooms deleted without a session"
+        }
+        (_, Change::Room(..)) => "rooms moved to another home",
         _ => return Err("the model has no rule for this change".to_string()),
     })
 }

@@ -170,8 +170,8 @@ fn assign_role(
 
 fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange) -> Result<&'static str, String> {
     actor.require(model, Permission::ManageRoom(id))?;
-    if model.rooms[&id].kind == RoomKind::Public && !matches!(change, RoomChange::Archived(_)) {
-        model.former_public_names.insert(model.rooms[&id].name.clone());
+    if !matches!(change, RoomChange::Archived(_)) {
+        vacate_name(model, id);
     }
     match change {
         RoomChange::Name(name) => {
@@ -195,5 +195,12 @@ fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange)
             model.rooms.remove(&id);
             Ok("rooms deleted")
         }
+    }
+}
+
+/// Records the name of a public room that is about to be renamed or deleted.
+pub fn vacate_name(model: &mut Model, id: RoomId) {
+    if model.rooms[&id].kind == RoomKind::Public {
+        model.former_public_names.insert(model.rooms[&id].name.clone());
     }
 }

@@ -41,7 +41,7 @@ pub struct SentText {
 
 #[derive(Default)]
 pub struct Requests {
-    /// Whether clients also read and change the cluster-wide settings.
+    /// Whether clients also read and change the cluster-wide settings, and use `syncnetctl room`.
     pub includes_settings: bool,
     pub includes_files: bool,
     pub accounts: Vec<(Sender, AccountRequest)>,

@@ -3,8 +3,8 @@
 
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
-    IdempotencyKey, KeySecret, KeySpec, Notice, NotificationLevel, Operation, Report, Request, RoomChange, RoomRole,
-    Scope, Search, SecretString, StartAt, StopAt, TokenScope,
+    IdempotencyKey, KeySecret, KeySpec, Notice, NotificationLevel, Operation, Report, Request, RoomChange, RoomRequest,
+    RoomRole, Scope, Search, SecretString, StartAt, StopAt, TokenScope,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, Position, RoomId, Seq};
@@ -34,6 +34,9 @@ const SETTINGS: &[(&str, &str)] = &[
     ("chat.message_size_max", "1KiB"),
     ("chat.session_expiry", "1h"),
     ("cluster.election", "highest"),
+    ("cluster.ordering", "home"),
+    ("cluster.ordering", "home"),
+    ("cluster.ordering", "leader"),
     ("cluster.election", "lcr"),
     ("cluster.leader", "sticky"),
     ("cluster.leader", "preferred"),
@@ -228,6 +231,14 @@ impl Workload<'_> {
             return AccountRequest::Administer(match self.rng.chance(70) {
                 true => AdminRequest::Configure { key, value, force: true },
                 false => AdminRequest::Settings { key },
+            });
+        }
+        if self.checker.requests.includes_settings && self.rng.chance(20) {
+            let (room, to) = (self.room_name(0), crate::sim::plan::server_id(self.rng.below(3) as usize));
+            return AccountRequest::Rooms(match self.rng.below(4) {
+                0 => RoomRequest::Delete { room },
+                1 => RoomRequest::List { after: RoomId(0) },
+                _ => RoomRequest::Move { room, to },
             });
         }
         let name = self.pick(USERS).to_string();
