@@ -38,11 +38,6 @@ measure() {
 
 seconds_since() { awk -v us=$(($(now) - $1)) 'BEGIN { printf "%.3f", us / 1e6 }'; }
 
-# median NAME COLUMN
-median() {
-    cut -d ' ' -f "$2" "$work/$1" | sort -g | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
-}
-
 # report NAME MESSAGES
 report() {
     awk -v name="$1" -v n="$2" -v s="$(median "$1" 1)" -v kib="$(median "$1" 2)" \

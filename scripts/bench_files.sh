@@ -30,8 +30,6 @@ done
 
 seconds_since() { awk -v us=$(($(now) - $1)) 'BEGIN { printf "%.3f\n", us / 1e6 }'; }
 
-median() { sort -g "$work/$1" | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'; }
-
 highest() { sort -g "$work/$1" | tail -n 1; }
 
 # Waits until small synced writes have been quick for three seconds. A disk that discards the blocks of the previous step's

@@ -159,6 +159,11 @@ await_preferred_leader() {
 # Prints the Unix time in microseconds.
 now() { echo "${EPOCHREALTIME/[.,]/}"; }
 
+# median NAME [COLUMN]: prints the median of a column (default: the first) of the file NAME.
+median() {
+    cut -d ' ' -f "${2:-1}" "$work/$1" | sort -g | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
+}
+
 # read_history ID ROOM FILE: saves the room's full history from one server. Retries on exit code 4: even in a healthy
 # cluster, a server that has just started may still be waiting for the leader to confirm that it is up to date.
 read_history() {

@@ -43,6 +43,8 @@ mod files_websocket;
 mod finding_servers;
 #[path = "processes/health.rs"]
 mod health;
+#[path = "processes/homes.rs"]
+mod homes;
 #[path = "processes/host_names.rs"]
 mod host_names;
 #[path = "processes/hostile.rs"]

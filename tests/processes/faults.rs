@@ -9,13 +9,13 @@ use crate::support::run::{RunOutput, Running, run};
 use crate::support::wait_until;
 
 /// Returns the lines `line {from}` to `line {to}`.
-fn lines(from: usize, to: usize) -> Vec<String> {
+pub fn lines(from: usize, to: usize) -> Vec<String> {
     (from..=to).map(|n| format!("line {n}")).collect()
 }
 
 /// Asserts that every server has exactly these messages, in order, with gapless sequence numbers and identical output.
 #[track_caller]
-fn assert_all_have(cluster: &Cluster, room: &str, texts: &[String]) {
+pub fn assert_all_have(cluster: &Cluster, room: &str, texts: &[String]) {
     let mut first: Option<String> = None;
     for id in ["server1", "server2", "server3"] {
         let messages = cluster.messages(id, room);
@@ -29,7 +29,7 @@ fn assert_all_have(cluster: &Cluster, room: &str, texts: &[String]) {
 
 /// Asserts that `send --json` acknowledged each of `count` lines once, in order.
 #[track_caller]
-fn assert_all_acknowledged(sent: RunOutput, count: usize) {
+pub fn assert_all_acknowledged(sent: RunOutput, count: usize) {
     let sent = sent.code(0);
     let numbers: Vec<u64> = (1..=count as u64).collect();
     assert_eq!(sent.numbers("line"), numbers, "{sent:?}");

@@ -130,7 +130,7 @@ impl RawClient {
 }
 
 /// Runs `syncnet` as the given user and returns its output.
-fn syncnet(cluster: &Cluster, name: &str, args: &[&str]) -> String {
+pub fn syncnet(cluster: &Cluster, name: &str, args: &[&str]) -> String {
     let mut command = cluster.command("syncnet", args);
     command
         .env("SYNCNET_KEY_FILE", cluster.path(name))
