@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { cluster, person, until } from "./stage.mjs";
 
 export default async function servers() {
-  const { folder, http, running, again, end } = await cluster();
+  const { folder, http, program, running, again, end } = await cluster();
   try {
     const mara = await person("mara", http[0]);
     const shows = (text) => until(`the page shows ${text}`, async () => (await mara.page.textContent("#cluster")).includes(text));
@@ -22,8 +22,14 @@ export default async function servers() {
     });
     await shows("Transferred leadership to server1");
 
+    program("syncnetctl", ["config", "set", "ordering", "home", "--config", "cluster.toml", "--timeout", "60"]);
+    program("syncnetctl", ["room", "move", "lobby", "server3", "--config", "cluster.toml", "--timeout", "60"]);
+    await shows("server311Orders its rooms");
+    await shows("Moves and deletions: 1 committed, 0 aborted, 0 open.");
+
     running[2].kill("SIGKILL");
     await shows("is the leader, server3 is offline");
+    await shows("server310The leader stands in");
     await shows("It was a follower, so service was not affected. The cluster cannot tolerate another failure.");
     await mara.pictured("cluster");
     const newcomer = await mara.context.browser().newPage();
