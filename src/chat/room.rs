@@ -61,7 +61,7 @@ impl Room {
 
     /// Returns whether the room can be renamed, archived or deleted. The lobby cannot. Neither can a direct message,
     /// because all of its participants are equal.
-    pub(super) fn is_changeable(&self) -> bool {
+    pub(crate) fn is_changeable(&self) -> bool {
         self.id != RoomId::LOBBY && self.privacy() != Privacy::Direct
     }
 

@@ -12,7 +12,7 @@ mod access;
 
 use super::*;
 use crate::chat::State;
-use crate::chat::command::Command;
+use crate::chat::command::{Command, LeaderCommand};
 use crate::config::{ChatConfig, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing};
 use crate::consensus::message::Recovered;
 use crate::model::{

@@ -30,7 +30,7 @@ export default async function servers() {
     running[2].kill("SIGKILL");
     await shows("is the leader, server3 is offline");
     await shows("server310The leader stands in");
-    await shows("It was a follower, so service was not affected. The cluster cannot tolerate another failure.");
+    await shows("It was a follower, and its rooms paused until the leader stood in. The cluster cannot tolerate another failure.");
     await mara.pictured("cluster");
     const newcomer = await mara.context.browser().newPage();
     await newcomer.goto(`http://127.0.0.1:${http[0]}/`);

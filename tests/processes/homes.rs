@@ -152,7 +152,7 @@ fn an_abort_names_the_server_and_a_deletion_reaches_all_servers() {
     for (args, cause) in [
         (&["move", "ops", "server9"][..], "choose one of server1, server2, server3"),
         (&["move", "nothing", "server1"], "no such room"),
-        (&["delete", "lobby"], "permission denied"),
+        (&["delete", "lobby"], "cannot be deleted"),
     ] {
         assert!(room(&cluster, args).code(1).stderr.contains(cause), "{args:?}");
     }

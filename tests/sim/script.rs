@@ -2,7 +2,7 @@
 //! `expect` advance virtual time. `expect` waits up to 1 s for its condition, unless `within` sets another timeout.
 //!
 //! - Setup, before any other command: `servers N`, `spares N` (machines that can join), `rings 2 0 1`, `election
-//!   highest|lcr`, `leader preferred|sticky`, `routing forward|redirect`, `ordering home`.
+//!   highest|lcr`, `leader preferred|sticky`, `routing forward|redirect`, `ordering home`, `failure-timeout 3s`.
 //! - `for victim in server1 server2` runs the scenario once per value, with `$victim` replaced. Several such lines run
 //!   every combination.
 //! - Processes: `start|kill|power-cut|pause|resume|stop` with `all` or server names, `hang-disk server1 2s`, `fill-disk
@@ -173,6 +173,10 @@ impl Script {
             ["routing", "forward"] => self.configure(|config| config.routing = Routing::Forward),
             ["routing", "redirect"] => self.configure(|config| config.routing = Routing::Redirect),
             ["ordering", "home"] => self.configure(|config| config.ordering = RoomOrdering::Home),
+            ["failure-timeout", time] => {
+                let time = parse_span(time)?;
+                self.configure(|config| config.timing.failure_timeout = time)
+            }
             ["wait", time] => {
                 let time = parse_span(time)?;
                 self.world().run_for(time);

@@ -26,6 +26,7 @@ pub static MAIN: Table = Table {
         "watch [OPTIONS]",
         "lead [OPTIONS] SERVER",
         "member list|remove|replace|promote|set-address [OPTIONS]",
+        "room list|move|delete [OPTIONS] [ROOM [SERVER]]",
         "demo",
         "user|invite|token|ban|audit [OPTIONS]",
         "config get|set [OPTIONS] [KEY [VALUE]]",

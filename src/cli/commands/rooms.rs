@@ -11,7 +11,7 @@ use super::{EXIT_USAGE, rejection_code};
 use crate::cli::args::rooms::RoomCommand;
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
-use crate::model::{AccountRequest, AccountResponse, Privacy, RoomHome, RoomRequest};
+use crate::model::{AccountRequest, AccountResponse, ErrorCode, Privacy, RoomHome, RoomRequest};
 use crate::tls::trust::TlsConnector;
 use crate::types::{FeatureLevel, RoomId, ServerId};
 
@@ -32,7 +32,8 @@ pub fn run(
     loop {
         requester.reset_timeout(timeout);
         let response = requester.try_query(Query::Account(AccountRequest::Rooms(request.clone())))?;
-        let response = response.map_err(|(code, text)| (rejection_code(code), text))?;
+        let response =
+            response.map_err(|(code, text)| (rejection_code(code), advice(code).map_or(text, str::to_string)))?;
         let Event::Account { told: AccountResponse::Rooms(page, more), .. } = response else { break };
         let Some(last) = page.last().map(|room| room.id) else { break };
         rooms.extend(page);
@@ -51,6 +52,17 @@ pub fn run(
         RoomRequest::Delete { room } => vec![format!("deleted the room {}", sanitize(&room))],
     };
     Ok(lines.iter().map(|line| format!("{line}\n")).collect())
+}
+
+/// Replaces the messages whose advice is meant for chat users.
+fn advice(code: ErrorCode) -> Option<&'static str> {
+    match code {
+        ErrorCode::NoSuchRoom => Some("no such room; `syncnetctl room list` shows the rooms that you can see"),
+        ErrorCode::LoginNeeded => {
+            Some("authentication required: run `syncnet login`, or name the cluster's configuration with --config FILE")
+        }
+        _ => None,
+    }
 }
 
 fn visibility(room: &RoomHome) -> &'static str {

@@ -24,8 +24,11 @@ impl Node {
         };
         let room = self.room_named_for(conn, &admission::fold_room(&name)?.folded)?.ok_or(ErrorCode::NoSuchRoom)?;
         let (by, author) = self.author(conn);
-        self.state.authorize_room_action(by, room.id, action)?;
         let obstacle = match action {
+            RoomAction::Delete if !room.is_changeable() => {
+                Some((ErrorCode::NotPermitted, "the lobby and direct messages cannot be deleted".to_string()))
+            }
+            _ if let Err(code) = self.state.authorize_room_action(by, room.id, action) => return Err(code),
             _ if self.state.level() < FeatureLevel::HOMES => {
                 Some((ErrorCode::NotYet, self.upgrade_needed_message(FeatureLevel::HOMES)))
             }

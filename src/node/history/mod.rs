@@ -36,6 +36,8 @@ struct ClusterView {
     was_transferred: bool,
     /// The ring position of each server.
     ring: BTreeMap<ServerId, RingPosition>,
+    /// Whether rooms are ordered by their homes, so that the loss of any server pauses some.
+    has_homes: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -87,6 +89,7 @@ enum ClusterEventKind {
         /// Whether the server announced its shutdown.
         was_stopped: bool,
         was_leader: bool,
+        was_home: bool,
         /// The new leader, and how long the cluster was without a leader.
         successor: Option<(ServerId, Span)>,
         /// The number of reachable servers minus the size of a majority. Negative if the quorum is lost.
@@ -183,7 +186,7 @@ impl HistoryRecorder {
             (None, _) if !peer.is_here => {
                 observed.unreachable_since = Some(now.tick);
                 observed.catch_up_index = None;
-                self.on_peer_lost(now, peer, spare_servers);
+                self.on_peer_lost(now, peer, spare_servers, view.has_homes);
             }
             (Some(unreachable_since), Some((last, reported_at)))
                 if peer.is_here && (is_new || reported_at > unreachable_since) =>
@@ -221,7 +224,7 @@ impl HistoryRecorder {
     }
 
     /// Records that a server has disappeared.
-    fn on_peer_lost(&mut self, now: Now, peer: &PeerStatus, spare_servers: i64) {
+    fn on_peer_lost(&mut self, now: Now, peer: &PeerStatus, spare_servers: i64, was_home: bool) {
         let (server, was_stopped) = (peer.server, peer.is_stopping);
         let before = self.events.iter_mut().rev().find(|event| event.server == server);
         if let Some(RecordedEvent { at, kind, .. }) = before
@@ -229,12 +232,21 @@ impl HistoryRecorder {
             && reason.is_none()
             && now.tick.since(at.tick) < DETECTION_DELAY_MAX
         {
-            *kind =
-                ClusterEventKind::Down { was_stopped, was_leader: true, successor: Some((*to, *pause)), spare_servers };
+            *kind = ClusterEventKind::Down {
+                was_stopped,
+                was_leader: true,
+                was_home,
+                successor: Some((*to, *pause)),
+                spare_servers,
+            };
             return;
         }
         let was_leader = self.last_leader == Some(server);
-        self.push(now, server, ClusterEventKind::Down { was_stopped, was_leader, successor: None, spare_servers });
+        self.push(
+            now,
+            server,
+            ClusterEventKind::Down { was_stopped, was_leader, was_home, successor: None, spare_servers },
+        );
     }
 
     /// Records that the leader has changed or was lost.
@@ -347,6 +359,7 @@ impl Node {
             non_voters,
             was_transferred: self.cluster.had_recent_transfer(),
             ring: self.config.servers.iter().map(|server| (server.id, server.ring)).collect(),
+            has_homes: self.state.homes().is_on(),
         };
         self.history.observe(self.now, &view);
         self.history.sample(self.now, self.counters.acknowledged());
@@ -421,13 +434,16 @@ impl std::fmt::Display for ClusterEventKind {
         match self {
             ClusterEventKind::Started => f.write_str("Started. Earlier history is not available."),
             ClusterEventKind::Removed => f.write_str("Was removed from the cluster."),
-            ClusterEventKind::Down { was_stopped, was_leader, successor, spare_servers } => {
+            ClusterEventKind::Down { was_stopped, was_leader, was_home, successor, spare_servers } => {
                 f.write_str(if *was_stopped { "Shut down. " } else { "Became unreachable. " })?;
                 match successor {
                     Some((successor, pause)) => {
                         write!(f, "{successor} became the leader after {} without one. ", format_duration(*pause))?
                     }
                     None if *was_leader => f.write_str("It was the leader, and no new leader has been elected. ")?,
+                    None if *spare_servers >= 0 && *was_home => {
+                        f.write_str("It was a follower, and its rooms paused until the leader stood in. ")?
+                    }
                     None if *spare_servers >= 0 => f.write_str("It was a follower, so service was not affected. ")?,
                     None => {}
                 }

@@ -53,6 +53,7 @@ impl ObservedCluster {
             non_voters: Vec::new(),
             was_transferred: self.was_transferred,
             ring: (1..=3).map(|n| (id(n), RingPosition(n))).collect(),
+            has_homes: false,
         };
         self.history.observe(now, &view);
     }

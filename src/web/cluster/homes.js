@@ -16,7 +16,9 @@ const COLUMNS = ["Home of", "Orders now", "State"];
  * @returns {HTMLElement[]}
  */
 export function homes_section(statuses) {
-  const latest = statuses.toSorted((one, other) => Number(other.serves) - Number(one.serves) || other.commit - one.commit);
+  const latest = statuses.toSorted(
+    (one, other) => Number(other.serves) - Number(one.serves) || other.commit - one.commit,
+  );
   const homes = latest[0]?.homes;
   if (!homes) return [];
   const { committed, aborted, open } = homes.transactions;
@@ -25,7 +27,11 @@ export function homes_section(statuses) {
   return [
     make("h2", {}, "Public rooms per server"),
     make("table", { id: "homes" }, make("thead", {}, heading), make("tbody", {}, ...homes.servers.map(row))),
-    make("p", { id: "transactions" }, `Moves and deletions: ${committed} committed, ${aborted} aborted, ${open} open.${cause}`),
+    make(
+      "p",
+      { id: "transactions" },
+      `Moves and deletions: ${committed} committed, ${aborted} aborted, ${open} open.${cause}`,
+    ),
   ];
 }
 
