@@ -477,6 +477,7 @@ impl Node {
             quiet &= !self.advance_membership();
             quiet &= !self.admit_with_files();
             quiet &= !self.propose_file_decision();
+            quiet &= !self.propose_home_setup();
             while let Some(output) = self.cluster.poll() {
                 quiet = false;
                 self.on_cluster_output(output, &mut records, &mut iteration);

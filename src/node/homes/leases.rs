@@ -73,18 +73,29 @@ impl Node {
         untold.into_iter().for_each(|server| self.send_home_message(server, HomeMessage::Ready(incarnation)));
     }
 
-    pub(super) fn propose_home_decision(&mut self) {
+    /// Proposes what a paused room waits for. It goes before the clients' commands, which can use up the leader's budget.
+    pub(super) fn propose_home_failover(&mut self) {
+        self.propose_home_decision(|node| node.due_revocation().or_else(|| node.due_abort()));
+    }
+
+    /// Proposes a switch or a grant, and returns whether it did. These go last, because only one of the leader's own
+    /// commands is proposed at a time, and those that set limits and permissions must not wait.
+    pub(in crate::node) fn propose_home_setup(&mut self) -> bool {
+        self.propose_home_decision(|node| node.due_ordering().or_else(|| node.due_grant()))
+    }
+
+    fn propose_home_decision(&mut self, due: fn(&Node) -> Option<LeaderHomeCommand>) -> bool {
         if self.cluster.leader() != Some(self.me) || self.state.level() < FeatureLevel::HOMES {
-            return;
+            return false;
         }
-        let decision = self.due_ordering().or_else(|| self.due_revocation()).or_else(|| self.due_abort());
-        let is_proposed = decision.or_else(|| self.due_grant()).is_some_and(|decision| {
+        let is_proposed = due(self).is_some_and(|decision| {
             self.proposer.propose_alone(self.now, &mut self.cluster, &self.state, LeaderCommand::Homes(decision))
         });
         // All servers have to act on these entries, so they must learn of the commit at once.
         if is_proposed || !self.state.homes().transactions.is_empty() {
             self.homes.reachable.iter().for_each(|server| self.cluster.forwarded(self.now, *server));
         }
+        is_proposed
     }
 
     fn due_ordering(&self) -> Option<LeaderHomeCommand> {

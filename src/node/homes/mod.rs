@@ -47,7 +47,7 @@ impl Node {
             self.track_links();
         }
         self.announce_readiness();
-        self.propose_home_decision();
+        self.propose_home_failover();
         self.release_held_operations();
         self.advance_participant();
         self.advance_coordinator();
