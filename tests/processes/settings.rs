@@ -72,8 +72,7 @@ fn a_setting_changes_on_all_servers_at_once_is_audited_and_survives_restarts() {
     let mut browser = Http::websocket(&cluster, "");
     let set = config(&cluster, &["set", "-s", &cluster.address("server1"), "chat.message_size_max", "1KiB"]).code(0);
     assert_eq!((&*set.stdout, &*set.stderr), ("chat.message_size_max = 1KiB\n", ""));
-    let update = std::iter::repeat_with(|| browser.receive()).find(|message| message["type"] != "quorum");
-    assert_eq!(update, Some(json!({"type": "message_limit", "text_bytes_max": 1024})));
+    assert_eq!(browser.receive(), json!({"type": "message_limit", "text_bytes_max": 1024}));
     for id in IDS {
         assert_eq!(config(&cluster, &["get", "-s", &cluster.address(id), "message_size_max"]).stdout, "1KiB\n");
         assert_eq!((accepts(&cluster, id, 1_000), accepts(&cluster, id, 2_000)), (true, false), "{id}");

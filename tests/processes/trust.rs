@@ -59,7 +59,12 @@ impl Http {
         http
     }
 
+    /// Returns the next message, except those about the quorum, which a server may send at any time.
     pub fn receive(&mut self) -> serde_json::Value {
+        std::iter::repeat_with(|| self.read_message()).find(|message| message["type"] != "quorum").unwrap()
+    }
+
+    fn read_message(&mut self) -> serde_json::Value {
         let mut head = [0; 2];
         self.0.read_exact(&mut head).unwrap();
         head[0] = 0;

@@ -520,12 +520,17 @@ impl Cluster {
         run(command, "")
     }
 
-    /// Waits until the cluster is healthy with the given leader.
+    /// Waits until the cluster is healthy with the given leader, and has the highest feature level that all servers
+    /// support. A new cluster raises its level shortly after the first election.
     #[track_caller]
     pub fn await_leader(&self, id: &str) {
         wait_until(&format!("the cluster is healthy with leader {id}"), || {
             let status = self.status(&["--json"]);
-            status.status.success() && status.json()[0]["servers"][0]["leader"] == id
+            status.status.success() && {
+                let rows = status.json()[0]["servers"].as_array().cloned().unwrap_or_default();
+                let lowest = |field: &str| rows.iter().filter_map(|row| row[field].as_u64()).min();
+                rows[0]["leader"] == id && lowest("feature_level") >= lowest("supported_level")
+            }
         });
     }
 
