@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 #
 # Tests a rolling upgrade from each release to the current source tree, while that release's clients post and read. Fails
-# if a message is lost, duplicated or reordered, or if a writer stalls for longer than a server restart takes.
+# if a message is lost, duplicated or reordered, or if a writer stalls for longer than a server restart takes. Also runs
+# those clients against a cluster that orders rooms by their homes.
 #
 #   scripts/upgrade.sh [--from COMMIT] [--build-only]
 #

@@ -8,6 +8,8 @@ use crate::accounts::{Team, check_login};
 use crate::checker::check;
 use crate::load::{Load, ROOM};
 use crate::support::cluster::{Cluster, Options, current_build};
+use crate::support::run::run;
+use crate::support::wait_until;
 use crate::watch::StatusMonitor;
 
 /// The longest that a writer may wait for an acknowledgment. A server restart delays a writer by up to 1.5 s, which is
@@ -71,6 +73,37 @@ fn a_rolling_upgrade_loses_nothing() {
     let Some(release) = std::env::var_os("SYNCNET_RELEASE") else { return };
     upgrade(Path::new(&release), ["server1", "server2", "server3"]);
     upgrade(Path::new(&release), ["server3", "server2", "server1"]);
+}
+
+#[test]
+fn released_clients_work_with_room_homes() {
+    let Some(release) = std::env::var_os("SYNCNET_RELEASE") else { return };
+    let mut cluster = Cluster::start(Options { cluster: "ordering = \"home\"", secret: true, ..Options::default() });
+    cluster.programs = release.into();
+    let mut load = Load::start(&cluster, 2, 2);
+    cluster.programs = current_build();
+    load.await_progress(&load.mark(), "the room is created");
+    let room = |cluster: &Cluster, args: &[&str]| {
+        run(
+            cluster.bare_command("syncnetctl", &[&["room"], args, &["--json", "--config", "cluster.toml"]].concat()),
+            "",
+        )
+    };
+    let ids = ["server1", "server2", "server3"];
+    for id in ids {
+        // A transaction may be aborted while the previous server is still returning.
+        wait_until(&format!("the room moves to {id}"), || room(&cluster, &["move", ROOM, id]).status.success());
+        wait_until(&format!("{id} orders the room"), || {
+            room(&cluster, &["list"]).json().iter().any(|listed| listed["name"] == ROOM && listed["ordered_by"] == id)
+        });
+        load.await_progress(&load.mark(), &format!("{id} is the home"));
+        cluster.kill(id);
+        load.await_progress(&load.mark(), &format!("the leader stands in for {id}"));
+        cluster.launch(id);
+        cluster.await_leader("server3");
+    }
+    let violations = check(&mut load, || ids.map(|id| (id.to_string(), cluster.history(id, ROOM))).into());
+    assert!(violations.is_empty(), "{violations:#?}");
 }
 
 #[test]
