@@ -4,7 +4,7 @@ import { browser } from "./stage.mjs";
 
 // These take too long for CI.
 const slow = process.env.CI === "true" ? [] : ["proxies"];
-const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "closed", "access", "addresses", "restore", "files", ...slow];
+const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "homes", "closed", "access", "addresses", "restore", "files", ...slow];
 try {
   for (const scene of scenes) {
     const began = Date.now();

@@ -176,6 +176,8 @@ export class Chat {
   heard(message) {
     if (this.session.hear(message)) return this.by.sent();
     if (this.continuity.hear(message) || this.uploads.hear(message)) return;
+    // The id of an abort is the number of an operation, which a pending query may have too.
+    if (message.code === "aborted") return this.by.note(`${message.text[0].toUpperCase()}${message.text.slice(1)}.`);
     const then = this.asked.get(message.id);
     if (message.id && then) {
       this.asked.delete(message.id);
@@ -577,7 +579,8 @@ export class Chat {
     if (place) this.left.delete(place.room);
     if (outcome.code && !sent.act.post) {
       this.session.drop(sent);
-      this.by.note(outcome.text);
+      // An aborted deletion ends with this code. The server sends the cause separately.
+      this.by.note(remove && outcome.code === "busy" ? "Nothing was deleted. Try again." : outcome.text);
     } else if (create || gather) {
       this.come_to(outcome);
     } else if (join && !this.rooms.has(outcome.room)) {

@@ -235,6 +235,8 @@ impl ChatModel {
                     ));
                 }
             }
+            // This is how an aborted deletion ends. The server sends the cause separately.
+            (PendingRequest::Change, Outcome::Refused(ErrorCode::Busy)) => self.note("nothing was changed; try again"),
             (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
             (PendingRequest::Name(name), Outcome::Done) => {
                 self.note(&format!("you are now {}", render::sanitize(&name)));

@@ -147,6 +147,15 @@ fn joins_and_shows_history_and_new_messages() {
 }
 
 #[test]
+fn an_aborted_deletion_does_not_blame_a_busy_server() {
+    let mut chat = Harness::in_lobby();
+    chat.typed("/delete lobby");
+    let ticket = chat.last_ticket();
+    chat.done(ticket, Outcome::Refused(ErrorCode::Busy));
+    assert!(chat.printed("nothing was changed; try again") && !chat.printed("busy"));
+}
+
+#[test]
 fn own_messages_are_not_echoed_but_appear_in_history() {
     let mut chat = Harness::in_lobby();
     chat.event(message(5, SESSION, "my old message"));
