@@ -667,9 +667,13 @@ impl Node {
             // Commands may have been lost if they were sent to the previous leader, or dropped while there was no
             // leader.
             self.notify_submitters();
-            self.connections.schedule_resend_all(self.now.tick);
-            self.retry_due();
+            self.request_resend_from_all();
         }
+    }
+
+    fn request_resend_from_all(&mut self) {
+        self.connections.schedule_resend_all(self.now.tick);
+        self.retry_due();
     }
 
     /// Sends resend requests to the clients whose deadline has passed.

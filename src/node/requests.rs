@@ -11,9 +11,9 @@ use super::fairness::ReadSlots;
 use super::feature_levels::ACCOUNTS_LEVEL;
 use super::{CredentialKind, Effect, Node, feature_levels};
 use crate::chat::accounts::Principal;
-use crate::chat::authorization::{AUDIT_ROOM, Permission, authorize};
+use crate::chat::admission;
+use crate::chat::authorization::{AUDIT_ROOM, Permission};
 use crate::chat::command::{Command, KeyId, OpenCommand, ServerCommand};
-use crate::chat::{Room, admission};
 use crate::config::{Routing, ServerConfig};
 use crate::consensus::ReplicaRole;
 use crate::limits;
@@ -290,9 +290,8 @@ impl Node {
         if let Err(code) = self.authorize_any_read(conn) {
             return self.reject(conn, id, code);
         }
-        let (auth, principal) = (self.auth(), self.principal_of(conn));
-        let is_shown = |room: &&Room| authorize(auth, principal, Permission::Read((*room).into())).is_ok();
-        let rooms = self.state.rooms_after(after).filter(is_shown);
+        let is_readable = self.read_filter(conn);
+        let rooms = self.state.rooms_after(after).filter(move |room| is_readable(room));
         let mut rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE + 1).map(|room| self.room_info(conn, room)).collect();
         let more = rooms.len() > ROOMS_PER_PAGE;
         rooms.truncate(ROOMS_PER_PAGE);

@@ -149,8 +149,7 @@ impl Node {
             LeaderHomeCommand::Revoke { server } => {
                 failed.insert(server);
                 failed.retain(|server| self.config.server(*server).is_some());
-                self.connections.schedule_resend_all(self.now.tick);
-                self.retry_due();
+                self.request_resend_from_all();
                 (LogLevel::Info, format!("the leader now orders the rooms of {server}, which is unavailable"))
             }
             LeaderHomeCommand::Grant { server, .. } => {

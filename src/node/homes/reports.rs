@@ -2,7 +2,7 @@
 
 use super::super::Node;
 use crate::chat::Room;
-use crate::chat::authorization::{AUDIT_ROOM, Permission, authorize};
+use crate::chat::authorization::AUDIT_ROOM;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{AccountResponse, HomeStatus, RoomHome, ServerRooms};
@@ -11,10 +11,8 @@ use crate::types::{ConnId, RoomId};
 impl Node {
     /// Returns a page of the rooms that the connection's user may read.
     pub(in crate::node) fn list_homes(&self, conn: ConnId, after: RoomId) -> AccountResponse {
-        let (auth, principal, homes) = (self.auth(), self.principal_of(conn), self.state.homes());
-        let is_shown = |room: &&Room| {
-            *room.name.folded != *AUDIT_ROOM && authorize(auth, principal, Permission::Read((*room).into())).is_ok()
-        };
+        let (is_readable, homes) = (self.read_filter(conn), self.state.homes());
+        let is_shown = |room: &&Room| *room.name.folded != *AUDIT_ROOM && is_readable(room);
         let describe = |room: &Room| RoomHome {
             id: room.id,
             name: self.state.room_name(self.account_on(conn), room).to_string(),

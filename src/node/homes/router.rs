@@ -28,6 +28,16 @@ impl Lane {
         self.sent
     }
 
+    /// Switches to `route` for operation `seq`, unless earlier operations are still pending on another route. `oldest`
+    /// is the connection's first pending operation. Returns whether the operation may be sent.
+    fn try_use(&mut self, route: Route, seq: ClientSeq, oldest: ClientSeq) -> bool {
+        let is_free = route == self.route || oldest >= seq;
+        if is_free {
+            (self.route, self.sent) = (route, seq);
+        }
+        is_free
+    }
+
     pub(super) fn leads_to_home(&self) -> bool {
         matches!(self.route, Route::Home(_))
     }
@@ -71,11 +81,8 @@ impl Node {
         let target = command.operation().map_or(Target::Cluster, |operation| Target::of(&operation.act));
         let route = self.open_route(session, target);
         let Some((lane, oldest)) = self.connections.lane(conn) else { return };
-        match route.filter(|route| lane.held.is_empty() && (*route == lane.route || oldest == seq)) {
-            Some(route) => {
-                (lane.route, lane.sent) = (route, seq);
-                self.send_on(route, (session, seq), metadata, write);
-            }
+        match route.filter(|route| lane.held.is_empty() && lane.try_use(*route, seq, oldest)) {
+            Some(route) => self.send_on(route, (session, seq), metadata, write),
             None => {
                 let mut bytes = Vec::new();
                 write(&mut bytes);
@@ -122,11 +129,10 @@ impl Node {
             let Some(&HeldOperation { session, seq, target, .. }) = next else { return false };
             let Some(route) = self.open_route(session, target) else { return true };
             let Some((lane, oldest)) = self.connections.lane(conn) else { return false };
-            if route != lane.route && oldest < seq {
+            if !lane.try_use(route, seq, oldest) {
                 return true;
             }
             let Some(HeldOperation { command, metadata, .. }) = lane.held.pop_front() else { return false };
-            (lane.route, lane.sent) = (route, seq);
             self.send_on(route, (session, seq), metadata, |out| out.extend_from_slice(&command));
         }
     }
