@@ -15,16 +15,7 @@ export LC_ALL=C
 source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/trial.sh"
 
 messages=10000000 runs=3 rate=10000
-while (($# > 0)); do
-    if [[ $1 =~ ^--(messages|runs|rate)$ && ${2:-} =~ ^[1-9][0-9]*$ ]]; then
-        declare "${1#--}=$2"
-        shift 2
-    else
-        echo "usage: scripts/bench_backup.sh [--messages N] [--runs N] [--rate N]"
-        [[ $1 == --help || $1 == -h ]] && exit 0
-        exit 2
-    fi
-done
+parse_counts 'messages runs rate' "$@"
 { command -v jq && command -v /usr/bin/time; } >/dev/null || { echo "install jq and GNU time" >&2; exit 2; }
 
 # measure NAME COMMAND…: runs a command, and appends its seconds and its peak memory in KiB to the file NAME.

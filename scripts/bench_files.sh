@@ -16,16 +16,7 @@ export LC_ALL=C
 source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/trial.sh"
 
 mib=1024 runs=3 rate=200
-while (($# > 0)); do
-    if [[ $1 =~ ^--(mib|runs|rate)$ && ${2:-} =~ ^[1-9][0-9]*$ ]]; then
-        declare "${1#--}=$2"
-        shift 2
-    else
-        echo "usage: scripts/bench_files.sh [--mib N] [--runs N] [--rate N]"
-        [[ $1 == --help || $1 == -h ]] && exit 0
-        exit 2
-    fi
-done
+parse_counts 'mib runs rate' "$@"
 { command -v curl && command -v jq && command -v python3; } >/dev/null || { echo "install curl, jq and python3" >&2; exit 2; }
 
 seconds_since() { awk -v us=$(($(now) - $1)) 'BEGIN { printf "%.3f\n", us / 1e6 }'; }

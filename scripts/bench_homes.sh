@@ -14,16 +14,7 @@ export LC_ALL=C
 source "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/trial.sh"
 
 runs=5 seconds=4
-while (($# > 0)); do
-    if [[ $1 =~ ^--(runs|seconds)$ && ${2:-} =~ ^[1-9][0-9]*$ ]]; then
-        declare "${1#--}=$2"
-        shift 2
-    else
-        echo "usage: scripts/bench_homes.sh [--runs N] [--seconds N]"
-        [[ $1 == --help || $1 == -h ]] && exit 0
-        exit 2
-    fi
-done
+parse_counts 'runs seconds' "$@"
 command -v jq >/dev/null || { echo "install jq" >&2; exit 2; }
 
 address() { echo "127.0.0.1:$((base + $1))"; }

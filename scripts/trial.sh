@@ -13,6 +13,23 @@ work='' base=0 servers=0 keep=''
 ids=() addresses=() background_pids=() pipe_fds=() failures=()
 declare -A pid_of=()
 
+# parse_counts NAMES ARGUMENT...: sets the variable NAME for each option `--NAME N`, where N is a positive number. NAMES is
+# separated by spaces. Prints the usage and exits on any other argument.
+parse_counts() {
+    local names=$1
+    shift
+    while (($# > 0)); do
+        if [[ $1 =~ ^--(${names// /|})$ && ${2:-} =~ ^[1-9][0-9]*$ ]]; then
+            declare -g "${1#--}=$2"
+            shift 2
+        else
+            echo "usage: scripts/${0##*/} [--${names// / N] [--} N]"
+            [[ $1 == --help || $1 == -h ]] && exit 0
+            exit 2
+        fi
+    done
+}
+
 # setup_cluster NAME SERVERS: creates the directory `work`, chooses ports, and sets `ids` and `addresses` (an -s option
 # for each server).
 setup_cluster() {
