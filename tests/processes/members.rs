@@ -58,6 +58,7 @@ fn a_learner_waits_until_it_replaces_the_leader() {
     assert_has(&status.stdout, "Summary: 3/3 servers online");
     assert!(!status.stdout.contains("\nserver3") && status.stderr.is_empty(), "{status:?}");
     wait_until("watch shows the removal", || watch.output().contains("member server3 removed"));
+    wait_until("watch shows the transfer", || watch.output().contains("event server3 Transferred leadership"));
     assert_has(&watch.output(), " before its removal");
     let audit = operate(&cluster, "audit --json").code(0).texts("text");
     let expected = [

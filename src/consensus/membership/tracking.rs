@@ -25,6 +25,13 @@ impl Cluster {
         !self.roster.is_settled()
     }
 
+    /// Returns the voters once all entries are committed. Returns `None` until the log has an entry of the current term,
+    /// because until then it may lack a change that an earlier leader has committed.
+    pub(crate) fn upcoming_voters(&self) -> Option<Vec<ServerId>> {
+        let latest = self.roster.latest().filter(|_| self.last().term == self.term())?;
+        Some(latest.voters().map(|voter| voter.id).collect())
+    }
+
     /// Returns the membership that this server was told when it joined, until its own log has caught up with that.
     pub(crate) fn membership_at_join(&self) -> Option<&Membership> {
         let (index, membership) = self.joined.as_deref()?;

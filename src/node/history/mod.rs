@@ -21,6 +21,7 @@ const POLL_INTERVAL: Span = Span::from_ms(100);
 const MIN_OUTAGE: Span = Span::from_ms(300);
 /// The maximum time between a leader being replaced and this server detecting that the old leader has failed.
 const DETECTION_DELAY_MAX: Span = Span::from_ms(5_000);
+const BEFORE_REMOVAL: &str = " before its removal";
 
 /// This server's current view of the cluster.
 struct ClusterView {
@@ -32,12 +33,23 @@ struct ClusterView {
     peers: Vec<PeerStatus>,
     /// The members that do not count toward the quorum.
     non_voters: Vec<ServerId>,
+    /// The voters once the log is committed, or `None` if the log has no entry from the current leader yet.
+    upcoming_voters: Option<Vec<ServerId>>,
     /// Whether the previous leader has just transferred leadership.
     was_transferred: bool,
     /// The ring position of each server.
     ring: BTreeMap<ServerId, RingPosition>,
     /// Whether rooms are ordered by their homes, so that the loss of any server pauses some.
     has_homes: bool,
+}
+
+impl ClusterView {
+    /// Returns whether a former leader is losing its vote. It transfers leadership as soon as it has committed that
+    /// change, which is usually before the other servers know of the commit.
+    fn is_leaving(&self, server: ServerId) -> bool {
+        self.non_voters.contains(&server)
+            || self.upcoming_voters.as_ref().is_some_and(|voters| !voters.contains(&server))
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -55,6 +67,8 @@ pub(super) struct HistoryRecorder {
     samples: VecDeque<Sample>,
     /// The last requested leadership transfer: target, requester and time.
     requested_transfer: Option<(ServerId, String, Tick)>,
+    /// A transfer that is not recorded yet, because its reason may be in log entries that this server still lacks.
+    unexplained_transfer: Option<LeaderChange>,
     /// The write that is being timed.
     timed_write: Option<(AppendId, Tick)>,
     /// The number of timed writes since the last sample.
@@ -63,6 +77,14 @@ pub(super) struct HistoryRecorder {
     sampled_at: Tick,
     /// The number of acknowledged messages at the last sample.
     acknowledged: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct LeaderChange {
+    from: ServerId,
+    to: ServerId,
+    /// How long the cluster was without a leader.
+    pause: Span,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -134,6 +156,7 @@ impl HistoryRecorder {
             self.push(now, view.me, ClusterEventKind::Started);
         }
         self.polled_at = Some(now.tick);
+        self.explain_transfer(now, view);
         self.forget_removed(now, view);
         let servers = view.peers.iter().map(|peer| (peer.server, peer.is_here)).chain([(view.me, true)]);
         let voters = servers.filter(|(server, _)| !view.non_voters.contains(server));
@@ -267,15 +290,32 @@ impl HistoryRecorder {
         let is_fresh = |at: Tick| now.tick.since(at) < DETECTION_DELAY_MAX;
         let requested = self.requested_transfer.take().filter(|(to, _, at)| *to == leader && is_fresh(*at));
         let reason = match requested {
-            Some((_, requester, _)) => format!(" at the request of {requester}"),
-            None if is_stopping => " before shutting down".to_string(),
-            None if view.non_voters.contains(&old) => " before its removal".to_string(),
-            None if !view.was_transferred => String::new(),
-            None if view.ring.get(&leader) > view.ring.get(&old) => ", which has a higher ring position".to_string(),
-            None => String::new(),
+            Some((_, requester, _)) => Some(format!(" at the request of {requester}")),
+            None if is_stopping => Some(" before shutting down".to_string()),
+            None if view.is_leaving(old) => Some(BEFORE_REMOVAL.to_string()),
+            None if view.was_transferred => {
+                self.unexplained_transfer = Some(LeaderChange { from: old, to: leader, pause });
+                return self.explain_transfer(now, view);
+            }
+            None => None,
         };
-        let reason = (!reason.is_empty() || view.was_transferred).then_some(reason);
         self.push(now, old, ClusterEventKind::LeadershipMoved { to: leader, reason, pause });
+    }
+
+    /// Records a transfer once the new leader's log shows whether the old leader is being removed. If that log does not
+    /// arrive within an election timeout, the event names no reason.
+    fn explain_transfer(&mut self, now: Now, view: &ClusterView) {
+        let has_log = view.upcoming_voters.is_some();
+        let is_due = |change: &mut LeaderChange| has_log || !view.was_transferred || view.leader != Some(change.to);
+        let Some(LeaderChange { from, to, pause }) = self.unexplained_transfer.take_if(is_due) else { return };
+        let reason = if view.is_leaving(from) {
+            BEFORE_REMOVAL
+        } else if has_log && view.ring.get(&to) > view.ring.get(&from) {
+            ", which has a higher ring position"
+        } else {
+            ""
+        };
+        self.push(now, from, ClusterEventKind::LeadershipMoved { to, reason: Some(reason.to_string()), pause });
     }
 
     fn push(&mut self, at: Now, server: ServerId, kind: ClusterEventKind) {
@@ -357,6 +397,7 @@ impl Node {
             commit: self.cluster.commit(),
             peers: self.cluster.peer_statuses().filter(|peer| self.config.server(peer.server).is_some()).collect(),
             non_voters,
+            upcoming_voters: self.cluster.upcoming_voters(),
             was_transferred: self.cluster.had_recent_transfer(),
             ring: self.config.servers.iter().map(|server| (server.id, server.ring)).collect(),
             has_homes: self.state.homes().is_on(),

@@ -16,6 +16,7 @@ struct ObservedCluster {
     last: [u64; 2],
     commit: u64,
     was_transferred: bool,
+    upcoming_voters: Option<Vec<u16>>,
 }
 
 impl ObservedCluster {
@@ -29,6 +30,7 @@ impl ObservedCluster {
             last: [10; 2],
             commit: 10,
             was_transferred: false,
+            upcoming_voters: Some(vec![1, 2, 3]),
         };
         cluster.after(1_000);
         cluster
@@ -51,6 +53,7 @@ impl ObservedCluster {
             commit: LogIndex(self.commit),
             peers: vec![peer_status(0), peer_status(1)],
             non_voters: Vec::new(),
+            upcoming_voters: self.upcoming_voters.as_ref().map(|voters| voters.iter().copied().map(id).collect()),
             was_transferred: self.was_transferred,
             ring: (1..=3).map(|n| (id(n), RingPosition(n))).collect(),
             has_homes: false,
@@ -114,6 +117,27 @@ fn records_leader_failure_successor_and_recovery() {
         ]
     );
     assert_eq!(cluster.activities(2), [ServerActivity::Follows, ServerActivity::Leads, ServerActivity::Follows]);
+}
+
+#[test]
+fn the_reason_for_a_transfer_waits_for_the_new_leaders_log() {
+    for (voters, reason) in [
+        (Some(vec![1, 2, 3]), ", which has a higher ring position"),
+        (Some(vec![1, 3]), " before its removal"),
+        (None, ""),
+    ] {
+        let mut cluster = ObservedCluster::new();
+        cluster.leader = Some(2);
+        cluster.after(100);
+        (cluster.leader, cluster.was_transferred, cluster.upcoming_voters) = (Some(3), true, None);
+        cluster.after(100);
+        assert_eq!(cluster.event_texts().len(), 1, "only the first change of leader is recorded so far");
+        (cluster.was_transferred, cluster.upcoming_voters) = (voters.is_some(), voters);
+        cluster.after(100);
+        let expected =
+            format!("server2 Transferred leadership to server3{reason}. Time without a leader: less than 1 ms.");
+        assert_eq!(cluster.event_texts()[1..], [expected]);
+    }
 }
 
 #[test]

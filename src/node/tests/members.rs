@@ -241,6 +241,31 @@ fn a_removed_voter_is_dropped_and_remembered() {
 }
 
 #[test]
+fn every_server_reports_that_a_replaced_leader_left_before_its_removal() {
+    // In the second case, server1 learns of the replacement only from the new leader.
+    for is_cut_off in [false, true] {
+        let mut servers = Servers::new(3, VERSIONS.1);
+        servers.add(4, false);
+        servers.connect(4);
+        servers.send_change(3, CHANNEL, MemberChange::Replace { old: id(3), new: id(4) });
+        let end = servers.now.wall_ms + 2_000;
+        while servers.now.wall_ms < end {
+            let is_lost = |at, input: &Input| at == id(1) && matches!(input, Input::Peer(from, _) if *from == id(3));
+            servers.inputs.retain(|(at, input)| !(is_cut_off && is_lost(*at, input)));
+            servers.step();
+        }
+        for n in [1, 2, 4] {
+            let events = servers.node(n).cluster_history(0).events;
+            let texts: Vec<_> = events.iter().filter(|event| event.server == id(3)).map(|event| &event.text).collect();
+            assert!(
+                texts[0].starts_with("Transferred leadership to server4 before its removal."),
+                "server{n}, cut off: {is_cut_off}, {texts:?}"
+            );
+        }
+    }
+}
+
+#[test]
 fn a_change_is_audited_once_whenever_the_leader_dies() {
     let mut outcomes = std::collections::BTreeSet::new();
     for steps in 0..40 {
