@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -12,13 +12,24 @@ import { pathToFileURL } from "node:url";
 export const [modules, syncnetd, chromium, pictures] = process.argv.slice(2);
 const PATIENCE = 20_000;
 
-/** Ports that the system picks, held until all are known. */
+// Below the ephemeral range, from which any client could take a port before its server binds it, or while it restarts.
+// Browsers block 10080.
+const PORTS = [10_100, 32_000];
+const assigned_ports = new Set();
+
+/** Returns free ports that no earlier call has returned. */
 export async function free_ports(count) {
-  const held = await Promise.all(Array.from({ length: count }, () => new Promise((done) => {
-    const server = createServer().listen(0, "127.0.0.1", () => done(server));
-  })));
-  const ports = held.map((server) => server.address().port);
-  await Promise.all(held.map((server) => new Promise((done) => server.close(done))));
+  const ports = [];
+  while (ports.length < count) {
+    const port = randomInt(...PORTS);
+    if (assigned_ports.has(port)) continue;
+    assigned_ports.add(port);
+    const is_free = await new Promise((done) => {
+      const server = createServer().once("error", () => done(false));
+      server.listen(port, "127.0.0.1", () => server.close(() => done(true)));
+    });
+    if (is_free) ports.push(port);
+  }
   return ports;
 }
 
