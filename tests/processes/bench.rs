@@ -2,7 +2,9 @@
 //! make it fail. Performance is not checked.
 
 use std::fs;
+use std::time::Duration;
 
+use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::support::cluster::{Cluster, Options};
@@ -113,6 +115,23 @@ fn the_failover_benchmark_reports_pauses_and_loses_nothing() {
     assert_eq!(found["messages"], messages(&cluster, "bench-failover"));
     let pauses = found["gaps_ms"].as_array().map_or(0, Vec::len);
     assert_eq!(ran.lines().len(), pauses + 1, "expected one line per pause, plus the result");
+}
+
+#[test]
+fn the_failover_benchmark_prints_a_pause_that_outlasts_its_run() {
+    let cluster = Cluster::start(Options { single_server: true, ..Options::default() });
+    let args = ["bench", "failover", "--json", "--rate", "100", "-s", &cluster.address("server1")];
+    let watching = spawn(cluster.command("syncnetctl", &args));
+    wait_until("the bench writes", || cluster.tail("server1", "bench-failover", 0, &[]).lines().len() > 10);
+    cluster.signal("server1", Signal::STOP);
+    wait_until("the bench notices the pause", || watching.errors().contains("no acknowledgment for one second"));
+    watching.signal(Signal::INT);
+    std::thread::sleep(Duration::from_millis(200));
+    cluster.signal("server1", Signal::CONT);
+    let ran = watching.wait().code(0);
+    let printed: Vec<_> = ran.json().iter().filter_map(|line| line["gap_ms"].as_f64()).collect();
+    assert!(printed.iter().any(|ms| *ms >= 1_000.0), "{ran:?}");
+    assert_eq!(result(&ran)["gaps_ms"].as_array().map(Vec::len), Some(printed.len()), "{ran:?}");
 }
 
 #[test]

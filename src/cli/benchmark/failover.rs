@@ -361,6 +361,8 @@ fn watch(
     let mut report = BenchReport::without_usage("failover", "");
     report.setup(&format!("{} messages per second", args.rate));
     let pauses: Vec<u64> = stats.pauses.iter().map(|(_, gap)| *gap).collect();
+    // A pause may have ended since the last poll, or while the writer was finishing.
+    pauses.iter().skip(printed).for_each(|gap| print_pause(json, *gap));
     report.gaps(&pauses);
     if stats.gaps.count() == 0 {
         return Err(BenchError::no_response("no server responded; run syncnetctl status"));
