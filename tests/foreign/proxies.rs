@@ -249,7 +249,14 @@ fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
     cluster.await_leader("server3");
     let base = "https://www.example.org/chat";
     let (live, ops) = (format!("{base}/livez"), format!("{base}/ops"));
-    assert!(Example::start(name, &cluster, "other/ca.crt").status(&live).starts_with('5'), "servers are verified");
+    let wrong_ca = Example::start(name, &cluster, "other/ca.crt");
+    wait_until("the proxy reports that it cannot verify the servers", || {
+        // HAProxy closes a connection without a response if it marks the server as down at that moment.
+        let status = wrong_ca.curl(&["-o", "/dev/null", "-w", "%{http_code}", &live]).stdout;
+        assert!(status.starts_with('5') || status == "000", "a server was not verified: {status}");
+        status != "000"
+    });
+    drop(wrong_ca);
 
     let proxy = Example::start(name, &cluster, "tls/ca.crt");
     proxy.serves_the_api(&cluster, base, "below");

@@ -22,8 +22,8 @@ use super::hostile::{NormalClient, term_and_leader};
 use crate::support::cluster::{Cluster, Options, SECRET};
 use crate::support::{TIMEOUT, wait_until};
 
-fn cluster(secret: bool) -> Cluster {
-    Cluster::start(Options { secret, slow_timing: true, ..Options::default() })
+fn cluster() -> Cluster {
+    Cluster::start(Options { secret: true, slow_timing: true, ..Options::default() })
 }
 
 fn secret() -> Secret {
@@ -126,7 +126,7 @@ fn assert_no_effect(cluster: &Cluster, warnings: &[&str], inject: impl Fn(u64)) 
 
 #[test]
 fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effect() {
-    let cluster = cluster(true);
+    let cluster = cluster();
     let (eavesdropper, secret) = (Eavesdropper::join(&cluster), secret());
     let real = eavesdropper.sender_of(3, Some(&secret));
     let captured = eavesdropper.capture(30);
@@ -172,7 +172,10 @@ fn datagrams_that_are_forged_replayed_or_of_others_are_counted_and_without_effec
 
 #[test]
 fn without_a_secret_forged_datagrams_are_only_hints() {
-    let cluster = cluster(false);
+    // Followers believe that their leader has stepped down once it has sent them nothing for a heartbeat interval, so
+    // the interval must outlast any stall of a busy machine.
+    let timing = "[timing]\nheartbeat_interval = \"2s\"\nfailure_timeout = \"20s\"\nelection_timeout = \"6s\"";
+    let cluster = Cluster::start(Options { cluster: timing, ..Options::default() });
     let eavesdropper = Eavesdropper::join(&cluster);
     let senders = [1, 2, 3].map(|n| eavesdropper.sender_of(n, None));
     assert_no_effect(&cluster, &["belongs to cluster"], |round| {
@@ -289,7 +292,7 @@ fn hello(versions: (u16, u16), sender: SenderIdentity) -> Handshake {
 
 #[test]
 fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effect() {
-    let cluster = cluster(true);
+    let cluster = cluster();
     let (port, secret) = (cluster.servers[1].peer_port, secret());
     let real = Eavesdropper::join(&cluster).sender_of(1, Some(&secret));
     let warnings =
@@ -351,7 +354,7 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
 
 #[test]
 fn servers_connect_while_idle_handshakes_occupy_the_peer_port() {
-    let mut cluster = cluster(true);
+    let mut cluster = cluster();
     let mut normal = NormalClient::connect(cluster.servers[2].client_port, "normal");
     let hold = |n: usize| {
         let port = cluster.servers[n].peer_port;
