@@ -50,7 +50,8 @@ impl Cluster {
         self.send(to, hello);
     }
 
-    /// Sends the first entry to a member whose log is empty.
+    /// Sends the first entry to a founding member whose log is empty. A server whose join is not committed yet would take
+    /// that entry, which does not list it, for a configuration error.
     pub(in crate::consensus) fn send_first_entry(&mut self, server: ServerId) {
         let Some(link) = self.peer(server).and_then(|peer| peer.link.as_ref()) else {
             return;
@@ -61,6 +62,7 @@ impl Cluster {
             && self.durability.index().0 >= 1
             && self.is_member(server, link.directory)
             && let Some((LogIndex(1), first)) = self.membership()
+            && first.member(server).is_some()
         {
             self.send(server, ClusterMessage::Form { members: cluster_members(first) });
         }

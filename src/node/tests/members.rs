@@ -116,6 +116,7 @@ impl Servers {
             Effect::Reply(_, Response::Welcome { .. } | Response::Quorum { .. }) => {}
             Effect::Reply(_, response) => self.responses.push(response),
             Effect::Removed(_) => self.kill(at),
+            Effect::Misconfigured(text) => panic!("{at}: {text}"),
             _ => {}
         }
     }
@@ -123,6 +124,15 @@ impl Servers {
     fn run(&mut self, ms: u64) {
         let end = self.now.wall_ms + ms;
         self.run_until(|servers| servers.now.wall_ms >= end);
+    }
+
+    /// Runs while the messages that `is_lost` selects by sender and receiver are dropped.
+    fn run_with_loss(&mut self, ms: u64, is_lost: impl Fn(ServerId, ServerId) -> bool) {
+        let end = self.now.wall_ms + ms;
+        while self.now.wall_ms < end {
+            self.inputs.retain(|(to, input)| !matches!(input, Input::Peer(from, _) if is_lost(*from, *to)));
+            self.step();
+        }
     }
 
     #[track_caller]
@@ -224,6 +234,20 @@ fn learners_are_promoted_in_pairs_and_every_step_is_audited() {
 }
 
 #[test]
+fn a_joiner_that_is_dialed_before_its_join_is_committed_catches_up() {
+    let mut servers = Servers::new(3, VERSIONS.1);
+    servers.send_change(3, CHANNEL, join(4, true));
+    servers.run_until(|servers| servers.node(3).cluster.is_changing_members());
+    // The joiner has had no response, so it starts like a member that has lost its log.
+    servers.start(Node::new(Setup { replaced: true, ..setup(4, 4..=4) }, servers.now).unwrap());
+    servers.link(4, 3, VERSIONS.1);
+    servers.run_with_loss(100, |from, _| from == id(1) || from == id(2));
+    assert!(servers.node(3).cluster.is_changing_members());
+    servers.run_until(|servers| servers.node(4).is_serving());
+    assert_eq!(servers.roles(4), ["voter", "voter", "voter", "replica"]);
+}
+
+#[test]
 fn a_removed_voter_is_dropped_and_remembered() {
     for (removed, at) in [(1, 2), (3, 3), (3, 1)] {
         let mut servers = Servers::new(3, VERSIONS.1);
@@ -248,12 +272,7 @@ fn every_server_reports_that_a_replaced_leader_left_before_its_removal() {
         servers.add(4, false);
         servers.connect(4);
         servers.send_change(3, CHANNEL, MemberChange::Replace { old: id(3), new: id(4) });
-        let end = servers.now.wall_ms + 2_000;
-        while servers.now.wall_ms < end {
-            let is_lost = |at, input: &Input| at == id(1) && matches!(input, Input::Peer(from, _) if *from == id(3));
-            servers.inputs.retain(|(at, input)| !(is_cut_off && is_lost(*at, input)));
-            servers.step();
-        }
+        servers.run_with_loss(2_000, |from, to| is_cut_off && (from, to) == (id(3), id(1)));
         for n in [1, 2, 4] {
             let events = servers.node(n).cluster_history(0).events;
             let texts: Vec<_> = events.iter().filter(|event| event.server == id(3)).map(|event| &event.text).collect();
