@@ -157,7 +157,7 @@ impl Node {
         // Check sizes first, so that a deferred request holds little memory.
         let checked = match &request {
             AccountRequest::Login { .. } | AccountRequest::Register { .. } => handlers::validate_request(&request),
-            AccountRequest::Administer(AdminRequest::Add { .. }) => {
+            AccountRequest::Administer(AdminRequest::Add { .. }) if !self.has_unknown_key(conn) => {
                 self.authorize(conn, Permission::Administer).and(handlers::validate_request(&request))
             }
             AccountRequest::RemoveKey { .. }
@@ -168,6 +168,8 @@ impl Node {
                 | AdminRequest::Settings { .. }
                 | AdminRequest::Configure { .. },
             ) if handlers::is_deferrable(&request) => Ok(()),
+            // The key may come from a login at another server, which this server has not applied yet.
+            _ if self.has_unknown_key(conn) && handlers::is_deferrable(&request) => Ok(()),
             _ => return self.handle_account_request(requester, request),
         };
         match checked {
@@ -213,7 +215,8 @@ impl Node {
         match response {
             Ok(Some(told)) => self.reply(requester.conn, Response::Account { id: requester.id, told }),
             Ok(None) => {}
-            Err(ErrorCode::LoginNeeded) if self.may_have_missed_key(requester.conn) => {
+            // The key may have been issued while this server was without a quorum.
+            Err(ErrorCode::LoginNeeded) if !self.is_serving() && self.has_unknown_key(requester.conn) => {
                 self.reject(requester.conn, requester.id, ErrorCode::Busy)
             }
             Err(code) => self.reject_change(requester, code),
@@ -225,11 +228,10 @@ impl Node {
         self.reply(conn, Response::Refused { id, code, text });
     }
 
-    /// Returns whether the connection's key could be valid but unknown here, because it may have been issued while this
-    /// server was without a quorum.
-    fn may_have_missed_key(&self, conn: ConnId) -> bool {
+    /// Returns whether the connection has a key that this server knows neither as valid nor as an invalid token.
+    fn has_unknown_key(&self, conn: ConnId) -> bool {
         let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
-        !self.is_serving() && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
+        self.principal_of(conn) == Principal::Guest && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
     }
 
     fn count_attempt(&mut self, requester: AccountCaller, name: Option<&Name>) -> Result<(), ErrorCode> {

@@ -381,8 +381,8 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
     }
 }
 
-/// Returns whether a request that refers to an account, key, invitation, setting or room is small enough to defer. An
-/// oversized request cannot match anything, so it does not need to wait.
+/// Returns whether a request is small enough to defer. An oversized request cannot match anything, so it does not need
+/// to wait.
 pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
     let bytes = match request {
         AccountRequest::RemoveKey { name, which } => name.len().max(which.len()),
@@ -394,8 +394,23 @@ pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
             _ => name.len(),
         },
         AccountRequest::Rooms(RoomRequest::Move { room, .. } | RoomRequest::Delete { room }) => room.len(),
-        AccountRequest::Rooms(RoomRequest::List { .. }) => 0,
-        _ => return false,
+        AccountRequest::Keys { name } | AccountRequest::Administer(AdminRequest::Accounts { after: name }) => {
+            name.len()
+        }
+        AccountRequest::Password { old, new } => old.0.len().max(new.0.len()),
+        AccountRequest::Administer(AdminRequest::Invite { code, .. }) => code.0.len(),
+        AccountRequest::Whoami
+        | AccountRequest::Logout
+        | AccountRequest::Rooms(RoomRequest::List { .. })
+        | AccountRequest::Administer(
+            AdminRequest::Invitations | AdminRequest::Ban { .. } | AdminRequest::Bans | AdminRequest::Unban { .. },
+        ) => 0,
+        AccountRequest::AddKey(key) => return new_key(key.clone()).is_ok(),
+        AccountRequest::Login { .. }
+        | AccountRequest::Register { .. }
+        | AccountRequest::Administer(AdminRequest::Add { .. }) => {
+            return validate_request(request).is_ok();
+        }
     };
     bytes <= limits::PASSWORD_BYTES.1
 }

@@ -1,9 +1,10 @@
 //! Tests of membership requests, on clusters of nodes that exchange their messages directly.
 
 mod files;
+mod lagging;
 
 use super::*;
-use crate::chat::command::LeaderCommand;
+use crate::chat::command::{LeaderCommand, PasswordHash};
 use crate::config::Secret;
 use crate::consensus::message::{Entry, EntryKind};
 use crate::model::{ChangeError, KeySecret, MemberAddress, MemberChange, MemberList, MemberRole};
@@ -115,6 +116,10 @@ impl Servers {
             Effect::Peer(to, message) => self.inputs.push_back((to, Input::Peer(at, message))),
             Effect::Reply(_, Response::Welcome { .. } | Response::Quorum { .. }) => {}
             Effect::Reply(_, response) => self.responses.push(response),
+            Effect::Hash(job, HashJob { make, .. }) => {
+                let made = make.map(|password| PasswordHash(password.0.into()));
+                self.inputs.push_back((at, Input::Hashed(job, HashResult { is_right: true, made })));
+            }
             Effect::Removed(_) => self.kill(at),
             Effect::Misconfigured(text) => panic!("{at}: {text}"),
             _ => {}
