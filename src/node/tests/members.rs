@@ -248,7 +248,8 @@ fn a_joiner_that_is_dialed_before_its_join_is_committed_catches_up() {
     servers.link(4, 3, VERSIONS.1);
     servers.run_with_loss(100, |from, _| from == id(1) || from == id(2));
     assert!(servers.node(3).cluster.is_changing_members());
-    servers.run_until(|servers| servers.node(4).is_serving());
+    servers.run(2_000);
+    assert!(servers.node(4).is_serving());
     assert_eq!(servers.roles(4), ["voter", "voter", "voter", "replica"]);
 }
 
