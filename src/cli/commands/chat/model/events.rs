@@ -290,7 +290,7 @@ impl ChatModel {
         };
         let is_renamed = match &event.what {
             EventKind::Titled(name) if event.position > room.seen => {
-                room.name = name.to_string();
+                (room.name, room.renamed) = (name.to_string(), event.position);
                 true
             }
             _ => false,
@@ -366,6 +366,8 @@ impl ChatModel {
     fn on_own_rooms(&mut self, rooms: &[RoomInfo]) {
         for info in rooms {
             match self.rooms.get_mut(&info.room) {
+                // A server that lags behind may still have the name from before a rename.
+                Some(known) if info.position < known.renamed => {}
                 Some(known) => known.name.clone_from(&info.name),
                 None if info.privacy == Privacy::Direct => self.follow_direct_unread(info),
                 None => {}

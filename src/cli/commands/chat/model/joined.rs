@@ -8,6 +8,8 @@ use crate::types::{Position, Seq};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct JoinedRoom {
     pub name: String,
+    /// Position of the last rename received.
+    pub renamed: Position,
     /// Position of the last event received.
     pub seen: Position,
     /// Events up to this position are displayed as history. Unlike live output, history includes the user's own
@@ -29,6 +31,16 @@ impl JoinedRoom {
     pub fn new(name: String, position: Position, is_direct: bool) -> JoinedRoom {
         let (backlog, timeline) = (Backlog::new(position), Timeline::default());
         let (received, displayed) = (Seq(0), Seq(0));
-        JoinedRoom { name, seen: position, history: position, backlog, timeline, received, displayed, is_direct }
+        JoinedRoom {
+            name,
+            renamed: Position(0),
+            seen: position,
+            history: position,
+            backlog,
+            timeline,
+            received,
+            displayed,
+            is_direct,
+        }
     }
 }

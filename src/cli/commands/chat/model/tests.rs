@@ -4,7 +4,7 @@ mod alerts;
 
 use super::*;
 use crate::client::core::calls::Event;
-use crate::model::{ErrorCode, EventKind, Outcome, RoomEvent};
+use crate::model::{ErrorCode, EventKind, Outcome, RoomEvent, RoomInfo};
 use crate::types::{ClientSeq, Lamport, Position, Seq, ServerId};
 
 const ROOM: RoomId = RoomId(1);
@@ -144,6 +144,19 @@ fn joins_and_shows_history_and_new_messages() {
     chat.event(message(4, SessionId(2), "old"));
     chat.event(message(7, SessionId(2), "new"));
     assert!(chat.printed("00:00:00 bob: old") && chat.printed("00:00:00 bob: new"));
+}
+
+#[test]
+fn a_lagging_server_does_not_undo_a_rename() {
+    for (position, listed, expected) in [(6, "lobby", "hall"), (7, "hall~1", "hall~1")] {
+        let mut chat = Harness::in_lobby();
+        let Event::Item(event) = message(7, SessionId(2), "") else { unreachable!() };
+        chat.event(Event::Item(RoomEvent { what: EventKind::Titled("hall".into()), ..event }));
+        let Some(&Call::Ask { ticket, .. }) = chat.calls.last() else { panic!("{:?}", chat.calls) };
+        let info = RoomInfo { room: ROOM, name: listed.into(), position: Position(position), ..RoomInfo::default() };
+        chat.event(Event::Rooms { ticket, rooms: vec![info], more: false });
+        assert_eq!(chat.model.current_name().as_deref(), Some(expected));
+    }
 }
 
 #[test]
