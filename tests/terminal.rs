@@ -271,6 +271,7 @@ fn slash_commands_work() {
     ann.wait_until("she is back in ops", |ann| ann.count("you are in ops") == 2);
     ann.enter("/topic the pager is quiet");
     bob.expect_text("ann set the topic: the pager is quiet");
+    cluster.await_applied();
     ann.enter("/topic");
     ann.expect_text("topic: the pager is quiet");
     ann.enter("/rooms");
@@ -577,7 +578,10 @@ fn users_on_different_servers_share_a_private_room() {
     bob.expect_text("[plans] ");
     cy.enter("/search disk");
     cy.expect_text("no messages found");
-    let search = |name| read(name, &["search", "--json", "disk", "in:plans"]);
+    let search = |name| {
+        cluster.await_applied();
+        read(name, &["search", "--json", "disk", "in:plans"])
+    };
     assert_eq!(search("bob").code(0).texts("text").len(), 2, "an edited message is found once");
     assert!(search("cy").code(1).stderr.contains("no such room"));
     ann.enter("/undo");

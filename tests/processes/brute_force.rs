@@ -19,9 +19,9 @@ use syncnet::util::rng::Rng;
 
 use super::accounts::{CLOSED, operator};
 use super::hostile::{NormalClient, frame_of, hello, median_and_p99};
+use crate::support::TIMEOUT;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
-use crate::support::{TIMEOUT, wait_until};
 
 /// Number of requests per pipelined batch.
 const BATCH_SIZE: usize = 50;
@@ -197,11 +197,8 @@ fn run_all_attempts(tries: usize) -> Vec<(String, (Duration, Duration))> {
     let received = exchange(&mut connect(port), &[hello(), frame_of(&login)].concat(), 2);
     assert!(matches!(received[1], Response::Account { .. }), "{received:?}");
 
-    let mut before = String::new();
-    wait_until("the login is listed", || {
-        before = operator(&cluster, &["user", "list", "--json"]).code(0).stdout;
-        before.contains("\"keys\":1,")
-    });
+    cluster.await_applied();
+    let before = operator(&cluster, &["user", "list", "--json"]).code(0).stdout;
     let mut member = NormalClient::connect(port, MEMBER);
     let mut measure_during = |what: &str, work: &(dyn Fn() + Sync)| {
         let (is_over, mut times) = (AtomicBool::new(false), Vec::new());

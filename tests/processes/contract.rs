@@ -43,6 +43,7 @@ fn status_reports_the_health_in_its_exit_code() {
 fn status_json_has_the_documented_fields() {
     let mut cluster = Cluster::start(Options::default());
     cluster.syncnet(&["send", "ops", "hello"], "").code(0);
+    cluster.await_applied();
     cluster.kill("server1");
     wait_until("server1 is reported offline", || cluster.status(&[]).status.code() == Some(1));
     let report = cluster.status(&["--json"]).json().remove(0);

@@ -534,6 +534,24 @@ impl Cluster {
         });
     }
 
+    /// Waits until every running server has applied everything that is committed now. Call it between a write and a
+    /// request that any server answers from its own state, such as a status, a search or a listing.
+    #[track_caller]
+    pub fn await_applied(&self) {
+        let running = self.servers.iter().filter(|server| server.child.is_some()).count();
+        let mut committed = None;
+        wait_until("all servers have applied the committed entries", || {
+            let report = self.status(&["--json"]).json().pop().unwrap_or_default();
+            let rows = report["servers"].as_array().cloned().unwrap_or_default();
+            let values = |field: &str| rows.iter().filter_map(|row| row[field].as_u64()).collect::<Vec<_>>();
+            let applied = values("applied");
+            applied.len() == running && {
+                committed = committed.or(values("commit").into_iter().max());
+                applied.into_iter().min() >= committed
+            }
+        });
+    }
+
     /// Waits until a different server is the leader.
     #[track_caller]
     pub fn await_other_leader(&self, old_leader: &str) {
