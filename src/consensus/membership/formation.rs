@@ -50,8 +50,8 @@ impl Cluster {
         self.send(to, hello);
     }
 
-    /// Sends the first entry to a founding member whose log is empty. A server whose join is not committed yet would take
-    /// that entry, which does not list it, for a configuration error.
+    /// Sends the first entry to a founding member whose log is empty. A server whose join is not committed yet would
+    /// take that entry, which does not list it, for a configuration error.
     pub(in crate::consensus) fn send_first_entry(&mut self, server: ServerId) {
         let Some(link) = self.peer(server).and_then(|peer| peer.link.as_ref()) else {
             return;

@@ -25,8 +25,8 @@ impl Cluster {
         !self.roster.is_settled()
     }
 
-    /// Returns the voters once all entries are committed. Returns `None` until the log has an entry of the current term,
-    /// because until then it may lack a change that an earlier leader has committed.
+    /// Returns the voters once all entries are committed. Returns `None` until the log has an entry of the current
+    /// term, because until then it may lack a change that an earlier leader has committed.
     pub(crate) fn upcoming_voters(&self) -> Option<Vec<ServerId>> {
         let latest = self.roster.latest().filter(|_| self.last().term == self.term())?;
         Some(latest.voters().map(|voter| voter.id).collect())
