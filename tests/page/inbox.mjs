@@ -25,6 +25,7 @@ export default async function inbox() {
     assert.equal((await mara.notifications()).length, 1);
 
     // An edit withdraws the mention.
+    await jonas.sees("pager is off");
     await jonas.page.keyboard.press("ArrowUp");
     await jonas.says("the pager is off");
     await mara.shows("title", /^ops/);

@@ -71,6 +71,7 @@ export default async function rooms() {
     // A message is said otherwise, agreed with, and removed.
     await mara.says("it is on thursdya");
     await jonas.sees("thursdya");
+    await mara.sees("thursdya");
     await mara.page.fill("#text", "");
     await mara.page.keyboard.press("ArrowUp");
     await mara.page.fill("#text", "it is on thursday");
