@@ -547,8 +547,27 @@ pub(crate) fn toml_error(text: &str, file: &Path, error: &toml::de::Error) -> Co
     if let Some(duplicate) = error.span().filter(|_| message == "duplicate key").and_then(|at| duplicate(text, at)) {
         message = duplicate;
     }
+    if let Some(lookalike) = error.span().and_then(|at| lookalike(text, at.start)) {
+        message = format!("{message}; {lookalike}");
+    }
     let hint = closest_match(&message).map(|word| format!("; did you mean `{word}`?"));
     ConfigError { file: file.to_path_buf(), line: line(text, error.span()), text: message + &hint.unwrap_or_default() }
+}
+
+/// Names a character on the line at `offset` that looks like a space or a quote, as in text from a web page or a word
+/// processor.
+fn lookalike(text: &str, offset: usize) -> Option<String> {
+    let start = text.get(..offset)?.rfind('\n').map_or(0, |at| at + 1);
+    let code = text[start..].split(['\n', '#']).next()?;
+    code.chars().filter(|c| !c.is_ascii()).find_map(|c| {
+        let (kind, advice) = match c {
+            '‘' | '’' | '“' | '”' | '„' => ("a typographic quote", "replace it with \""),
+            '\u{200B}' | '\u{FEFF}' => ("an invisible character", "remove it"),
+            c if c.is_whitespace() => ("a no-break or other special space", "replace it with a normal one"),
+            _ => return None,
+        };
+        Some(format!("this line has {kind} (U+{:04X}): {advice}", u32::from(c)))
+    })
 }
 
 /// Describes the repeated key or table name at `span`.

@@ -81,16 +81,25 @@ fn decode(text: &str) -> Result<Secret, String> {
     Ok(Secret(bytes))
 }
 
-/// Parses one token per line, skipping blank lines and lines that start with `#`. A file without tokens is valid, so
+/// Parses one token per line, skipping blank lines and comments, which start with `#`. A file without tokens is valid, so
 /// that the last token can be revoked.
 pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
     let min = limits::TOKEN_BYTES_MIN;
     let mut tokens = Vec::new();
     for (n, line) in text.strip_prefix('\u{FEFF}').unwrap_or(text).lines().enumerate() {
-        let token = line.trim();
-        if token.is_empty() || token.starts_with('#') {
-            continue;
-        }
+        let words: Vec<&str> = line.split_whitespace().take_while(|word| !word.starts_with('#')).collect();
+        let typed = match words[..] {
+            [] => continue,
+            [typed] => typed,
+            _ => {
+                return Err(format!(
+                    "the token on line {} contains a space; start a comment with #; {TOKEN_HINT}",
+                    n + 1
+                ));
+            }
+        };
+        let unquoted = ['"', '\''].into_iter().find_map(|quote| typed.strip_prefix(quote)?.strip_suffix(quote));
+        let token = unquoted.filter(|token| token.len() >= min).unwrap_or(typed);
         if token.len() < min || !token.bytes().all(|b| b.is_ascii_graphic()) {
             let (line, bytes) = (n + 1, token.len());
             return Err(format!(
@@ -99,6 +108,8 @@ pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
             ));
         }
         tokens.push(Secret(token.into()));
+        // Earlier releases took the quotes for a part of the token, so clients may send them.
+        tokens.extend((token != typed).then(|| Secret(typed.into())));
     }
     Ok(tokens)
 }
@@ -178,6 +189,8 @@ mod tests {
         let all = read("\u{FEFF}# new\r\n0123456789abcdef\r\n\r\n  fedcba9876543210 \n");
         assert_eq!(all, Ok(vec![b"0123456789abcdef".to_vec(), b"fedcba9876543210".to_vec()]));
         assert_eq!((read(""), read("# none\n")), (Ok(Vec::new()), Ok(Vec::new())));
+        assert_eq!(read("0123456789#bcdef\t# grafana"), Ok(vec![b"0123456789#bcdef".to_vec()]));
+        assert_eq!(read("'0123456789abcdef'"), Ok(vec![b"0123456789abcdef".to_vec(), b"'0123456789abcdef'".to_vec()]));
         for bad in ["short", "with a blank in between", "0123456789abcdéf"] {
             assert!(read(bad).unwrap_err().contains("/dev/urandom"), "{bad:?}");
         }

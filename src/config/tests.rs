@@ -279,3 +279,12 @@ fn a_duplicate_key_or_table_is_named() {
         assert!(error.line == Some(line) && error.text.contains(expected), "{error}");
     }
 }
+
+#[test]
+fn a_character_that_only_looks_like_syntax_is_named() {
+    for (line, cause) in [("name =\u{a0}\"t\"", "special space (U+00A0)"), ("name = “t”", "typographic quote (U+201C)")]
+    {
+        let error = parse(&format!("[cluster]\n{line}\n"), std::path::Path::new("cluster.toml")).unwrap_err();
+        assert!(error.text.contains(cause), "{error}");
+    }
+}

@@ -15,6 +15,9 @@ use crate::model::{AccountRequest, AccountResponse, AuthMode, ErrorCode, KeySecr
 use crate::protocol::ClientMessage;
 use crate::types::Origin;
 
+const UNKNOWN_TOKEN: &str =
+    "the account token is unknown, revoked or expired: create another with `syncnet token new` or in the web UI";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Credential {
     /// No credential was needed, because the route is public or the client is local.
@@ -146,6 +149,7 @@ impl Authenticating {
             Response::Refused { code, text, .. } => {
                 // Status 401 would make a browser ask for a password on behalf of the other site.
                 let guard = self.guard.take().filter(|_| *code == ErrorCode::LoginNeeded);
+                let text = if *code == ErrorCode::LoginNeeded { UNKNOWN_TOKEN } else { text };
                 return Err(guard.unwrap_or_else(|| HttpError::from_code(*code, text)));
             }
             Response::Fatal { text } => return Err(HttpError::new(503, "busy", text)),
