@@ -119,7 +119,9 @@ enum ClusterEventKind {
     },
     Recovered {
         downtime: Span,
-        missed: u64,
+        /// Whether its first report showed that it lacked entries. It may have fetched others before that report, so
+        /// the number that it had missed is unknown.
+        was_behind: bool,
         is_caught_up: bool,
     },
     /// Another server became the leader while the old leader was still reachable.
@@ -230,7 +232,7 @@ impl HistoryRecorder {
                     _ if was_recorded => self.push(
                         now,
                         server,
-                        ClusterEventKind::Recovered { downtime, missed, is_caught_up: !is_behind },
+                        ClusterEventKind::Recovered { downtime, was_behind: is_behind, is_caught_up: !is_behind },
                     ),
                     _ => {}
                 }
@@ -495,13 +497,13 @@ impl std::fmt::Display for ClusterEventKind {
                     more => write!(f, "The cluster can tolerate {more} more failures."),
                 }
             }
-            ClusterEventKind::Recovered { downtime, missed: 0, .. } => {
-                write!(f, "Reconnected after {}. It missed no entries.", format_duration(*downtime))
-            }
-            ClusterEventKind::Recovered { downtime, missed, is_caught_up } => {
-                let entries = if *missed == 1 { "the entry".to_string() } else { format!("the {missed} entries") };
-                let (verb, had) = if *is_caught_up { ("fetched", "had ") } else { ("is fetching", "") };
-                write!(f, "Reconnected after {} and {verb} {entries} that it {had}missed.", format_duration(*downtime))
+            ClusterEventKind::Recovered { downtime, was_behind, is_caught_up } => {
+                let progress = match (was_behind, is_caught_up) {
+                    (false, _) => "",
+                    (true, false) => " and is catching up",
+                    (true, true) => " and caught up",
+                };
+                write!(f, "Reconnected after {}{progress}.", format_duration(*downtime))
             }
             ClusterEventKind::LeadershipMoved { to, reason, pause } => {
                 match reason {

@@ -91,16 +91,10 @@ fn records_leader_failure_successor_and_recovery() {
     cluster.after(180_000);
     cluster.reachable[1] = true;
     cluster.after(100);
-    assert_eq!(
-        cluster.event_texts()[1],
-        "server3 Reconnected after 3 min and is fetching the 341 entries that it missed."
-    );
+    assert_eq!(cluster.event_texts()[1], "server3 Reconnected after 3 min and is catching up.");
     cluster.last[1] = 351;
     cluster.after(100);
-    assert_eq!(
-        cluster.event_texts()[1],
-        "server3 Reconnected after 3 min and fetched the 341 entries that it had missed."
-    );
+    assert_eq!(cluster.event_texts()[1], "server3 Reconnected after 3 min and caught up.");
     (cluster.leader, cluster.was_transferred) = (Some(3), true);
     cluster.after(100);
     let passed = "server2 Transferred leadership to server3, which has a higher ring position. Time without a leader: \
