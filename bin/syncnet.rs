@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use syncnet::cli::args::Parsed;
 use syncnet::cli::args::accounts::AccountCommand;
-use syncnet::cli::args::syncnet::{Args, Command, TailStart, parse};
+use syncnet::cli::args::syncnet::{Args, Command, Listing, TailStart, parse};
 use syncnet::cli::commands::chat::terminal;
+use syncnet::cli::commands::listing::{self, Format};
 use syncnet::cli::commands::render::Style;
 use syncnet::cli::commands::search;
 use syncnet::cli::commands::send;
@@ -45,7 +46,7 @@ fn main() -> ExitCode {
     ExitCode::from(run(args))
 }
 
-fn run(args: Args) -> u8 {
+fn run(mut args: Args) -> u8 {
     let environment = Environment::from_process();
     if let Command::Own(command) = args.command {
         return run_account(command, &args.common, &environment);
@@ -69,6 +70,13 @@ fn run(args: Args) -> u8 {
         }
     }
     let context = Context { options, trust, common, is_terminal: terminal, style };
+    if let Err((code, text)) = resolve_room(&context, &mut args.command, &mut args.listing) {
+        print_error(&text);
+        return code;
+    }
+    if let Some(listing) = &args.listing {
+        return run_listing(context, listing);
+    }
     match args.command {
         // Handled above.
         Command::Own(_) => commands::EXIT_OK,
@@ -80,8 +88,15 @@ fn run(args: Args) -> u8 {
             }
             let send = send::SendOptions { room, to, text, id, replace, create, json, timeout };
             match &args.files.file {
-                Some(path) => send_file::run(context.options, context.trust, &send, path, args.files.name.as_deref()),
-                None => send::run(context.options, context.trust, send),
+                Some(path) => send_file::run(
+                    context.options,
+                    context.trust,
+                    &send,
+                    args.reply_to,
+                    path,
+                    args.files.name.as_deref(),
+                ),
+                None => send::run_reply(context.options, context.trust, send, args.reply_to),
             }
         }
         Command::Search { words, count } => run_search(context, &words, count),
@@ -93,6 +108,16 @@ fn run(args: Args) -> u8 {
                     return commands::EXIT_USAGE;
                 }
             };
+            // Scripts rely on the defaults and the format of redirected output, so only a person who is watching is told.
+            if !terminal && std::io::stderr().is_terminal() {
+                if markdown && follow {
+                    print_error(
+                        "following the room until Ctrl-C; to export all of it and exit, use --after 0 --no-follow",
+                    );
+                } else if !markdown && !context.common.json {
+                    print_error("times are in UTC; --json and --markdown also print dates");
+                }
+            }
             let tail = tail::TailOptions {
                 room,
                 begin,
@@ -161,6 +186,29 @@ fn run_chat(context: Context, room: Option<String>, environment: Environment) ->
     send::run(context.options, context.trust, send)
 }
 
+/// Replaces a room name such as `#ops` with the name of the room that it means. The interactive chat does that itself.
+fn resolve_room(context: &Context, command: &mut Command, listing: &mut Option<Listing>) -> Result<(), (u8, String)> {
+    let (name, default_timeout) = match (listing, command) {
+        (Some(Listing::Messages(room, _)), _) => (room, Some(SEND_TIMEOUT)),
+        (_, Command::Send { room, to, .. }) if to.is_empty() => (room, Some(SEND_TIMEOUT)),
+        (_, Command::Tail { room, follow, .. }) => (room, (!*follow).then_some(SEND_TIMEOUT)),
+        (_, Command::Chat { room: Some(room) }) if !terminal::is_interactive() => (room, None),
+        _ => return Ok(()),
+    };
+    *name = listing::resolve_room(&context.options, &context.trust, name.clone(), context.timeout(default_timeout))?;
+    Ok(())
+}
+
+fn run_listing(context: Context, listing: &Listing) -> u8 {
+    let format = match (context.common.json, context.is_terminal) {
+        (true, _) => Format::Json,
+        (false, true) => Format::Terminal(context.style),
+        (false, false) => Format::Piped,
+    };
+    let timeout = context.timeout(Some(SEND_TIMEOUT));
+    listing::run(context.options, context.trust, listing, format, timeout)
+}
+
 fn run_search(context: Context, words: &[String], count: u64) -> u8 {
     let search = match search::parse_query(words, &LocalClock::local(), jiff::Timestamp::now()) {
         Ok(search) => search,
@@ -178,14 +226,16 @@ fn run_search(context: Context, words: &[String], count: u64) -> u8 {
 /// Resolves the start and end of `tail` in the local time zone.
 fn time_range(from: TailStart, until: Option<&str>) -> Result<(tail::StartPosition, Option<u64>), String> {
     let (clock, now) = (LocalClock::local(), jiff::Timestamp::now());
-    let time = |text: &str, after| clock.parse_option(text, now, after);
     let begin = match from {
         TailStart::After(seq) => tail::StartPosition::After(seq),
         TailStart::Last(count) => tail::StartPosition::Last(count),
-        TailStart::Since(text) => tail::StartPosition::Since(time(&text, None)?),
+        TailStart::Since(text) => tail::StartPosition::Since(clock.parse_option(&text, now, None)?),
     };
     let after = if let tail::StartPosition::Since(since) = begin { Some(since) } else { None };
-    let until = until.map(|until| time(until, after)).transpose()?;
+    let until = until.map(|until| clock.parse_period(until, now, after)).transpose()?.map(|period| period.end - 1);
+    if after.zip(until).is_some_and(|(since, until)| until < since) {
+        return Err("--until is earlier than --since; swap the two times".to_string());
+    }
     Ok((begin, until))
 }
 
@@ -196,7 +246,7 @@ fn options(args: &Args, environment: &Environment) -> Result<(Options, TlsConnec
     let trust = target.trust().map_err(|error| error.0)?;
     commands::remembering::keep_up_to_date(&target);
     // A read-only client claims no name and needs no key.
-    let is_read_only = matches!(args.command, Command::Tail { .. });
+    let is_read_only = matches!(args.command, Command::Tail { .. }) || args.listing.is_some();
     let key =
         if is_read_only { target.existing_key().map(|key| (key.unwrap_or_default(), None)) } else { target.key() };
     let (key, warning) = key.map_err(|error| error.0)?;

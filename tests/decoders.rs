@@ -11,6 +11,8 @@ mod file_samples;
 mod home_samples;
 #[path = "decoders/json.rs"]
 mod json;
+#[path = "decoders/message_samples.rs"]
+mod message_samples;
 #[path = "decoders/samples.rs"]
 mod samples;
 

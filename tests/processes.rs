@@ -88,6 +88,8 @@ mod settings;
 mod setup;
 #[path = "processes/subscribers.rs"]
 mod subscribers;
+#[path = "processes/threads.rs"]
+mod threads;
 #[path = "processes/tls.rs"]
 mod tls;
 #[path = "processes/trust.rs"]

@@ -78,7 +78,9 @@ pub fn check(operation: &mut Operation<'_>, text_bytes_max: usize) -> Result<boo
         Operation::Amend { amendment, .. } => match amendment {
             Amendment::Text(text) => check_text(text, text_bytes_max).map(|()| false),
             Amendment::Reaction(reaction, _) => check_reaction(reaction).map(|()| false),
-            Amendment::Deleted | Amendment::Taken | Amendment::Settled | Amendment::Released => Ok(false),
+            Amendment::Deleted | Amendment::Taken | Amendment::Settled | Amendment::Released | Amendment::Pinned(_) => {
+                Ok(false)
+            }
             Amendment::Reminder { text, every_ms } => {
                 let (min, max) = limits::REMINDER_INTERVAL_RANGE;
                 if !(min.as_ms()..=max.as_ms()).contains(every_ms) {

@@ -9,6 +9,7 @@ use unicode_normalization::char::is_combining_mark;
 use super::admission::fold_user;
 use crate::limits;
 use crate::types::AccountId;
+use crate::util::plain_text::code_length;
 
 /// The accounts that a message mentions. The order of the fields is part of the log format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -87,19 +88,6 @@ fn is_word_char(c: char) -> bool {
     let is_unspaced = matches!(c, '\u{E00}'..='\u{EFF}' | '\u{2E80}'..='\u{9FFF}' | '\u{AC00}'..='\u{D7AF}'
         | '\u{F900}'..='\u{FAFF}' | '\u{20000}'..='\u{3FFFF}');
     c.is_ascii_alphanumeric() || (!c.is_ascii() && !is_unspaced && (c.is_alphanumeric() || is_combining_mark(c)))
-}
-
-/// Returns the length of the code at the start of `text`: a fenced block, or a span within one line. If the code is
-/// never closed, only the backticks are skipped, so that a stray one cannot hide a mention.
-fn code_length(text: &str) -> usize {
-    let ticks = text.len() - text.trim_start_matches('`').len();
-    let rest = &text[ticks..];
-    let end = if ticks >= 3 {
-        rest.find("```").map(|at| at + 3)
-    } else {
-        rest.find(['`', '\n']).filter(|at| rest[*at..].starts_with(&text[..ticks])).map(|at| at + ticks)
-    };
-    ticks + end.unwrap_or(0)
 }
 
 /// Returns the length of the rest of a link, which ends at whitespace or at East Asian punctuation.

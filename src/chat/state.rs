@@ -20,6 +20,7 @@ mod inbox;
 mod members;
 mod notifications;
 mod operations;
+mod pins;
 mod posts;
 mod reports;
 mod restore;
@@ -88,6 +89,8 @@ pub struct State {
     pub(super) deleted: Deletions,
     /// For each edited message, the position of its latest edit.
     pub(super) edited: SharedTable<(RoomId, Seq), Position>,
+    /// The pinned messages.
+    pub(super) pins: SharedTable<(RoomId, Seq), ()>,
     pub(super) recent: RecentMessages,
     pub(super) editable: Editable,
     pub(super) versions: Versions,
@@ -145,6 +148,7 @@ impl State {
             rooms,
             deleted: Deletions::default(),
             edited: SharedTable::default(),
+            pins: SharedTable::default(),
             editable: Editable::default(),
             versions: Versions::default(),
             recent: RecentMessages::default(),
@@ -290,6 +294,7 @@ impl State {
             ("bans", self.bans.all().count(), limits::BANS_MAX),
             ("alerts", self.alerts.open_count(), limits::ALERTS_MAX),
             ("notification_levels", self.notification_settings.level_count(), limits::NOTIFICATION_LEVELS_MAX),
+            ("pins", self.pins.len(), limits::PINS_MAX),
             ("files", self.files.len(), limits::FILES_MAX),
             ("uploads", self.files.uploads().count(), limits::FILE_UPLOADS_MAX),
         ])

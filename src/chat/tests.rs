@@ -7,6 +7,7 @@ mod files;
 mod homes;
 mod identities;
 mod outsiders;
+mod pins;
 mod random;
 mod restore;
 mod rooms;

@@ -34,8 +34,8 @@ pub const DELETED_MAX: usize = 262_144;
 /// Maximum edited messages whose earlier versions are excluded from search, at about 250 bytes each. Beyond this limit,
 /// a search can also match the earlier versions of some messages.
 pub const EDITED_MAX: usize = 65_536;
-/// Maximum length of a reaction, in bytes. Fits the longest family emoji.
-pub const REACTION_BYTES_MAX: usize = 32;
+/// Maximum length of a reaction, in bytes. The longest emoji has 35.
+pub const REACTION_BYTES_MAX: usize = 64;
 /// Maximum outcomes retained across all sessions, at 40 bytes each. Beyond this limit, a session with more than
 /// [`OUTCOMES_GUARANTEED`] outcomes must acknowledge some of them before it can continue.
 pub const OUTCOMES_MAX: usize = 524_288;

@@ -136,6 +136,8 @@ pub enum ErrorCode {
     FileUnavailable,
     /// The transaction to move or delete a room was aborted.
     Aborted,
+    /// The room, or the cluster, has no space for another pinned message.
+    PinsFull,
     /// A code from a newer release. Only its number is known.
     Other(u32),
 }
@@ -154,7 +156,7 @@ impl From<u32> for ErrorCode {
 
 impl ErrorCode {
     /// All known codes, indexed by number.
-    const ALL: [ErrorCode; 62] = [
+    const ALL: [ErrorCode; 63] = [
         ErrorCode::NoSuchRoom,
         ErrorCode::RoomExists,
         ErrorCode::NameTaken,
@@ -217,6 +219,7 @@ impl ErrorCode {
         ErrorCode::FileDiskFull,
         ErrorCode::FileUnavailable,
         ErrorCode::Aborted,
+        ErrorCode::PinsFull,
     ];
 
     /// Returns the number used in the binary formats.
@@ -318,6 +321,7 @@ impl ErrorCode {
             ErrorCode::FileDiskFull => "file_disk_full",
             ErrorCode::FileUnavailable => "file_unavailable",
             ErrorCode::Aborted => "aborted",
+            ErrorCode::PinsFull => "pins_full",
             ErrorCode::Other(_) => "unknown",
         }
     }
@@ -455,6 +459,7 @@ impl ErrorCode {
             ErrorCode::Aborted => {
                 "the transaction was aborted, and the room is unchanged; the server log has the cause"
             }
+            ErrorCode::PinsFull => "too many messages are pinned, at most 50 per room; unpin one first",
             ErrorCode::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
         }
     }
@@ -494,6 +499,7 @@ mod tests {
             (ErrorCode::TooManyPeople, limits::DIRECT_PARTICIPANTS_MAX),
             (ErrorCode::TooManyPeople, limits::MEMBERS_PER_ROOM_MAX),
             (ErrorCode::RemindersFull, limits::REMINDERS_MAX),
+            (ErrorCode::PinsFull, limits::PINS_PER_ROOM_MAX),
             (ErrorCode::DeletionsFull, limits::DELETED_MAX),
         ] {
             assert!(code.message().split(' ').any(|word| word == limit.to_string()), "{code}");

@@ -66,7 +66,8 @@ impl RoomEvent<'_> {
                 | Amendment::Reaction(..)
                 | Amendment::Taken
                 | Amendment::Settled
-                | Amendment::Released => {}
+                | Amendment::Released
+                | Amendment::Pinned(_) => {}
             },
             // Keep the replacement key, so that clients still collapse all versions of the message into one.
             EventKind::Notice(notice) if !notice.key.is_empty() => {

@@ -79,6 +79,8 @@ pub enum NotificationLevel {
     Mentions,
     /// Only escalations that name the account.
     Muted,
+    /// Only mentions by name, and escalations. The web UI does not list the room.
+    Left,
 }
 
 impl NotificationLevel {
@@ -89,6 +91,7 @@ impl NotificationLevel {
             NotificationLevel::All => "all",
             NotificationLevel::Mentions => "mentions",
             NotificationLevel::Muted => "muted",
+            NotificationLevel::Left => "left",
         }
     }
 }

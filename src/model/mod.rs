@@ -13,6 +13,7 @@
 //! - [`ErrorCode`]: why a request was rejected.
 //! - [`AccountRequest`]: account management.
 //! - [`Search`]: a message search query.
+//! - [`MessageQuery`]: a thread, or the pinned messages.
 //! - [`ClusterHistory`]: a server's recent cluster history.
 //! - [`Membership`]: the servers of the cluster.
 //! - [`RoomHome`] and [`HomeStatus`]: which server orders a room.
@@ -35,11 +36,13 @@ mod membership;
 mod name;
 mod notice;
 mod operation;
+mod reply;
 mod report;
 mod request;
 mod response;
 mod room;
 mod search;
+mod selection;
 mod settings;
 
 pub use account::{
@@ -68,9 +71,11 @@ pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberCha
 pub use name::Name;
 pub use notice::Notice;
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
+pub(crate) use reply::with_reply_tag;
 pub use report::{AlertGroup, GroupMember, Report};
 pub use request::{Request, StartAt, StopAt};
 pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow, Watched};
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub use search::{Hit, Hits, Search};
+pub use selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};

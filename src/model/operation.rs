@@ -138,6 +138,7 @@ impl Operation<'_> {
             | Operation::SetNotificationLevel { .. }
             | Operation::SetEscalation { .. }
             | Operation::Amend { amendment: Amendment::Released, .. } => FeatureLevel::NOTIFICATIONS,
+            Operation::Amend { amendment: Amendment::Pinned(_), .. } => FeatureLevel::PINS,
             Operation::Gather { .. } | Operation::Place { .. } | Operation::Change { .. } | Operation::Amend { .. } => {
                 FeatureLevel(5)
             }

@@ -1,7 +1,8 @@
 //! Requests from a client to a server.
 
 use super::{
-    AccountRequest, BackupRequest, EventMark, FileRequest, KeySecret, MemberChange, Search, SequencedOperation,
+    AccountRequest, BackupRequest, EventMark, FileRequest, KeySecret, MemberChange, MessageQuery, Search,
+    SequencedOperation,
 };
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
 
@@ -81,6 +82,10 @@ pub enum Request {
     Backup { id: u64, request: BackupRequest },
     /// Uploads or downloads a part of a file. The response is `File`.
     File { id: u64, request: FileRequest },
+    /// Reads selected messages of a room. The response is `Messages`. A connection may have one such request at a time.
+    Messages { id: u64, query: MessageQuery },
+    /// Lists the accounts whose name sorts after `after`, except suspended ones. The response is `Users`.
+    Users { id: u64, after: String },
 }
 
 /// Where a subscription starts.

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode, FileResponse,
-    HistoryCheck, Hits, InboxPage, MemberList, MemberRole, NotificationSettings, OpenAlert, Privacy, RoomEvent,
-    RoomRole, ServerHealth,
+    HistoryCheck, Hits, InboxPage, MemberList, MemberRole, MessagePage, NotificationSettings, OpenAlert, Privacy,
+    RoomEvent, RoomRole, ServerHealth, UserInfo,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -188,6 +188,16 @@ pub enum Response {
     /// The maximum size of a message text, which `Welcome` has announced, has changed.
     MessageLimit {
         bytes: u32,
+    },
+    Messages {
+        id: u64,
+        page: MessagePage,
+    },
+    /// The response to `Users`: one page, and whether more follow.
+    Users {
+        id: u64,
+        users: Vec<UserInfo>,
+        more: bool,
     },
 }
 

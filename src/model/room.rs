@@ -81,6 +81,8 @@ pub enum Amendment<'a> {
     Reminder { text: Cow<'a, str>, every_ms: u64 },
     /// Undoes `Taken`, by whichever user. Requires feature level 7.
     Released,
+    /// Pins (true) or unpins (false) the message in its room. Requires feature level 7.
+    Pinned(bool),
 }
 
 impl Amendment<'_> {
@@ -94,6 +96,7 @@ impl Amendment<'_> {
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
             Amendment::Released => Amendment::Released,
+            Amendment::Pinned(is_on) => Amendment::Pinned(*is_on),
             Amendment::Reminder { text, every_ms } => {
                 Amendment::Reminder { text: text.as_ref().into(), every_ms: *every_ms }
             }
@@ -110,6 +113,7 @@ impl Amendment<'_> {
             Amendment::Taken => Amendment::Taken,
             Amendment::Settled => Amendment::Settled,
             Amendment::Released => Amendment::Released,
+            Amendment::Pinned(is_on) => Amendment::Pinned(is_on),
             Amendment::Reminder { text, every_ms } => Amendment::Reminder { text: text.into_owned().into(), every_ms },
         }
     }

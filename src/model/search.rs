@@ -6,7 +6,8 @@ use crate::types::Lamport;
 /// A search query. A message matches if it meets all conditions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Search {
-    /// Terms that the message must contain. A term with spaces matches those words in that order.
+    /// Terms that the message must contain. A term with spaces matches those words in that order, and
+    /// one that ends with `*` matches the start of a word. Case, accents and the form of apostrophes are ignored.
     pub words: Vec<String>,
     /// The author's name.
     pub user: Option<String>,

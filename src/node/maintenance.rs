@@ -236,6 +236,7 @@ impl Node {
             PendingRead::Apply => self.apply_progress.on_entries_read(now.tick, Vec::new()),
             PendingRead::Backup(conn) => self.on_backup_entries(conn, &[]),
             PendingRead::Check(key) => self.on_check_read(key, None),
+            PendingRead::Selection(conn) => self.on_selection_read(conn, None),
             PendingRead::Search(conn) => self.search_failed(conn),
             PendingRead::Inbox(conn, key) => self.on_inbox_read(conn, key, None),
             // Stop retrying once no subscriber is waiting, because the entries may stay unreadable forever.

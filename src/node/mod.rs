@@ -59,6 +59,7 @@ mod revocation;
 mod rooms;
 mod search;
 mod secret_proofs;
+mod selections;
 mod settings;
 mod watchers;
 
@@ -104,6 +105,8 @@ enum PendingRead {
     Items(u64, fanout::Channel, ReadFrom),
     /// A search by the client of this connection.
     Search(ConnId),
+    /// A step of a request for selected messages, by the client of this connection.
+    Selection(ConnId),
     /// The event of an inbox item, for the client of this connection.
     Inbox(ConnId, inbox::EventKey),
     /// An event whose fingerprint clients have asked about.
@@ -134,6 +137,7 @@ pub struct Node {
     apply_progress: apply::ApplyProgress,
     queries: requests::PendingQueries,
     searches: BTreeMap<ConnId, search::ActiveSearch>,
+    selections: selections::Selections,
     pending_auth: accounts::PendingAuth,
     confusables: confusables::Confusables,
     /// Commands from this server's clients to send to the leader in this iteration.
@@ -243,6 +247,7 @@ impl Node {
             unavailable_since: Some(now.tick),
             touch_at,
             searches: BTreeMap::new(),
+            selections: BTreeMap::new(),
             read_markers: BTreeMap::new(),
             read_markers_due: None,
             halted: None,
@@ -496,12 +501,13 @@ impl Node {
         self.send_presence_changes();
         self.announce_leader();
         self.notify_watchers();
-        self.complete_ready_queries();
         self.unreported_events += iteration.refs.len();
         self.append(records);
         if !iteration.refs.is_empty() {
             self.effects.push_back(Effect::Index(std::mem::take(&mut iteration.refs)));
         }
+        // Some queries read the log, whose reader must know this iteration's events first.
+        self.complete_ready_queries();
         self.issue_maintenance_jobs();
         self.issue_backup_reads();
         self.effects.append(&mut iteration.deferred);
@@ -628,6 +634,7 @@ impl Node {
             (PendingRead::Inbox(conn, key), ReadResponse::Items { start, items, .. }) => {
                 self.on_inbox_read(conn, key, Some(&items[..]).filter(|items| start > key.1 || !items.is_empty()))
             }
+            (PendingRead::Selection(conn), response) => self.on_selection_read(conn, Some(response)),
             (PendingRead::Check(key), response) => self.on_check_read(key, Some(&response)),
             (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }

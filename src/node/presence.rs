@@ -8,7 +8,9 @@ use std::sync::Arc;
 use super::feature_levels::ACCOUNTS_LEVEL;
 use super::{Effect, Node};
 use crate::chat::Room;
+use crate::chat::authorization::Permission;
 use crate::limits;
+use crate::model::{Privacy, Response, UserInfo};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ConnId, ServerId, SessionId, Tick};
@@ -121,31 +123,56 @@ impl Node {
         if self.connections.get(conn).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
             return (self.state.users_in(room.id), Vec::new());
         }
-        let (here, mut away) = self.online_members(room);
-        away.extend(self.absent_members(room));
+        let ((mut here, mut away), is_connected) = (self.online_members(room), self.connection_check());
+        for name in self.absent_members(room) {
+            // Clients follow a direct message without joining it.
+            if room.privacy() == Privacy::Direct && is_connected(&name.folded) { &mut here } else { &mut away }
+                .push(name.shown.to_string());
+        }
         (here, away)
     }
 
     /// Returns the users who have joined a room as two lists: online and offline.
     pub(super) fn online_members(&self, room: &Room) -> (Vec<String>, Vec<String>) {
-        let uncounted =
-            self.connections.presence_changes.iter().filter_map(|session| self.local_session_name(*session)).collect();
-        let alive: Vec<ServerId> =
-            self.cluster.peer_statuses().filter(|peer| peer.is_here).map(|peer| peer.server).collect();
         // Servers of earlier releases do not report presence.
-        let is_complete = alive.iter().all(|server| self.supports_presence(*server));
-        let others: Vec<&Names> =
-            alive.iter().filter_map(|server| self.presence.remote.get(server)).chain([&uncounted]).collect();
-        let is_online = |folded: &str| {
-            !is_complete
-                || self.presence.local_counts.contains_key(folded)
-                || others.iter().any(|names| names.contains(folded))
-        };
-        let (mut here, mut away) = (Vec::new(), Vec::new());
+        let is_complete = self.cluster.peer_statuses().all(|peer| !peer.is_here || self.supports_presence(peer.server));
+        let (is_connected, mut here, mut away) = (self.connection_check(), Vec::new(), Vec::new());
         for (folded, shown) in room.user_names().take(limits::WHO_USERS_MAX) {
-            if is_online(folded) { &mut here } else { &mut away }.push(shown.to_string());
+            if !is_complete || is_connected(folded) { &mut here } else { &mut away }.push(shown.to_string());
         }
         (here, away)
+    }
+
+    /// Returns a function that says whether a case-folded name has a session at this server or a reachable one.
+    fn connection_check(&self) -> impl Fn(&str) -> bool {
+        let uncounted: Names =
+            self.connections.presence_changes.iter().filter_map(|session| self.local_session_name(*session)).collect();
+        let alive = self.cluster.peer_statuses().filter(|peer| peer.is_here);
+        let others: Vec<&Names> = alive.filter_map(|peer| self.presence.remote.get(&peer.server)).collect();
+        move |folded: &str| {
+            self.presence.local_counts.contains_key(folded)
+                || uncounted.contains(folded)
+                || others.iter().any(|names| names.contains(folded))
+        }
+    }
+
+    /// Sends one page of the user directory. Only users who are logged in may read it.
+    pub(super) fn list_users(&mut self, conn: ConnId, id: u64, after: &str) {
+        if self.reject_if_stale(conn, id) {
+            return;
+        }
+        if let Err(code) = self.authorize(conn, Permission::ManageOwnAccount) {
+            return self.reject(conn, id, code);
+        }
+        let mut users: Vec<UserInfo> = {
+            let is_connected = self.connection_check();
+            let names = self.state.accounts().after(after).filter(|it| !it.is_suspended).map(|it| &it.name);
+            let users = names.map(|name| UserInfo { name: name.shown.to_string(), online: is_connected(&name.folded) });
+            users.take(limits::ACCOUNTS_PER_PAGE + 1).collect()
+        };
+        let more = users.len() > limits::ACCOUNTS_PER_PAGE;
+        users.truncate(limits::ACCOUNTS_PER_PAGE);
+        self.reply(conn, Response::Users { id, users, more });
     }
 
     /// Returns the names of the users connected to the given server, as far as this server knows.

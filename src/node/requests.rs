@@ -18,8 +18,8 @@ use crate::config::{Routing, ServerConfig};
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AuthMode, ErrorCode, EventMark, FileRequest, KeySecret, MemberChange, Name, Request, Response,
-    Role, RoomInfo, ServerAddress, StartAt, StatusRow, StopAt,
+    AccountRequest, AuthMode, ErrorCode, EventMark, FileRequest, KeySecret, MemberChange, MessageQuery, Name, Request,
+    Response, Role, RoomInfo, Search, Selection, ServerAddress, StartAt, StatusRow, StopAt,
 };
 use crate::protocol::Codec;
 use crate::protocol::wire::{auth, command};
@@ -86,6 +86,20 @@ pub(super) enum FreshQuery {
         id: u64,
         room: Option<RoomId>,
     },
+    Search {
+        id: u64,
+        search: Box<Search>,
+        before: Option<Lamport>,
+    },
+    Messages {
+        id: u64,
+        query: MessageQuery,
+    },
+    Users {
+        id: u64,
+        /// A case-folded name.
+        after: Arc<str>,
+    },
 }
 
 /// The queries that are waiting for a read index to be confirmed or applied.
@@ -135,9 +149,7 @@ impl PendingQueries {
 /// Lookups and subscriptions may wait for an election first, and are checked when they complete.
 fn immediate_read(request: &Request) -> Option<u64> {
     match request {
-        Request::Rooms { id, .. } | Request::OwnRooms { id } | Request::Who { id, .. } | Request::Search { id, .. } => {
-            Some(*id)
-        }
+        Request::Rooms { id, .. } | Request::OwnRooms { id } | Request::Who { id, .. } => Some(*id),
         Request::Account { id, ask: request, .. }
             if matches!(**request, AccountRequest::Keys { .. } | AccountRequest::Administer(_)) =>
         {
@@ -175,7 +187,18 @@ impl Node {
             Request::Rooms { id, after } => self.list_rooms(conn, id, after),
             Request::OwnRooms { id } => self.list_own_rooms(conn, id),
             Request::Seen { room, seq } => self.record_read_marker(conn, room, seq),
-            Request::Search { id, search, before } => self.search(conn, id, &search, before),
+            Request::Search { id, search, before } => self.request_search(conn, id, search, before),
+            Request::Messages { id, query: MessageQuery { selection: Selection::Numbers(numbers), .. } }
+                if numbers.len() > limits::MESSAGES_PER_PAGE =>
+            {
+                let text = format!("cannot read more than {} messages at once", limits::MESSAGES_PER_PAGE);
+                self.reply(conn, Response::Refused { id, code: ErrorCode::Malformed, text });
+            }
+            Request::Messages { id, query } => self.start_fresh_query(conn, FreshQuery::Messages { id, query }),
+            Request::Users { id, after } => {
+                let after = admission::fold_user(&after).map_or("".into(), |name| name.folded);
+                self.start_fresh_query(conn, FreshQuery::Users { id, after });
+            }
             Request::Who { id, room } => {
                 let (users, away) = match self.room_for(conn, room) {
                     Ok(found) => found.map(|room| self.members_by_presence(conn, room)).unwrap_or_default(),
@@ -689,6 +712,9 @@ impl Node {
             FreshQuery::Alerts { id, after, watch } => self.list_alerts(conn, id, after, (watch, fresh)),
             FreshQuery::Inbox { id, from, watch } => self.read_inbox(conn, id, from, (watch, fresh)),
             FreshQuery::NotificationSettings { id, room } => self.send_notification_settings(conn, id, room),
+            FreshQuery::Search { id, search, before } => self.search(conn, id, &search, before),
+            FreshQuery::Messages { id, query } => self.select_messages(conn, id, query, fresh),
+            FreshQuery::Users { id, after } => self.list_users(conn, id, &after),
             FreshQuery::File { id, request } => self.handle_file_request(conn, id, request, Some(fresh)),
             FreshQuery::BackupHead { id } => self.send_backup_head(conn, id, fresh),
             FreshQuery::Identify(key) => {

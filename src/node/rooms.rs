@@ -6,7 +6,7 @@ use super::Node;
 use crate::chat::Room;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
-use crate::model::{Privacy, RoomInfo};
+use crate::model::{Name, Privacy, RoomInfo};
 use crate::types::{ConnId, RoomId, Seq};
 
 impl Node {
@@ -38,13 +38,13 @@ impl Node {
     }
 
     /// Returns the members of a private room who have not joined it with any session.
-    pub(super) fn absent_members(&self, room: &Room) -> Vec<String> {
+    pub(super) fn absent_members(&self, room: &Room) -> Vec<&Name> {
         let joined: BTreeSet<&str> = room.users().collect();
         let names = room
             .private_members()
             .filter_map(|account_id| self.state.accounts().get(account_id))
-            .map(|account| &*account.name.shown);
-        names.filter(|name| !joined.contains(name)).take(limits::WHO_USERS_MAX).map(str::to_string).collect()
+            .map(|account| &account.name);
+        names.filter(|name| !joined.contains(&*name.shown)).take(limits::WHO_USERS_MAX).collect()
     }
 
     /// Records a read marker. Markers are proposed to the log in batches.

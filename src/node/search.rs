@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use super::fairness::{User, has_share};
+use super::requests::FreshQuery;
 use super::{Effect, Node, PendingRead};
+use crate::chat::Room;
 use crate::chat::admission::fold_room;
 use crate::limits::{SEARCH_HITS, SEARCH_RESPONSE_BYTES, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
-use crate::model::{ErrorCode, EventKind, Hit, Hits, Response, Search};
+use crate::model::{ErrorCode, EventKind, Hit, Hits, Privacy, Response, Search};
 use crate::protocol::wire::entry;
 use crate::protocol::wire::search::PreparedQuery;
 use crate::storage::log::{FoundEvent, ReadRequest};
@@ -24,22 +26,50 @@ pub(super) struct ActiveSearch {
 }
 
 impl Node {
-    /// Starts a search. `before` is where the previous page ended.
-    pub(super) fn search(&mut self, conn: ConnId, id: u64, search: &Search, before: Option<Lamport>) {
-        let bytes = search.words.iter().chain(&search.user).map(String::len).sum::<usize>();
+    /// Starts a search once this server has applied everything that is committed, so that it finds what another server
+    /// has just acknowledged. `before` is where the previous page ended.
+    pub(super) fn request_search(&mut self, conn: ConnId, id: u64, search: Search, before: Option<Lamport>) {
+        let bytes = search.words.iter().chain(&search.user).chain(&search.room).map(String::len).sum::<usize>();
         if search.words.len() > SEARCH_WORDS_MAX || bytes > SEARCH_WORDS_BYTES_MAX {
             return self.reject(conn, id, ErrorCode::TextTooLong);
         }
-        let room = match search.room.as_deref().map(fold_room) {
+        self.start_fresh_query(conn, FreshQuery::Search { id, search: search.into(), before });
+    }
+
+    /// Finds the room of `in:ROOM`. `#ops` means `ops`, unless a room has that very name.
+    fn searched_room(&self, conn: ConnId, name: &str) -> Result<RoomId, ErrorCode> {
+        // The name of a direct message is not a valid room name, and each participant sees another one.
+        let account = self.account_on(conn);
+        let mut own = account.into_iter().flat_map(|account| self.state.rooms_of(account));
+        let is_named =
+            |room: &&Room| room.privacy() == Privacy::Direct && *self.state.room_name(account, room) == *name;
+        if let Some(direct) = own.find(is_named) {
+            return self.room_for(conn, direct.id)?.map(|room| room.id).ok_or(ErrorCode::NoSuchRoom);
+        }
+        let folded = fold_room(name);
+        let found = self.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded));
+        let found = found.and_then(|room| room.map(|room| room.id).ok_or(ErrorCode::NoSuchRoom));
+        match name.strip_prefix('#').filter(|name| !name.starts_with('#')) {
+            Some(name) => found.or_else(|_| self.searched_room(conn, name)),
+            None => found,
+        }
+    }
+
+    pub(super) fn search(&mut self, conn: ConnId, id: u64, search: &Search, before: Option<Lamport>) {
+        if self.reject_if_stale(conn, id) {
+            return;
+        }
+        let room = match &search.room {
             None => self.authorize_any_read(conn).map(|()| None),
-            Some(name) => {
-                let found = self.room_named_for(conn, name.as_ref().map_or("", |name| &name.folded));
-                found.and_then(|room| room.map(|room| Some(room.id)).ok_or(ErrorCode::NoSuchRoom))
-            }
+            Some(name) => self.searched_room(conn, name).map(Some),
         };
         let user = self.user_of(conn);
         let own = self.searches.values().filter(|active| active.user == user).count();
         match room {
+            Err(code @ ErrorCode::NoSuchRoom) => {
+                let text = "no such room to search in, or you cannot read it".to_string();
+                self.reply(conn, Response::Refused { id, code, text });
+            }
             Err(code) => self.reject(conn, id, code),
             Ok(_) if self.searches.contains_key(&conn) || !has_share(own, self.searches.len(), SEARCHES_MAX) => {
                 self.reject(conn, id, ErrorCode::Busy);
@@ -71,7 +101,7 @@ impl Node {
         }
         for (room, found) in found {
             let Some(hit) = self.hit(conn, &active.query, *room, found) else { continue };
-            let bytes = length(&hit.item.what);
+            let bytes = encoded_len(&hit.item.what);
             let is_full = active.hits.len() >= SEARCH_HITS || active.bytes + bytes > SEARCH_RESPONSE_BYTES;
             if let Some(last) = active.hits.last().filter(|_| is_full) {
                 let more = Some(last.item.lamport);
@@ -123,7 +153,8 @@ fn reduce_to_file(query: &PreparedQuery, kind: &mut EventKind<'_>) -> bool {
     query.has_words([&message.attachment.name])
 }
 
-fn length(kind: &EventKind<'_>) -> usize {
+/// Returns the size of an event's texts in a response.
+pub(super) fn encoded_len(kind: &EventKind<'_>) -> usize {
     match kind {
         EventKind::Notice(notice) => notice.len(),
         // It is sent in its text form, followed by the attachment and the URL.

@@ -140,7 +140,9 @@ fn may_change_alerts(command: &Command<'_>) -> bool {
         Some(
             Operation::Notify { notice, .. } | Operation::Report { notice, .. } | Operation::PostFile { notice, .. },
         ) => !notice.key.is_empty() || notice.is_firing(),
-        Some(Operation::Amend { amendment, .. }) => !matches!(amendment, Amendment::Reaction(..)),
+        Some(Operation::Amend { amendment, .. }) => {
+            !matches!(amendment, Amendment::Reaction(..) | Amendment::Pinned(_))
+        }
         Some(_) => false,
         None => matches!(command, Command::Leader(LeaderCommand::Escalate { .. })),
     }

@@ -154,6 +154,8 @@ impl FeatureLevel {
     pub(crate) const FILES: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, rooms have homes.
     pub(crate) const HOMES: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, messages can be pinned.
+    pub(crate) const PINS: FeatureLevel = FeatureLevel(7);
 }
 
 impl Lamport {

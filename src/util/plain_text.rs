@@ -141,6 +141,19 @@ pub(crate) fn repair_line(text: &str) -> Cow<'_, str> {
     line.into()
 }
 
+/// Returns the length of the code at the start of `text`: a fenced block, or a span within one line. If the code is
+/// never closed, only the backticks are skipped, so that a stray one cannot hide a mention.
+pub(crate) fn code_length(text: &str) -> usize {
+    let ticks = text.len() - text.trim_start_matches('`').len();
+    let rest = &text[ticks..];
+    let end = if ticks >= 3 {
+        rest.find("```").map(|at| at + 3)
+    } else {
+        rest.find(['`', '\n']).filter(|at| rest[*at..].starts_with(&text[..ticks])).map(|at| at + ticks)
+    };
+    ticks + end.unwrap_or(0)
+}
+
 /// The warning to print if control sequences were removed. It is printed only once, regardless of how many lines are
 /// affected.
 pub const SEQUENCES_REMOVED: &str = "colors and other terminal control sequences were removed from the text";

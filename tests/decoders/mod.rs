@@ -18,12 +18,14 @@ use syncnet::config;
 use syncnet::config::Secret;
 use syncnet::consensus::members::{decode_membership, encode_membership};
 use syncnet::limits;
-use syncnet::model::{Attachment, AuthMode, ErrorCode, FileContent, FileRequest, FileResponse, Request, Response};
+use syncnet::model::{
+    Attachment, AuthMode, ErrorCode, EventKind, FileContent, FileRequest, FileResponse, Request, Response, RoomEvent,
+};
 use syncnet::protocol::native::{RequestFrame, ResponseFrame};
 use syncnet::protocol::webhooks::{self, WebhookSender};
 use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::protocol::wire::{backup, checkpoint as portable, command, datagram, entry as wire_entry, operator, peer};
-use syncnet::protocol::{ClientMessage, DecodeResult, http, native};
+use syncnet::protocol::{ClientMessage, DecodeResult, http, native, websocket};
 use syncnet::storage::backup::manifest::Manifest;
 use syncnet::storage::files::{FileJob, FileReport, FileStore};
 use syncnet::storage::log::checkpoint::{self, Checkpoints};
@@ -69,6 +71,8 @@ pub const ALL: &[Decoder] = &[
     decoder("frames", frames, 4 * KIB, 0),
     decoder("request", request, 4 * KIB, 16),
     decoder("response", response, 4 * KIB, 512),
+    // Each line with markup has a parser of its own.
+    decoder("markup", markup, 1024 * KIB, 4 * KIB),
     // Webhooks parse JSON.
     decoder("http", http, 8 * KIB, 64),
     decoder("webhook", webhook, 32 * KIB, 512),
@@ -645,4 +649,22 @@ pub fn fix_checksums(name: &str, bytes: &mut [u8]) {
         }
         _ => {}
     }
+}
+
+/// Parses the Markdown of a message, which servers do for the WebSocket protocol.
+fn markup(bytes: &[u8]) -> bool {
+    let event = RoomEvent {
+        room: RoomId(1),
+        position: Default::default(),
+        seq: Default::default(),
+        lamport: Default::default(),
+        time_ms: 0,
+        session: Default::default(),
+        client_seq: Default::default(),
+        user: "ann".into(),
+        what: EventKind::Message(String::from_utf8_lossy(bytes)),
+    };
+    let mut frame = Vec::new();
+    websocket::responses::encode_event(&event, &mut frame);
+    String::from_utf8_lossy(&frame).contains(r#""markup":["#)
 }

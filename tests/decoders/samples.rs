@@ -38,12 +38,18 @@ use crate::decoders::{CHECKPOINT, DIRECTORY, SEGMENT};
 
 /// Returns the valid samples for a decoder.
 pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
-    [general(decoder), crate::file_samples::for_decoder(decoder), crate::home_samples::for_decoder(decoder)].concat()
+    [
+        general(decoder),
+        crate::file_samples::for_decoder(decoder),
+        crate::home_samples::for_decoder(decoder),
+        crate::message_samples::for_decoder(decoder),
+    ]
+    .concat()
 }
 
 fn general(decoder: &str) -> Vec<Vec<u8>> {
     match decoder {
-        "upload" | "download" | "file_content" | "file_copy" => Vec::new(),
+        "markup" | "upload" | "download" | "file_content" | "file_copy" => Vec::new(),
         "frames" => vec![requests().into_iter().flat_map(|body| framed(&body)).collect()],
         "request" => requests(),
         "response" => responses(),

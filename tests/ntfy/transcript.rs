@@ -9,7 +9,7 @@ use crate::client::{self, Response};
 use crate::servers::{Access, TOKEN, Target};
 
 /// The message fields that are not compared. A case with `SHOW fields` covers their presence and types.
-const IGNORED: [&str; 4] = ["id", "time", "expires", "user"];
+const IGNORED: [&str; 5] = ["id", "time", "expires", "user", "seq"];
 
 /// Returns one line for each response, and a last one with the messages that `$T` has afterward. `n` numbers the case.
 pub fn record(case: &Case, n: usize, target: &Target) -> Vec<String> {

@@ -12,13 +12,13 @@ use crate::support::cluster::{Cluster, Options};
 
 const PIECE: usize = 256 * 1024;
 
-struct Client {
+pub struct Client {
     socket: WebSocket<TcpStream>,
     operations: u64,
 }
 
 impl Client {
-    fn connect(cluster: &Cluster) -> Client {
+    pub fn connect(cluster: &Cluster) -> Client {
         let address = cluster.http("server1");
         let stream = TcpStream::connect(&address).unwrap();
         stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
@@ -44,12 +44,12 @@ impl Client {
         }
     }
 
-    fn request(&mut self, request: &Value, response: &str) -> Value {
+    pub fn request(&mut self, request: &Value, response: &str) -> Value {
         self.send(request);
         self.receive(response)
     }
 
-    fn submit(&mut self, operation: &Value) -> Value {
+    pub fn submit(&mut self, operation: &Value) -> Value {
         self.operations += 1;
         let request = json!({"type": "act", "n": self.operations, "oldest": self.operations, "act": operation});
         self.request(&request, "acks")["acks"][0].clone()

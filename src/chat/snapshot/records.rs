@@ -62,6 +62,7 @@ enum Record {
     Lease(ServerId, Lease),
     Transaction(Box<Transaction>),
     TransactionOutcomes(Outcomes),
+    Pin((RoomId, Seq), Entry<()>),
 }
 
 impl Records {
@@ -104,7 +105,8 @@ impl Records {
             .chain(each(homes.all(), Record::Home))
             .chain(each(homes.leases(), Record::Lease))
             .chain(homes.transactions.all().map(|transaction| Record::Transaction(transaction.clone().into())))
-            .chain(outcomes.map(Record::TransactionOutcomes));
+            .chain(outcomes.map(Record::TransactionOutcomes))
+            .chain(each(state.pins.iter(), Record::Pin));
         // An alert can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
         chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
@@ -154,6 +156,11 @@ impl Record {
                 .then(|| state.deleted.insert(message, entry)),
             Record::Edited(message, entry) => {
                 exists(message).then(|| state.edited.insert_evicting(message, entry, limits::EDITED_MAX))
+            }
+            Record::Pin(message, entry) => {
+                let fits =
+                    state.pins.len() < limits::PINS_MAX && state.pinned(message.0).count() < limits::PINS_PER_ROOM_MAX;
+                (exists(message) && fits).then(|| state.pins.insert(message, entry))
             }
             Record::Version(message, entry) => exists(message).then(|| state.versions.insert(message, entry)),
             Record::Tenure(name, entry) => (name.len() <= limits::NAME_BYTES_MAX)

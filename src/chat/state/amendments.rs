@@ -1,4 +1,4 @@
-//! Applies amendments to messages: edits, deletions, reactions and reminders.
+//! Applies amendments to messages: edits, deletions, reactions, pins and reminders.
 
 use std::ops::RangeInclusive;
 
@@ -12,7 +12,7 @@ use super::super::shares::{Entry, Owner, has_share};
 use super::{EventLocations, State};
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Outcome, RoomEvent, TokenScope};
-use crate::types::{LogIndex, RoomId, Seq, SessionId};
+use crate::types::{LogIndex, Position, RoomId, Seq, SessionId};
 
 /// Returns the key range that covers all messages of `room`, for tables that are keyed by (room, message number).
 pub(super) fn messages_of(room: RoomId) -> RangeInclusive<(RoomId, Seq)> {
@@ -66,6 +66,7 @@ impl State {
                     self.notify_edit(id, (room, position, seq), &self.mentions_in(text, mentions));
                 }
             }
+            Amendment::Pinned(is_on) => self.set_pinned((room, seq), author.owner, *is_on)?,
             Amendment::Reaction(..) | Amendment::Released => {}
         }
         if let Some(room) = self.rooms.get_mut(room) {
@@ -115,6 +116,7 @@ impl State {
             let slot = self.versions.table().get(&(room, seq)).map(|version| version.key);
             self.deleted.insert((room, seq), self.entry(owner, slot));
             self.reminders.cancel(room, seq);
+            self.pins.remove(&(room, seq));
             self.delete_alert(room, seq);
             self.withdraw_items(room, seq);
             self.remove_deleted_file(room, seq, slot);
@@ -129,7 +131,7 @@ impl State {
         Entry { owner, rank, value }
     }
 
-    /// Removes a batch of deletion, version, edit and inbox records for messages that retention has removed from the log.
+    /// Removes a batch of deletion, version, edit, pin and inbox records for messages that retention has removed from the log.
     pub(super) fn prune_trimmed(&mut self) {
         if self.trimmed > LogIndex(0) && self.is_hardened() {
             let rank = self.trimmed.0;
@@ -138,17 +140,21 @@ impl State {
             for message in self.edited.expired(rank) {
                 self.edited.remove(&message);
             }
+            for message in self.pins.expired(rank) {
+                self.pins.remove(&message);
+            }
             self.inbox.prune(self.trimmed);
         }
     }
 
-    /// Removes the deletion, version and edit records of a deleted room.
+    /// Removes the deletion, version, edit and pin records of a deleted room.
     pub(super) fn forget_messages(&mut self, room: RoomId) {
         let all = || messages_of(room);
         let messages = self.deleted.table().keys(all()).chain(self.versions.table().keys(all()));
-        for message in messages.chain(self.edited.keys(all())).collect::<Vec<_>>() {
+        for message in messages.chain(self.edited.keys(all())).chain(self.pins.keys(all())).collect::<Vec<_>>() {
             self.deleted.remove(message);
             self.versions.remove(message);
+            self.pins.remove(&message);
             self.edited.remove(&message);
         }
     }
@@ -234,6 +240,11 @@ impl State {
     /// Returns whether a later edit has replaced the text of an event.
     #[must_use]
     pub fn is_outdated(&self, event: &RoomEvent<'_>) -> bool {
-        self.edited.get(&(event.room, event.subject())).is_some_and(|edit| *edit > event.position)
+        self.latest_edit(event.room, event.subject()).is_some_and(|edit| edit > event.position)
+    }
+
+    /// Returns the position of a message's latest edit, if that is still tracked.
+    pub(crate) fn latest_edit(&self, room: RoomId, seq: Seq) -> Option<Position> {
+        self.edited.get(&(room, seq)).copied()
     }
 }

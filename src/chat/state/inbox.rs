@@ -53,19 +53,27 @@ impl State {
             }
             // One event can have an item in several sources. The personal one comes first and wins.
             let items = sources.each_mut().map(|source| source.next_if(|(other, ..)| *other == id));
-            let shown = items.into_iter().flatten().find(|item| self.is_shown(account, item, &is_readable));
-            selection.items.extend(shown.map(|(id, _, reference)| (id, reference)));
+            let mut items =
+                items.into_iter().zip([true, false, false]).filter_map(|(item, is_own)| Some((item?, is_own)));
+            let shown = items.find(|(item, is_personal)| self.is_shown(account, (item, *is_personal), &is_readable));
+            selection.items.extend(shown.map(|((id, _, reference), _)| (id, reference)));
             (scanned, last) = (scanned + 1, Some(id));
         }
     }
 
-    fn is_shown(&self, account: AccountId, (_, index, item): &Item, is_readable: impl Fn(&Room) -> bool) -> bool {
+    fn is_shown(
+        &self,
+        account: AccountId,
+        ((_, index, item), is_personal): (&Item, bool),
+        is_readable: impl Fn(&Room) -> bool,
+    ) -> bool {
         let Some(room) = self.rooms.get(item.room) else { return false };
         let default =
             if room.privacy() == Privacy::Direct { NotificationLevel::All } else { NotificationLevel::Mentions };
         let level = self.notification_settings.level(account, room.id).unwrap_or(default);
         let is_wanted = match item.reason {
             InboxReason::Escalation => true,
+            InboxReason::Mention | InboxReason::Alert if level == NotificationLevel::Left => is_personal,
             InboxReason::Mention | InboxReason::Alert | InboxReason::Invitation => level != NotificationLevel::Muted,
             InboxReason::Direct | InboxReason::Message => level == NotificationLevel::All,
         };

@@ -77,7 +77,9 @@ impl State {
         let own = self.account_of(id)?;
         let mut all = BTreeSet::from([own]);
         for user in members {
-            all.insert(self.accounts.named(&user.folded).ok_or(ErrorCode::NoSuchAccount)?.id);
+            // From feature level 7 on, `@bob` means bob, unless an account has that very name.
+            let mentioned = || self.accounts.named(user.folded.strip_prefix('@').filter(|_| self.has_notifications())?);
+            all.insert(self.accounts.named(&user.folded).or_else(mentioned).ok_or(ErrorCode::NoSuchAccount)?.id);
         }
         let (name, group) = match name {
             Some(name) if self.rooms.holder(own, &name.folded).is_some_and(|other| other.id != room) => {

@@ -154,6 +154,7 @@ fn random_operation(
                 Amendment::Deleted,
                 Amendment::Taken,
                 Amendment::Released,
+                Amendment::Pinned(rng.chance(70) && state.has_notifications()),
                 Amendment::Settled,
                 reminder,
             ];

@@ -156,6 +156,8 @@ fn corrupt_names(rng: &mut Rng, names: &mut Vec<Name>) {
     match rng.below(3) {
         0 => names.clear(),
         1 => names.extend(names.clone()),
+        // An earlier corruption has cleared the list.
+        _ if names.is_empty() => {}
         _ => {
             let at = rng.below(names.len() as u64) as usize;
             corrupt_name(rng, &mut names[at]);

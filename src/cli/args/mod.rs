@@ -72,8 +72,9 @@ const CLIENT_OPTIONS: &[Opt] = &[
     Opt::value("config", "FILE", "Client config file [default: $XDG_CONFIG_HOME/syncnet/client.toml]"),
 ];
 
-/// Options that count only before the text can begin. A message that a script passes on must never upload a file.
-const LEADING_OPTIONS: [&str; 2] = ["file", "filename"];
+/// Options that count only before the text can begin. A message that a script passes on must never upload a file, or
+/// lose words to an option that its release did not have.
+const LEADING_OPTIONS: [&str; 3] = ["file", "filename", "reply-to"];
 
 /// Help footer shared by all `syncnet` subcommands.
 const CLIENT_NOTES: &str = "\

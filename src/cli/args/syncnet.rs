@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use super::accounts::{self, AccountCommand};
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Parsed, Table, UsageError};
 use crate::client::settings::ExplicitSettings;
+use crate::model::Selection;
 use crate::types::Seq;
 
 /// `syncnet` without a subcommand: the chat.
@@ -14,6 +15,7 @@ pub static CHAT: Table = Table {
     summary: "Chat interactively, or send each line of stdin if it is not a terminal",
     usage: &[
         "[OPTIONS] [ROOM]",
+        "[OPTIONS] --rooms",
         "send [OPTIONS] ROOM [TEXT...]",
         "tail [OPTIONS] ROOM",
         "tail [OPTIONS] --inbox",
@@ -21,7 +23,7 @@ pub static CHAT: Table = Table {
         "login|logout|password [OPTIONS]",
         "token new|list|revoke [OPTIONS]",
     ],
-    options: &[CLIENT_OPTIONS],
+    options: &[&[Opt::flag("rooms", "List the rooms that you can read, and exit")], CLIENT_OPTIONS],
     subcommands: &[
         ("send", "Send TEXT, or each line of stdin"),
         ("tail", "Print a room's recent messages and follow new ones"),
@@ -44,6 +46,7 @@ pub static SEND: Table = Table {
         &[
             Opt::value("id", "KEY", "Idempotency key: a rerun with the same KEY never posts a line twice"),
             Opt::value("replace", "KEY", "Replace your last message with the same KEY, for progress or status updates"),
+            Opt::value("reply-to", "SEQ", "Reply to message number SEQ; must precede ROOM or --to"),
             Opt::flag("no-create", "Fail if the room does not exist instead of creating it"),
             Opt::value("to", "NAME", "Send a direct message to NAME, or to several users: ann,bob"),
             Opt::value(
@@ -68,15 +71,22 @@ pub static TAIL: Table = Table {
     options: &[
         &[
             Opt::value("after", "SEQ", "Start after message number SEQ; 0 starts at the beginning"),
-            Opt::value("last", "N", "Start with the last N messages [default: 10]"),
-            Opt::value("since", "TIME", "Start at TIME, such as 02:10, 2026-12-20, or 10m for ten minutes ago"),
-            Opt::value("until", "TIME", "Stop at TIME (implies --no-follow)"),
+            Opt::value("last", "N", "Start with the last N messages [default: 10]").or('n'),
+            Opt::value(
+                "since",
+                "TIME",
+                "Start at TIME, such as 02:10, yesterday, 2026-12-20, or 10m for ten minutes ago",
+            ),
+            Opt::value("until", "TIME", "Stop at the end of the day, minute or second TIME (implies --no-follow)"),
             Opt::value("count", "N", "Exit after N messages"),
+            Opt::flag("follow", "Keep printing new messages [default]").or('f'),
             Opt::flag("no-follow", "Exit after printing the messages committed so far"),
             Opt::flag("wait", "Wait for the room to be created if it does not exist"),
             Opt::flag("stale", "Read the server's local copy without checking that it is up to date"),
             Opt::flag("events", "Also print joins, topic changes and other room events"),
             Opt::flag("markdown", "Print a Markdown timeline for an incident report"),
+            Opt::value("thread", "SEQ", "Print message number SEQ and its replies, and exit"),
+            Opt::flag("pinned", "Print the pinned messages, and exit"),
             Opt::value("download", "DIR", "Save attached files in DIR, without overwriting any"),
             Opt::flag("inbox", "Print your mentions, direct messages and alerts from all rooms, instead of a room"),
         ],
@@ -107,6 +117,20 @@ pub struct Args {
     pub command: Command,
     /// The subcommand's options about files.
     pub files: FileArgs,
+    /// The message that `send` replies to.
+    pub reply_to: Option<Seq>,
+    /// A list to print instead of running the subcommand.
+    pub listing: Option<Listing>,
+}
+
+/// What to list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Listing {
+    /// The rooms that the user can read.
+    Rooms,
+    /// Selected messages of the named room.
+    Messages(String, Selection),
 }
 
 /// The options of `send` and `tail` about files.
@@ -234,7 +258,34 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
         table.reject_extra(rest.map(OsString::from))?;
         Command::Chat { room }
     };
-    Ok(Parsed::Run(Args { common, command, files: parse_files(table, &matches)? }))
+    let (reply_to, listing) = (message_number(table, &matches, "reply-to")?, parse_listing(table, &matches, &command)?);
+    Ok(Parsed::Run(Args { common, command, files: parse_files(table, &matches)?, reply_to, listing }))
+}
+
+fn message_number(table: &Table, matches: &Matches, name: &str) -> Result<Option<Seq>, UsageError> {
+    match table.number(matches, name)? {
+        Some(0) => Err(table.usage_error(format!("--{name} takes a message number, and the first is 1"))),
+        number => Ok(number.map(Seq)),
+    }
+}
+
+fn parse_listing(table: &Table, matches: &Matches, command: &Command) -> Result<Option<Listing>, UsageError> {
+    let Command::Tail { room, .. } = command else {
+        if matches.flag("rooms") && !matches.positional.is_empty() {
+            return Err(table.usage_error("--rooms takes no ROOM"));
+        }
+        return Ok(matches.flag("rooms").then_some(Listing::Rooms));
+    };
+    let (name, selection) = match message_number(table, matches, "thread")? {
+        Some(parent) => ("thread", Selection::Thread(parent)),
+        None if matches.flag("pinned") => ("pinned", Selection::Pinned),
+        None => return Ok(None),
+    };
+    let is_other = |opt: &&Opt| ![name, "no-follow"].contains(&opt.long) && !CLIENT_OPTIONS.contains(opt);
+    match matches.options.iter().map(|(opt, _)| *opt).find(is_other) {
+        Some(other) => Err(table.usage_error(format!("--{name} cannot be used with --{}", other.long))),
+        None => Ok(Some(Listing::Messages(room.clone(), selection))),
+    }
 }
 
 fn parse_files(table: &Table, matches: &Matches) -> Result<FileArgs, UsageError> {
@@ -294,6 +345,9 @@ fn parse_tail(table: &Table, matches: &Matches) -> Result<Command, UsageError> {
     }
     let time_arg = |name: &str| matches.last(name).map(|value| table.text(name, value)).transpose();
     let until = time_arg("until")?;
+    if let Some(name) = ["no-follow", "until"].into_iter().find(|name| matches.flag("follow") && matches.flag(name)) {
+        return Err(table.usage_error(format!("--follow and --{name} are mutually exclusive")));
+    }
     let from = match (table.number(matches, "after")?, table.number(matches, "last")?, time_arg("since")?) {
         (Some(_), Some(_), None) => {
             return Err(table.usage_error("--after and --last are mutually exclusive"));
@@ -456,6 +510,10 @@ mod tests {
             }
             other => panic!("{other:?}"),
         }
+        assert_eq!(run("tail -n 3 -f ops").command, tail(TailStart::Last(3), None, true, false, false, false));
+        assert!(usage_error("tail ops -f --until 10m").contains("--follow and --until"));
+        assert!(usage_error("tail ops --thread 3 --pinned").contains("--thread cannot be used with --pinned"));
+        assert_eq!(run("send ops a --reply-to 3").reply_to, None, "the option is part of the text");
         assert!(usage_error("tail ops --since 10m --last 2").contains("--since"));
         assert!(usage_error("tail ops --after 1 --last 2").contains("--after and --last"));
         assert!(usage_error("tail ops --last -1").contains("--last"));

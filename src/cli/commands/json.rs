@@ -76,6 +76,15 @@ pub fn room_event(room: &str, item: &RoomEvent) -> String {
 
 /// Like [`room_event`], with the path at which the message's file was saved.
 pub(super) fn room_event_with(room: &str, item: &RoomEvent, path: Option<&Path>) -> String {
+    format_event(room, item, path, None)
+}
+
+/// Formats a message with its current text, and with the name of its last editor if there is one.
+pub(super) fn edited_message(room: &str, message: &RoomEvent, editor: Option<&str>) -> String {
+    format_event(room, message, None, editor)
+}
+
+fn format_event(room: &str, item: &RoomEvent, path: Option<&Path>, edited_by: Option<&str>) -> String {
     #[derive(Serialize)]
     struct MessageJson<'a> {
         room: &'a str,
@@ -84,6 +93,8 @@ pub(super) fn room_event_with(room: &str, item: &RoomEvent, path: Option<&Path>)
         time: String,
         user: &'a str,
         text: &'a str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        edited_by: Option<&'a str>,
         #[serde(flatten)]
         more: Option<NoticeFields<'a>>,
     }
@@ -99,6 +110,8 @@ pub(super) fn room_event_with(room: &str, item: &RoomEvent, path: Option<&Path>)
         tags: &'a str,
         #[serde(skip_serializing_if = "str::is_empty")]
         key: &'a str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reply_to: Option<Seq>,
         #[serde(skip_serializing_if = "Option::is_none")]
         attachment: Option<AttachmentJson<'a>>,
     }
@@ -126,13 +139,14 @@ pub(super) fn room_event_with(room: &str, item: &RoomEvent, path: Option<&Path>)
     let (seq, lamport, user) = (item.seq, item.lamport, &*item.user);
     let named = |event| EventJson { room, event, user, time: time.clone(), ..EventJson::default() };
     let notice_json = |notice: &Notice, attachment: Option<AttachmentJson>| {
-        let Notice { title, text, link, tags, key, priority } = notice;
-        let more = Some(NoticeFields { priority: *priority, title, link, tags, key, attachment });
-        to_json(&MessageJson { room, seq, lamport, time: time.clone(), user, text, more })
+        let (Notice { title, text, link, key, priority, .. }, tags) = (notice, notice.other_tags());
+        let more =
+            Some(NoticeFields { priority: *priority, title, link, tags, key, reply_to: item.reply_to(), attachment });
+        to_json(&MessageJson { room, seq, lamport, time: time.clone(), user, text, edited_by, more })
     };
     to_json(&match &item.what {
         EventKind::Message(body) => {
-            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, more: None });
+            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, edited_by, more: None });
         }
         EventKind::Notice(notice) => return notice_json(notice, None),
         EventKind::File(message) => {
@@ -161,6 +175,7 @@ pub(super) fn room_event_with(room: &str, item: &RoomEvent, path: Option<&Path>)
                 Amendment::Reaction(sign, false) => EventJson { of, sign: Some(sign), ..named("unreact") },
                 Amendment::Taken => EventJson { of, ..named("take") },
                 Amendment::Released => EventJson { of, ..named("release") },
+                Amendment::Pinned(is_on) => EventJson { of, ..named(if *is_on { "pin" } else { "unpin" }) },
                 Amendment::Settled => EventJson { of, ..named("settle") },
                 Amendment::Reminder { text, .. } => EventJson { of, text: Some(text), ..named("remind") },
             }

@@ -99,7 +99,7 @@ impl Style {
             .extend((notice.priority > Notice::DEFAULT_PRIORITY).then(|| "!".repeat(usize::from(notice.priority - 3))));
         parts.push(if title.is_empty() || text.is_empty() { title + &text } else { format!("{title}: {text}") });
         parts.extend((!notice.link.is_empty()).then(|| format!("<{}>", sanitize(&notice.link))));
-        let tags = notice.tags.split(',').map(str::trim).filter(|tag| !tag.is_empty());
+        let tags = notice.other_tags().split(',').map(str::trim).filter(|tag| !tag.is_empty());
         parts.extend(tags.map(|tag| self.dim(&format!("#{}", sanitize(tag)))));
         parts.join(" ")
     }
@@ -109,7 +109,7 @@ impl Style {
     pub fn event_line(self, time: String, event: &RoomEvent) -> String {
         let target = match &event.what {
             EventKind::Amended(seq, _) => format!("message {seq}"),
-            _ => String::new(),
+            _ => event.reply_to().map_or(String::new(), |parent| format!("message {parent}")),
         };
         self.event_line_with_target(time, event, &target)
     }
@@ -121,11 +121,12 @@ impl Style {
     pub fn event_line_with_target(self, time: String, event: &RoomEvent, target: &str) -> String {
         let mut line = time;
         let name = self.name(&event.user);
+        let parent = || event.reply_to().map_or(String::new(), |_| self.dim(&format!("(re: {target})")) + " ");
         // Writing to a `String` cannot fail.
         let _ = match &event.what {
             EventKind::Message(text) => write!(line, " {name}: {}", sanitize_lines(text)),
-            EventKind::Notice(notice) => write!(line, " {name}: {}", self.notice(notice)),
-            EventKind::File(message) => write!(line, " {name}: {}", self.notice(&message.text_form())),
+            EventKind::Notice(notice) => write!(line, " {name}: {}{}", parent(), self.notice(notice)),
+            EventKind::File(message) => write!(line, " {name}: {}{}", parent(), self.notice(&message.text_form())),
             EventKind::Created => write!(line, " * {name} made the room"),
             EventKind::Joined => write!(line, " * {name} joined"),
             EventKind::Left => write!(line, " * {name} left"),
@@ -149,6 +150,8 @@ impl Style {
                 }
                 Amendment::Taken => write!(line, " * {name} sees to {target}"),
                 Amendment::Released => write!(line, " * {name} released {target}"),
+                Amendment::Pinned(true) => write!(line, " * {name} pinned {target}"),
+                Amendment::Pinned(false) => write!(line, " * {name} unpinned {target}"),
                 Amendment::Settled => write!(line, " * {name} has settled {target}"),
                 Amendment::Reminder { .. } => write!(line, " * {name} wants somebody to see to {target}"),
             },
@@ -175,7 +178,9 @@ impl Style {
                 Amendment::Released => format!("released {target}"),
                 Amendment::Settled => format!("marked {target} as done"),
                 Amendment::Reminder { .. } => format!("set a reminder for {target}"),
-                Amendment::Text(_) | Amendment::Deleted => return self.event_line_with_target(time, event, target),
+                Amendment::Text(_) | Amendment::Deleted | Amendment::Pinned(_) => {
+                    return self.event_line_with_target(time, event, target);
+                }
             },
             _ => return self.event_line_with_target(time, event, target),
         };

@@ -6,7 +6,7 @@ use crossbeam_channel::Receiver;
 
 use super::render::sanitize;
 use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, rejection_code};
-use crate::client::core::calls::{Event, Options, Query};
+use crate::client::core::calls::{Event, Options, Query, Ticket};
 use crate::client::link::Client;
 use crate::model::ErrorCode;
 use crate::tls::trust::TlsConnector;
@@ -22,6 +22,8 @@ pub struct Requester {
     status: ConnectionStatus,
     deadline: Option<Instant>,
     address: String,
+    /// The ticket of the last query.
+    ticket: Ticket,
 }
 
 impl Requester {
@@ -33,7 +35,14 @@ impl Requester {
         let (client, events) = Client::start(options, trust).map_err(|error| cannot_start(&error))?;
         client.show_attachments();
         let deadline = timeout.map(|timeout| Instant::now() + timeout);
-        Ok(Requester { client, events, status: ConnectionStatus::default(), deadline, address: String::new() })
+        Ok(Requester {
+            client,
+            events,
+            status: ConnectionStatus::default(),
+            deadline,
+            address: String::new(),
+            ticket: Ticket(0),
+        })
     }
 
     /// Sends a query and returns the response event.
@@ -68,7 +77,17 @@ impl Requester {
     /// code.
     pub(crate) fn try_query(&mut self, query: Query) -> Result<Result<Event, (ErrorCode, String)>, Failure> {
         let is_change = matches!(&query, Query::Account(request) if request.is_change());
-        let expected = self.client.query(query).map_err(|error| cannot_start(&error))?;
+        self.ticket = self.client.query(query).map_err(|error| cannot_start(&error))?;
+        self.wait(is_change)
+    }
+
+    /// Returns the next response to the last query, which must have announced another page.
+    pub(super) fn next_page(&mut self) -> Result<Event, Failure> {
+        self.wait(false)?.map_err(|(code, text)| (rejection_code(code), text))
+    }
+
+    fn wait(&mut self, is_change: bool) -> Result<Result<Event, (ErrorCode, String)>, Failure> {
+        let expected = self.ticket;
         let mut may_be_applied = false;
         loop {
             may_be_applied |= is_change && self.status.connected && !self.status.no_quorum;
@@ -84,7 +103,12 @@ impl Requester {
             self.status.watch(&event)?;
             match event {
                 Event::Connected { address, .. } => self.address = address,
-                Event::Account { ticket, .. } | Event::Found { ticket, .. } | Event::Status { ticket, .. }
+                Event::Account { ticket, .. }
+                | Event::Found { ticket, .. }
+                | Event::Status { ticket, .. }
+                | Event::Room { ticket, .. }
+                | Event::Rooms { ticket, .. }
+                | Event::Messages { ticket, .. }
                     if ticket == expected =>
                 {
                     return Ok(Ok(event));

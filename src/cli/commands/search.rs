@@ -13,6 +13,9 @@ use crate::client::core::calls::{Event, Options, Query};
 use crate::model::{Hit, Search};
 use crate::tls::trust::TlsConnector;
 
+/// The characters that enclose a phrase, including those that phones and word processors substitute.
+const QUOTES: [char; 4] = ['"', '“', '”', '„'];
+
 /// Parses search terms: words, phrases and the filters `from:ann`, `in:ops`, `after:10m` and `before:2026-12-01`.
 ///
 /// # Errors
@@ -21,19 +24,19 @@ pub fn parse_query(terms: &[String], clock: &LocalClock, now: Timestamp) -> Resu
     let mut search = Search::default();
     for word in terms {
         let (key, value) = word.split_once(':').unwrap_or(("", word));
+        let value = value.trim_matches(QUOTES);
         let text = || match value.is_empty() {
             true => Err(format!("{key}: must be followed by a name, with no space in between")),
             false => Ok(Some(value.to_string())),
         };
-        let time = || {
-            let time = clock.parse_time(value, now, None);
-            time.ok_or_else(|| format!("invalid time {value:?}; use {key}:10m, {key}:02:10 or {key}:2026-12-20"))
-        };
+        let time = || clock.parse_option(value, now, None).map_err(|text| format!("{key}: {text}"));
         match key.to_ascii_lowercase().as_str() {
             "from" => search.user = text()?,
             "in" => search.room = text()?,
             "after" => search.since_ms = time()?,
             "before" => search.until_ms = Some(time()?),
+            // Quotes reach this point if they were protected from the shell.
+            _ if word.starts_with(QUOTES) => search.words.extend(split(word)),
             _ => search.words.push(word.clone()),
         }
     }
@@ -50,7 +53,7 @@ pub fn split(line: &str) -> Vec<String> {
     let mut is_quoted = false;
     for c in line.chars() {
         match c {
-            '"' => is_quoted = !is_quoted,
+            c if QUOTES.contains(&c) => is_quoted = !is_quoted,
             c if c.is_whitespace() && !is_quoted => words.push(String::new()),
             c => words.last_mut().into_iter().for_each(|word| word.push(c)),
         }
@@ -138,6 +141,26 @@ fn print(mut requester: Requester, search: &Search, mut output: SearchOutput) ->
 mod tests {
     use super::*;
     use jiff::tz::TimeZone;
+
+    #[test]
+    fn passes_the_shared_cases() {
+        let cases: serde_json::Value =
+            serde_json::from_str(include_str!("../../../tests/cases/searches.json")).unwrap();
+        let (clock, now) = (LocalClock::local(), Timestamp::now());
+        for case in cases["queries"].as_array().unwrap() {
+            let search = match parse_query(&split(case["text"].as_str().unwrap()), &clock, now) {
+                Ok(search) => search,
+                Err(error) => {
+                    assert!(case["error"].as_str().is_some_and(|expected| error.contains(expected)), "{case}: {error}");
+                    continue;
+                }
+            };
+            let since = Some(search.since_ms).filter(|since| *since > 0);
+            let found = serde_json::json!([search.words, search.user, search.room, since, search.until_ms]);
+            assert_eq!(found, serde_json::json!(["words", "user", "room", "since", "until"].map(|key| &case[key])));
+        }
+        assert_eq!(parse_query(&["\"link down\"".to_string()], &clock, now).unwrap().words, ["link down"]);
+    }
 
     #[test]
     fn parses_words_phrases_and_filters() {

@@ -18,7 +18,7 @@ use crate::client::link::{Client, ClientStopped};
 use crate::limits;
 use crate::model::{ErrorCode, Notice, Operation, Outcome};
 use crate::tls::trust::TlsConnector;
-use crate::types::RoomId;
+use crate::types::{RoomId, Seq};
 use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
 
 pub(super) const POSTED_ELSEWHERE: &str =
@@ -83,6 +83,12 @@ enum RoomLookup {
 /// Sends the messages and returns the exit code.
 #[must_use]
 pub fn run(options: Options, trust: TlsConnector, send: SendOptions) -> u8 {
+    run_reply(options, trust, send, None)
+}
+
+/// Like [`run`], but each message is a reply to the message with the number `parent`, if that is given.
+#[must_use]
+pub fn run_reply(options: Options, trust: TlsConnector, send: SendOptions, parent: Option<Seq>) -> u8 {
     let started = (|| {
         let input = match &send.text {
             None => lines::stdin()?,
@@ -104,7 +110,7 @@ pub fn run(options: Options, trust: TlsConnector, send: SendOptions) -> u8 {
             return commands::EXIT_REJECTED;
         }
     };
-    let mut sender = LineSender::new(send, client);
+    let mut sender = LineSender { parent, ..LineSender::new(send, client) };
     let result = sender.start().and_then(|()| sender.event_loop(&input, &events, &interrupts));
     sender.flush();
     let code = match result {
@@ -120,6 +126,8 @@ pub fn run(options: Options, trust: TlsConnector, send: SendOptions) -> u8 {
 
 struct LineSender {
     send: SendOptions,
+    /// The message that all lines reply to.
+    parent: Option<Seq>,
     client: Client,
     room: RoomLookup,
     /// The line that is waiting for the room to be resolved.
@@ -141,6 +149,7 @@ impl LineSender {
     fn new(send: SendOptions, client: Client) -> LineSender {
         LineSender {
             send,
+            parent: None,
             client,
             room: RoomLookup::NotRequested,
             waiting_line: None,
@@ -235,11 +244,12 @@ impl LineSender {
         match self.room {
             RoomLookup::Resolved(room) => {
                 let (text, dedup) = (text.clone(), self.send.id.as_deref().map(|id| idempotency_key(id, line.number)));
-                let operation = match self.send.replace.clone() {
-                    None => Operation::Post { room, text: text.into(), dedup },
-                    Some(key) => {
-                        let notice = Notice { text: text.into(), key: key.into(), ..Notice::default() };
-                        Operation::Notify { room, notice: notice.into(), dedup }
+                let operation = match (self.send.replace.clone(), self.parent) {
+                    (None, None) => Operation::Post { room, text: text.into(), dedup },
+                    (key, parent) => {
+                        let notice =
+                            Notice { text: text.into(), key: key.unwrap_or_default().into(), ..Notice::default() };
+                        Operation::Notify { room, notice: notice.replying_to(parent).into(), dedup }
                     }
                 };
                 let ticket = self.client.submit(operation, deadline).map_err(client_ended)?;
@@ -383,6 +393,11 @@ impl LineSender {
             }
             Outcome::Refused(code) => self.reject(line, *code),
             _ => {}
+        }
+        if let Outcome::Posted { seq, .. } = outcome
+            && let Some(parent) = self.parent.take_if(|parent| *parent >= *seq)
+        {
+            print_error(&format!("the room has no message {parent}, so the text was not posted as a reply"));
         }
         self.report_invalid();
     }

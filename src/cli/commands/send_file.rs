@@ -15,7 +15,7 @@ use crate::client::key::idempotency_key;
 use crate::limits;
 use crate::model::{ErrorCode, Notice, Outcome};
 use crate::tls::trust::TlsConnector;
-use crate::types::RoomId;
+use crate::types::{RoomId, Seq};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
 
 /// The name of a file from stdin.
@@ -23,9 +23,17 @@ const STDIN_NAME: &str = "stdin";
 
 type Connection = TransferConnection<ProgressLine>;
 
-/// Posts a message with the file at `path`, or with stdin if that is `-`, and returns the exit code.
+/// Posts a message with the file at `path`, or with stdin if that is `-`, and returns the exit code. It is a
+/// reply if there is a `parent`.
 #[must_use]
-pub fn run(options: Options, trust: TlsConnector, send: &SendOptions, path: &Path, name: Option<&str>) -> u8 {
+pub fn run(
+    options: Options,
+    trust: TlsConnector,
+    send: &SendOptions,
+    parent: Option<Seq>,
+    path: &Path,
+    name: Option<&str>,
+) -> u8 {
     let is_stdin = path == Path::new("-");
     let own_name = path.file_name().filter(|_| !is_stdin).map_or(STDIN_NAME.into(), |name| name.to_string_lossy());
     let name = name.unwrap_or(&own_name);
@@ -39,7 +47,7 @@ pub fn run(options: Options, trust: TlsConnector, send: &SendOptions, path: &Pat
         Err(failure) => return report(failure),
     };
     connection.ui.start(name);
-    let result = upload(&mut connection, &mut source, send, name);
+    let result = upload(&mut connection, &mut source, (send, parent), name);
     connection.ui.file = None;
     let code = match result {
         Ok((room, Uploaded { outcome: Outcome::Posted { room: stored_in, seq, lamport, .. }, attachment }))
@@ -64,7 +72,7 @@ pub fn run(options: Options, trust: TlsConnector, send: &SendOptions, path: &Pat
 fn upload(
     connection: &mut Connection,
     source: &mut FileSource,
-    send: &SendOptions,
+    (send, parent): (&SendOptions, Option<Seq>),
     name: &str,
 ) -> Result<(RoomId, Uploaded), FileFailure<Failure>> {
     let plain = PlainText::read(send.text.clone().unwrap_or_default().into_bytes());
@@ -75,7 +83,7 @@ fn upload(
         print_error(SEQUENCES_REMOVED);
     }
     let key = send.replace.clone().unwrap_or_default().into();
-    let notice = Notice { text: plain.text.into(), key, ..Notice::default() };
+    let notice = Notice { text: plain.text.into(), key, ..Notice::default() }.replying_to(parent);
     let dedup = send.id.as_deref().map(|id| idempotency_key(id, 1));
     let _ = connection.client.open();
     loop {

@@ -7,6 +7,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 
 use super::backlog::Backlog;
 use super::downloads::Downloads;
+use super::export::Export;
 use super::render::{self, Style};
 use super::time::LocalClock;
 use super::timeline::Timeline;
@@ -122,11 +123,18 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
         resume_point: None,
         backlog: Backlog::new(Position(0)),
         timeline: Timeline::default(),
-        has_heading: false,
+        export: None,
         downloads,
     };
     let end = reader.event_loop(&events);
-    let flushed = reader.out.flush();
+    let closing = match end {
+        TailExit::Code(commands::EXIT_OK) => reader.print_export(Export::take_heading),
+        TailExit::Code(_) => {
+            reader.print_export(|export| export.omission("The export ended early. Later messages may exist."))
+        }
+        TailExit::Stop(_) => Ok(()),
+    };
+    let flushed = closing.and_then(|()| reader.out.flush());
     match (end, flushed) {
         (TailExit::Stop(stop), _) => stop.code(),
         (TailExit::Code(commands::EXIT_OK), Err(stop)) => stop.code(),
@@ -152,7 +160,8 @@ struct TailReader {
     resume_point: Option<ResumePoint>,
     backlog: Backlog,
     timeline: Timeline,
-    has_heading: bool,
+    /// Set once the room is found, if the output is a Markdown timeline.
+    export: Option<Export>,
     downloads: Option<Downloads>,
 }
 
@@ -278,6 +287,9 @@ impl TailReader {
                 } else {
                     print_error(&format!("messages {from} to {to} are no longer retained"));
                 }
+                self.print_export(|export| {
+                    export.omission(&format!("Messages {from} to {to} are no longer retained."))
+                })?;
             }
             Event::End { fresh, .. } => {
                 self.show(Backlog::finish)?;
@@ -320,6 +332,7 @@ impl TailReader {
             let _ = self.client.resume(info.room, point);
             return;
         }
+        self.export = self.tail.markdown.then(|| Export::new(&self.tail, info.seq));
         // With `--events`, print the history unmodified, including text that was later edited.
         self.backlog = Backlog::new(if self.tail.events { Position(0) } else { info.position });
         // With `--until`, keep replaced messages, because the replacement may fall after the cutoff and never be
@@ -368,7 +381,7 @@ impl TailReader {
         }
         let path = self.download(room_event)?;
         if self.tail.markdown {
-            self.print_markdown(room_event, &target)?;
+            self.print_export(|export| export.entry(room_event, &target))?;
         } else if self.tail.json {
             self.out.line(&json::room_event_with(&self.tail.room, room_event, path.as_deref()))?;
         } else {
@@ -409,16 +422,8 @@ impl TailReader {
         })
     }
 
-    /// Prints a timeline entry, preceded by the title and a date heading where needed.
-    fn print_markdown(&mut self, room_event: &RoomEvent, target: &str) -> Result<(), TailExit> {
-        if !std::mem::replace(&mut self.has_heading, true) {
-            self.out.line(&render::markdown_heading(&self.tail.room))?;
-        }
-        let (day, time) = self.tail.clock.get_or_insert_with(LocalClock::for_reports).format(room_event.time_ms);
-        if let Some(day) = day {
-            self.out.line(&format!("\n## {}\n", day.trim_matches(['-', ' '])))?;
-        }
-        self.out.line(&render::markdown_event(&time, room_event, target))?;
-        Ok(())
+    /// Prints lines of the Markdown timeline, if there is one.
+    fn print_export(&mut self, lines: impl FnOnce(&mut Export) -> Vec<String>) -> Result<(), OutputError> {
+        self.export.as_mut().map(lines).iter().flatten().try_for_each(|line| self.out.line(line))
     }
 }

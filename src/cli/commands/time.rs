@@ -1,12 +1,13 @@
 //! Formats and parses wall-clock times: UTC for scripts, the local time zone for users.
 
+use std::ops::Range;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use jiff::Timestamp;
-use jiff::civil::{Date, DateTime, Time};
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-use crate::types::Span;
+use super::period;
 
 /// Formats a series of timestamps in one time zone, adding a date line whenever the day changes. The initial day is
 /// today, so timestamps from today need no date line.
@@ -37,45 +38,39 @@ impl LocalClock {
 
     /// Formats a Unix time in milliseconds. Returns a date line, if the day changed, and the time of day.
     pub fn format(&mut self, ms: u64) -> (Option<String>, String) {
-        let ms = i64::try_from(ms).unwrap_or(i64::MAX);
-        let at = self.zone.to_datetime(Timestamp::from_millisecond(ms).unwrap_or(Timestamp::MAX));
+        let at = self.zone.to_datetime(timestamp(ms));
         let is_new = std::mem::replace(&mut self.day, at.date()) != at.date();
         let time = format!("{:02}:{:02}:{:02}", at.hour(), at.minute(), at.second());
         (is_new.then(|| format!("--- {} ---", at.date())), time)
     }
-}
 
-impl LocalClock {
-    /// Parses a time into Unix milliseconds. Accepts a duration before `now` (`10m`), a time of day (`02:10`), a date
-    /// (`2026-12-20`), both (`2026-12-20T02:10`), or a timestamp with a UTC offset. A time of day refers to its first
-    /// occurrence at or after `after` if that is given, and otherwise to its most recent occurrence.
+    /// Returns the zone's name, such as `Europe/Berlin`.
+    pub(super) fn zone_name(&self) -> &str {
+        self.zone.iana_name().unwrap_or("the zone that each heading gives")
+    }
+
+    /// Returns the local date and the offset, such as `UTC+01:00`, of a Unix time in milliseconds.
+    pub(super) fn date_and_offset(&self, ms: u64) -> (String, String) {
+        let offset = match self.zone.to_offset(timestamp(ms)).seconds() / 60 {
+            0 => "UTC".to_string(),
+            minutes => {
+                format!("UTC{}{:02}:{:02}", if minutes < 0 { '-' } else { '+' }, minutes.abs() / 60, minutes.abs() % 60)
+            }
+        };
+        (self.zone.to_datetime(timestamp(ms)).date().to_string(), offset)
+    }
+
+    /// Formats a Unix time in milliseconds as a local date and time.
+    pub(super) fn format_full(&self, ms: u64) -> String {
+        self.zone.to_datetime(timestamp(ms)).strftime("%F %T").to_string()
+    }
+
+    /// Parses a time into Unix milliseconds. Accepts a duration before `now` (`10m`, `1 hour ago`), a time of day
+    /// (`02:10`), a day (`2026-12-20`, `yesterday`), or both, with an optional UTC offset. A time of day refers to its
+    /// first occurrence from `after` on if that is given, and otherwise to its most recent occurrence.
     #[must_use]
     pub fn parse_time(&self, text: &str, now: Timestamp, after: Option<u64>) -> Option<u64> {
-        let ms = |at: Timestamp| u64::try_from(at.as_millisecond()).ok();
-        if let Some(ago) = Span::parse(text) {
-            return ms(now)?.checked_sub(ago.as_ms());
-        }
-        // `format_utc` names the zone.
-        let with_offset = text.strip_suffix(" UTC").map(|time| format!("{time}Z"));
-        if let Ok(at) = with_offset.as_deref().unwrap_or(text).parse::<Timestamp>() {
-            return ms(at);
-        }
-        let local = |at: DateTime| self.zone.to_timestamp(at).ok();
-        let day = text.parse::<Date>().ok().map(|day| day.to_datetime(Time::midnight()));
-        if let Some(at) = text.parse::<DateTime>().ok().or(day) {
-            return ms(local(at)?);
-        }
-        if let Ok(time) = text.parse::<Time>() {
-            let from = after.and_then(|after| Timestamp::from_millisecond(after.cast_signed()).ok());
-            let day = self.zone.to_datetime(from.unwrap_or(now)).date();
-            let days = [day.yesterday().ok(), Some(day), day.tomorrow().ok()].into_iter().flatten();
-            let mut all = days.filter_map(|day| local(day.to_datetime(time)));
-            return ms(match from {
-                Some(from) => all.find(|at| *at >= from),
-                None => all.rfind(|at| *at <= now),
-            }?);
-        }
-        None
+        self.parse_option(text, now, after).ok()
     }
 
     /// Like [`LocalClock::parse_time`], for the value of an option.
@@ -83,9 +78,23 @@ impl LocalClock {
     /// # Errors
     /// Returns a message with the accepted forms.
     pub fn parse_option(&self, text: &str, now: Timestamp, after: Option<u64>) -> Result<u64, String> {
-        let time = self.parse_time(text, now, after);
-        time.ok_or_else(|| format!("invalid time {text:?}; use 02:10, 2026-12-20T02:10, or 10m for ten minutes ago"))
+        self.parse_period(text, now, after).map(|period| period.start)
     }
+
+    /// Like [`LocalClock::parse_option`], but returns the whole day, minute or second that the text names.
+    ///
+    /// # Errors
+    /// Returns a message with the accepted forms.
+    pub fn parse_period(&self, text: &str, now: Timestamp, after: Option<u64>) -> Result<Range<u64>, String> {
+        period::parse(text, &self.zone, now, after).ok_or_else(|| match text.trim() {
+            number if period::lacks_unit(number) => format!("invalid time {text:?}; add a unit, as in {number}m or {number}h"),
+            _ => format!("invalid time {text:?}; use a form such as 02:10, yesterday, 2026-12-20T02:10, or 10m for ten minutes ago"),
+        })
+    }
+}
+
+fn timestamp(ms: u64) -> Timestamp {
+    Timestamp::from_millisecond(i64::try_from(ms).unwrap_or(i64::MAX)).unwrap_or(Timestamp::MAX)
 }
 
 /// Returns the current Unix time in milliseconds.

@@ -60,6 +60,8 @@ pub struct Message {
     pub tags: Vec<String>,
     /// If set, this message replaces the author's previous message with the same key.
     pub key: Option<String>,
+    /// The number of the message that this one replies to, if any.
+    pub reply_to: Option<u64>,
     /// The attached file, if any. The text of such a message may be empty.
     pub attachment: Option<Attachment>,
 }
@@ -67,7 +69,7 @@ pub struct Message {
 impl Event {
     /// Returns `None` for room events that the API does not expose, such as joins and reactions.
     pub(super) fn from_room_event(event: RoomEvent<'static>) -> Option<Event> {
-        let mut attachment = None;
+        let (reply_to, mut attachment) = (event.reply_to().map(|parent| parent.0), None);
         let notice = match event.what {
             EventKind::Message(text) => Notice { text, ..Notice::default() },
             EventKind::Notice(notice) => *notice,
@@ -93,9 +95,10 @@ impl Event {
             title: optional(&notice.title),
             priority: notice.priority,
             link: optional(&notice.link),
-            tags: notice.tags.split(',').filter_map(optional).collect(),
+            tags: notice.other_tags().split(',').filter_map(optional).collect(),
             key: optional(&notice.key),
             text: notice.text.into_owned(),
+            reply_to,
             attachment,
         }))
     }

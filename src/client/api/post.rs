@@ -6,7 +6,7 @@ use crate::client::core::files::Upload;
 use crate::client::key::idempotency_key;
 use crate::limits;
 use crate::model::{IdempotencyKey, Notice, Operation};
-use crate::types::RoomId;
+use crate::types::{RoomId, Seq};
 use crate::util::plain_text::PlainText;
 
 /// A message to [send](crate::Client::send). A `&str` or `String` converts into one.
@@ -63,6 +63,12 @@ impl Post {
     /// Makes the message replace the sender's previous message with the same key in this room.
     pub fn key(mut self, key: impl Into<String>) -> Post {
         self.notice.key = key.into().into();
+        self
+    }
+
+    /// Makes the message a reply to the message with this number in the same room.
+    pub fn reply_to(mut self, seq: u64) -> Post {
+        self.notice = self.notice.replying_to(Some(Seq(seq)));
         self
     }
 

@@ -9,8 +9,8 @@ use super::notifications::{NotificationEvent, NotificationQuery};
 use super::subscriptions::ResumePoint;
 use crate::chat::admission;
 use crate::model::{
-    AccountRequest, AccountResponse, ClusterInfo, ErrorCode, Hits, Name, Operation, Outcome, Request, Response,
-    RoomEvent, RoomInfo, Search, ServerAddress, StartAt, StatusRow, StopAt,
+    AccountRequest, AccountResponse, ClusterInfo, ErrorCode, Hits, MessagePage, MessageQuery, Name, Operation, Outcome,
+    Request, Response, RoomEvent, RoomInfo, Search, ServerAddress, StartAt, StatusRow, StopAt, UserInfo,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
 
@@ -98,6 +98,13 @@ pub enum Query {
     Account(AccountRequest),
     /// A query about alerts or notifications.
     Notifications(NotificationQuery),
+    /// Read selected messages. Each page is an [`Event::Messages`].
+    Messages(MessageQuery),
+    /// List the users who have an account. Each page is an [`Event::Users`].
+    Users {
+        /// Only names that sort after this one are listed.
+        after: String,
+    },
 }
 
 /// A call from the application.
@@ -393,6 +400,22 @@ pub enum Event {
     HistoryChanged(HistoryChange),
     /// An event of an upload or a download.
     File(FileEvent),
+    /// A page of selected messages.
+    Messages {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The page. If it has `more`, another follows.
+        page: MessagePage,
+    },
+    /// A page of the user directory.
+    Users {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The users, sorted by name.
+        users: Vec<UserInfo>,
+        /// Whether another page follows.
+        more: bool,
+    },
     /// The client has shut down. This is the last event.
     Closed,
 }

@@ -396,6 +396,8 @@ impl ClientCore {
             | Response::Rooms { .. }
             | Response::Who { .. }
             | Response::Found { .. }
+            | Response::Messages { .. }
+            | Response::Users { .. }
             | Response::Status { .. }
             | Response::Pong { .. }
             | Response::Account { .. }

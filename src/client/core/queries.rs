@@ -34,6 +34,11 @@ impl PendingQuery {
         self.sent.is_none() && !self.is_held && !self.progress.is_idle
     }
 
+    /// Returns whether the servers of earlier releases reject the query as unknown.
+    fn is_new(&self) -> bool {
+        matches!(self.query, Query::Notifications(_) | Query::Messages(_) | Query::Users { .. })
+    }
+
     fn on_changed(&mut self, watched: Option<Watched>) {
         if let Query::Notifications(query) = &self.query {
             self.progress.on_changed(query, watched);
@@ -100,7 +105,9 @@ impl ClientQueries {
         self.is_anonymous = is_anonymous;
         for entry in &mut self.pending {
             entry.is_held = match entry.query {
-                Query::Notifications(NotificationQuery::Alerts { watch: false }) => is_anonymous && quorum,
+                Query::Notifications(NotificationQuery::Alerts { watch: false })
+                | Query::Messages(_)
+                | Query::Users { .. } => is_anonymous && quorum,
                 Query::Notifications(_) => is_anonymous,
                 _ => false,
             };
@@ -130,7 +137,7 @@ impl ClientQueries {
     /// Removes the query that a server has rejected as unknown, and returns its ticket. Such a rejection has no id, but
     /// the server sends one for each request, in order.
     pub(super) fn pop_unknown(&mut self) -> Option<Ticket> {
-        let newer = self.pending.iter().enumerate().filter(|(_, entry)| matches!(entry.query, Query::Notifications(_)));
+        let newer = self.pending.iter().enumerate().filter(|(_, entry)| entry.is_new());
         let (_, at) = newer.filter_map(|(at, entry)| Some((entry.sent?.0, at))).min()?;
         Some(self.pending.remove(at).ticket)
     }
@@ -138,7 +145,7 @@ impl ClientQueries {
     /// Removes a query that a server without account support would not understand, and returns its ticket.
     pub fn pop_unsupported(&mut self) -> Option<Ticket> {
         let is_newer = |entry: &PendingQuery| {
-            matches!(entry.query, Query::Account(_) | Query::OwnRooms | Query::Search { .. } | Query::Notifications(_))
+            matches!(entry.query, Query::Account(_) | Query::OwnRooms | Query::Search { .. }) || entry.is_new()
         };
         let at = self.pending.iter().position(is_newer)?;
         Some(self.pending.remove(at).ticket)
@@ -181,6 +188,8 @@ impl ClientQueries {
             Query::OwnRooms => Request::OwnRooms { id },
             Query::Who { room } => Request::Who { id, room: *room },
             Query::Search { search, before } => Request::Search { id, search: search.clone(), before: *before },
+            Query::Messages(query) => Request::Messages { id, query: query.clone() },
+            Query::Users { after } => Request::Users { id, after: after.clone() },
             Query::Status => Request::Status { id },
             Query::Ping => Request::Ping { id },
             Query::Account(request) => Request::Account { id, once: entry.retry_key, ask: request.clone().into() },
@@ -195,6 +204,8 @@ impl ClientQueries {
             | Response::Rooms { id, .. }
             | Response::Who { id, .. }
             | Response::Found { id, .. }
+            | Response::Messages { id, .. }
+            | Response::Users { id, .. }
             | Response::Status { id, .. }
             | Response::Pong { id }
             | Response::Account { id, .. }
@@ -227,6 +238,24 @@ impl ClientQueries {
                     return QueryResult::Emit(event);
                 }
                 event
+            }
+            Response::Messages { mut page, .. } => {
+                if let Query::Messages(query) = &mut entry.query
+                    && let Some(after) = page.more.take().filter(|after| *after > query.after)
+                {
+                    (query.after, entry.sent, page.more) = (after, None, Some(after));
+                    return QueryResult::Emit(Event::Messages { ticket, page });
+                }
+                Event::Messages { ticket, page }
+            }
+            Response::Users { users, more, .. } => {
+                if let Query::Users { after } = &mut entry.query
+                    && let Some(last) = users.last().filter(|last| more && last.name != *after)
+                {
+                    (*after, entry.sent) = (last.name.clone(), None);
+                    return QueryResult::Emit(Event::Users { ticket, users, more });
+                }
+                Event::Users { ticket, users, more: false }
             }
             Response::Who { users, away, .. } => Event::Who { ticket, users, away },
             Response::Found { hits, .. } => Event::Found { ticket, hits },

@@ -124,6 +124,7 @@ impl Node {
         let accounts = self.state.accounts();
         match request {
             AdminRequest::Accounts { after } => {
+                let after = admission::fold_user(&after).map_or(after, |name| name.folded.to_string());
                 let mut page: Vec<AccountInfo> = accounts
                     .after(&after)
                     .take(limits::ACCOUNTS_PER_PAGE + 1)

@@ -217,6 +217,9 @@ fn the_notification_level_filters_the_inbox() {
     team.post(ANN, RoomId::LOBBY, "@bob @cy");
     team.alert(ANN, RoomId::LOBBY, "disk");
     assert_eq!([BOB, CY].map(|conn| team.texts(conn)), [vec!["hello", "@bob @cy", "disk"], vec![]]);
+    team.post(ANN, RoomId::LOBBY, "@all");
+    team.submit(BOB, level(NotificationLevel::Left));
+    assert_eq!(team.texts(BOB), ["@bob @cy"]);
 }
 
 #[test]

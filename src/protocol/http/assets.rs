@@ -18,6 +18,7 @@ use crate::types::ServerId;
 pub const WORKER: (&str, &str) = (SCRIPT, include_str!("../../web/worker.js"));
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
+const SVG: &str = "image/svg+xml";
 const STYLE: &str = include_str!("../../web/style.css");
 const BOOT: &str = include_str!("../../web/boot.js");
 
@@ -76,10 +77,12 @@ pub(super) fn document_for(access: &HttpAccess, is_nested: bool) -> (&'static st
 /// Returns the content type and content of a file under `/app/`.
 #[must_use]
 pub fn file(name: &str) -> Option<(&'static str, &'static str)> {
-    if name == "mark.svg" {
-        return Some(("image/svg+xml", include_str!("../../web/mark.svg")));
+    match name {
+        "mark.svg" => Some((SVG, include_str!("../../web/mark.svg"))),
+        "icon.svg" => Some((SVG, include_str!("../../web/icon.svg"))),
+        "manifest.json" => Some(("application/manifest+json", include_str!("../../web/manifest.json"))),
+        _ => SCRIPTS.iter().find(|(known, _)| *known == name).map(|(_, text)| (SCRIPT, *text)),
     }
-    SCRIPTS.iter().find(|(known, _)| *known == name).map(|(_, text)| (SCRIPT, *text))
 }
 
 /// Returns the content security policy, which allows only the UI's own scripts and connections to the cluster's
@@ -91,7 +94,8 @@ pub fn policy(servers: &[(ServerId, String)]) -> String {
     let hosts: String = hosts.collect();
     let [style, boot] = &*HASHES;
     format!(
-        "default-src 'none'; script-src 'self' 'sha256-{boot}'; style-src 'sha256-{style}'; img-src 'self' blob:; \
-         worker-src 'self'; connect-src 'self'{hosts}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+        "default-src 'none'; script-src 'self' 'sha256-{boot}'; style-src 'sha256-{style}'; img-src 'self' blob: data:; \
+         manifest-src 'self'; worker-src 'self'; connect-src 'self'{hosts}; base-uri 'none'; form-action 'none'; \
+         frame-ancestors 'none'"
     )
 }

@@ -7,6 +7,7 @@ use super::alerts::AlertList;
 use super::authorizing::Authorizing;
 use super::error::HttpError;
 use super::files::{self, FileDownload, FileUpload};
+use super::messages::MessageList;
 use super::pending::PendingResponse;
 use super::reply::Responder;
 use super::request::HttpRequest;
@@ -64,6 +65,10 @@ impl Call<'_> {
                 return Authorizing::stream(request, responder, (format, rooms), base_url, outgoing);
             }
             Route::Download(file) => return Ok(FileDownload::start(request, responder, file, outgoing)),
+            Route::Messages => {
+                let base_url = files::base_url(request, access.public_url.as_ref());
+                return MessageList::start(request, responder, base_url, outgoing);
+            }
             Route::Alerts => return Ok(AlertList::start(request, responder, outgoing)),
             Route::Publish(room, key) => {
                 inbox::check_not_topic(room)?;

@@ -44,6 +44,7 @@ impl HttpProtocol {
             | HttpStage::Authorizing(_)
             | HttpStage::Waiting(..)
             | HttpStage::ListingAlerts(_)
+            | HttpStage::ListingMessages(_)
             | HttpStage::SendingFile(_) => DecodeResult::Busy,
             HttpStage::Chatting(_) => self.read_frames(bytes, limits::CLIENT_FRAME_BYTES_MAX, out),
             HttpStage::Streaming(subscriber) if subscriber.encoding.format == StreamFormat::Socket => {
@@ -136,9 +137,14 @@ impl HttpProtocol {
         let stage = self.serve(request, admitted.route, (KeySecret::default(), ""), *responder, out)?;
         // Send a hello to reset the connection's identity on the node. A proxy can send requests from different users
         // over the same connection.
-        if matches!(stage, HttpStage::Authorizing(_) | HttpStage::ListingAlerts(_) | HttpStage::SendingFile(_))
-            || (self.is_known_to_node
-                && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_) | HttpStage::ReceivingFile(_)))
+        if matches!(
+            stage,
+            HttpStage::Authorizing(_)
+                | HttpStage::ListingAlerts(_)
+                | HttpStage::ListingMessages(_)
+                | HttpStage::SendingFile(_)
+        ) || (self.is_known_to_node
+            && matches!(stage, HttpStage::Waiting(..) | HttpStage::Uploading(_) | HttpStage::ReceivingFile(_)))
         {
             self.is_known_to_node = true;
             self.outgoing.push_front(hello);

@@ -25,6 +25,7 @@ mod files;
 mod hosts;
 mod inbox;
 mod input;
+mod messages;
 mod monitoring;
 mod output;
 mod pending;
@@ -68,6 +69,7 @@ use alerts::AlertList;
 use authorizing::Authorizing;
 use chat::ChatSocket;
 use files::{FileDownload, FileUpload};
+use messages::MessageList;
 use pending::PendingResponse;
 use reply::Responder;
 use request::HttpParser;
@@ -156,6 +158,7 @@ enum HttpStage {
     /// Reading a large webhook body.
     Uploading(Box<Upload>),
     ListingAlerts(Box<AlertList>),
+    ListingMessages(Box<MessageList>),
     ReceivingFile(Box<FileUpload>),
     SendingFile(Box<FileDownload>),
     /// Waiting for the node's response.
@@ -219,6 +222,7 @@ impl HttpProtocol {
             self.stage,
             HttpStage::Authorizing(_)
                 | HttpStage::ListingAlerts(_)
+                | HttpStage::ListingMessages(_)
                 | HttpStage::Streaming(_)
                 | HttpStage::SendingFile(_)
         );
@@ -251,6 +255,7 @@ impl HttpProtocol {
             | HttpStage::Authorizing(_)
             | HttpStage::Waiting(..)
             | HttpStage::ListingAlerts(_)
+            | HttpStage::ListingMessages(_)
             | HttpStage::SendingFile(_) => true,
             HttpStage::ReceivingFile(upload) => !upload.awaits_body(),
             HttpStage::Streaming(subscriber) => subscriber.is_poll(),

@@ -52,6 +52,10 @@ impl HttpProtocol {
                 }
                 Err(rejection) => self.abort(list.responder, rejection, out),
             },
+            (HttpStage::ListingMessages(mut list), _) => match list.record(response, &mut self.outgoing, out) {
+                Ok(next) => next.unwrap_or(HttpStage::ListingMessages(list)),
+                Err(rejection) => self.abort(list.responder, rejection, out),
+            },
             (HttpStage::ReceivingFile(upload), _) => self.continue_file_upload(upload, response, out),
             (HttpStage::SendingFile(download), _) => self.continue_download(download, response, out),
             (HttpStage::Uploading(upload), Response::Fatal { text }) => {

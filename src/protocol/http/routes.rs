@@ -49,6 +49,8 @@ pub enum Route<'a> {
     /// Describes the caller in the format of ntfy's `/v1/account`.
     Account,
     Alerts,
+    /// A thread, or the pinned messages of a room.
+    Messages,
     /// A file that is attached to a message.
     Download(FileId),
     /// Checks whether the client may read these rooms.
@@ -68,6 +70,7 @@ impl Route<'_> {
             Route::WebUi | Route::File(_) => "web_ui",
             Route::Chat | Route::ChatCheck => "chat",
             Route::Alerts => "alerts",
+            Route::Messages => "messages",
             Route::Download(_) => "files",
             Route::Status(_) | Route::Metrics => "monitoring",
             Route::Publish(..) | Route::PublishJson => "publish",
@@ -93,6 +96,7 @@ impl Route<'_> {
             Route::OpenApi | Route::Options | Route::Status(_) | Route::Metrics => false,
             Route::Account
             | Route::Alerts
+            | Route::Messages
             | Route::Download(_)
             | Route::CheckAccess(_)
             | Route::Publish(..)
@@ -111,7 +115,7 @@ impl Route<'_> {
             Route::WebUi | Route::File(_) | Route::Chat | Route::ChatCheck => true,
             // Monitoring needs no token, unless the cluster hides its state from unauthenticated clients.
             Route::Status(_) | Route::Metrics => is_local || auth == AuthMode::Open,
-            Route::Subscribe(..) | Route::Account | Route::Alerts | Route::Download(_) => {
+            Route::Subscribe(..) | Route::Account | Route::Alerts | Route::Messages | Route::Download(_) => {
                 is_local && auth != AuthMode::Closed
             }
             _ => is_local && auth == AuthMode::Open,
@@ -141,6 +145,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             }
             ["api", "v1", "chat"] => Route::Chat,
             ["api", "v1", "alerts"] => Route::Alerts,
+            ["api", "v1", "messages"] => Route::Messages,
             // The name is only for the client.
             ["api", "v1", "files", id] | ["api", "v1", "files", id, _] => {
                 let unknown = |_| HttpError::from_code(ErrorCode::NoSuchFile, ErrorCode::NoSuchFile.message());

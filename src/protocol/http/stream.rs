@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::inbox;
 use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent};
 use crate::protocol::websocket::frame;
-use crate::types::Lamport;
+use crate::types::{Lamport, Seq};
 
 /// The format of a subscription stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -52,6 +52,14 @@ struct NtfyEvent<'a> {
     /// Whether this is an edit of an earlier message.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     edited: bool,
+    /// The number of the message in its room.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seq: Option<Seq>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reply_to: Option<Seq>,
+    /// In a list of messages: who wrote the current text, if it was edited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    edited_by: Option<&'a str>,
     /// In an `open` event: whether the stream starts over, because its `since` is from another history.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     history_changed: bool,
@@ -180,6 +188,10 @@ impl StreamFormat {
 /// Serializes a message as one JSON object, without a trailing newline.
 #[must_use]
 pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
+    json_with_editor(room, item, None)
+}
+
+pub(super) fn json_with_editor(room: &str, item: &RoomEvent<'_>, editor: Option<&str>) -> String {
     let none = Notice::default();
     let (notice, file) = match &item.what {
         EventKind::Notice(notice) => (&**notice, None),
@@ -197,11 +209,14 @@ pub fn json(room: &str, item: &RoomEvent<'_>) -> String {
         // Some clients show nothing if this is empty.
         message: if body.is_empty() { &notice.title } else { &body },
         priority: (notice.priority != Notice::DEFAULT_PRIORITY).then_some(notice.priority),
-        tags: notice.tags.split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect(),
+        tags: notice.other_tags().split(',').map(str::trim).filter(|tag| !tag.is_empty()).collect(),
         click: &notice.link,
         sequence_id: &notice.key,
         attachment: file.map(|file| NtfyAttachment::new(&file.attachment, &file.url)),
         user: &item.user,
+        seq: Some(item.subject()),
+        reply_to: item.reply_to(),
+        edited_by: editor,
         edited: !item.what.is_message(),
         history_changed: false,
     })
@@ -261,8 +276,7 @@ mod tests {
 
     #[test]
     fn messages_use_the_ntfy_format() {
-        let json =
-            r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","message":"a\nb","user":"ann"}"#;
+        let json = r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","message":"a\nb","user":"ann","seq":2}"#;
         let encode = |form| written(form, EventKind::Message("a\nb".into()));
         assert_eq!(encode(StreamFormat::Json), format!("{:x}\r\n{json}\n\r\n", json.len() + 1));
         assert_eq!(
@@ -284,7 +298,7 @@ mod tests {
             ..Notice::default()
         };
         let text = written(StreamFormat::Json, EventKind::Notice(notice.into()));
-        let rest = r#""title":"disk","message":"disk","priority":5,"tags":["a","b"],"click":"http://db1/","sequence_id":"k","user":"ann"}"#;
+        let rest = r#""title":"disk","message":"disk","priority":5,"tags":["a","b"],"click":"http://db1/","sequence_id":"k","user":"ann","seq":2}"#;
         assert!(text.ends_with(&format!("{rest}\n\r\n")), "{text}");
     }
 

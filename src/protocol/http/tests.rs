@@ -106,7 +106,7 @@ fn success_is_reported_only_after_the_commit() {
     connection.respond(&posted_ack());
     let output = connection.take_output();
     assert!(output.starts_with("HTTP/1.1 200 OK\r\n"), "{output}");
-    let json = r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","title":"disk","message":"full","user":"web"}"#;
+    let json = r#"{"id":"000000070000","time":1795179600,"event":"message","topic":"ops","title":"disk","message":"full","user":"web","seq":2}"#;
     assert!(output.ends_with(&format!("\r\n\r\n{json}\n")), "{output}");
     assert!(connection.conversation.is_idle(), "the connection is kept alive");
 }
@@ -277,7 +277,7 @@ fn the_openapi_document_matches_the_routes() {
         }
     }
     // Expect one entry for each non-error match arm in `route`.
-    assert_eq!(found.len(), 21, "{found:?}");
+    assert_eq!(found.len(), 22, "{found:?}");
 }
 
 #[test]

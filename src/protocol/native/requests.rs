@@ -37,6 +37,8 @@ const WATCH_CLUSTER: u8 = 27;
 const CHECK_HISTORY: u8 = 28;
 const FILE: u8 = 29;
 const BACKUP_FILES: u8 = 30;
+const MESSAGES: u8 = 31;
+const USERS: u8 = 32;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,6 +100,8 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Alerts { id, after, watch } => out.field(ALERTS).field((id, after, watch)),
             Request::Inbox { id, from, watch } => out.field(INBOX).field((id, start_fields(*from), watch)),
             Request::NotificationSettings { id, room } => out.field(NOTIFICATION_SETTINGS).field((id, room)),
+            Request::Messages { id, query } => out.field(MESSAGES).field((id, query)),
+            Request::Users { id, after } => out.field(USERS).field((id, after)),
             Request::File { id, request } => out.field(FILE).field((id, request)),
             // An older server rejects an unknown tag, but would close the connection on an unknown step of a backup.
             Request::Backup { id, request: BackupRequest::Files { offset } } => {
@@ -189,6 +193,8 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
             Request::NotificationSettings { id: fields.field()?, room: fields.field()? }
         }
+        MESSAGES if version >= RECORDS_VERSION => Request::Messages { id: fields.field()?, query: fields.field()? },
+        USERS if version >= RECORDS_VERSION => Request::Users { id: fields.field()?, after: fields.field()? },
         FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },
         BACKUP_FILES if version >= RECORDS_VERSION => {
             Request::Backup { id: fields.field()?, request: BackupRequest::Files { offset: fields.field()? } }

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use super::fields::{FieldReader, FieldWriter};
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
-    Ack, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage, Notice, Outcome,
-    Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth, StatusRow,
+    Ack, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage, MessagePage,
+    Notice, Outcome, Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth, StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
 use crate::types::{FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, Usage};
@@ -49,6 +49,8 @@ const BACKUP: u8 = 31;
 const CLUSTER: u8 = 32;
 const HISTORY_CHECKED: u8 = 33;
 const FILE: u8 = 34;
+const MESSAGES: u8 = 35;
+const USERS: u8 = 36;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -157,6 +159,10 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Members { id, list } => out.field((MEMBERS, id, list)),
             Response::MembersChanged { id, result } => out.field((MEMBERS_CHANGED, id, result)),
             Response::Done { id } => out.field((DONE, id)),
+            Response::Messages { id, page } => {
+                out.field((MESSAGES, id, page.more, page.fresh)).records(&page.events, write_nested_event)
+            }
+            Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
             Response::File { id, response } => out.field((FILE, id, response)),
             Response::Backup { id, response } => out.field((BACKUP, id, response)),
             Response::Alerts { id, alerts, more, fresh } => {
@@ -207,11 +213,19 @@ pub fn encode_event(version: u16, event: &RoomEvent<'_>, out: &mut Vec<u8>) {
         EventKind::Created | EventKind::Joined | EventKind::Left => write_frame(version, (head, kind), out),
         EventKind::Placed(principal, standing) => write_frame(version, (head, kind, principal, standing), out),
         EventKind::Archived(is_archived) => write_frame(version, (head, kind, is_archived), out),
-        // Released clients cannot decode this amendment. They show the reaction and skip the field after it.
-        EventKind::Amended(seq, amendment) if **amendment == Amendment::Released => {
-            write_frame(version, (head, kind, seq, Amendment::Reaction("released".into(), true), Some(amendment)), out);
-        }
-        EventKind::Amended(seq, amendment) => write_frame(version, (head, kind, seq, amendment), out),
+        EventKind::Amended(seq, amendment) => match as_reaction(amendment) {
+            Some(reaction) => write_frame(version, (head, kind, seq, reaction, Some(amendment)), out),
+            None => write_frame(version, (head, kind, seq, amendment), out),
+        },
+    }
+}
+
+/// Returns a reaction that stands in for an amendment that released clients cannot decode. They skip the field after it.
+fn as_reaction(amendment: &Amendment<'_>) -> Option<Amendment<'static>> {
+    match amendment {
+        Amendment::Released => Some(Amendment::Reaction("released".into(), true)),
+        Amendment::Pinned(is_on) => Some(Amendment::Reaction("pinned".into(), *is_on)),
+        _ => None,
     }
 }
 
@@ -319,6 +333,15 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             Response::MembersChanged { id, result }
         }
         DONE if version >= RECORDS_VERSION => Response::Done { id: fields.field()? },
+        MESSAGES if version >= RECORDS_VERSION => {
+            let (id, more, fresh) = fields.field()?;
+            let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
+            Response::Messages { id, page: MessagePage { events, more, fresh } }
+        }
+        USERS if version >= RECORDS_VERSION => {
+            let (id, more) = fields.field()?;
+            Response::Users { id, users: fields.records(FieldReader::field)?, more }
+        }
         FILE if version >= RECORDS_VERSION => Response::File { id: fields.field()?, response: fields.field()? },
         BACKUP if version >= RECORDS_VERSION => Response::Backup { id: fields.field()?, response: fields.field()? },
         ALERTS if version >= RECORDS_VERSION => {
@@ -405,22 +428,29 @@ fn write_value(value: &impl Serialize, out: &mut FieldWriter<'_>) {
 }
 
 fn write_hit(hit: &Hit, out: &mut FieldWriter<'_>) {
-    let mut event = Vec::new();
-    encode_event(out.version, &hit.item, &mut event);
-    out.field((&hit.room, event.split_off(frame::LENGTH_BYTES)));
+    write_nested_event(&hit.item, out.field(&hit.room));
+}
+
+fn write_nested_event(event: &RoomEvent<'static>, out: &mut FieldWriter<'_>) {
+    let mut bytes = Vec::new();
+    encode_event(out.version, event, &mut bytes);
+    out.field(bytes.split_off(frame::LENGTH_BYTES));
 }
 
 /// Decodes a search hit. Returns `None` if its event kind is unknown.
 fn read_hit(fields: &mut FieldReader<'_>) -> Result<Option<Hit>, Error> {
-    let (room, event): (_, Vec<u8>) = fields.field()?;
-    let mut event = FieldReader { version: fields.version, rest: &event };
+    let room = fields.field()?;
+    Ok(read_nested_event(fields)?.map(|item| Hit { room, item }))
+}
+
+/// Decodes an event within a response. Returns `None` if its kind is unknown.
+fn read_nested_event(fields: &mut FieldReader<'_>) -> Result<Option<RoomEvent<'static>>, Error> {
+    let bytes: Vec<u8> = fields.field()?;
+    let mut event = FieldReader { version: fields.version, rest: &bytes };
     if event.field::<u8>()? != EVENT {
-        return Err(Error::Malformed { what: "response", why: "search hit is not an event".to_string() });
+        return Err(Error::Malformed { what: "response", why: "record is not an event".to_string() });
     }
-    Ok(match read_event(&mut event)? {
-        Response::Item(event) => Some(Hit { room, item: event }),
-        _ => None,
-    })
+    Ok(if let Response::Item(event) = read_event(&mut event)? { Some(event) } else { None })
 }
 
 fn write_address(server: &ServerAddress, out: &mut FieldWriter<'_>) {

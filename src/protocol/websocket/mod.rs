@@ -2,8 +2,10 @@
 //! positions and permissions work as in the native protocol. [`requests`] decodes requests and [`responses`] encodes
 //! responses. Only the bytes of files are binary messages, which `files` defines.
 
+mod accounts;
 pub(crate) mod files;
 pub(crate) mod frame;
+mod markup;
 pub mod requests;
 pub mod responses;
 

@@ -1,16 +1,18 @@
 //! Decodes requests of the WebSocket protocol.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use serde::Deserialize;
 
 use super::WebSocketState;
+use super::accounts::{self, ChangeJson};
 use super::files::AttachmentJson;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, Amendment, EventMark, FileRequest, KeySecret, KeySpec, Name, Notice,
+    AccountRequest, AdminRequest, Amendment, EventMark, FileRequest, KeySecret, KeySpec, MessageQuery, Name, Notice,
     NotificationLevel, Operation, OperationHeader, Request, RoomChange, RoomRole, Scope, Search, SecretString,
-    SequencedOperation, StartAt, StopAt, TokenScope,
+    Selection, SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -67,6 +69,67 @@ enum WebSocketRequest {
         /// The token's key in hexadecimal, chosen by the client.
         key: String,
         label: String,
+    },
+    AddToken {
+        id: u64,
+        once: u64,
+        key: String,
+        label: String,
+        scope: String,
+        #[serde(default)]
+        rooms: Vec<Arc<str>>,
+        #[serde(default)]
+        until: u64,
+    },
+    Keys {
+        id: u64,
+        #[serde(default)]
+        name: String,
+    },
+    RevokeKey {
+        id: u64,
+        once: u64,
+        #[serde(default)]
+        name: String,
+        key: String,
+    },
+    Accounts {
+        id: u64,
+        #[serde(default)]
+        after: String,
+    },
+    AddAccount {
+        id: u64,
+        once: u64,
+        name: String,
+        password: SecretString,
+        #[serde(default)]
+        administrator: bool,
+    },
+    ChangeAccount {
+        id: u64,
+        once: u64,
+        name: String,
+        change: ChangeJson,
+    },
+    Invitations {
+        id: u64,
+    },
+    RevokeInvitation {
+        id: u64,
+        once: u64,
+        invitation: String,
+    },
+    Users {
+        id: u64,
+        #[serde(default)]
+        after: String,
+    },
+    Messages {
+        id: u64,
+        room: RoomId,
+        select: Selection,
+        after: Option<Seq>,
     },
     Act {
         n: ClientSeq,
@@ -180,10 +243,14 @@ struct Credentials {
     /// A new login key in hexadecimal, chosen by the client. If the request succeeds, the key authenticates the client
     /// as this account.
     key: String,
-    #[serde(default)]
+    #[serde(default = "default_label")]
     label: String,
     #[serde(default)]
     invitation: SecretString,
+}
+
+fn default_label() -> String {
+    "websocket".to_string()
 }
 
 /// The start of a subscription.
@@ -209,7 +276,7 @@ enum InboxFrom {
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum WebSocketOperation {
-    Post { room: RoomId, text: String },
+    Post { room: RoomId, text: String, reply_to: Option<Seq> },
     Create { room: String, reuse_name: Option<bool> },
     Join { room: String },
     Leave { room: RoomId },
@@ -226,10 +293,12 @@ enum WebSocketOperation {
     Take { room: RoomId, seq: Seq },
     Settle { room: RoomId, seq: Seq },
     Release { room: RoomId, seq: Seq },
+    Pin { room: RoomId, seq: Seq, on: bool },
+    Remind { room: RoomId, seq: Seq, text: String, every_ms: u64 },
     NotificationLevel { room: RoomId, level: Option<NotificationLevel> },
     Escalation { room: RoomId, after_ms: u64, users: Vec<String> },
     ReserveFile { room: RoomId, size: Option<u64> },
-    PostFile { room: RoomId, text: Option<String>, attachment: AttachmentJson },
+    PostFile { room: RoomId, text: Option<String>, attachment: AttachmentJson, reply_to: Option<Seq> },
     CancelFile { file: FileId },
     Close,
 }
@@ -239,7 +308,7 @@ impl WebSocketOperation {
         let name = |text: String| Name::from(text.as_str());
         let amend = |room, seq, amendment| Operation::Amend { room, seq, amendment };
         Ok(match self {
-            WebSocketOperation::Post { room, text } => Operation::Post { room, text: text.into(), dedup: None },
+            WebSocketOperation::Post { room, text, reply_to } => Operation::post_or_reply(room, text.into(), reply_to),
             WebSocketOperation::Create { room, reuse_name } => {
                 Operation::Create { room: name(room), or_find: reuse_name != Some(true) }
             }
@@ -266,13 +335,18 @@ impl WebSocketOperation {
             WebSocketOperation::Take { room, seq } => amend(room, seq, Amendment::Taken),
             WebSocketOperation::Settle { room, seq } => amend(room, seq, Amendment::Settled),
             WebSocketOperation::Release { room, seq } => amend(room, seq, Amendment::Released),
+            WebSocketOperation::Pin { room, seq, on } => amend(room, seq, Amendment::Pinned(on)),
+            WebSocketOperation::Remind { room, seq, text, every_ms } => {
+                amend(room, seq, Amendment::Reminder { text: text.into(), every_ms })
+            }
             WebSocketOperation::NotificationLevel { room, level } => Operation::SetNotificationLevel { room, level },
             WebSocketOperation::Escalation { room, after_ms, users } => {
                 Operation::SetEscalation { room, after_ms, users: users.into_iter().map(name).collect() }
             }
             WebSocketOperation::ReserveFile { room, size } => Operation::ReserveFile { room, size, dedup: None },
-            WebSocketOperation::PostFile { room, text, attachment } => {
-                let notice = Box::new(Notice { text: text.unwrap_or_default().into(), ..Notice::default() });
+            WebSocketOperation::PostFile { room, text, attachment, reply_to } => {
+                let notice = Notice { text: text.unwrap_or_default().into(), ..Notice::default() };
+                let notice = notice.replying_to(reply_to).into();
                 Operation::PostFile { room, notice, attachment: Box::new(attachment.into()), dedup: None }
             }
             WebSocketOperation::CancelFile { file } => Operation::CancelFile { file },
@@ -299,26 +373,43 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Attach { session, secret } => Request::Attach { session, secret: digits(&secret)? },
         WebSocketRequest::Identify { key } => Request::Identify { key: KeySecret(digits(&key)?) },
         WebSocketRequest::Login(Credentials { id, once, name, password, key, label, .. }) => {
-            let key = KeySpec { secret: KeySecret(digits(&key)?), label, ..KeySpec::default() };
-            Request::Account { id, once, ask: AccountRequest::Login { name, password, key }.into() }
+            account(id, once, AccountRequest::Login { name, password, key: key_spec(&key, label)? })
         }
         WebSocketRequest::Register(Credentials { id, once, name, password, key, label, invitation }) => {
-            let key = KeySpec { secret: KeySecret(digits(&key)?), label, ..KeySpec::default() };
-            Request::Account { id, once, ask: AccountRequest::Register { name, password, key, invitation }.into() }
+            account(id, once, AccountRequest::Register { name, password, key: key_spec(&key, label)?, invitation })
         }
-        WebSocketRequest::Whoami { id } => Request::Account { id, once: 0, ask: AccountRequest::Whoami.into() },
-        WebSocketRequest::Logout { id, once } => Request::Account { id, once, ask: AccountRequest::Logout.into() },
-        WebSocketRequest::Password { id, once, old, new } => {
-            Request::Account { id, once, ask: AccountRequest::Password { old, new }.into() }
-        }
+        WebSocketRequest::Whoami { id } => account(id, 0, AccountRequest::Whoami),
+        WebSocketRequest::Logout { id, once } => account(id, once, AccountRequest::Logout),
+        WebSocketRequest::Password { id, once, old, new } => account(id, once, AccountRequest::Password { old, new }),
         WebSocketRequest::Invite { id, once, code, uses, until } => {
-            let invite = AdminRequest::Invite { code, uses, expires_ms: until };
-            Request::Account { id, once, ask: AccountRequest::Administer(invite).into() }
+            administer(id, once, AdminRequest::Invite { code, uses, expires_ms: until })
         }
         WebSocketRequest::ReadToken { id, once, key, label } => {
             let reach = TokenScope { scope: Scope::Read, rooms: Vec::new() };
-            let key = KeySpec { secret: KeySecret(digits(&key)?), label, reach, expires_ms: 0 };
-            Request::Account { id, once, ask: AccountRequest::AddKey(key).into() }
+            account(id, once, AccountRequest::AddKey(KeySpec { reach, ..key_spec(&key, label)? }))
+        }
+        WebSocketRequest::AddToken { id, once, key, label, scope, rooms, until } => {
+            let reach = TokenScope { scope: accounts::scope(&scope)?, rooms };
+            account(id, once, AccountRequest::AddKey(KeySpec { reach, expires_ms: until, ..key_spec(&key, label)? }))
+        }
+        WebSocketRequest::Keys { id, name } => account(id, 0, AccountRequest::Keys { name }),
+        WebSocketRequest::RevokeKey { id, once, name, key } => {
+            account(id, once, AccountRequest::RemoveKey { name, which: key })
+        }
+        WebSocketRequest::Accounts { id, after } => administer(id, 0, AdminRequest::Accounts { after }),
+        WebSocketRequest::AddAccount { id, once, name, password, administrator } => {
+            administer(id, once, AdminRequest::Add { name, password, rank: accounts::role(administrator) })
+        }
+        WebSocketRequest::ChangeAccount { id, once, name, change } => {
+            administer(id, once, AdminRequest::Change { name, change: change.into() })
+        }
+        WebSocketRequest::Invitations { id } => administer(id, 0, AdminRequest::Invitations),
+        WebSocketRequest::RevokeInvitation { id, once, invitation } => {
+            administer(id, once, AdminRequest::Uninvite { which: invitation })
+        }
+        WebSocketRequest::Users { id, after } => Request::Users { id, after },
+        WebSocketRequest::Messages { id, room, select, after } => {
+            Request::Messages { id, query: MessageQuery { room, selection: select, after: after.unwrap_or_default() } }
         }
         WebSocketRequest::Act { n, oldest, act: operation } => {
             let head = OperationHeader { session: state.session, seq: n, unacknowledged: oldest, lamport: Lamport(0) };
@@ -375,6 +466,19 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
             Request::File { id, request: FileRequest::Read { file, offset, length } }
         }
     }))
+}
+
+fn account(id: u64, once: u64, request: AccountRequest) -> Request {
+    Request::Account { id, once, ask: request.into() }
+}
+
+fn administer(id: u64, once: u64, request: AdminRequest) -> Request {
+    account(id, once, AccountRequest::Administer(request))
+}
+
+/// Describes a key without limits. `key` is in hexadecimal.
+fn key_spec(key: &str, label: String) -> Result<KeySpec, String> {
+    Ok(KeySpec { secret: KeySecret(digits(key)?), label, ..KeySpec::default() })
 }
 
 /// Decodes exactly `N` bytes from hexadecimal.

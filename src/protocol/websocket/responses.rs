@@ -4,11 +4,13 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
+use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
+use super::markup;
 use crate::model::{
-    AccountInfo, AccountResponse, AccountRole, Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse,
-    HistoryCheck, Hit, HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome,
-    Privacy, Response, RoomEvent, RoomInfo, RoomRole, Watched,
+    Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, Hit, HomesJson, InboxItem,
+    InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent, RoomInfo,
+    RoomRole, UserInfo, Watched,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -127,10 +129,16 @@ enum WebSocketResponse<'a> {
     Pong {
         id: u64,
     },
-    Account {
+    Users {
         id: u64,
-        name: Option<&'a str>,
-        administrator: bool,
+        users: &'a [UserInfo],
+        more: bool,
+    },
+    Messages {
+        id: u64,
+        items: Vec<EventJson<'a>>,
+        more: Option<Seq>,
+        fresh: bool,
     },
     Refused {
         id: u64,
@@ -281,6 +289,11 @@ struct EventJson<'a> {
     event: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
+    /// The Markdown of the text that the user wrote, if it has any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    markup: Option<Vec<markup::Node<'a>>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reply_to: Option<Seq>,
     /// The sequence number of the message that this event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     of: Option<Seq>,
@@ -379,14 +392,11 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Members { .. } | Response::MembersChanged { .. } => return,
         Response::Done { id } => WebSocketResponse::Done { id: *id },
         Response::Pong { id } => WebSocketResponse::Pong { id: *id },
-        Response::Account { id, told: message } => {
-            let (name, administrator) = match message {
-                AccountResponse::Account(AccountInfo { name, rank, .. }) => {
-                    (Some(&**name), *rank == AccountRole::Administrator)
-                }
-                _ => (None, false),
-            };
-            WebSocketResponse::Account { id: *id, name, administrator }
+        Response::Account { id, told } => return frame(&AccountResponseJson::new(*id, told), out),
+        Response::Users { id, users, more } => WebSocketResponse::Users { id: *id, users, more: *more },
+        Response::Messages { id, page } => {
+            let items = page.events.iter().map(event_json).collect();
+            WebSocketResponse::Messages { id: *id, items, more: page.more, fresh: page.fresh }
         }
         Response::Refused { id, code, text } => WebSocketResponse::Refused { id: *id, code: code.name(), text },
         Response::Fatal { text } => WebSocketResponse::Fatal { text },
@@ -423,7 +433,7 @@ pub fn encode_event(event: &RoomEvent<'_>, out: &mut Vec<u8>) {
     frame(&WebSocketResponse::Item(event_json(event)), out);
 }
 
-fn frame(message: &WebSocketResponse<'_>, out: &mut Vec<u8>) {
+fn frame(message: &impl Serialize, out: &mut Vec<u8>) {
     // Serializing these types cannot fail.
     frame::text(&serde_json::to_vec(message).unwrap_or_default(), out);
 }
@@ -492,6 +502,8 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
         user,
         event: "",
         text: None,
+        markup: what.text().and_then(markup::parse),
+        reply_to: event.reply_to(),
         of: None,
         person: None,
         standing: None,
@@ -502,6 +514,9 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
     let some = |text: &'a str| Some(Cow::Borrowed(text));
     match what {
         EventKind::Message(text) => EventJson { event: "message", text: some(text), ..base },
+        EventKind::Notice(notice) if notice.is_plain_reply() => {
+            EventJson { event: "message", text: some(&notice.text), ..base }
+        }
         EventKind::Notice(notice) => notice_json(notice.by_ref(), base),
         EventKind::File(message) => {
             notice_json(message.text_form(), EventJson { attachment: Some(Box::new((&**message).into())), ..base })
@@ -526,6 +541,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
                 }
                 Amendment::Taken => EventJson { event: "taken", ..base },
                 Amendment::Released => EventJson { event: "released", ..base },
+                Amendment::Pinned(on) => EventJson { event: "pinned", on: Some(*on), ..base },
                 Amendment::Settled => EventJson { event: "settled", ..base },
                 Amendment::Reminder { text, .. } => EventJson { event: "reminder", text: some(text), ..base },
             }

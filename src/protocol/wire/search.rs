@@ -1,7 +1,7 @@
 //! Extracts search terms (words, authors and rooms) from log entries and matches entries against queries. This lets the
 //! log search messages without understanding their format.
 //!
-//! Text is lowercased and Unicode-normalized before comparison. A word is a run of letters and digits. Some writing
+//! Case, accents and apostrophes are folded before comparison. A word is a run of letters and digits. Some writing
 //! systems do not separate words with spaces (Chinese) or attach suffixes to words (Korean). For these, each character
 //! is indexed as a word, and a query matches only if its characters appear consecutively.
 
@@ -11,17 +11,45 @@ use unicode_normalization::UnicodeNormalization;
 
 use super::entry::{parse_commands, timestamps};
 use crate::chat::command::Command;
-use crate::model::{Amendment, Operation, Search, SequencedOperation};
-use crate::types::{Lamport, Part, RoomId};
+use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation};
+use crate::types::{Lamport, Part, RoomId, Seq};
 
-/// The hash of a word, author or room. Collisions are possible but rare.
+/// The hash of a word, the start of a word, an author, a room or a thread. Collisions are possible but rare.
 pub type SearchTerm = u32;
+
+/// The number of characters of a word's start that are indexed. A shorter prefix cannot use the index. This is part of
+/// the index format.
+const PREFIX_CHARS: usize = 4;
+
+/// A word or phrase of a query, folded.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Pattern {
+    text: String,
+    /// Whether its last word may continue.
+    is_prefix: bool,
+}
+
+impl Pattern {
+    fn new(typed: &str) -> Pattern {
+        let text = collapse_spaces(fold(typed));
+        let stem = text.strip_suffix('*').filter(|stem| stem.ends_with(char::is_alphanumeric));
+        Pattern { text: stem.unwrap_or(&text).to_string(), is_prefix: stem.is_some() }
+    }
+
+    fn add_terms(&self, terms: &mut Vec<SearchTerm>) {
+        let whole = if self.is_prefix { self.text.trim_end_matches(is_word_char) } else { &self.text };
+        each_word(whole, |word| terms.push(term(TermKind::Word, word.as_bytes())));
+        terms.extend(prefix_term(&self.text[whole.len()..]));
+    }
+}
 
 /// A search query, normalized for matching.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PreparedQuery {
-    words: Vec<String>,
+    words: Vec<Pattern>,
     user: Option<String>,
+    /// If not empty, only replies to these messages match.
+    parents: Vec<Seq>,
     /// The rooms to search, in ascending order. `None` means all rooms.
     rooms: Option<Vec<RoomId>>,
     since_ms: u64,
@@ -35,14 +63,25 @@ impl PreparedQuery {
     /// page of results ended.
     #[must_use]
     pub fn new(search: &Search, room: Option<RoomId>, before: Option<Lamport>) -> PreparedQuery {
-        let words = search.words.iter().map(|word| fold(word).into_owned());
-        let words: Vec<String> = words.filter(|word| !word.is_empty()).collect();
-        let user = search.user.as_ref().map(|user| fold(user).into_owned());
+        let words = search.words.iter().map(|word| Pattern::new(word));
+        let words: Vec<Pattern> = words.filter(|word| !word.text.is_empty()).collect();
+        let user = search.user.as_ref().map(|user| fold_author(user).into_owned());
         let mut terms: Vec<SearchTerm> = user.iter().map(|user| term(TermKind::User, user.as_bytes())).collect();
         terms.extend(room.map(|room| term(TermKind::Room, &room.0.to_le_bytes())));
-        words.iter().for_each(|word| each_word(word, |word| terms.push(term(TermKind::Word, word.as_bytes()))));
+        words.iter().for_each(|word| word.add_terms(&mut terms));
         let before = (before.unwrap_or(Lamport(u64::MAX)), search.until_ms.unwrap_or(u64::MAX));
-        PreparedQuery { words, user, rooms: room.map(|room| vec![room]), since_ms: search.since_ms, before, terms }
+        let rooms = room.map(|room| vec![room]);
+        PreparedQuery { words, user, parents: Vec::new(), rooms, since_ms: search.since_ms, before, terms }
+    }
+
+    /// Prepares a query for the replies to any of `parents` since a Unix time in milliseconds.
+    pub(crate) fn replies(room: RoomId, parents: Vec<Seq>, since_ms: u64) -> PreparedQuery {
+        let mut query = PreparedQuery::new(&Search { since_ms, ..Search::default() }, Some(room), None);
+        // The index cannot look for one term or another.
+        if let [parent] = parents[..] {
+            query.terms = vec![thread_term(room, parent)];
+        }
+        PreparedQuery { parents, ..query }
     }
 
     /// Limits the search to `rooms`, which must be in ascending order. Messages in other rooms are skipped without
@@ -84,7 +123,8 @@ impl PreparedQuery {
             let is_match = stamp.lamport < self.before.0
                 && (self.since_ms..self.before.1).contains(&stamp.time_ms)
                 && self.covers(content.room)
-                && self.user.as_ref().is_none_or(|user| *user == fold(content.user))
+                && self.user.as_ref().is_none_or(|user| *user == fold_author(content.user))
+                && (self.parents.is_empty() || content.reply_to.is_some_and(|parent| self.parents.contains(&parent)))
                 && self.has_words(content.texts);
             if is_match {
                 found.push((part, content.room));
@@ -95,7 +135,11 @@ impl PreparedQuery {
 
     /// Returns whether each word of the query is in one of the texts.
     pub(crate) fn has_words<const N: usize>(&self, texts: [&str; N]) -> bool {
-        let texts = texts.map(fold);
+        if self.words.is_empty() {
+            return true;
+        }
+        let has_phrase = self.words.iter().any(|word| word.text.contains(' '));
+        let texts = texts.map(|text| if has_phrase { collapse_spaces(fold(text)) } else { fold(text) });
         self.words.iter().all(|word| texts.iter().any(|text| contains_word(text, word)))
     }
 }
@@ -111,10 +155,14 @@ pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTe
     for (_, command) in commands.map_while(Result::ok) {
         let Some(content) = searchable(&command) else { continue };
         let mut add = |term| add(content.room, term);
-        add(term(TermKind::User, fold(content.user).as_bytes()));
+        add(term(TermKind::User, fold_author(content.user).as_bytes()));
         add(term(TermKind::Room, &content.room.0.to_le_bytes()));
+        content.reply_to.into_iter().for_each(|parent| add(thread_term(content.room, parent)));
         for text in content.texts {
-            each_word(&fold(text), |word| add(term(TermKind::Word, word.as_bytes())));
+            each_word(&fold(text), |word| {
+                add(term(TermKind::Word, word.as_bytes()));
+                prefix_term(word).into_iter().for_each(&mut add);
+            });
         }
     }
 }
@@ -123,23 +171,26 @@ struct Searchable<'a> {
     room: RoomId,
     user: &'a str,
     texts: [&'a str; 4],
+    reply_to: Option<Seq>,
 }
 
 /// Returns the searchable content of a command, if it has any.
 fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
     let SequencedOperation { user, act: operation, .. } = command.operation()?;
-    let (room, texts) = match operation {
-        Operation::Post { room, text, .. } => (*room, [&**text, "", "", ""]),
-        Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => {
-            (*room, [&*notice.title, &*notice.text, &*notice.tags, ""])
-        }
-        Operation::PostFile { room, notice, attachment, .. } => {
-            (*room, [&*notice.title, &*notice.text, &*notice.tags, &*attachment.name])
-        }
-        Operation::Amend { room, amendment: Amendment::Text(text), .. } => (*room, [&**text, "", "", ""]),
-        _ => return None,
+    let of_notice = |room, notice: &'a Notice<'_>, file: &'a str| Searchable {
+        room,
+        user,
+        texts: [&notice.title, &notice.text, notice.other_tags(), file],
+        reply_to: notice.reply_to(),
     };
-    Some(Searchable { room, user, texts })
+    Some(match operation {
+        Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
+            Searchable { room: *room, user, texts: [text, "", "", ""], reply_to: None }
+        }
+        Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => of_notice(*room, notice, ""),
+        Operation::PostFile { room, notice, attachment, .. } => of_notice(*room, notice, &attachment.name),
+        _ => return None,
+    })
 }
 
 #[derive(Clone, Copy)]
@@ -147,19 +198,65 @@ enum TermKind {
     Word,
     User,
     Room,
+    Prefix,
+    Thread,
 }
 
 fn term(kind: TermKind, bytes: &[u8]) -> SearchTerm {
     crc32c::crc32c_append(kind as u32, bytes)
 }
 
-/// Case-folds and normalizes text for comparison.
+fn prefix_term(word: &str) -> Option<SearchTerm> {
+    let (at, last) = word.char_indices().nth(PREFIX_CHARS - 1)?;
+    Some(term(TermKind::Prefix, &word.as_bytes()[..at + last.len_utf8()]))
+}
+
+fn thread_term(room: RoomId, parent: Seq) -> SearchTerm {
+    term(TermKind::Thread, [room.0.to_le_bytes(), parent.0.to_le_bytes()].as_flattened())
+}
+
+/// Folds case, accents and apostrophes. Any change to this needs a new version of the index format.
 fn fold(text: &str) -> Cow<'_, str> {
-    match text.is_ascii() {
-        true if text.bytes().any(|byte| byte.is_ascii_uppercase()) => text.to_ascii_lowercase().into(),
-        true => text.into(),
-        false => text.nfkc().flat_map(char::to_lowercase).nfc().collect::<String>().into(),
+    if text.is_ascii() {
+        return if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
+            text.to_ascii_lowercase().into()
+        } else {
+            text.into()
+        };
     }
+    let chars = text.chars().map(|c| if matches!(c, '‘' | '’' | 'ʼ' | '´' | '′') { '\'' } else { c }).nfkd();
+    // The detour through upper case unifies "ß" with "ss", and the two forms of sigma.
+    let chars = chars.filter(|c| !is_accent(*c)).flat_map(char::to_lowercase).flat_map(char::to_uppercase);
+    let mut folded = String::with_capacity(text.len());
+    for c in chars.flat_map(char::to_lowercase).nfc() {
+        // Unicode does not decompose these letters.
+        match c {
+            'æ' => folded.push_str("ae"),
+            'œ' => folded.push_str("oe"),
+            'đ' => folded.push('d'),
+            'ł' => folded.push('l'),
+            'ø' => folded.push('o'),
+            c => folded.push(c),
+        }
+    }
+    folded.into()
+}
+
+/// Returns whether a character is a diacritic that people leave out: an accent, or a Hebrew or Arabic vowel point.
+/// Other combining marks, as in Japanese or Hindi, distinguish words.
+fn is_accent(c: char) -> bool {
+    matches!(c, '\u{300}'..='\u{36F}' | '\u{591}'..='\u{5BD}' | '\u{5C1}'..='\u{5C2}' | '\u{64B}'..='\u{655}')
+}
+
+/// Folds a user name, which may be written as a mention.
+fn fold_author(name: &str) -> Cow<'_, str> {
+    fold(name.trim_start_matches('@'))
+}
+
+/// Replaces each run of whitespace with one space, so that a phrase also matches across a line break.
+fn collapse_spaces(text: Cow<'_, str>) -> Cow<'_, str> {
+    let is_collapsed = !text.contains("  ") && !text.contains(|c: char| c != ' ' && c.is_whitespace());
+    if is_collapsed { text } else { Vec::from_iter(text.split_whitespace()).join(" ").into() }
 }
 
 /// Returns whether the character counts as a word by itself (Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean).
@@ -184,7 +281,7 @@ fn each_word(folded: &str, mut add: impl FnMut(&str)) {
 
 /// Returns whether `text` contains `word` at word boundaries. Most texts are so short that setting up a substring
 /// searcher would be slower than this scan.
-fn contains_word(text: &str, word: &str) -> bool {
+fn contains_word(text: &str, Pattern { text: word, is_prefix }: &Pattern) -> bool {
     let is_within = |left: Option<char>, right: Option<char>| {
         left.zip(right).is_some_and(|(l, r)| is_word_char(l) && is_word_char(r))
     };
@@ -193,7 +290,7 @@ fn contains_word(text: &str, word: &str) -> bool {
     (0..(text.len() + 1).saturating_sub(word.len())).filter(begins).any(|at| {
         let (before, rest) = text.split_at(at);
         !is_within(before.chars().next_back(), first)
-            && rest.strip_prefix(word).is_some_and(|rest| !is_within(last, rest.chars().next()))
+            && rest.strip_prefix(word.as_str()).is_some_and(|rest| *is_prefix || !is_within(last, rest.chars().next()))
     })
 }
 
@@ -228,27 +325,11 @@ mod tests {
     }
 
     #[test]
-    fn matches_whole_words_ignoring_case_and_normalization() {
-        for (text, word, is_found) in [
-            ("The disk of DB1 is full", "Disk", true),
-            ("The disk of DB1 is full", "db1 is", true),
-            ("disks", "disk", false),
-            ("fulldisk", "disk", false),
-            ("(disk)", "disk", true),
-            ("disks disk", "disk", true),
-            ("Zoe\u{308} ist da", "ZOË", true),
-            ("GRÖSSE", "größe", false),
-            ("サーバーが落ちた", "サーバー", true),
-            ("数据库满了", "据库", true),
-            ("数据库满了", "库据", false),
-            ("서버가 죽었다", "서버", true),
-            ("db1:/var is full", "db1:/var", true),
-            ("what?!", "?!", true),
-            ("ab ab ab", "b ab", false),
-            ("xab ab ab", "ab ab", true),
-            ("", "x", false),
-            ("x", "", true),
-        ] {
+    fn matches_the_shared_cases() {
+        let cases: serde_json::Value =
+            serde_json::from_str(include_str!("../../../tests/cases/searches.json")).unwrap();
+        let cases: Vec<(String, String, bool)> = serde_json::from_value(cases["matches"].clone()).unwrap();
+        for (text, word, is_found) in cases.iter().map(|(text, word, is_found)| (&**text, &**word, *is_found)) {
             let query = PreparedQuery::new(&search(&[word]), None, None);
             let entry = entry(&[text]);
             assert_eq!(!query.find(&entry).is_empty(), is_found, "{word} in {text}");
@@ -279,12 +360,12 @@ mod tests {
 
     #[test]
     fn every_match_contains_all_query_terms() {
-        let parts = ["disk", "Ä", "a\u{308}", " ", "-", "库", "ที่", "İ", "ß", "ﬁ", "1", "\n", "’", "が"];
+        let parts = ["disk", "Ä", "a\u{308}", " ", "-", "库", "ที่", "İ", "ß", "ﬁ", "1", "\n", "’", "が", "*", "s", "Σ"];
         let mut rng = Rng::new(7);
         let mut hits = 0;
         for _ in 0..20_000 {
             let mut text = |max| (0..rng.between(1, max)).filter_map(|_| rng.pick(&parts).copied()).collect::<String>();
-            let (content, word) = (text(8), text(2));
+            let (content, word) = (text(8), text(3));
             let query = PreparedQuery::new(&search(&[&word]), None, None);
             let entry = entry(&[&content]);
             let mut indexed = Vec::new();
@@ -309,6 +390,7 @@ mod tests {
         assert_eq!(find(disk(), None, Some(71)), [0], "the second message has Lamport time 71");
         assert_eq!(find(disk(), Some(RoomId(8)), None), [0; 0]);
         assert_eq!(find(Search { user: Some("ANN".into()), ..Search::default() }, Some(RoomId(7)), None), [0, 1, 2]);
+        assert_eq!(find(Search { user: Some("@ann".into()), ..disk() }, None, None), [0, 1]);
         assert_eq!(find(Search { user: Some("an".into()), ..disk() }, None, None), [0; 0]);
         assert_eq!(find(Search { since_ms: 5000, until_ms: Some(5001), ..disk() }, None, None), [0, 1]);
         assert_eq!(find(Search { since_ms: 5001, ..disk() }, None, None), [0; 0]);

@@ -33,6 +33,8 @@ pub struct Checker {
     pub events: BTreeMap<Lamport, RoomEvent<'static>>,
     /// The index of the last log entry that was checked.
     pub index: LogIndex,
+    /// Retention has removed the entries up to this index.
+    pub trimmed: LogIndex,
     /// The model after each command that changed it.
     history: Vec<(LogIndex, Model)>,
     replica: State,
@@ -54,6 +56,7 @@ impl Checker {
             timelines: BTreeMap::new(),
             events: BTreeMap::new(),
             index: LogIndex(0),
+            trimmed: LogIndex(0),
             replica: State::new(),
             sessions: BTreeMap::new(),
             done_operations: BTreeSet::new(),
@@ -159,6 +162,7 @@ impl Checker {
                 Ok("settings recorded")
             }
             (Command::Leader(LeaderCommand::Trim { index }), ..) => {
+                self.trimmed = self.trimmed.max(*index);
                 self.timelines.values_mut().for_each(|timeline| timeline.trim(*index));
                 Ok("other commands")
             }

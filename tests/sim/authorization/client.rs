@@ -150,7 +150,9 @@ impl Client {
                 // A search collects its hits over several loop iterations, so a hit may reflect any state since the
                 // request was sent.
                 let is_hit = matches!(disclosure, Disclosure::Text { is_search_hit: true, .. });
-                let search = requests.iter().find(|(_, request)| is_hit && matches!(request, Request::Search { .. }));
+                let search = requests.iter().find(|(_, request)| {
+                    is_hit && matches!(request, Request::Search { .. } | Request::Messages { .. })
+                });
                 let applied = (search.map_or(applied.0, |(sent, _)| *sent), applied.1);
                 Read { disclosure, credentials, context, applied, requests }
             }));

@@ -77,6 +77,14 @@ fn native_response(response: Response) -> Decoded {
         Response::Rooms { id, rooms, .. } => (id, rooms.iter().map(|info| Disclosure::Room(info.room)).collect()),
         Response::Subscribed { id, room, exists: true, .. } => (id, vec![Disclosure::Room(room)]),
         Response::Found { id, hits } => (id, hits.hits.iter().map(|hit| event_disclosure(&hit.item, true)).collect()),
+        Response::Messages { id, page } => {
+            // An edited message has no text of its own.
+            let texts = page.events.iter().filter(|event| text_of(event) != Some(""));
+            let mut disclosures: Vec<_> = texts.map(|event| event_disclosure(event, true)).collect();
+            disclosures.extend(page.more.is_none().then_some(Disclosure::Selection(page.events)));
+            (id, disclosures)
+        }
+        Response::Users { id, .. } => (id, vec![Disclosure::Users]),
         Response::Who { id, users, away } if users.len() + away.len() > 0 => (id, vec![Disclosure::Members]),
         Response::HistoryChecked { id, result: HistoryCheck::Unknown } => (id, Vec::new()),
         Response::HistoryChecked { id, .. } => (id, vec![Disclosure::Fingerprint]),
@@ -155,6 +163,7 @@ fn request_json(request: &Request) -> Option<Value> {
         Request::Search { id, search, .. } => {
             json!({"type": "search", "id": id, "words": search.words, "room": search.room})
         }
+        Request::Users { id, .. } => json!({"type": "users", "id": id}),
         Request::Alerts { id, after, watch } => json!({"type": "alerts", "id": id, "after": after, "watch": watch}),
         Request::Inbox { id, watch, .. } => json!({"type": "inbox", "id": id, "from": {"last": 10}, "watch": watch}),
         Request::NotificationSettings { id, room } => json!({"type": "notification_settings", "id": id, "room": room}),
@@ -228,6 +237,7 @@ fn operation_json(operation: &Operation<'_>) -> Option<Value> {
             Amendment::Text(text) => json!({"edit": {"room": room, "seq": seq, "text": text}}),
             Amendment::Deleted => json!({"delete": {"room": room, "seq": seq}}),
             Amendment::Taken => json!({"take": {"room": room, "seq": seq}}),
+            Amendment::Pinned(on) => json!({"pin": {"room": room, "seq": seq, "on": on}}),
             Amendment::Released => json!({"release": {"room": room, "seq": seq}}),
             Amendment::Reaction(sign, on) => json!({"react": {"room": room, "seq": seq, "sign": sign, "on": on}}),
             _ => return None,
@@ -286,6 +296,7 @@ fn json_response(object: &Value) -> Decoded {
         "rooms" => list("rooms").map(room).map(Disclosure::Room).collect(),
         "subscribed" if object["exists"] == true => vec![Disclosure::Room(room(object))],
         "found" => list("hits").map(|hit| event(hit, true)).collect(),
+        "users" => vec![Disclosure::Users],
         "who" if list("here").len() + list("away").len() > 0 => vec![Disclosure::Members],
         "account" if object["name"].is_null() => vec![Disclosure::Success],
         "account" => {

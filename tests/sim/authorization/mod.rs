@@ -27,6 +27,7 @@ mod notifications;
 mod operations;
 mod reads;
 mod requests;
+mod selections;
 mod timeline;
 mod workload;
 

@@ -8,9 +8,9 @@ use super::credentials::accepts_password;
 use super::files::{self, FileDisclosure};
 use super::members::{self, MemberResponse};
 use super::model::{Context, Credential, Model, Permission};
-use super::names;
 use super::notifications::Notification;
 use super::timeline::DELETED;
+use super::{names, selections};
 
 /// A piece of information that a response reveals, independent of the protocol.
 #[derive(Clone, Debug)]
@@ -27,6 +27,10 @@ pub enum Disclosure {
     },
     /// A room's events, starting with the first.
     History(RoomId, Vec<RoomEvent<'static>>),
+    /// The only page of a response to `Request::Messages`.
+    Selection(Vec<RoomEvent<'static>>),
+    /// The user directory.
+    Users,
     /// A non-empty response to `who`.
     Members,
     /// A history check has compared an event.
@@ -88,6 +92,18 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
         Disclosure::History(room, items) => {
             checker.timelines.get(room).map_or(Ok(()), |timeline| timeline.check_folded(items))?;
             ("histories folded", true)
+        }
+        Disclosure::Selection(events) => {
+            let may_read =
+                |it: &Request| matches!(it, Request::Messages { query, .. } if permits(Permission::Read(query.room)));
+            (selections::check(checker, events, read)?, requests.any(may_read))
+        }
+        Disclosure::Users => {
+            let is_logged_in = |model: &Model, credential| {
+                let key = model.key(credential, context);
+                key.is_some_and(|key| model.permits(credential, Permission::ManageAccount(key.account), context))
+            };
+            ("user directories read", holds(&is_logged_in))
         }
         Disclosure::Members => {
             let may_read = |request| matches!(request, &Request::Who { room, .. } if permits(Permission::Read(room)));

@@ -46,6 +46,9 @@ pub struct Message {
     alert_deleted_at: Option<LogIndex>,
     /// Whether the server wrote the text, to announce a setting.
     pub is_announcement: bool,
+    pub posted_at: LogIndex,
+    /// When the message was pinned (true) or unpinned.
+    pub pin_changes: Vec<(LogIndex, bool)>,
     /// The index of the last log entry that contains any of this message's texts.
     pub quoted_at: LogIndex,
     /// Whether retention has removed all log entries up to `quoted_at`. If so, servers may have forgotten the message's
@@ -73,11 +76,17 @@ impl Message {
             escalated_to: Vec::new(),
             alert_deleted_at: None,
             is_announcement: false,
+            posted_at: index,
+            pin_changes: Vec::new(),
             quoted_at: index,
             is_trimmed: false,
             deleted_at: None,
             maybe_deleted_at: None,
         }
+    }
+
+    pub fn has_versions(&self) -> bool {
+        !self.links.is_empty()
     }
 
     fn link(&mut self, other: &mut Message, link: Link) {
@@ -261,6 +270,10 @@ impl Timeline {
             Amendment::Taken | Amendment::Settled => {
                 self.reminders.remove(&message.repeats.filter(|_| message.escalated_to.is_empty()).unwrap_or(seq));
                 Ok("messages taken or settled")
+            }
+            Amendment::Pinned(is_on) => {
+                message.pin_changes.push((index, *is_on));
+                Ok("messages pinned or unpinned")
             }
             Amendment::Released => Ok("messages released"),
             Amendment::Reaction(..) => Ok("reactions"),

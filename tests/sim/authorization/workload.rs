@@ -3,8 +3,8 @@
 
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
-    IdempotencyKey, KeySecret, KeySpec, Notice, NotificationLevel, Operation, Report, Request, RoomChange, RoomRequest,
-    RoomRole, Scope, Search, SecretString, StartAt, StopAt, TokenScope,
+    IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
+    RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt, StopAt, TokenScope,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, Position, RoomId, Seq};
@@ -271,6 +271,10 @@ impl Workload<'_> {
         let roll = self.rng.below(if earlier.is_some() { 20 } else { 8 });
         let (seq, id, quoted) = earlier.unwrap_or((Seq(0), String::new(), String::new()));
         let amendment = match roll {
+            2 | 3 if seq.0 % 2 == 1 => {
+                let notice = Notice { text, ..Notice::default() }.replying_to(Some(Seq(1 + seq.0 % 3).min(seq))).into();
+                return Operation::Notify { room, notice, dedup };
+            }
             ..4 => return Operation::Post { room, text, dedup },
             4..10 => {
                 let key = if roll < 8 { self.pick(REPLACEMENT_KEYS).into() } else { id.into() };
@@ -294,13 +298,19 @@ impl Workload<'_> {
                 Operation::SetEscalation { room, after_ms: self.rng.between(1_000, 3_000), users }
             }
             3..5 => {
-                let levels = [NotificationLevel::All, NotificationLevel::Mentions, NotificationLevel::Muted];
+                let levels = [
+                    NotificationLevel::All,
+                    NotificationLevel::Mentions,
+                    NotificationLevel::Left,
+                    NotificationLevel::Muted,
+                ];
                 let level = self.rng.chance(85).then(|| self.prefer(&levels[..1], &levels));
                 Operation::SetNotificationLevel { room, level }
             }
             5..7 => {
                 let seq = self.message(room).map_or(Seq(1), |message| message.item.seq);
-                Operation::Amend { room, seq, amendment: Amendment::Released }
+                let amendment = if roll == 5 { Amendment::Released } else { Amendment::Pinned(self.rng.chance(75)) };
+                Operation::Amend { room, seq, amendment }
             }
             _ => {
                 let (mut group, mut member) = (AlertGroup::default(), GroupMember::default());
@@ -353,7 +363,13 @@ impl Workload<'_> {
         let room =
             if self.rng.chance(70) { self.room(Permission::Read) } else { self.room(|_| Permission::Administer) };
         let name = self.room_name(0);
-        match self.rng.below(12) {
+        match self.rng.below(14) {
+            12 | 13 => {
+                let seq = Seq(self.rng.between(1, 3));
+                let selections = [Selection::Pinned, Selection::Thread(seq), Selection::Numbers(vec![Seq(5), seq])];
+                Request::Messages { id, query: MessageQuery::new(room, self.pick(&selections)) }
+            }
+            0 if id.is_multiple_of(2) => Request::Users { id, after: String::new() },
             0 => Request::Rooms { id, after: RoomId(0) },
             1 => Request::OwnRooms { id },
             3 if id.is_multiple_of(2) => {

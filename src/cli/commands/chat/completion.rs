@@ -45,6 +45,7 @@ impl Completions {
         match event {
             Event::Item(item) => add(known_users, &item.user),
             Event::Who { users, away, .. } => users.iter().chain(away).for_each(|user| add(known_users, user)),
+            Event::Users { users, .. } => users.iter().for_each(|user| add(known_users, &user.name)),
             Event::Rooms { rooms: all, .. } => all.iter().for_each(|info| add(rooms, &info.name)),
             Event::Room { room: Some(info), .. } | Event::Invited(info) => add(rooms, &info.name),
             Event::Done { outcome: Outcome::Room { name, .. }, .. } => add(rooms, name),
@@ -71,7 +72,7 @@ impl Completions {
             None => ("", true),
         };
         let start = line
-            .rfind(|c: char| c.is_whitespace() || "@,:".contains(c))
+            .rfind(|c: char| c.is_whitespace() || "@#,:".contains(c))
             .map_or(0, |at| at + line[at..].chars().next().map_or(0, char::len_utf8));
         let prefix = line[start..].to_lowercase();
         let has_prefix = |name: &String| name.to_lowercase().starts_with(&prefix);
@@ -86,7 +87,8 @@ impl Completions {
             );
         }
         let seen = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_room = (is_first && ROOM_COMMANDS.contains(&command)) || line[..start].ends_with("in:");
+        let is_room = (is_first && ROOM_COMMANDS.contains(&command))
+            || ["in:", "#"].iter().any(|sign| line[..start].ends_with(sign));
         let names = if is_room { &seen.rooms } else { &seen.known_users };
         // An empty prefix would match every name.
         (start, names.iter().filter(|name| !prefix.is_empty() && has_prefix(name)).cloned().collect())
@@ -146,7 +148,11 @@ mod tests {
         names.record(&Event::Rooms { ticket: Ticket(1), rooms: vec![room("ops"), room("annex")], more: false });
         for (line, start, expected) in [
             ("/hi", 0, &["/history "][..]),
-            ("/re", 0, &["/react ", "/release ", "/remind ", "/remove ", "/rename ", "/reply "]),
+            (
+                "/re",
+                0,
+                &["/react ", "/release ", "/remind ", "/remove ", "/rename ", "/reopen ", "/reply ", "/reply-to "],
+            ),
             ("an", 0, &["Ann", "anton"]),
             ("ask @zo", 5, &["Zoë"]),
             ("/msg bob,an", 9, &["Ann", "anton"]),

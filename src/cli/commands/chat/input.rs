@@ -1,6 +1,7 @@
 //! Parses a line of chat input: a message or a slash command.
 
 use super::paths;
+use crate::cli::commands::period::parse_duration;
 use crate::limits;
 use crate::model::{Amendment, NotificationLevel, RoomRole};
 use crate::types::Span;
@@ -52,8 +53,16 @@ pub enum ChatInput {
     File(FileCommand),
     /// `/reply TEXT`
     Reply(String),
-    /// `/since [TIME]`
+    /// `/reply-to`, `/thread`, `/pin`, `/unpin` or `/pins`
+    Messages(MessageCommand),
+    /// `/me TEXT`
+    Me(String),
+    /// `/users`
+    Users,
+    /// `/since [DURATION]`
     Since(Option<Span>),
+    /// `/since TIME`, with a time that is not parsed yet.
+    SinceTime(String),
     /// `/search WORDS`
     Search(String),
     /// `/ping`
@@ -62,6 +71,8 @@ pub enum ChatInput {
     Status,
     /// `/help`
     Help,
+    /// `/help COMMAND`, with the command's description.
+    HelpOn(&'static str),
     /// `/quit`
     Quit,
     /// An invalid command, with the error message.
@@ -84,6 +95,22 @@ pub enum NotificationCommand {
     ShowEscalation,
     /// `/escalate DELAY USER...`, or `/escalate off` if there are no users.
     SetEscalation(Span, Vec<String>),
+}
+
+/// A command about threads or pins. Words select the last displayed message that contains them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum MessageCommand {
+    /// `/reply-to WORDS TEXT`
+    ReplyTo { words: String, text: String },
+    /// `/thread [WORDS]`
+    Thread(String),
+    /// `/pin [WORDS]`
+    Pin(String),
+    /// `/unpin [WORDS]`
+    Unpin(String),
+    /// `/pins`
+    Pins,
 }
 
 /// A command about files. Paths have no quotes, but may start with `~`.
@@ -111,6 +138,9 @@ impl ChatInput {
             | ChatInput::Who(_)
             | ChatInput::History(_)
             | ChatInput::Since(_)
+            | ChatInput::SinceTime(_)
+            | ChatInput::Me(_)
+            | ChatInput::Messages(_)
             | ChatInput::Reply(_)
             | ChatInput::Search(_)
             | ChatInput::Topic(_)
@@ -132,7 +162,9 @@ impl ChatInput {
             | ChatInput::Name(_)
             | ChatInput::Ping
             | ChatInput::Status
+            | ChatInput::Users
             | ChatInput::Help
+            | ChatInput::HelpOn(_)
             | ChatInput::Quit
             | ChatInput::Wrong(_) => false,
         }
@@ -149,15 +181,22 @@ pub const HELP: &str = "\
 /private ROOM         Create a private room, visible only to its members
 /leave [ROOM]         Leave a room
 /rooms                List rooms
+/users                List the users who have an account
 /who [ROOM]           List the users in a room
 /whereami             Show your name, room and server
 /history [N]          Show the last N messages [default: 20]
-/since [TIME]         Show unread messages, or all from the past TIME (10m)
+/since [TIME]         Show unread messages, or all since TIME (10m, 4:00)
 /search WORDS         Search; filter by from:ann in:ops after:10m before:02:10
 /msg NAME [TEXT]      Message ann or ann,bob; without TEXT, open the chat
+/me TEXT              Say what you are doing, as in /me restarts db1
 /edit TEXT            Edit your last message
 /undo [WORDS]         Delete your last message, or the one matching WORDS
 /reply TEXT           Reply to the last message from another user
+/reply-to WORDS TEXT  Reply to the message matching a word or \"quoted words\"
+/thread [WORDS]       Show a message and its replies
+/pin [WORDS]          Pin the last message, or the one matching WORDS
+/unpin [WORDS]        Unpin a message
+/pins                 List the room's pinned messages
 /upload PATH [TEXT]   Post a file; quote a PATH that has spaces
 /download [N] [DIR]   Save file number N, or the last one shown
 /cancel               Cancel your uploads and downloads
@@ -168,7 +207,7 @@ pub const HELP: &str = "\
 /done [N|WORDS]       Mark an alert or a message as done
 /settle [N|WORDS]     Same as /done
 /inbox                Show your latest mentions, direct messages and alerts
-/notify [LEVEL]       Show or set notifications: all, mentions, muted, default
+/notify [LEVEL]       Show or set the level: all, mentions, left, muted, default
 /escalate TIME NAME   Notify NAME of alerts left untaken; /escalate off ends it
 /react EMOJI [WORDS]  Add or remove a reaction
 /remind TIME [WORDS]  Repeat a message every TIME until it is taken
@@ -177,12 +216,13 @@ pub const HELP: &str = "\
 /set NAME ROLE        Set a role: owner, moderator, member, muted or banned
 /remove NAME          Remove a user from the room
 /rename ROOM          Rename the room
-/archive              Make the room read-only; /reopen undoes this
+/archive              Make the room read-only
+/reopen               Make an archived room writable again
 /delete ROOM          Delete the room and all its messages
 /name NAME            Change your name
 /ping                 Measure the round-trip time to the server
 /status               Show server status
-/help                 Show this help
+/help [COMMAND]       Show this help, or that of one command
 /quit                 Exit (or press Ctrl-D, or Ctrl-C twice)
 //TEXT                Send a message that starts with a slash";
 
@@ -205,8 +245,9 @@ pub fn parse(line: &str) -> ChatInput {
         rest.split_once(char::is_whitespace).map_or((rest, ""), |(first, more)| (first, more.trim_start()));
     let argument = || (!rest.is_empty()).then(|| rest.to_string());
     let usage = |arguments: &str| ChatInput::Wrong(format!("usage: /{word} {arguments}"));
-    match word.to_ascii_lowercase().as_str() {
-        "create" => argument().map_or_else(|| usage("ROOM"), ChatInput::Create),
+    let (new_room, user) = (without_sign(rest, '#'), without_sign(rest, '@'));
+    match canonical(word).as_str() {
+        "create" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Create),
         "join" => argument().map_or_else(|| usage("ROOM"), ChatInput::Join),
         "leave" => ChatInput::Leave(argument()),
         "rooms" => ChatInput::Rooms,
@@ -218,19 +259,19 @@ pub fn parse(line: &str) -> ChatInput {
             ChatInput::History,
         ),
         "topic" => ChatInput::Topic(argument()),
-        "private" => argument().map_or_else(|| usage("ROOM"), ChatInput::Private),
-        "msg" | "tell" if rest.is_empty() => usage("NAME"),
-        "msg" | "tell" => {
-            let recipients = first.split(',').filter(|name| !name.is_empty()).map(str::to_string);
+        "private" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Private),
+        "msg" if rest.is_empty() => usage("NAME"),
+        "msg" => {
+            let recipients = first.split(',').filter_map(|name| without_sign(name, '@'));
             ChatInput::Tell(recipients.collect(), more.to_string())
         }
-        "invite" => argument().map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, Some(RoomRole::Member))),
-        "remove" => argument().map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, None)),
-        "set" => match RoomRole::from_name(more) {
-            Some(role) => ChatInput::Place(first.to_string(), Some(role)),
+        "invite" => user.map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, Some(RoomRole::Member))),
+        "remove" => user.map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, None)),
+        "set" => match without_sign(first, '@').zip(RoomRole::from_name(more)) {
+            Some((user, role)) => ChatInput::Place(user, Some(role)),
             None => usage("NAME owner|moderator|member|muted|banned"),
         },
-        "rename" => argument().map_or_else(|| usage("ROOM"), ChatInput::Title),
+        "rename" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Title),
         "archive" => ChatInput::Archive(true),
         "reopen" => ChatInput::Archive(false),
         "delete" => argument().map_or_else(|| usage("ROOM"), ChatInput::Delete),
@@ -238,6 +279,13 @@ pub fn parse(line: &str) -> ChatInput {
             .map_or_else(|| usage("TEXT"), |text| ChatInput::Amend(Amendment::Text(text.into()), String::new())),
         "undo" => ChatInput::Amend(Amendment::Deleted, rest.to_string()),
         "reply" => argument().map_or_else(|| usage("TEXT"), ChatInput::Reply),
+        "reply-to" => parse_reply_to(rest).map_or_else(|| usage("WORD TEXT, or \"WORDS\" TEXT"), ChatInput::Messages),
+        "thread" => ChatInput::Messages(MessageCommand::Thread(rest.to_string())),
+        "pin" => ChatInput::Messages(MessageCommand::Pin(rest.to_string())),
+        "unpin" => ChatInput::Messages(MessageCommand::Unpin(rest.to_string())),
+        "pins" => ChatInput::Messages(MessageCommand::Pins),
+        "me" => argument().map_or_else(|| usage("TEXT"), ChatInput::Me),
+        "users" => ChatInput::Users,
         "react" if rest.is_empty() => usage("EMOJI"),
         "react" => ChatInput::Amend(Amendment::Reaction(first.to_string().into(), true), more.to_string()),
         "take" | "ack" => ChatInput::Amend(Amendment::Taken, rest.to_string()),
@@ -248,35 +296,65 @@ pub fn parse(line: &str) -> ChatInput {
         "cancel" => ChatInput::File(FileCommand::Cancel),
         "alerts" => ChatInput::Notifications(NotificationCommand::Alerts),
         "inbox" => ChatInput::Notifications(NotificationCommand::Inbox),
-        "notify" => parse_notify(rest).map_or_else(|| usage("[all|mentions|muted|default]"), ChatInput::Notifications),
+        "notify" => {
+            parse_notify(rest).map_or_else(|| usage("[all|mentions|left|muted|default]"), ChatInput::Notifications)
+        }
         "escalate" => parse_escalate(rest)
             .map_or_else(|| usage("TIME NAME... (TIME is 1s to 24h), or /escalate off"), ChatInput::Notifications),
-        "since" => match Span::parse(rest) {
+        "since" => match parse_duration(rest) {
             Some(ago) => ChatInput::Since(Some(ago)),
             None if rest.is_empty() => ChatInput::Since(None),
-            None => usage("TIME (such as 10m or 2h)"),
+            None => ChatInput::SinceTime(rest.to_string()),
         },
         "remind" => {
             let (min, max) = limits::REMINDER_INTERVAL_RANGE;
-            match Span::parse(first).filter(|interval| (min..=max).contains(interval)) {
+            match parse_duration(first).filter(|interval| (min..=max).contains(interval)) {
                 Some(interval) => ChatInput::Amend(
                     Amendment::Reminder { text: "".into(), every_ms: interval.as_ms() },
                     more.to_string(),
                 ),
-                None => usage("TIME (1m to 24h)"),
+                None => usage("TIME [WORDS], where TIME has a unit and is from 1m to 24h, as in /remind 5m"),
             }
         }
         "search" if rest.is_empty() => usage("WORDS"),
         "search" => ChatInput::Search(rest.to_string()),
-        "name" | "nick" => argument().map_or_else(|| usage("NAME"), ChatInput::Name),
+        "name" => argument().map_or_else(|| usage("NAME"), ChatInput::Name),
         "ping" => ChatInput::Ping,
         "status" => ChatInput::Status,
+        "help" if !rest.is_empty() => help_on(first.trim_start_matches('/')),
         "help" | "" => ChatInput::Help,
-        "quit" | "exit" => ChatInput::Quit,
+        "quit" => ChatInput::Quit,
         _ => ChatInput::Wrong(format!(
             "unknown command /{word}; /help lists the commands, //{word} sends it as a message"
         )),
     }
+}
+
+/// Returns a command's name in lower case, and resolves the aliases that the help does not list.
+fn canonical(word: &str) -> String {
+    let word = word.to_ascii_lowercase();
+    let aliases = [("tell", "msg"), ("nick", "name"), ("exit", "quit")];
+    aliases.into_iter().find(|(alias, _)| *alias == word).map_or(word, |(_, name)| name.to_string())
+}
+
+/// Removes one `@` or `#` before a name. Returns `None` if there is no name.
+fn without_sign(name: &str, sign: char) -> Option<String> {
+    Some(name.strip_prefix(sign).unwrap_or(name).to_string()).filter(|name| !name.is_empty())
+}
+
+fn help_on(word: &str) -> ChatInput {
+    let start = format!("/{} ", canonical(word));
+    let unknown = || ChatInput::Wrong(format!("unknown command /{word}; /help lists the commands"));
+    HELP.lines().find(|line| line.starts_with(&start)).map_or_else(unknown, ChatInput::HelpOn)
+}
+
+fn parse_reply_to(arguments: &str) -> Option<MessageCommand> {
+    let (words, text) = match arguments.strip_prefix('"') {
+        Some(quoted) => quoted.split_once('"')?,
+        None => arguments.split_once(char::is_whitespace)?,
+    };
+    let (words, text) = (words.to_string(), text.trim().to_string());
+    (!words.is_empty() && !text.is_empty()).then_some(MessageCommand::ReplyTo { words, text })
 }
 
 fn parse_upload(arguments: &str) -> Option<FileCommand> {
@@ -293,7 +371,8 @@ fn parse_download(arguments: &str) -> Option<FileCommand> {
 }
 
 fn parse_notify(argument: &str) -> Option<NotificationCommand> {
-    let levels = [NotificationLevel::All, NotificationLevel::Mentions, NotificationLevel::Muted];
+    let levels =
+        [NotificationLevel::All, NotificationLevel::Mentions, NotificationLevel::Left, NotificationLevel::Muted];
     Some(match argument.to_ascii_lowercase().as_str() {
         "" => NotificationCommand::ShowLevel,
         "default" => NotificationCommand::SetLevel(None),
@@ -306,12 +385,12 @@ fn parse_escalate(arguments: &str) -> Option<NotificationCommand> {
     let Some(first) = words.next().map(str::to_ascii_lowercase) else {
         return Some(NotificationCommand::ShowEscalation);
     };
-    let users: Vec<String> = words.map(|user| user.strip_prefix('@').unwrap_or(user).to_string()).collect();
+    let users: Vec<String> = words.filter_map(|user| without_sign(user, '@')).collect();
     if users.is_empty() {
         return (first == "off").then_some(NotificationCommand::SetEscalation(Span(0), users));
     }
     let (min, max) = limits::ESCALATION_DELAY_RANGE;
-    let delay = Span::parse(&first).filter(|delay| (min..=max).contains(delay))?;
+    let delay = parse_duration(&first).filter(|delay| (min..=max).contains(delay))?;
     Some(NotificationCommand::SetEscalation(delay, users))
 }
 
@@ -333,6 +412,37 @@ mod tests {
         assert!(matches!(parse("/join"), ChatInput::Wrong(_)));
         assert!(matches!(parse("/history x"), ChatInput::Wrong(_)));
         assert!(matches!(parse("/jion ops"), ChatInput::Wrong(text) if text.contains("/help")));
+    }
+
+    #[test]
+    fn has_the_commands_that_it_shares_with_the_web_ui() {
+        let cases: serde_json::Value =
+            serde_json::from_str(include_str!("../../../../tests/cases/commands.json")).unwrap();
+        let listed = HELP.lines().filter_map(|line| line.split(' ').next()?.strip_prefix('/'));
+        let listed: Vec<&str> = listed.filter(|name| !name.starts_with('/')).collect();
+        assert_eq!(serde_json::json!(listed), cases["commands"]);
+        for name in listed.into_iter().chain(cases["aliases"].as_object().unwrap().keys().map(String::as_str)) {
+            assert!(
+                !matches!(parse(&format!("/{name}")), ChatInput::Wrong(text) if text.contains("unknown")),
+                "{name}"
+            );
+            assert!(matches!(parse(&format!("/help /{name}")), ChatInput::HelpOn(_)), "{name}");
+        }
+    }
+
+    #[test]
+    fn names_may_have_their_sign() {
+        for (typed, plain) in [
+            ("/msg @ann,@bob hi", "/msg ann,bob hi"),
+            ("/invite @bob", "/invite bob"),
+            ("/remove @bob", "/remove bob"),
+            ("/set @bob muted", "/set bob muted"),
+            ("/create #ops", "/create ops"),
+            ("/private #ops", "/private ops"),
+        ] {
+            assert_eq!(parse(typed), parse(plain));
+        }
+        assert_eq!(parse("/create ##ops"), ChatInput::Create("#ops".into()));
     }
 
     #[test]
@@ -397,8 +507,19 @@ mod tests {
             assert!(HELP.contains(&format!("/{word} ")), "{command}");
             assert!(!matches!(parse(&format!("/{command}")), ChatInput::Wrong(_)), "{command}");
         }
-        for invalid in ["/msg", "/set ann king", "/remind", "/remind 59s", "/search", "/since soon", "/edit", "/delete"]
-        {
+        for invalid in [
+            "/msg",
+            "/set ann king",
+            "/remind",
+            "/remind 59s",
+            "/search",
+            "/me",
+            "/reply-to disk",
+            "/help nothing",
+            "/invite @",
+            "/edit",
+            "/delete",
+        ] {
             assert!(matches!(parse(invalid), ChatInput::Wrong(_)), "{invalid}");
         }
         assert_eq!(

@@ -44,12 +44,15 @@ pub struct Message {
     /// The last user to set a reminder.
     reminded_by: Option<String>,
     is_deleted: bool,
+    is_pinned: bool,
+    /// Describes the message that this one replies to. Empty if it is not a reply.
+    parent: String,
     /// Pairs of a reaction and its user, oldest first.
     reactions: Vec<(String, String)>,
 }
 
 impl Message {
-    fn new(event: &RoomEvent<'static>) -> Message {
+    pub(super) fn new(event: &RoomEvent<'static>) -> Message {
         let mut message = Message {
             item: event.clone(),
             first: event.seq,
@@ -62,6 +65,8 @@ impl Message {
             editor: None,
             reminded_by: None,
             is_deleted: false,
+            is_pinned: false,
+            parent: String::new(),
             reactions: Vec::new(),
         };
         message.add_version(event);
@@ -85,7 +90,7 @@ impl Message {
     /// Formats the message, followed by annotations such as `edited`, `taken by ann` or `+1 bob`.
     #[must_use]
     pub fn line(&self, time: String, style: Style) -> String {
-        let line = style.event_line(time, &self.attributed());
+        let line = style.event_line_with_target(time, &self.attributed(), &self.parent);
         let mut notes = Vec::new();
         notes.extend((self.editor.as_deref() == Some(&*self.item.user)).then(|| "edited".to_string()));
         notes.extend(self.assignee.as_ref().map(|user| match self.state {
@@ -93,6 +98,7 @@ impl Message {
             State::Ordinary | State::Firing | State::Resolved => format!("taken by {user}"),
         }));
         notes.extend((self.state == State::Resolved).then(|| "resolved".to_string()));
+        notes.extend(self.is_pinned.then(|| "pinned".to_string()));
         notes.extend(self.reminded_by.as_ref().map(|user| format!("{user} set a reminder")));
         notes.extend(self.reactions.iter().map(|(emoji, user)| format!("{emoji} {user}")));
         if notes.is_empty() {
@@ -146,12 +152,12 @@ impl Message {
         match amendment {
             _ if self.is_deleted => {}
             Amendment::Text(text) => {
-                set_text(&mut self.item, text.to_string());
+                self.item.what.set_text(text.to_string());
                 self.editor = Some(user.to_string());
             }
             Amendment::Deleted => {
                 (self.item, self.is_deleted, self.state) = (self.item.clone().redacted(), true, State::Ordinary);
-                (self.assignee, self.editor, self.reminded_by, self.reactions) = Default::default();
+                (self.assignee, self.editor, self.reminded_by, self.reactions, self.is_pinned) = Default::default();
             }
             Amendment::Reaction(emoji, is_on) => {
                 self.reactions.retain(|(other, by)| other != emoji || by != user);
@@ -167,6 +173,7 @@ impl Message {
                 self.assignee = (*amendment == Amendment::Taken).then(|| user.to_string());
                 self.state = if self.is_alert { State::Firing } else { State::Ordinary };
             }
+            Amendment::Pinned(is_on) => self.is_pinned = *is_on,
             Amendment::Settled => (self.state, self.assignee) = (State::Done, Some(user.to_string())),
             Amendment::Reminder { .. } => (self.reminded, self.reminded_by) = (Some(seq), Some(user.to_string())),
         }
@@ -190,7 +197,9 @@ impl Timeline {
         }
         // If history is being replayed, drop the tracked messages from this one on. They will be recorded again.
         while self.0.pop_back_if(|message| message.item.seq >= event.seq).is_some() {}
+        let parent = self.describe_target(event);
         if let Some(mut message) = self.replaced_by(event).and_then(|at| self.0.remove(at)) {
+            message.parent = parent;
             message.add_version(event);
             self.0.push_back(message);
             return self.0.back();
@@ -198,7 +207,7 @@ impl Timeline {
         if self.0.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
             self.0.pop_front();
         }
-        self.0.push_back(Message::new(event));
+        self.0.push_back(Message { parent, ..Message::new(event) });
         None
     }
 
@@ -228,13 +237,18 @@ impl Timeline {
         message.assignee.as_deref().filter(|user| is_takeover && *user != event.user)
     }
 
-    /// Describes the message that an event changes. Must be called before [`Timeline::record`] records the event.
+    /// Describes the message that an event changes or replies to. Must be called before [`Timeline::record`] records
+    /// the event.
     #[must_use]
     pub fn describe_target(&self, event: &RoomEvent<'_>) -> String {
-        let EventKind::Amended(seq, amendment) = &event.what else { return String::new() };
-        match self.0.iter().rfind(|message| message.has_seq(*seq)) {
+        let (seq, is_deletion) = match (&event.what, event.reply_to()) {
+            (EventKind::Amended(seq, amendment), _) => (*seq, **amendment == Amendment::Deleted),
+            (_, Some(parent)) => (parent, false),
+            _ => return String::new(),
+        };
+        match self.0.iter().rfind(|message| message.has_seq(seq)) {
             // Do not repeat the text of a deleted message.
-            Some(message) if **amendment == Amendment::Deleted => {
+            Some(message) if is_deletion => {
                 format!("a message of {}", render::sanitize(&message.item.user))
             }
             Some(message) => format!("\"{}\"", render::excerpt(&message.text())),
@@ -252,15 +266,11 @@ impl Timeline {
 /// Replaces a message's text. If the editor is not the author, the editor's name is appended so that readers do not
 /// attribute the new text to the author.
 pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
-    set_text(message, if editor == message.user { text.to_string() } else { format!("{text} (edited by {editor})") });
-}
-
-fn set_text(message: &mut RoomEvent, text: String) {
-    match &mut message.what {
-        EventKind::Notice(notice) => notice.text = text.into(),
-        EventKind::File(message) => message.notice.text = text.into(),
-        kind => *kind = EventKind::Message(text.into()),
-    }
+    message.what.set_text(if editor == message.user {
+        text.to_string()
+    } else {
+        format!("{text} (edited by {editor})")
+    });
 }
 
 /// Returns true if `later` replaces `earlier`, which must be in the same room. This requires that both have the same

@@ -3,8 +3,9 @@
 
 use super::actions::{self, Action};
 use crate::limits;
-use crate::model::Notice;
+use crate::model::{Notice, with_reply_tag};
 use crate::protocol::http::error::HttpError;
+use crate::types::Seq;
 use crate::util::plain_text::{InvalidText, repair, repair_line};
 
 /// The text that is substituted for an empty message, as in ntfy.
@@ -20,6 +21,8 @@ pub struct Draft {
     pub click: String,
     /// The replacement key.
     pub key: String,
+    /// The number of the message that this one replies to. Any other value, such as an email address, is ignored.
+    pub reply_to: String,
     pub actions: Vec<Action>,
     /// The URL of an attachment.
     pub attach: String,
@@ -61,7 +64,9 @@ impl Draft {
             text = self.attachment().map_or(TRIGGERED.to_string(), |file| format!("File: {}", file.label));
         }
         let link = self.link(&mut text);
-        let tags = tags(&self.tags, &mut text);
+        let parent = self.reply_to.trim().parse().ok().filter(|parent| *parent > 0).map(Seq);
+        let reply_tags = parent.map(|parent| with_reply_tag(parent, &self.tags));
+        let tags = tags(reply_tags.as_ref().unwrap_or(&self.tags), &mut text);
         let notice = Notice {
             title: title.into(),
             text: text.into(),

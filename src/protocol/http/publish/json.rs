@@ -35,6 +35,7 @@ pub fn read(body: &[u8], draft: &mut Draft) -> Result<String, HttpError> {
         ("tags", TAGS, &mut draft.tags),
         ("click", CLICK, &mut draft.click),
         ("sequence_id", SEQUENCE, &mut draft.key),
+        ("reply_to", &[], &mut draft.reply_to),
         ("attach", &[], &mut draft.attach),
         ("filename", &[], &mut draft.filename),
     ] {

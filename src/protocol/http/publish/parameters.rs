@@ -15,6 +15,7 @@ pub const CLICK: &[&str] = &["x-click", "click"];
 const ACTIONS: &[&str] = &["x-actions", "actions", "action"];
 const ATTACH: &[&str] = &["x-attach", "attach", "a"];
 const FILENAME: &[&str] = &["x-filename", "filename", "file", "f"];
+const REPLY_TO: &[&str] = &["x-reply-to", "reply-to", "reply_to"];
 pub const SEQUENCE: &[&str] = &["x-sequence-id", "sequence-id", "sequence_id", "sid"];
 
 /// An ntfy feature that changes what is delivered, when or to whom. A request that uses one is rejected, because the
@@ -70,6 +71,7 @@ pub fn read(request: &HttpRequest) -> Result<Draft, HttpError> {
         tags: get(TAGS),
         click: get(CLICK),
         key: get(SEQUENCE),
+        reply_to: get(REPLY_TO),
         actions: actions::parse(&get(ACTIONS)),
         attach: get(ATTACH),
         filename: get(FILENAME),

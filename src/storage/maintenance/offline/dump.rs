@@ -302,6 +302,7 @@ fn command(command: &Command) -> Fields {
                             fields.text("sign", &**reaction).with("on", FieldValue::Flag(*is_on))
                         }
                         Amendment::Taken => fields.with("taken", FieldValue::Flag(true)),
+                        Amendment::Pinned(is_on) => fields.with("pinned", FieldValue::Flag(*is_on)),
                         Amendment::Released => fields.with("released", FieldValue::Flag(true)),
                         Amendment::Settled => fields.with("settled", FieldValue::Flag(true)),
                         Amendment::Reminder { text, every_ms } => {

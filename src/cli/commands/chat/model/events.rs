@@ -4,9 +4,11 @@ use std::collections::btree_map::Entry;
 
 use super::connection::ConnectedServer;
 use super::{ChatModel, Effect, JoinedRoom, PendingRequest};
-use crate::cli::commands::{self, render, search};
+use crate::cli::commands::{self, listing, render, search};
 use crate::client::core::calls::{Call, Event, Query, Ticket, room_name};
-use crate::model::{ErrorCode, EventKind, Hits, Operation, Outcome, Privacy, RoomEvent, RoomInfo, StartAt, StatusRow};
+use crate::model::{
+    ErrorCode, EventKind, Hits, Operation, Outcome, Privacy, RoomEvent, RoomInfo, StartAt, StatusRow, UserInfo,
+};
 use crate::types::{Position, RoomId, Seq, SessionId};
 
 /// Number of recent messages shown after joining a room.
@@ -73,6 +75,8 @@ impl ChatModel {
             Event::Room { ticket, room, .. } => self.show_topic(ticket, room),
             Event::Rooms { ticket, rooms, more } => self.show_rooms(ticket, &rooms, more),
             Event::Who { ticket, users, away } => self.show_members(ticket, &users, &away),
+            Event::Messages { ticket, page } => self.on_message_page(ticket, page),
+            Event::Users { ticket, users, more } => self.show_users(ticket, &users, more),
             Event::Found { ticket, hits } => self.show_search_results(ticket, &hits),
             Event::Pong { ticket, span } => {
                 self.requests.remove(&ticket);
@@ -127,6 +131,15 @@ impl ChatModel {
                 |users: &[String]| users.iter().map(|user| self.style.name(user)).collect::<Vec<_>>().join(", ");
             let away = if away.is_empty() { String::new() } else { format!("; away: {}", names(away)) };
             self.print(format!("in {}: {}{away}", render::sanitize(&room), names(users)));
+        }
+    }
+
+    fn show_users(&mut self, ticket: Ticket, users: &[UserInfo], more: bool) {
+        if !more {
+            self.requests.remove(&ticket);
+        }
+        for user in users {
+            self.print(format!("  {}{}", self.style.name(&user.name), if user.online { " (online)" } else { "" }));
         }
     }
 
@@ -214,9 +227,13 @@ impl ChatModel {
                 self.on_joined(room, name.to_string(), &topic, position);
             }
             (PendingRequest::Join(room), Outcome::Refused(ErrorCode::NoSuchRoom)) => {
-                let room = render::sanitize(&room);
-                self.note(&format!("room {room} does not exist; /create {room} creates it"));
-                self.drop_deferred();
+                match room.strip_prefix('#').filter(|plain| !plain.is_empty()) {
+                    Some(plain) => self.join(plain.to_string()),
+                    None => {
+                        self.note(&missing_room(&render::sanitize(&room)));
+                        self.drop_deferred();
+                    }
+                }
             }
             (PendingRequest::Leave(room), Outcome::Done | Outcome::Refused(ErrorCode::NotMember)) => {
                 // Stay subscribed to direct messages, because they are shown regardless of the current room.
@@ -379,8 +396,9 @@ impl ChatModel {
         let unread_rooms = || rooms.iter().filter(|info| info.unread.0 > 0);
         self.read_markers =
             Some(unread_rooms().map(|info| (info.room, Seq(info.seq.0.saturating_sub(info.unread.0)))).collect());
-        let unread_rooms: Vec<String> =
-            unread_rooms().map(|info| format!("{} {}", render::sanitize(&info.name), format_unread(info))).collect();
+        let unread_rooms: Vec<String> = unread_rooms()
+            .map(|info| format!("{} {}", render::sanitize(&info.name), listing::format_unread(info)))
+            .collect();
         if !unread_rooms.is_empty() {
             self.note(&format!("unread: {}; use /since in a room to read them", unread_rooms.join(", ")));
         }
@@ -403,20 +421,7 @@ impl ChatModel {
         }
         for info in rooms {
             let mark = if self.rooms.contains_key(&info.room) { '*' } else { ' ' };
-            let name = render::sanitize(&info.name);
-            let topic = match (info.privacy, info.is_archived) {
-                (Privacy::Everybody, false) => String::new(),
-                (Privacy::Everybody, true) => "(archived) ".to_string(),
-                (_, true) => "(private, archived) ".to_string(),
-                (_, false) => "(private) ".to_string(),
-            } + &render::sanitize(&info.topic);
-            let (members, messages) = (info.members, info.seq);
-            let unread = if info.unread.0 > 0 { format!("({} unread) ", format_unread(info)) } else { String::new() };
-            let line = format!(
-                "{mark} {} {members:>4} online {messages:>7} messages  {unread}{topic}",
-                render::padded(&name, 20)
-            );
-            self.print(line.trim_end().to_string());
+            self.print(format!("{mark} {}", listing::room_line(info)));
         }
     }
 
@@ -493,10 +498,10 @@ impl ChatModel {
     }
 }
 
-/// Formats the number of unread messages, and how many of them mention the user.
-fn format_unread(info: &RoomInfo) -> String {
-    match info.unread {
-        (all, 0) => all.to_string(),
-        (all, mentions) => format!("{all}, {mentions} mentioning you"),
+/// Says that a room does not exist. Its name may be a guess at a subcommand of `syncnet`.
+fn missing_room(room: &str) -> String {
+    match room {
+        "help" | "rooms" => format!("room {room} does not exist; did you mean /{room}, or `syncnet --{room}`?"),
+        _ => format!("room {room} does not exist; /create {room} creates it"),
     }
 }

@@ -8,6 +8,7 @@ mod files;
 mod joined;
 mod notifications;
 mod restore;
+mod threads;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -71,6 +72,7 @@ enum PendingRequest {
     CreatePrivate(String),
     OwnRooms,
     Name(String),
+    Users,
     Rooms {
         first: bool,
     },
@@ -88,6 +90,7 @@ enum PendingRequest {
     FollowInbox,
     /// A command that shows or changes the notification settings of a room.
     Settings(RoomId, NotificationCommand),
+    Messages(threads::MessageRequest),
 }
 
 /// The state of the interactive chat.
@@ -183,7 +186,7 @@ impl ChatModel {
     /// Counts unacknowledged messages, including those that are waiting for a room switch.
     #[must_use]
     pub fn pending(&self) -> usize {
-        let text = |line: &&String| matches!(input::parse(line), ChatInput::Text(_));
+        let text = |line: &&String| matches!(input::parse(line), ChatInput::Text(_) | ChatInput::Me(_));
         self.pending_posts() + self.deferred.iter().filter(text).count()
     }
 
@@ -215,7 +218,10 @@ impl ChatModel {
     fn execute(&mut self, input: ChatInput, was_deferred: bool) {
         match input {
             ChatInput::Nothing => {}
-            ChatInput::Text(text) => self.post(text, was_deferred),
+            ChatInput::Text(text) => self.post(text, None, was_deferred),
+            ChatInput::Me(text) => self.post(format!("* {} {text}", self.name), None, was_deferred),
+            ChatInput::Messages(command) => self.execute_message_command(command, was_deferred),
+            ChatInput::Users => self.query(PendingRequest::Users, Query::Users { after: String::new() }),
             ChatInput::Create(room) => {
                 let or_find = false;
                 let operation = Operation::Create { room: room_name(&room), or_find };
@@ -249,6 +255,7 @@ impl ChatModel {
             ChatInput::Amend(amendment, words) => self.amend(amendment, &words),
             ChatInput::File(command) => self.execute_file_command(command),
             ChatInput::Since(ago) => self.since(ago),
+            ChatInput::SinceTime(text) => self.since_time(&text),
             ChatInput::Reply(text) => self.reply(&text, was_deferred),
             ChatInput::Search(text) => self.search(&text),
             ChatInput::Topic(Some(text)) => match self.current {
@@ -269,6 +276,7 @@ impl ChatModel {
             ChatInput::Ping => self.query(PendingRequest::Ping, Query::Ping),
             ChatInput::Status => self.query(PendingRequest::Status, Query::Status),
             ChatInput::Help => self.print_lines(input::HELP),
+            ChatInput::HelpOn(line) => self.print_lines(line),
             ChatInput::Quit => self.quit(),
             ChatInput::Wrong(text) => {
                 self.has_unsent_line = true;
@@ -335,7 +343,12 @@ impl ChatModel {
     /// Returns true if input is waiting for a room switch, or for a query that precedes its operation.
     #[must_use]
     pub fn has_deferred(&self) -> bool {
-        let is_waiting = |request| matches!(request, &PendingRequest::AlertAction(_) | &PendingRequest::Settings(..));
+        let is_waiting = |request| {
+            matches!(
+                request,
+                &PendingRequest::AlertAction(_) | &PendingRequest::Settings(..) | &PendingRequest::Messages(_)
+            )
+        };
         !self.deferred.is_empty() || self.requests.values().any(is_waiting)
     }
 
@@ -367,15 +380,14 @@ impl ChatModel {
         self.run_deferred();
     }
 
-    fn post(&mut self, text: String, was_deferred: bool) {
+    fn post(&mut self, text: String, parent: Option<Seq>, was_deferred: bool) {
         let Some(room) = self.current else {
             return self.report_no_room(None);
         };
         let is_queued = self.connection.server().is_none() || !self.connection.has_quorum() || self.session.is_none();
         let pending_request = PendingRequest::Post { text: text.clone(), announced: is_queued || was_deferred };
-        let dedup = None;
         (self.last_sent_room, self.has_unsent_line) = (Some(room), false);
-        self.submit(pending_request, Operation::Post { room, text: text.into(), dedup });
+        self.submit(pending_request, Operation::post_or_reply(room, text.into(), parent));
         if is_queued && !was_deferred {
             let pending = self.pending();
             self.note(&format!("… pending ({pending})"));
@@ -435,7 +447,7 @@ impl ChatModel {
     /// Deletes the current room. This is irreversible, so the user must confirm it by naming the room.
     fn delete_room(&mut self, name: &str) {
         match self.current_name() {
-            Some(current) if current.to_lowercase() == name.to_lowercase() => self.change_room(RoomChange::Deleted),
+            Some(_) if self.room_named(Some(name)) == self.current => self.change_room(RoomChange::Deleted),
             Some(current) => {
                 let current = render::sanitize(&current);
                 self.note(&format!("you are in {current}; type /delete {current} to delete it and all its messages"));
@@ -477,26 +489,16 @@ impl ChatModel {
             }
             Amendment::Reaction(reaction, is_on) => *is_on = !message.has_reaction(reaction, &self.name),
             Amendment::Reminder { text, .. } => *text = render::excerpt(&message.text()).into(),
-            Amendment::Text(_) | Amendment::Deleted | Amendment::Taken | Amendment::Settled | Amendment::Released => {}
+            Amendment::Text(_)
+            | Amendment::Deleted
+            | Amendment::Taken
+            | Amendment::Settled
+            | Amendment::Released
+            | Amendment::Pinned(_) => {}
         }
         let is_reminder = matches!(amendment, Amendment::Reminder { .. });
         let seq = message.reminded.filter(|_| is_reminder).unwrap_or(message.item.seq);
         self.submit(PendingRequest::Change, Operation::Amend { room: message.item.room, seq, amendment });
-    }
-
-    /// Posts a reply. It is an ordinary message that mentions the original author and quotes the start of the original,
-    /// so clients need no special support to display it.
-    fn reply(&mut self, text: &str, was_deferred: bool) {
-        if self.is_elsewhere(self.last_received_room) {
-            return;
-        }
-        if let (true, Some(name)) = (std::mem::take(&mut self.has_message_elsewhere), self.current_name()) {
-            let name = render::sanitize(&name);
-            return self
-                .note(&format!("✗ not sent: another room has new messages; repeat the command to reply in {name}"));
-        }
-        let Some((message, _)) = self.find_target("", Some(false)) else { return };
-        self.post(format!("@{} \"{}\": {text}", message.item.user, render::excerpt(&message.text())), was_deferred);
     }
 
     /// Returns true and warns the user if `last`, the room of the last message, is not the current room. This prevents
@@ -543,6 +545,14 @@ impl ChatModel {
         }
     }
 
+    fn since_time(&mut self, text: &str) {
+        match (self.current, self.clock.parse_option(text, jiff::Timestamp::now(), None)) {
+            (None, _) => self.report_no_room(None),
+            (Some(room), Ok(time_ms)) => self.replay(room, StartAt::Time(time_ms)),
+            (_, Err(text)) => self.note(&render::sanitize(&text)),
+        }
+    }
+
     fn search(&mut self, text: &str) {
         match search::parse_query(&search::split(text), &self.clock, jiff::Timestamp::now()) {
             Ok(search) => self.query(PendingRequest::Search, Query::Search { search, before: None }),
@@ -563,8 +573,8 @@ impl ChatModel {
 
     fn room_named(&self, name: Option<&str>) -> Option<RoomId> {
         let Some(name) = name else { return self.current };
-        let same = |room: &JoinedRoom| room.name.to_lowercase() == name.to_lowercase();
-        self.rooms.iter().find(|(_, room)| same(room)).map(|(&id, _)| id)
+        let find = |name: &str| self.rooms.iter().find(|(_, room)| room.name.to_lowercase() == name.to_lowercase());
+        find(name).or_else(|| find(name.strip_prefix('#')?)).map(|(&id, _)| id)
     }
 
     fn report_no_room(&mut self, name: Option<&str>) {

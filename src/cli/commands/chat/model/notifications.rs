@@ -86,6 +86,9 @@ impl ChatModel {
             // These are background queries, so their failure is not shown.
             (Some(PendingRequest::OwnRooms), _) => {}
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
+            (Some(PendingRequest::Users), ErrorCode::LoginNeeded) => {
+                self.note("the list of users requires an account: run `syncnet login`")
+            }
             (Some(PendingRequest::Inbox(_)), ErrorCode::LoginNeeded) => self.note(inbox::LOGIN_NEEDED),
             (Some(PendingRequest::AlertAction(action)), ErrorCode::NotYet) => self.finish_without_alerts(action, text),
             _ => self.note(&render::sanitize(text)),

@@ -1,0 +1,124 @@
+//! The chat's commands for replies, threads and pins.
+
+use super::super::input::MessageCommand;
+use super::{ChatModel, PendingRequest};
+use crate::cli::commands::timeline::Message;
+use crate::cli::commands::{listing, render};
+use crate::client::core::calls::{Query, Ticket};
+use crate::model::{Amendment, MessagePage, MessageQuery, Operation, Selection};
+use crate::types::{RoomId, Seq};
+
+/// A query for selected messages, with the pages received so far.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct MessageRequest {
+    room: RoomId,
+    purpose: Purpose,
+    received: MessagePage,
+}
+
+/// A change to the pins also starts with a query. An older server can reject that, but would close the connection each
+/// time that it receives an operation that it does not know.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Purpose {
+    /// Shows the messages, or this note if there are none.
+    Show(&'static str),
+    Pin(Seq),
+    /// Unpins the pinned message that contains these words.
+    Unpin(String),
+}
+
+/// Returns the message that a reply refers to. Threads are flat, so that of a reply is its own parent.
+fn thread_of(message: &Message) -> Seq {
+    message.item.reply_to().unwrap_or(message.first)
+}
+
+impl ChatModel {
+    pub(super) fn execute_message_command(&mut self, command: MessageCommand, was_deferred: bool) {
+        match command {
+            MessageCommand::ReplyTo { words, text } => match self.find_target(&words, None) {
+                Some((message, _)) => self.post_reply(&message, &text, was_deferred),
+                None => self.report_unsent(&text, "there is nothing to reply to"),
+            },
+            MessageCommand::Thread(words) => {
+                if let Some((message, _)) = self.find_target(&words, None) {
+                    self.select(Selection::Thread(thread_of(&message)), Purpose::Show("the thread no longer exists"));
+                }
+            }
+            MessageCommand::Pin(words) => {
+                if let Some((message, _)) = self.find_target(&words, None) {
+                    self.select(Selection::Pinned, Purpose::Pin(message.item.seq));
+                }
+            }
+            MessageCommand::Unpin(words) => self.select(Selection::Pinned, Purpose::Unpin(words.to_lowercase())),
+            MessageCommand::Pins => {
+                self.select(Selection::Pinned, Purpose::Show("no messages are pinned in this room"))
+            }
+        }
+    }
+
+    /// Replies to the last message from another user.
+    pub(super) fn reply(&mut self, text: &str, was_deferred: bool) {
+        if self.is_elsewhere(self.last_received_room) {
+            return;
+        }
+        if let (true, Some(name)) = (std::mem::take(&mut self.has_message_elsewhere), self.current_name()) {
+            let name = render::sanitize(&name);
+            return self
+                .note(&format!("✗ not sent: another room has new messages; repeat the command to reply in {name}"));
+        }
+        if let Some((message, _)) = self.find_target("", Some(false)) {
+            self.post_reply(&message, text, was_deferred);
+        }
+    }
+
+    /// Posts a reply. It mentions the author of the message, who is otherwise not notified.
+    fn post_reply(&mut self, message: &Message, text: &str, was_deferred: bool) {
+        let is_direct = self.rooms.get(&message.item.room).is_some_and(|room| room.is_direct);
+        let needs_mention = !is_direct && message.item.user != self.name;
+        let text = if needs_mention { format!("@{} {text}", message.item.user) } else { text.to_string() };
+        self.note(&format!("replying to \"{}\"", render::excerpt(&message.text())));
+        self.post(text, Some(thread_of(message)), was_deferred);
+    }
+
+    fn select(&mut self, selection: Selection, purpose: Purpose) {
+        let Some(room) = self.current else { return self.report_no_room(None) };
+        let request = MessageRequest { room, purpose, received: MessagePage { fresh: true, ..MessagePage::default() } };
+        self.query(PendingRequest::Messages(request), Query::Messages(MessageQuery::new(room, selection)));
+    }
+
+    pub(super) fn on_message_page(&mut self, ticket: Ticket, page: MessagePage) {
+        let Some(PendingRequest::Messages(mut request)) = self.requests.remove(&ticket) else { return };
+        if listing::append(&mut request.received, page) {
+            self.requests.insert(ticket, PendingRequest::Messages(request));
+            return;
+        }
+        let MessageRequest { room, purpose, received } = request;
+        match purpose {
+            Purpose::Show(note) if received.events.is_empty() && received.fresh => self.note(note),
+            Purpose::Show(_) => self.show_selection(&received),
+            Purpose::Pin(seq) => self.set_pinned(room, seq, true),
+            Purpose::Unpin(words) => {
+                let has_words = |message: &Message| message.text().to_lowercase().contains(&words);
+                let pins = received.messages().map(|(event, _)| Message::new(&event));
+                match &pins.filter(has_words).collect::<Vec<_>>()[..] {
+                    [] => self.note("no pinned message matches; /pins lists them"),
+                    [only] => self.set_pinned(room, only.first, false),
+                    several => self.note(&format!("{} pinned messages match; add words to select one", several.len())),
+                }
+            }
+        }
+    }
+
+    fn set_pinned(&mut self, room: RoomId, seq: Seq, is_on: bool) {
+        self.submit(PendingRequest::Change, Operation::Amend { room, seq, amendment: Amendment::Pinned(is_on) });
+    }
+
+    fn show_selection(&mut self, page: &MessagePage) {
+        for line in listing::message_lines(page, Some(self.clock.clone()), self.style) {
+            self.print(line);
+        }
+        if !page.fresh {
+            self.note(listing::OUT_OF_DATE);
+        }
+    }
+}

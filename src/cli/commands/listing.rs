@@ -1,0 +1,179 @@
+//! Commands that print a list and exit: `syncnet --rooms`, `tail --thread` and `tail --pinned`. The chat prints the same
+//! lines.
+
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::render::{self, Style};
+use super::requester::{Failure, Requester};
+use super::time::{LocalClock, format_utc};
+use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, json, print_error, timeline};
+use crate::cli::args::syncnet::Listing;
+use crate::client::core::calls::{Event, Options, Query};
+use crate::model::{MessagePage, MessageQuery, Privacy, RoomInfo, Selection};
+use crate::tls::trust::TlsConnector;
+
+/// How to print a list.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Format {
+    /// One JSON object per line.
+    Json,
+    /// Lines with times in UTC.
+    Piped,
+    /// Lines with local times.
+    Terminal(Style),
+}
+
+/// Prints the list and returns the exit code.
+#[must_use]
+pub fn run(options: Options, trust: TlsConnector, listing: &Listing, format: Format, timeout: Option<Duration>) -> u8 {
+    let mut out = Output::default();
+    let result = Requester::start(options, trust, timeout).and_then(|mut requester| match listing {
+        Listing::Rooms => list_rooms(&mut requester, format),
+        Listing::Messages(room, selection) => list_messages(&mut requester, room, selection, format),
+    });
+    let printed = result.map(|(lines, fresh)| {
+        lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush()).map(|()| fresh)
+    });
+    match printed {
+        Ok(Ok(true)) => EXIT_OK,
+        Ok(Ok(false)) => {
+            print_error(OUT_OF_DATE);
+            EXIT_NO_QUORUM
+        }
+        Ok(Err(stop)) => stop.code(),
+        Err((code, text)) => {
+            print_error(&text);
+            code
+        }
+    }
+}
+
+pub(super) const OUT_OF_DATE: &str = "no quorum; the list may be out of date";
+
+/// Returns the name of the room that `#ops` means: `ops` if that exists and `#ops` does not. Other names are unchanged.
+///
+/// # Errors
+/// Fails if no server responds in time.
+pub fn resolve_room(
+    options: &Options,
+    trust: &TlsConnector,
+    name: String,
+    timeout: Option<Duration>,
+) -> Result<String, Failure> {
+    let Some(plain) = name.strip_prefix('#') else { return Ok(name) };
+    let mut requester = Requester::start(Options { shows_key: true, ..options.clone() }, trust.clone(), timeout)?;
+    let mut look_up = |name: &str| requester.try_query(Query::Lookup { name: name.to_string(), fresh: true });
+    // A stale result counts too. Otherwise a message that waits for a quorum would create a public room with the sign.
+    let is_missing = matches!(look_up(&name)?, Ok(Event::Room { room: None, .. }) | Err(_));
+    let is_plain = is_missing && matches!(look_up(plain)?, Ok(Event::Room { room: Some(_), .. }));
+    Ok(if is_plain { plain.to_string() } else { name })
+}
+
+/// Returns the lines, and whether they are known to be current.
+fn list_rooms(requester: &mut Requester, format: Format) -> Result<(Vec<String>, bool), Failure> {
+    #[derive(Serialize)]
+    struct RoomJson<'a> {
+        room: &'a str,
+        topic: &'a str,
+        private: bool,
+        archived: bool,
+        messages: u64,
+        unread: u64,
+    }
+    // Only a lookup waits for the server to catch up, and tells whether it could.
+    let lookup = requester.try_query(Query::Lookup { name: "lobby".to_string(), fresh: true })?;
+    let (mut lines, mut event) = (Vec::new(), requester.query(Query::Rooms)?);
+    while let Event::Rooms { rooms, more, .. } = event {
+        lines.extend(rooms.iter().map(|info| match format {
+            Format::Json => json::to_json(&RoomJson {
+                room: &info.name,
+                topic: &info.topic,
+                private: info.privacy != Privacy::Everybody,
+                archived: info.is_archived,
+                messages: info.seq.0,
+                unread: info.unread.0,
+            }),
+            Format::Piped | Format::Terminal(_) => room_line(info),
+        }));
+        if !more {
+            break;
+        }
+        event = requester.next_page()?;
+    }
+    Ok((lines, !matches!(lookup, Ok(Event::Room { fresh: false, .. }))))
+}
+
+fn list_messages(
+    requester: &mut Requester,
+    name: &str,
+    selection: &Selection,
+    format: Format,
+) -> Result<(Vec<String>, bool), Failure> {
+    let room = match requester.query(Query::Lookup { name: name.to_string(), fresh: true })? {
+        Event::Room { room: Some(info), .. } => info.room,
+        Event::Room { fresh: false, .. } => return Ok((Vec::new(), false)),
+        _ => return Err((EXIT_REJECTED, format!("room {} does not exist", render::sanitize(name)))),
+    };
+    let mut all = MessagePage { fresh: true, ..MessagePage::default() };
+    let mut event = requester.query(Query::Messages(MessageQuery::new(room, selection.clone())))?;
+    while let Event::Messages { page, .. } = event
+        && append(&mut all, page)
+    {
+        event = requester.next_page()?;
+    }
+    if all.events.is_empty() && all.fresh {
+        print_error("no messages found");
+    }
+    let lines = match format {
+        Format::Json => all.messages().map(|(message, editor)| json::edited_message(name, &message, editor)).collect(),
+        Format::Piped => message_lines(&all, None, Style { colour: false }),
+        Format::Terminal(style) => message_lines(&all, Some(LocalClock::local()), style),
+    };
+    Ok((lines, all.fresh))
+}
+
+/// Adds a page to the earlier ones. Returns whether another follows.
+pub(super) fn append(all: &mut MessagePage, page: MessagePage) -> bool {
+    all.events.extend(page.events);
+    all.fresh &= page.fresh;
+    page.more.is_some()
+}
+
+/// Formats messages with their numbers. Without a clock, times are in UTC.
+pub(super) fn message_lines(page: &MessagePage, mut clock: Option<LocalClock>, style: Style) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (mut message, editor) in page.messages() {
+        if let (Some(editor), Some(text)) = (editor, message.what.text().map(str::to_string)) {
+            timeline::edit(&mut message, editor, &text);
+        }
+        let (day, time) =
+            clock.as_mut().map_or_else(|| (None, format_utc(message.time_ms)), |clock| clock.format(message.time_ms));
+        lines.extend(day.map(|day| style.dim(&day)));
+        lines.push(format!("{:>5}  {}", message.seq.0, style.event_line(time, &message)));
+    }
+    lines
+}
+
+/// Formats a room with its users, messages and topic.
+pub(super) fn room_line(info: &RoomInfo) -> String {
+    let kind = match (info.privacy, info.is_archived) {
+        (Privacy::Everybody, false) => "",
+        (Privacy::Everybody, true) => "(archived) ",
+        (_, true) => "(private, archived) ",
+        (_, false) => "(private) ",
+    };
+    let unread = if info.unread.0 > 0 { format!("({} unread) ", format_unread(info)) } else { String::new() };
+    let (name, topic) = (render::padded(&render::sanitize(&info.name), 20), render::sanitize(&info.topic));
+    format!("{name} {:>4} online {:>7} messages  {unread}{kind}{topic}", info.members, info.seq).trim_end().to_string()
+}
+
+/// Formats the number of unread messages, and how many of them mention the user.
+pub(super) fn format_unread(info: &RoomInfo) -> String {
+    match info.unread {
+        (all, 0) => all.to_string(),
+        (all, mentions) => format!("{all}, {mentions} mentioning you"),
+    }
+}

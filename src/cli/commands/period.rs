@@ -1,0 +1,253 @@
+//! Parses times and durations as people type them, and as SyncNet prints them.
+//!
+//! A time names a period as long as its precision, such as a day or a minute. The web UI follows the same rules, and
+//! both pass the cases in `tests/cases/times.json`.
+
+use std::ops::Range;
+
+use jiff::civil::{Date, DateTime, Time};
+use jiff::tz::{Offset, TimeZone};
+use jiff::{SignedDuration, Timestamp};
+
+use crate::types::Span;
+
+const MONTHS: &str = "january february march april may june july august september october november december";
+const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday";
+
+/// Parses a duration such as `10m`, `1h 30m` or `2 days`.
+pub(super) fn parse_duration(text: &str) -> Option<Span> {
+    let text = text.trim().to_lowercase();
+    let text =
+        ["a ", "an "].iter().find_map(|one| text.strip_prefix(one)).map_or(text.clone(), |unit| format!("1{unit}"));
+    let (mut rest, mut sum) = (text.as_str(), 0.0);
+    while !rest.is_empty() {
+        let (number, tail) = rest.split_at(rest.find(char::is_alphabetic)?);
+        let (unit, tail) = tail.split_at(tail.find(|c: char| !c.is_alphabetic()).unwrap_or(tail.len()));
+        let ms = match unit {
+            "ms" => 1.0,
+            "s" | "sec" | "secs" | "second" | "seconds" => 1e3,
+            "m" | "min" | "mins" | "minute" | "minutes" => 60e3,
+            "h" | "hr" | "hrs" | "hour" | "hours" => 3600e3,
+            "d" | "day" | "days" => 86_400e3,
+            "w" | "week" | "weeks" => 604_800e3,
+            _ => return None,
+        };
+        sum += number.trim().parse::<f64>().ok().filter(|number| *number >= 0.0)? * ms;
+        rest = tail.trim_start();
+    }
+    (!text.is_empty()).then_some(Span::from_ms(f64::min(sum, 1e15) as u64))
+}
+
+/// Parses a time into a period in Unix milliseconds. A time of day refers to its first occurrence that ends after
+/// `after` if that is given, and otherwise to its most recent occurrence.
+pub(super) fn parse(text: &str, zone: &TimeZone, now: Timestamp, after: Option<u64>) -> Option<Range<u64>> {
+    // Date lines are enclosed in dashes.
+    let typed = text.trim_matches(|c: char| c.is_whitespace() || c == '-');
+    let text = typed.to_lowercase();
+    if let Some(ago) = if text == "now" { Some(Span(0)) } else { parse_duration(text.trim_end_matches("ago")) } {
+        return unix_ms(now)?.checked_sub(ago.as_ms()).map(|at| at..at + 1);
+    }
+    if let Some(seconds) = text.strip_prefix('@') {
+        return period(Timestamp::from_second(seconds.parse().ok()?).ok()?, SignedDuration::from_secs(1));
+    }
+    if lacks_unit(&text) {
+        return None;
+    }
+    let (text, offset) = split_offset(&text);
+    let calendar = Calendar { zone: offset.map_or_else(|| zone.clone(), TimeZone::fixed), now, after };
+    calendar.parse_words(text).or_else(|| Calendar { zone: zone.clone(), now, after }.parse_iso(typed))
+}
+
+/// Returns whether a text is a number that could be a count, a duration or an hour.
+pub(super) fn lacks_unit(text: &str) -> bool {
+    (1..=3).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+fn unix_ms(at: Timestamp) -> Option<u64> {
+    u64::try_from(at.as_millisecond()).ok()
+}
+
+fn period(start: Timestamp, length: SignedDuration) -> Option<Range<u64>> {
+    Some(unix_ms(start)?..unix_ms(start.checked_add(length).ok()?)?)
+}
+
+/// Splits off a trailing `utc`, `z`, `+01:00` or `-0500`.
+fn split_offset(text: &str) -> (&str, Option<Offset>) {
+    if let Some(rest) = ["utc", "gmt", "z"].iter().find_map(|name| text.strip_suffix(name)) {
+        return (rest, Some(Offset::UTC));
+    }
+    let numeric = || {
+        let (rest, offset) = text.split_at(text.rfind(['+', '-']).filter(|at| text[..*at].contains(':'))?);
+        let number: i32 = Some(offset.replace(':', "")).filter(|digits| digits.len() == 5)?.parse().ok()?;
+        Some((rest, Some(Offset::from_seconds(number / 100 * 3600 + number % 100 * 60).ok()?)))
+    };
+    numeric().unwrap_or((text, None))
+}
+
+/// What is needed to place a date or a time of day.
+struct Calendar {
+    zone: TimeZone,
+    now: Timestamp,
+    after: Option<u64>,
+}
+
+impl Calendar {
+    /// Parses a date, a time of day, or both.
+    fn parse_words(&self, text: &str) -> Option<Range<u64>> {
+        let is_iso = text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('-');
+        let text = text.replace(" am", "am").replace(" pm", "pm").replace(|c| c == ',' || (is_iso && c == 't'), " ");
+        let words: Vec<&str> = text.split_whitespace().filter(|word| *word != "at").collect();
+        match words.split_last().and_then(|(last, date)| Some((parse_clock(last)?, date))) {
+            Some(((time, length), [])) => self.occurrence(time, length),
+            Some(((time, length), date)) => self.at(self.parse_date(date)?.to_datetime(time), length),
+            None => self.day(self.parse_date(&words)?),
+        }
+    }
+
+    /// Parses the other forms of ISO 8601, such as `20261201T083000`.
+    fn parse_iso(&self, text: &str) -> Option<Range<u64>> {
+        let length = SignedDuration::from_millis(1);
+        match (text.parse(), text.parse(), text.parse::<DateTime>()) {
+            (Ok(at), ..) => period(at, length),
+            (_, Ok(day), _) if text.len() == "20261201".len() => self.day(day),
+            (.., Ok(at)) => self.at(at, length),
+            _ => self.occurrence(text.parse().ok()?, length),
+        }
+    }
+
+    fn parse_date(&self, words: &[&str]) -> Option<Date> {
+        let today = self.zone.to_datetime(self.now).date();
+        let (one, other, year) = match *words {
+            ["today"] => return Some(today),
+            ["yesterday"] => return today.yesterday().ok(),
+            [name] if let Some(weekday) = position_of(name, WEEKDAYS) => {
+                let mut days = std::iter::successors(Some(today), |day| day.yesterday().ok());
+                return days.find(|day| usize::try_from(day.weekday().to_monday_zero_offset()) == Ok(weekday));
+            }
+            [name, ref date @ ..] if position_of(name, WEEKDAYS).is_some() => return self.parse_date(date),
+            // Only this order of numbers is unambiguous.
+            [date] => {
+                let [year, month, day] = *Vec::from_iter(date.split(['-', '/'])) else { return None };
+                let year = Some(year).filter(|year| year.len() == 4)?;
+                return Date::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?).ok();
+            }
+            [one, other] => (one, other, None),
+            [one, other, year] if year.len() == 4 => (one, other, Some(year.parse().ok()?)),
+            _ => return None,
+        };
+        let (month, day) = [(one, other), (other, one)]
+            .into_iter()
+            .find_map(|(month, day)| Some((i8::try_from(position_of(month, MONTHS)? + 1).ok()?, day.parse().ok()?)))?;
+        let latest_year = today.year() - i16::from((month, day) > (today.month(), today.day()));
+        Date::new(year.unwrap_or(latest_year), month, day).ok()
+    }
+
+    fn at(&self, at: DateTime, length: SignedDuration) -> Option<Range<u64>> {
+        period(self.zone.to_timestamp(at).ok()?, length)
+    }
+
+    fn day(&self, day: Date) -> Option<Range<u64>> {
+        let start = |day: Date| unix_ms(self.zone.to_timestamp(day.into()).ok()?);
+        Some(start(day)?..start(day.tomorrow().ok()?)?)
+    }
+
+    fn occurrence(&self, time: Time, length: SignedDuration) -> Option<Range<u64>> {
+        let from = self.after.and_then(|after| Timestamp::from_millisecond(after.cast_signed()).ok());
+        let day = self.zone.to_datetime(from.unwrap_or(self.now)).date();
+        let days = [day.yesterday().ok(), Some(day), day.tomorrow().ok()].into_iter().flatten();
+        let mut all = days.filter_map(|day| self.at(day.to_datetime(time), length));
+        match self.after {
+            Some(after) => all.find(|period| period.end > after),
+            None => all.rfind(|period| Some(period.start) <= unix_ms(self.now)),
+        }
+    }
+}
+
+/// Finds a name, or an abbreviation of at least three letters, in a list.
+fn position_of(word: &str, names: &str) -> Option<usize> {
+    names.split(' ').position(|name| word.len() >= 3 && name.starts_with(word))
+}
+
+/// Parses a time of day, and returns it with its precision.
+fn parse_clock(word: &str) -> Option<(Time, SignedDuration)> {
+    let half = [("am", 0), ("pm", 12)].iter().find_map(|(suffix, hours)| Some((word.strip_suffix(suffix)?, *hours)));
+    let digits = half.map_or(word, |(digits, _)| digits);
+    let (hour, rest) = digits.split_at(digits.find(':').or(half.map(|_| digits.len()))?);
+    let hour = match (hour.parse::<u8>().ok()?, half) {
+        (hour @ 1..=12, Some((_, hours))) => hour % 12 + hours,
+        (hour, None) => hour,
+        _ => return None,
+    };
+    let length = match rest.len() {
+        0 => SignedDuration::from_hours(1),
+        3 => SignedDuration::from_mins(1),
+        6 => SignedDuration::from_secs(1),
+        _ => SignedDuration::from_millis(1),
+    };
+    // The parser would ignore an offset.
+    let is_plain = rest.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b':' | b'.'));
+    Some((format!("{hour:02}{rest}").parse().ok().filter(|_| is_plain)?, length))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::util::rng::Rng;
+
+    #[derive(serde::Deserialize)]
+    struct Cases {
+        now: String,
+        valid: Vec<(String, String, u64)>,
+        invalid: Vec<String>,
+    }
+
+    /// The zone of the shared cases, without a need for the system's database.
+    fn berlin() -> TimeZone {
+        TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap()
+    }
+
+    fn ms(text: &str) -> u64 {
+        unix_ms(text.parse().unwrap()).unwrap()
+    }
+
+    #[test]
+    fn passes_the_shared_cases() {
+        let cases: Cases = serde_json::from_str(include_str!("../../../tests/cases/times.json")).unwrap();
+        let parse = |text| parse(text, &berlin(), cases.now.parse().unwrap(), None);
+        for (text, start, length) in &cases.valid {
+            assert_eq!(parse(text), Some(ms(start)..ms(start) + length), "{text}");
+        }
+        for text in &cases.invalid {
+            assert_eq!(parse(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn accepts_the_compact_forms_of_earlier_releases() {
+        for (text, start) in [
+            ("20261201", "2026-11-30T23:00:00Z"),
+            ("20261201T083000", "2026-12-01T07:30:00Z"),
+            ("2026-12-01T08:30+05", "2026-12-01T03:30:00Z"),
+            ("2026-12-01T08", "2026-12-01T07:00:00Z"),
+        ] {
+            let period = parse(text, &berlin(), "2026-12-20T02:00:00Z".parse().unwrap(), None);
+            assert_eq!(period.map(|period| period.start), Some(ms(start)), "{text}");
+        }
+    }
+
+    #[test]
+    fn any_text_gives_a_nonempty_period_or_nothing() {
+        let pieces = [
+            "2026", "-", "12", "1", ":", "30", " ", "t", "z", "+", "pm", "dec", "é", "İ", "@", "ago", "m", ".", "today",
+        ];
+        let (mut rng, mut parsed) = (Rng::new(3), 0);
+        for _ in 0..50_000 {
+            let text: String = (0..rng.between(1, 7)).filter_map(|_| rng.pick(&pieces).copied()).collect();
+            if let Some(period) = parse(&text, &berlin(), Timestamp::from_second(1_797_732_000).unwrap(), None) {
+                assert!(period.start < period.end, "{text}");
+                parsed += 1;
+            }
+        }
+        assert!(parsed > 500, "{parsed}");
+    }
+}

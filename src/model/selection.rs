@@ -1,0 +1,73 @@
+//! Queries for particular messages, wherever they are in a room's history, and for the user directory.
+
+use serde::{Deserialize, Serialize};
+
+use super::RoomEvent;
+use crate::types::{RoomId, Seq};
+
+/// Which messages of a room to read. The order of variants is part of the native protocol, and their names are those
+/// of the WebSocket protocol.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Selection {
+    /// The pinned messages. Requires feature level 7.
+    Pinned,
+    /// A message and its replies.
+    Thread(Seq),
+    /// At most `limits::MESSAGES_PER_PAGE` messages, by number.
+    Numbers(Vec<Seq>),
+}
+
+/// A request for one page of selected messages. The order of the fields is part of the native protocol.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MessageQuery {
+    pub room: RoomId,
+    pub selection: Selection,
+    /// The page has only messages with a higher number.
+    pub after: Seq,
+}
+
+impl MessageQuery {
+    /// Creates a request for the first page.
+    #[must_use]
+    pub fn new(room: RoomId, selection: Selection) -> MessageQuery {
+        MessageQuery { room, selection, after: Seq(0) }
+    }
+}
+
+/// Selected messages, without those that were deleted or have expired.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct MessagePage {
+    /// The messages, oldest first. An edited message has an empty text, and is followed by its latest edit.
+    pub events: Vec<RoomEvent<'static>>,
+    /// The `after` of the next page, if there is one.
+    pub more: Option<Seq>,
+    /// False if the server could not confirm with a quorum that it has the latest state.
+    pub fresh: bool,
+}
+
+impl MessagePage {
+    /// Returns each message with its current text, and the name of its last editor.
+    pub fn messages(&self) -> impl Iterator<Item = (RoomEvent<'static>, Option<&str>)> {
+        self.events.chunk_by(|_, next| !next.what.is_message()).filter_map(|events| {
+            let (mut message, edit) = (events.first()?.clone(), events.get(1));
+            if let Some(text) = edit.and_then(|edit| edit.what.text()) {
+                message.what.set_text(text.to_string());
+            }
+            Some((message, edit.map(|edit| &*edit.user)))
+        })
+    }
+}
+
+/// An account as all logged-in users see it. The field names are those of the WebSocket protocol, and the order of the
+/// fields is part of the native protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UserInfo {
+    pub name: String,
+    /// Whether the user has a session at a server that the responding one can reach.
+    pub online: bool,
+}
