@@ -4,6 +4,8 @@
 #[path = "terminal/alerts.rs"]
 mod alerts;
 mod support;
+#[path = "terminal/threads.rs"]
+mod threads;
 
 use support::cluster::{Cluster, Options};
 use support::terminal::Terminal;
@@ -138,7 +140,7 @@ fn a_direct_message_reaches_a_user_who_connects_later() {
     bob.expect_text("the last message is in ann & bob");
     bob.enter("/msg ann");
     bob.enter("/reply yes");
-    ann.expect_text("bob: @ann \"lunch?\": yes");
+    ann.expect_text("bob: (re: \"lunch?\") yes");
     ann.enter("/rename schemes");
     bob.expect_text("renamed the room to schemes");
     ann.enter("/remove bob");
@@ -165,7 +167,7 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     ann.enter("/msg nobody secret");
     ann.expect_text("not sent");
     ann.enter("/history");
-    ann.wait_until("history is shown", |ann| ann.count(": yes") == 2);
+    ann.wait_until("history is shown", |ann| ann.count("@ann yes") == 2);
     ann.enter("/edit secret");
     ann.expect_text("your last line was not sent");
     ann.enter("/mgs bob secret");
@@ -195,7 +197,7 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     bob.expect_text("plans was deleted or you no longer have access");
     bob.enter("/reply secret");
     bob.expect_text("the last message is in another room");
-    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["lunch?", "@ann \"lunch?\": yes"]);
+    assert_eq!(cluster.messages("server1", "ops").texts("text"), ["lunch?", "@ann yes"]);
 }
 
 fn assert_survives_crash_of(server: &str) {
@@ -412,18 +414,23 @@ fn invalid_utf_8_does_not_end_the_chat() {
 }
 
 #[test]
-fn a_partial_pasted_color_code_is_not_sent() {
+fn pasted_color_codes_are_removed() {
     let mut chat = offline_chat("xterm");
     chat.expect_prompt("");
-    chat.send_keys("\x1b[200~\x1b[31mFAILED \x1b[0mdb1\x1b[201~\r");
-    chat.expect_text("not sent: the line may contain fragments of color codes");
-    chat.expect_prompt("FAILED mdb1");
-    assert_eq!(chat.count("pending"), 0, "{chat:?}");
-    chat.send_keys("\x15");
-    // A color code that is recognized in full is removed without leaving fragments in the line.
-    chat.send_keys("\x1b[200~\x1b[31mFAILED\x1b[m db1\x1b[201~\r");
-    chat.expect_text("pending (1)");
-    assert_eq!(chat.count("> FAILED db1"), 1, "{chat:?}");
+    let colors = ["0m", "m", "01;34m", "1;31m", "38;5;196m", "0;1;38;2;1;2;3m", "91m", "K"];
+    for (n, color) in colors.into_iter().enumerate() {
+        // Not every terminal brackets a paste.
+        let (start, end) = if n % 2 == 0 { ("\x1b[200~", "\x1b[201~") } else { ("", "") };
+        chat.send_keys(format!("{start}\x1b[31mFAILED \x1b[{color}{n}m db1{end}\r"));
+        chat.expect_text(&format!("pending ({})", n + 1));
+        assert_eq!(chat.count(&format!("> FAILED {n}m db1")), 1, "{chat:?}");
+    }
+    chat.send_keys("\x1b[200~cut off\x1b[31\x1b[201~");
+    chat.expect_prompt("cut off");
+    chat.send_keys("\x15\x1b[200~one\x1b(B\x1b]8;;http://x/\x07 É\r\ntwo\x1b[0m\x1b[201~");
+    chat.expect_text("> one É");
+    chat.wait_until("the second line is in the editor", |chat| chat.rows().iter().any(|row| row.trim() == "two"));
+    assert_eq!(chat.count("pending (9)"), 0, "{chat:?}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod completion;
 pub mod input;
 pub mod model;
+mod paste;
 mod paths;
 mod screen;
 pub mod terminal;

@@ -13,10 +13,11 @@ use rustix::termios::{OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetat
 use rustyline::config::{ColorMode, CompletionType, Config};
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
-use rustyline::{Editor, ExternalPrinter};
+use rustyline::{Editor, EventHandler, ExternalPrinter};
 
 use super::completion::Completions;
 use super::model::{ChatModel, Effect};
+use super::paste::PasteFilter;
 use super::screen::AbovePrompt;
 use super::transfers::{ChatTransfers, Report};
 use crate::cli::commands::render::Style;
@@ -49,8 +50,8 @@ enum TerminalInput {
     Interrupt,
     /// Invalid UTF-8, which makes the editor discard the line typed so far.
     InvalidUtf8,
-    /// The line may be garbled, so it was put back into the editor instead of being sent. Holds the reason.
-    Mangled(&'static str),
+    /// The rest of a line with invalid UTF-8. It was put back into the editor instead of being sent.
+    Incomplete,
     /// Ctrl-D, or the terminal was closed.
     End,
 }
@@ -176,9 +177,6 @@ fn prompt(names: Completions) -> rustyline::Result<(Editor<Completions, FileHist
         config.color_mode(ColorMode::Forced).auto_add_history(true).completion_type(CompletionType::List).build();
     let mut editor: Editor<Completions, FileHistory> = Editor::with_config(config)?;
     editor.set_helper(Some(names));
-    if log::set_logger(&EditorLog).is_ok() {
-        log::set_max_level(log::LevelFilter::Debug);
-    }
     let printer = editor.create_external_printer().map_err(|error| {
         std::io::Error::other(format!(
             "cannot show a prompt on this terminal ({error}); set TERM, or use syncnet send and syncnet tail"
@@ -216,22 +214,19 @@ fn run_prompt(
         let _ = file.parent().map(std::fs::create_dir_all);
         let _ = editor.load_history(file);
     }
+    let paste = PasteFilter::new();
+    editor.bind_sequence(rustyline::Event::Any, EventHandler::Conditional(Box::new(paste.clone())));
     let (mut was_invalid, mut rest) = (false, String::new());
     while ready.recv_timeout(PROMPT_WAIT) != Err(RecvTimeoutError::Disconnected) {
         let line = editor.readline_with_initial("> ", (&std::mem::take(&mut rest), ""));
+        paste.reset();
         changed_flag.store(true, Ordering::Relaxed);
         let input = match line {
             Ok(line) => {
-                let reason =
-                    match (std::mem::take(&mut was_invalid), HAS_ESCAPE_FRAGMENT.swap(false, Ordering::Relaxed)) {
-                        (true, _) => Some("not sent: part of the line was lost; check the rest and press Enter"),
-                        (_, true) => Some("not sent: the line may contain fragments of color codes; remove them"),
-                        _ => None,
-                    };
                 // Let commands through, since they are not posted as messages.
-                if let Some(reason) = reason.filter(|_| !line.starts_with('/')) {
+                if std::mem::take(&mut was_invalid) && !line.starts_with('/') {
                     rest = line;
-                    TerminalInput::Mangled(reason)
+                    TerminalInput::Incomplete
                 } else {
                     // Save immediately, because the program may exit at any time.
                     if let Some(file) = history {
@@ -251,33 +246,6 @@ fn run_prompt(
             return;
         }
     }
-}
-
-/// Set when the editor consumed the start of an escape sequence and treated the rest as text.
-static HAS_ESCAPE_FRAGMENT: AtomicBool = AtomicBool::new(false);
-
-/// A logger that watches the line editor's log output, which is the only place where the editor reports an unsupported
-/// escape sequence.
-struct EditorLog;
-
-impl log::Log for EditorLog {
-    fn enabled(&self, metadata: &log::Metadata<'_>) -> bool {
-        metadata.target() == "rustyline"
-    }
-
-    fn log(&self, record: &log::Record<'_>) {
-        if self.enabled(record.metadata()) {
-            let text = record.args().to_string();
-            let sequence =
-                text.strip_prefix("unsupported esc sequence: \\E[").map(|sequence| sequence.trim_end_matches('\''));
-            // A complete sequence ends with a byte in this range.
-            if sequence.is_some_and(|sequence| !sequence.ends_with(|c| ('@'..='~').contains(&c))) {
-                HAS_ESCAPE_FRAGMENT.store(true, Ordering::Relaxed);
-            }
-        }
-    }
-
-    fn flush(&self) {}
 }
 
 struct TerminalChat {
@@ -342,7 +310,7 @@ impl TerminalChat {
                         Ok(TerminalInput::InvalidUtf8) => {
                             self.print("-- input discarded: not valid UTF-8; set your terminal's encoding to UTF-8");
                         }
-                        Ok(TerminalInput::Mangled(reason)) => self.print(&format!("-- {reason}")),
+                        Ok(TerminalInput::Incomplete) => self.print("-- not sent: part of the line was lost; check the rest and press Enter"),
                         Ok(TerminalInput::Interrupt | TerminalInput::End) | Err(_) => self.model.quit(),
                     }
                     if let Some(code) = self.drain() {
