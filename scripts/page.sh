@@ -2,7 +2,7 @@
 #
 # Tests the web UI: runs the cases that it shares with the Rust code, type-checks its scripts, then runs the scenarios in
 # tests/page in a real browser while servers fail. Exits with 77 (skipped) if Node.js, npm or Chromium is missing. The
-# shared cases need only Node.js.
+# shared cases need only Node.js. The scenario firefox says that it is skipped if Firefox is missing.
 #
 # Environment:
 #   ONLY      Comma-separated names of the scenarios to run [default: all tests]
@@ -15,6 +15,7 @@ if command -v node >/dev/null; then
     node tests/page/cases.mjs
 fi
 chromium=$(command -v chromium || command -v chromium-browser || command -v google-chrome || true)
+firefox=$(command -v firefox-esr || command -v firefox || true)
 if [[ -z $chromium ]] || ! command -v node >/dev/null || ! command -v npm >/dev/null; then
     echo "cannot run the browser tests: Node.js, npm or Chromium is not installed" >&2
     exit 77
@@ -28,4 +29,4 @@ fi
 node target/page/node_modules/typescript/bin/tsc --project tests/page/tsconfig.json
 # In CI, reuse the binaries from the test step. They were built with different settings, so Cargo would rebuild them.
 [[ ${CI:-} == true && -x target/debug/syncnetd ]] || cargo build --locked --quiet --bins
-node tests/page/run.mjs "$PWD/target/page/node_modules" "$PWD/target/debug/syncnetd" "$chromium" "${PICTURES:-}"
+node tests/page/run.mjs "$PWD/target/page/node_modules" "$PWD/target/debug/syncnetd" "$chromium" "$firefox" "${PICTURES:-}"

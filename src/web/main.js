@@ -1,478 +1,281 @@
-// The page: puts its parts together, and says which of them is shown.
+// The entry point: connects the client to the views, and the buttons and keys to their actions.
 
-import { dialog } from "./base/dialog.js";
-import { at, button, decoded, is_busy, make } from "./base/dom.js";
-import { is_reloading, reload_for_new_servers } from "./base/policy.js";
-import { BASE, SHARED_BASE, page_path } from "./base/site.js";
-import { always, here } from "./base/store.js";
-import { span } from "./base/time.js";
 import { about } from "./around/about.js";
+import { pick_recipients, show_users } from "./around/directory.js";
 import { listen, show_keys } from "./around/keys.js";
-import { offer, tell } from "./around/notify.js";
+import { Notifier, offer } from "./around/notify.js";
 import { Overview } from "./around/overview.js";
-import { People } from "./around/people.js";
+import { browse_rooms, new_room } from "./around/room_dialogs.js";
 import { Search } from "./around/search.js";
 import { settings, shade } from "./around/settings.js";
-import { count_for_you, draw_rooms, urgency } from "./around/sidebar.js";
+import { draw_rooms, is_listed, urgency } from "./around/sidebar.js";
 import { go_to } from "./around/switcher.js";
 import { greet, greeted } from "./around/welcome.js";
+import { at, is_busy } from "./base/dom.js";
+import { is_reloading, reload_for_new_servers } from "./base/policy.js";
+import { BASE } from "./base/site.js";
+import { here } from "./base/store.js";
 import { Cluster } from "./cluster/page.js";
-import { Servers, list } from "./cluster/servers.js";
-import { tracks } from "./cluster/tracks.js";
-import { FileCards } from "./files/cards.js";
-import { UploadRows } from "./files/upload_rows.js";
-import { Composer } from "./messages/composer.js";
-import { Messages } from "./messages/messages.js";
-import { count_untaken } from "./talk/alerts.js";
+import { Servers } from "./cluster/servers.js";
+import { run_command } from "./commands/run.js";
+import { RoomView } from "./shell/room_view.js";
+import { Router, link_to } from "./shell/router.js";
 import { Chat } from "./talk/chat.js";
-import { handling_of_message } from "./talk/handling.js";
+import { message_of } from "./talk/session.js";
 
-const LOBBY = "lobby";
 /** After a reconnect, nothing counts as read for this long, while the missed messages arrive. */
-const CATCH_UP = 1500;
-/** How often a tab tells the others which room the user is watching. */
-const WATCHING_EVERY = 1000;
+const CATCH_UP_MS = 1500;
+/** Changes within this time are drawn together. */
+const DRAW_DELAY_MS = 100;
+const OUTBOX_TICK_MS = 500;
 
 /** @typedef {import("./talk/rooms.js").Room} Room */
 
-/** @type {Room | null} */
-let current = null;
-/** Whether the user wanted to go where the page goes. */
-let is_asked = true;
-/** What to tell the user in the next room that opens. */
-let next_note = "";
-
+/** @type {Chat} */
 const chat = new Chat({
-  stranger: welcome,
-  // It needs no session, and so no majority.
-  welcomed: () => is_at_cluster() && !cluster.watch && show_cluster(),
-  opened(pause, lost) {
-    greeted();
-    at("me").textContent = at("author").textContent = chat.me;
-    if (pause && current) {
-      const changed = lost === chat.server ? `Reconnected to ${lost}` : `${lost} stopped responding, so you were switched to ${chat.server}`;
-      note(`${changed}. The interruption lasted ${span(pause)}; no messages were lost or duplicated.`);
-    }
+  login_needed: (error) => greet(chat, servers, error),
+  ready: (interruption) => {
+    // Without a quorum, no session can confirm the name.
+    if (!chat.has_quorum) greeted();
+    if (interruption && view.room) view.note(servers.describe(interruption));
+    if (view.room) view.messages.pause(CATCH_UP_MS);
     servers.look();
-    // It may have been shown before any server answered.
-    if (current && current.privacy !== "direct") chat.session.do({ join: { room: current.name } });
-    if (current) messages.pause(CATCH_UP);
     offer();
+    router.resume();
+    view.panel.reload();
   },
-  entered(room, position) {
-    const is_other = current !== room;
-    if (is_other) current?.leave();
-    current = room;
-    here.set("room", room.name);
-    show("at-messages", address(room));
-    at("topic").className = "";
-    head();
-    if (is_other) composer.open(room);
-    messages.open(room, chat.me, position);
-    people.draw(room);
-    if (next_note) note(next_note);
-    next_note = "";
-    pending();
-    later();
-    if (position) return;
-    // What is typed goes where the user has gone, and nowhere else.
-    if (is_asked) composer.focus();
-    else composer.text.blur();
+  opened: () => {
+    greeted();
+    if (view.room) chat.membership.enter(view.room);
+    router.resume();
+    draw_soon();
   },
-  item(room, { what, item: changed }, item) {
-    const is_open = room === current;
-    if (item.event === "placed" && item.person === chat.me && !item.standing && item.position > room.told) return chat.forget(room);
-    if (is_open && room.backlog_end === item.position) messages.add();
-    if (what === "people" || item.event === "placed") return is_open && people.change(room);
-    if (item.event === "titled" && item.position > room.told) retitle(room);
-    const is_news = item.position > room.told;
-    if (is_news) room.told = item.position;
-    if (is_open && is_news && what === "added" && item.seq === room.reading.seq + 1 && !(messages.is_reading && messages.is_following)) messages.mark_new();
-    if (is_open) messages.add();
-    if (!changed && what !== "older") return;
-    if (is_open && what === "changed" && changed) messages.change(changed);
-    if (is_open && what === "older") messages.older();
-    if (is_open && item.session === chat.session.state.id) pending();
-    later();
+  entered: (room, position) => {
+    router.room = room;
+    router.show("messages");
+    view.open(room, position);
   },
-  rooms() {
-    later();
-    if (current) people.change(current);
-    if (!current && !cluster.watch && !overview.view && !document.querySelector("dialog.welcome[open]")) travel(begin);
+  opening: () => {
+    if (view.room && chat.operations.opening) router.show("messages");
+    view.on_opening();
   },
-  counts() {
-    entitle();
-    later();
+  item: (room, news, event) => {
+    const is_new = event.position > room.told;
+    if (is_new && event.event === "placed" && event.person === chat.me && !event.standing)
+      return chat.rooms.forget(room);
+    if (is_new && event.event === "titled") on_renamed(room);
+    if (is_new) room.told = event.position;
+    view.on_item(room, news, event, is_new);
+    return draw_soon();
   },
-  notify(room, notice) {
-    const { room: watched, at: time } = always.get("watching", {});
-    const is_watched_elsewhere = !document.hasFocus() && watched === room.id && Date.now() - time < 2 * WATCHING_EVERY;
-    if (watched_room() !== room && !is_watched_elsewhere) tell(room, notice, chat.me, () => chat.open(room, notice.position));
+  rooms: () => {
+    if (view.room) view.people.change(view.room);
+    router.resume();
+    draw_soon();
   },
-  sent() {
-    pending();
-    messages.refresh();
+  counts: () => {
+    router.update_title();
+    draw_soon();
+  },
+  notify: (room, notice) => notifier.tell(room, notice),
+  sent: () => {
+    draw_outbox();
+    view.messages.refresh();
     overview.draw();
   },
-  uploads: draw_uploads,
-  note,
-  renamed() {
-    at("me").textContent = at("author").textContent = messages.me = chat.me;
-    later();
-  },
-  gone(room, unsent) {
-    later();
-    composer.staging.forget(room.id);
-    const name = room.title(chat.me);
-    const texts = [...unsent, room === current ? composer.text.value : ""].filter(Boolean);
-    const lost = texts.length ? ` Unsent messages: ${texts.map((text) => `“${text}”`).join(" ")}` : "";
-    if (room !== current) return lost && note(`${name} is no longer available.${lost}`);
-    current = null;
-    here.set("shown", null);
-    here.set("room", LOBBY);
-    is_asked = false;
-    go_home(`${name} was deleted, or you no longer have access.${lost}`);
-    is_asked = true;
-  },
-  async quorum(available) {
-    pending();
+  uploads: () => view.draw_outbox(),
+  note: (text) => view.note(text),
+  gone: (room, unsent) => on_gone(room, unsent),
+  quorum: async (available) => {
+    draw_outbox();
+    if (view.room) view.people.change(view.room);
     await servers.look();
-    note(available ? "Quorum restored. Sending any queued messages."
-      : `${list(servers.with("silent")) || "Most servers"} stopped responding. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`);
+    if (chat.me && available === chat.has_quorum) view.note(servers.describe_quorum());
   },
-  lost() {
-    servers.draw();
-    pending();
+  connection: () => {
+    if (!chat.link.is_up && !chat.rooms.is_loaded && chat.link.tried >= chat.link.urls.length) router.start_offline();
+    if (view.room) view.people.change(view.room);
+    draw_outbox();
   },
-  connecting: () => servers.draw(),
-  members() {
+  members: () => {
     if (cluster.watch) cluster.watch.servers = chat.link.servers;
     servers.draw();
   },
-  history_changed(unsent) {
-    const texts = unsent.map((text) => `“${text}”`).join(" ");
-    next_note = "The cluster’s history has changed, probably because it was restored from a backup. Earlier messages may be gone."
-      + (texts && ` These messages may not have been sent, and are now drafts: ${texts}`);
-    current = composer.room = null;
-    composer.staging.reset();
-    cards.reset();
-    here.set("shown", null);
-    history.replaceState(null, "");
-    later();
+  history_changed: () => {
+    view.close();
+    view.note(
+      "The cluster’s history has changed, probably because it was restored from a backup. Earlier messages may be gone.",
+    );
+    view.composer.staging.reset();
+    view.cards.reset();
+    router.room = null;
+    history.replaceState({}, "");
+    draw_soon();
   },
+  drafts: () => view.composer.room && view.composer.open(view.composer.room),
 });
 const servers = new Servers(chat);
 const cluster = new Cluster(chat);
 const overview = new Overview(chat, link_to);
-const people = new People(chat, (name) => composer.fill(`${composer.text.value}@${name} `));
-const search = new Search(chat, (room, position) => chat.open(room, position));
-const composer = new Composer({
-  act: (act) => chat.act(act),
-  upload: (room, text, files) => chat.uploads.send(room, text, files),
-  note,
-  sent() {
-    if (current?.is_cut) chat.open(current, 0);
-    else messages.skip();
-    pending();
-  },
-  people: () => people.names,
-  me: () => chat.me,
-  may_change: (item) => chat.may_change(item),
-});
-const cards = new FileCards(chat.file_channel, at("scroll"));
-const upload_rows = new UploadRows({
-  cancel: take_back,
-  retry: (upload) => chat.uploads.start(upload),
-  edit(upload) {
-    const { name, size, content } = upload.file;
-    take_back(upload);
-    if (content) composer.staging.put_back({ name, size, content });
-  },
-  discard: (upload) => chat.uploads.remove((other) => other === upload),
-});
-const messages = new Messages({
-  file: (attachment) => cards.element(attachment),
-  act: (act) => chat.handle(act),
-  handling: (item) => handling_of_message(chat, item),
-  change: (item) => composer.change(item),
-  may_change: (item) => chat.may_change(item) || chat.moderates(/** @type {Room} */ (current)),
-  address: (item) => link_to(/** @type {Room} */ (current).name, item.position),
-  older: (room) => chat.older(room),
-  newest: (room) => chat.open(room, 0),
-  again(sent) {
-    chat.session.drop(sent);
-    chat.act(sent.act);
-    pending();
-  },
-  shorten(sent) {
-    chat.session.drop(sent);
-    composer.fill(sent.act.post.text);
-    pending();
-  },
-  drop(sent) {
-    chat.session.drop(sent);
-    pending();
-  },
-  seen: (room, seq) => chat.unread.mark_read(room, seq),
-});
-
-/** What the page's address says: a room, and a place in it. @returns {{room: string, position?: number}} */
-function place() {
-  const encoded = location.hash.slice(1) || page_path();
-  const path = decoded(encoded);
-  // Links encode a slash in a name, so a room called "plans/2" does not capture the link to a message in "plans".
-  const [, room, position] = /^(.+)\/(\d+)$/.exec(encoded)?.map(decoded) ?? [];
-  if (room && (chat.named(room) || !chat.named(path))) return { room, position: Number(position) };
-  return { room: path.startsWith("join=") || path === "cluster" ? "" : path };
-}
-
-const is_at_cluster = () => page_path() === "cluster" && !location.hash;
-/** Returns the view that the address names, if any. */
-const addressed_view = () => /** @type {const} */ (["alerts", "inbox"]).find((view) => location.search === `?view=${view}` && !location.hash);
-/** Whether the browser has gone to an address by itself: then it knows that already. */
-let is_travelling = false;
-
-/** @param {() => void} go */
-function travel(go) {
-  is_travelling = true;
-  go();
-  is_travelling = false;
-}
-
-/** Opens what the address says, else the room where the user was. */
-function begin() {
-  const { room, position } = place();
-  if (is_at_cluster()) return show_cluster();
-  const view = addressed_view();
-  if (view) return show_overview(view);
-  // It may have another name by now.
-  const found = chat.rooms.get(history.state?.room) ?? chat.named(room || here.get("room", LOBBY));
-  if (found) return chat.open(found, position);
-  go_home();
-  // It may be private: another of that name must not be made by an address alone.
-  if (room) {
-    const box = dialog(`Room ${room} not found`, make("p", {}, "It doesn’t exist, or it’s private and you’re not a member."), make("p", {}, button("Create public room", () => {
-      box.close();
-      chat.make(room);
-    })));
-  }
-}
-
-/** A room has another name. Only the servers know whether it has a number behind it for this user. @param {Room} room */
-async function retitle(room) {
-  await chat.look_around();
-  if (room !== current) return;
-  composer.call(room);
-  if (document.body.classList.contains("at-messages")) travel(() => show("at-messages", address(room)));
-}
-
-/** To the room that is always there. @param {string} [why] */
-function go_home(why) {
-  const lobby = chat.named(LOBBY) ?? [...chat.rooms.values()][0];
-  if (lobby) chat.open(lobby);
-  if (why) note(why);
-}
-
-/** @param {Room} room */
-const address = (room) => `#${encodeURIComponent(room.name)}`;
-
-/** @param {string} room @param {number} position */
-function link_to(room, position) {
-  return `${SHARED_BASE}#${encodeURIComponent(room)}/${position}`;
-}
-
-/** Returns the room whose new messages the user sees as they arrive. */
-const watched_room = () => (messages.is_watched && messages.is_following ? current : null);
-
-let was_watching = false;
-/** Tells the other tabs not to notify about that room. */
-function share_watching() {
-  const room = watched_room();
-  if (room || was_watching) always.set("watching", room && { room: room.id, at: Date.now() });
-  was_watching = room !== null;
-}
-
-/** @param {string} what "at-rooms", "at-messages", "at-overview" or "at-cluster" @param {string} [address] relative to the base URL */
-function show(what, address) {
-  const searches = document.body.classList.contains("searches");
-  document.body.className = searches ? `${what} searches` : what;
-  at("chat").hidden = what === "at-cluster" || what === "at-overview";
-  at("overview").hidden = what !== "at-overview";
-  if (what !== "at-overview") overview.view = "";
-  later();
-  at("at-cluster").hidden = what !== "at-cluster";
-  at("to-cluster").toggleAttribute("aria-current", what === "at-cluster");
-  if (what !== "at-cluster") cluster.close();
-  if (!address || BASE + address === location.href) return;
-  const state = { room: what === "at-messages" ? current?.id : undefined };
-  if (is_travelling) history.replaceState(state, "", BASE + address);
-  else history.pushState(state, "", BASE + address);
-}
-
-function show_cluster() {
-  show("at-cluster", "cluster");
-  cluster.open();
-  entitle();
-}
-
-/** @param {"alerts" | "inbox"} view */
-function show_overview(view) {
-  show("at-overview", `?view=${view}`);
-  overview.view = view;
-  if (view === "inbox" && chat.account) chat.inbox.reload();
+const search = new Search(chat, () => view.panel.close());
+/** @type {RoomView} */
+const view = new RoomView(chat, (room, name, rest) => run_command({ chat, views: command_views, room, name, rest }));
+const notifier = new Notifier(chat, () => view.watched_room);
+const router = new Router(chat, (shown) => {
+  overview.view = shown === "alerts" || shown === "inbox" ? shown : "";
+  if (shown === "inbox" && chat.account && chat.is_ready) chat.inbox.reload();
+  if (shown === "cluster") cluster.open();
+  else cluster.close();
   overview.draw();
-  entitle();
-}
+  draw_soon();
+});
 
-/** Sets the tab's title. */
-function entitle() {
-  const [mine, untaken] = [count_for_you(chat.rooms.values()), count_untaken(chat.alerts.all)];
-  const place = { alerts: "Alerts", inbox: "Inbox", "": at("at-cluster").hidden ? current?.title(chat.me) : "Cluster" }[overview.view];
-  document.title = [mine && `(${mine})`, untaken && `[${untaken} firing]`, place && `${place} ·`, "SyncNet"].filter(Boolean).join(" ");
-}
-
-/** @param {string} fault */
-async function welcome(fault) {
-  const live = document.createElement("div");
-  greet(chat, fault, live);
-  const [past] = await Promise.all([chat.ask({ type: "past" }), servers.look()]);
-  if (!past.changes) return;
-  live.className = "live";
-  const [sentence] = servers.sentence();
-  live.append(Object.assign(document.createElement("p"), { className: "why", textContent: sentence }),
-    tracks(past, chat.link.servers.map(({ id }) => id), chat.server, chat.link.roles));
-}
-
-/** Something that only this reader is told. @param {string} text */
-function note(text) {
-  if (!current) return;
-  const { what, item } = current.note(text);
-  if (what === "added" && item) messages.add();
-  else if (item) messages.change(item);
-}
+/** @type {import("./commands/run.js").Views} */
+const command_views = {
+  print: (text) => {
+    view.show_end();
+    view.note(text, true);
+  },
+  search: (text) => search.show(text),
+  show_inbox: () => router.show("inbox"),
+  show_cluster: () => router.show("cluster"),
+  show_thread: (seq) => view.room && view.panel.show(view.room, seq),
+  show_pins: () => view.room && view.panel.show(view.room, "pinned"),
+  cards: view.cards,
+  cancel_uploads: () => {
+    view.cancel_uploads();
+    view.cards.cancel_downloads();
+  },
+};
 
 let is_due = false;
-/** Draws the rooms soon: many messages at once are one change. */
-function later() {
+/** Draws all that depends on the client's state, soon. */
+function draw_soon() {
   if (is_due) return;
   is_due = true;
   setTimeout(() => {
     is_due = false;
-    // What is under the finger stays.
-    if (is_busy()) return later();
-    draw_rooms(chat.rooms.values(), chat.alerts, at("chat").hidden ? null : current, chat.me, (room) => chat.open(room));
+    // What is being pressed must stay.
+    if (is_busy()) return draw_soon();
+    at("me").textContent = at("author").textContent = chat.me;
+    draw_rooms(chat, at("chat").hidden ? null : view.room);
     overview.draw();
-    head();
-    entitle();
-    share_watching();
-    if (!current) return;
-    messages.permit(`${chat.account} ${chat.moderates(current)}`);
-    messages.refresh();
-    messages.bar();
-  }, 100);
+    router.update_title();
+    notifier.share_watching();
+    return view.draw();
+  }, DRAW_DELAY_MS);
 }
 
-function head() {
-  if (!current) return;
-  const [{ topic }, alerts] = [current, chat.alerts.in_room(current.id)];
-  at("title").textContent = current.title(chat.me);
-  at("topic").textContent = topic;
-  at("topic").hidden = !topic;
-  at("firing").hidden = !alerts.length;
-  at("firing").textContent = `${alerts.length} firing`;
-  at("firing").className = count_untaken(alerts) ? "" : "taken";
-}
-
-function pending() {
-  messages.wait(chat.session.sent, chat.link.is_up && chat.has_quorum);
-  draw_uploads();
+/** Shows what waits to be sent, and why. */
+function draw_outbox() {
+  view.draw_outbox();
   servers.draw();
 }
-setInterval(() => chat.session.sent.length && pending(), 500);
 
-function draw_uploads() {
-  const uploads = chat.uploads.all.filter(({ room }) => room === current?.id);
-  if (upload_rows.draw(uploads, chat.me, chat.link.is_up && chat.has_quorum) && messages.is_following) messages.follow();
+/**
+ * Only the servers know whether the new name has a number after it for this user.
+ * @param {Room} room
+ * @returns {Promise<void>}
+ */
+async function on_renamed(room) {
+  await chat.rooms.refresh();
+  if (room !== view.room) return;
+  view.composer.draw();
+  router.rename();
 }
 
-/** Cancels an upload, and keeps its text as a draft. @param {import("./files/uploads.js").Upload} upload */
-function take_back(upload) {
-  const room = chat.rooms.get(upload.room);
-  chat.uploads.remove((other) => other === upload);
-  if (room) composer.restore(room, upload.text);
+/**
+ * @param {Room} room A room that is deleted, or that the user can no longer read.
+ * @param {string[]} unsent
+ */
+function on_gone(room, unsent) {
+  const is_open = room === view.room;
+  const texts = [...unsent, view.composer.room === room ? view.composer.text.value : ""].filter(Boolean);
+  const lost = texts.length ? ` Unsent messages: ${texts.map((text) => `“${text}”`).join(" ")}` : "";
+  const name = room.title(chat.me);
+  view.composer.staging.forget(room.id);
+  if (is_open) {
+    view.close();
+    here.set("shown", null);
+    router.room = null;
+    router.go_home();
+    // What the user goes on typing must not land in another room.
+    view.composer.text.blur();
+  }
+  const cause = chat.rooms.leaving.has(room.id)
+    ? `You left ${name}.`
+    : `${name} was deleted, or you no longer have access.`;
+  if (is_open || lost) view.note(cause + lost);
+  draw_soon();
 }
 
-// --- What the user does --------------------------------------------------------------------------
+/** Opens the switcher. */
+function jump() {
+  go_to(chat, (text) => search.show(text));
+}
 
-const go = () => {
-  chat.look_around();
-  go_to(chat, people.names, (text) => search.show(text));
+/** @type {Record<string, () => void>} */
+const CLICKS = {
+  go: jump,
+  find: () => search.show(),
+  pins: command_views.show_pins,
+  title: () => view.room && about(chat, view.room, command_views.show_pins),
+  details: () => CLICKS.title(),
+  who: () => document.body.classList.toggle("shows-people"),
+  settings: () => settings(chat, show_keys),
+  keys: show_keys,
+  "new-room": () => new_room(chat),
+  "new-direct": () => pick_recipients(chat),
+  "all-rooms": () => browse_rooms(chat),
+  "all-users": () => show_users(chat),
+  back: () => router.back(),
+  "back-too": () => router.back(),
+  "overview-back": () => router.back(),
+  "to-alerts": () => router.show("alerts"),
+  "to-inbox": () => router.show("inbox"),
+  "to-cluster": () => router.show("cluster"),
+  quiet: () => router.show("cluster"),
 };
-const look_here = () => current && search.show(`in:${current.name} `);
-let alarm = 0;
+for (const [id, action] of Object.entries(CLICKS)) {
+  at(id).addEventListener("click", (event) => {
+    event.preventDefault();
+    action();
+  });
+}
 
-/** @param {string} id @param {(event: Event) => void} does */
-const on = (id, does) => at(id).addEventListener("click", does);
-on("go", go);
-on("find", () => search.show());
-on("title", () => current && about(chat, current));
-on("topic", () => at("topic").classList.toggle("whole"));
-on("who", () => document.body.classList.toggle("shows-people"));
-on("settings", () => settings(chat, show_keys));
-on("keys", show_keys);
-on("back", () => show("at-rooms"));
-on("back-too", () => show("at-rooms"));
-on("firing", () => {
-  const all = current ? chat.alerts.in_room(current.id) : [];
-  if (current && all.length) chat.open(current, all[alarm % all.length].position);
-  alarm += 1;
-});
-on("overview-back", () => show("at-rooms"));
-for (const view of /** @type {const} */ (["alerts", "inbox"])) {
-  on(`to-${view}`, (event) => {
-    event.preventDefault();
-    show_overview(view);
-  });
-}
-for (const id of ["to-cluster", "quiet"]) {
-  on(id, (event) => {
-    event.preventDefault();
-    show_cluster();
-  });
-}
 listen({
-  go,
-  search: (is_here) => (is_here ? look_here() : search.show()),
-  next(step) {
-    const all = [...chat.rooms.values()].filter((room) => room === current || urgency(room) || step < 0);
-    const next = all[(all.indexOf(/** @type {Room} */ (current)) + step + all.length) % all.length];
-    if (next && next !== current) chat.open(next);
+  go: jump,
+  search: (is_here) => search.show(is_here && view.room ? `in:${view.room.name.replace(/.* .*/, '"$&"')} ` : undefined),
+  next: (step) => {
+    const all = [...chat.rooms.values()].filter(
+      (room) => room === view.room || (is_listed(chat, room) && (step < 0 || urgency(room))),
+    );
+    const next = all[(all.findIndex((room) => room === view.room) + step + all.length) % all.length];
+    if (next && next !== view.room) chat.subscriptions.open(next);
   },
-  escape() {
+  escape: () => {
     search.close();
-    composer.focus();
+    view.panel.close();
+    view.composer.focus();
   },
-  write: () => composer.focus(),
+  write: () => view.composer.focus(),
 });
-addEventListener("popstate", () => chat.session.is_open && travel(begin));
-for (const type of ["blur", "visibilitychange"]) addEventListener(type, share_watching);
-setInterval(share_watching, WATCHING_EVERY);
 
 shade();
 at("me").textContent = at("author").textContent = chat.me;
-const first_view = chat.me && addressed_view();
-if (first_view) show_overview(first_view);
-else if (chat.me && !place().position && !page_path()) chat.restore(place().room);
-// The outbox belongs to the tab: it survives a reload, and ends when the tab is closed.
+router.start();
+setInterval(() => chat.outbox.all.length && draw_outbox(), OUTBOX_TICK_MS);
+// Queued messages are stored, but they are sent only while a tab is open.
 addEventListener("beforeunload", (event) => {
-  const is_sending = chat.session.waiting.some(({ act }) => act.post) || chat.uploads.is_active;
+  const is_sending = chat.outbox.waiting.some(message_of) || chat.uploads.is_active || view.composer.has_unsaved_text;
   if (!chat.is_left && !is_reloading && is_sending) event.preventDefault();
 });
 addEventListener("pagehide", () => {
-  if (current) chat.keep(current);
-  // An upload ends with the page. Only its last step is in the outbox.
-  if (!chat.is_left) chat.uploads.all.filter(({ state }) => state !== "posting").reverse().forEach(take_back);
+  if (view.room) chat.subscriptions.remember(view.room);
+  if (!chat.is_left) view.cancel_uploads();
 });
-reload_for_new_servers(chat.link, () => composer.staging.has_files || chat.uploads.all.length > 0 || cards.is_downloading ||
-  composer.changing !== null || chat.session.sent.some((sent) => sent.is_long) || document.querySelector("dialog[open] :is(input, textarea)") !== null);
+reload_for_new_servers(chat.link, () => {
+  const has_files = view.composer.staging.has_files || chat.uploads.all.length > 0 || view.cards.is_downloading;
+  return has_files || view.composer.has_unsaved_text || document.querySelector("dialog[open] input") !== null;
+});
 navigator.serviceWorker?.register(`${BASE}worker.js`).catch(() => {});

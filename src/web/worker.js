@@ -42,3 +42,14 @@ addEventListener("fetch", (event) => {
   const late = new Promise((done) => setTimeout(done, PATIENCE));
   event.respondWith(Promise.race([usable, late]).then(async (response) => response ?? (await caches.match(key)) ?? fresh));
 });
+
+// On a phone, notifications belong to the worker. One leads to its message, in an open window if there is one.
+addEventListener("notificationclick", (event) => {
+  const { data } = event.notification;
+  event.notification.close();
+  event.waitUntil(self.clients.matchAll({ type: "window" }).then(([client]) => {
+    if (!client) return self.clients.openWindow(data?.url ?? BASE);
+    if (data) client.postMessage(data);
+    return client.focus();
+  }));
+});

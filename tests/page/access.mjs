@@ -3,9 +3,19 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { cluster, modules, person, until } from "./stage.mjs";
+import { cluster, modules, person, pictures, until } from "./stage.mjs";
 
 const axe = readFileSync(join(modules, "axe-core/axe.min.js"), "utf8");
+
+/** Checks what a page shows now. */
+export async function audit(page, screen) {
+  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe);
+  const { violations } = await page.evaluate(() => globalThis.axe.run({ resultTypes: ["violations"] }));
+  if (pictures) await page.screenshot({ path: join(pictures, `${screen}.png`) });
+  const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+  const told = serious.map(({ id, nodes }) => `${id}: ${nodes.map((node) => `${node.html} ${node.failureSummary}`).join("\n")}`);
+  assert.deepEqual(told, [], screen);
+}
 
 export default async function access() {
   const { http, post, end } = await cluster();
@@ -20,12 +30,7 @@ export default async function access() {
     const check = async (screen) => {
       for (const colorScheme of ["light", "dark"]) {
         await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-        await page.evaluate(axe);
-        const { violations } = await page.evaluate(() => globalThis.axe.run({ resultTypes: ["violations"] }));
-        const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-        const told = serious.map(({ id, nodes }) => `${id}: ${nodes.map((node) => `${node.html} ${node.failureSummary}`).join("\n")}`);
-        assert.deepEqual(told, [], `${screen}, ${colorScheme}`);
-        await mara.pictured(`${screen}-${colorScheme}`);
+        await audit(page, `${screen}-${colorScheme}`);
       }
     };
     await check("chat");
@@ -62,9 +67,7 @@ export default async function access() {
     const welcome = await stranger.newPage();
     await welcome.goto(`http://127.0.0.1:${http[0]}/`);
     await welcome.waitForSelector(".live .tracks");
-    await welcome.evaluate(axe);
-    const faults = await welcome.evaluate(async () => (await globalThis.axe.run()).violations.filter(({ impact }) => impact === "serious" || impact === "critical").map(({ id }) => id));
-    assert.deepEqual(faults, []);
+    await audit(welcome, "welcome");
   } finally {
     await end();
   }

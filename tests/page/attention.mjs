@@ -1,6 +1,6 @@
 // Emulates a hidden tab and an unfocused window, which a headless browser does not have, and records notifications.
 
-import { person, until } from "./stage.mjs";
+import { person, text_of, until } from "./stage.mjs";
 
 export const PASSWORD = "correct horse battery";
 
@@ -51,31 +51,16 @@ function emulate() {
  */
 export async function on_call(name, port, options = {}) {
   const user = await person(name, port, { init: emulate, ...options });
-  const { page } = user;
+  const { page, shows } = user;
   await page.click("#offer >> text=Turn on");
   /** @returns {Promise<string[]>} */
   const notifications = () => page.evaluate(() => window.notifications);
-  /** @type {(selector: string) => Promise<string>} */
-  const text_of = (selector) =>
-    page.evaluate(
-      (one) => [...document.querySelectorAll(one)].map((element) => element.textContent).join("\n"),
-      selector,
-    );
-  /** @type {(selector: string, pattern: RegExp) => Promise<void>} */
-  const shows = (selector, pattern) =>
-    until(`${name} sees ${pattern} in ${selector}`, async () => pattern.test(await text_of(selector))).catch(
-      async (error) => {
-        await user.pictured("failure");
-        throw new Error(`${error.message}, which has: ${(await text_of(selector)).slice(-1000)}`);
-      },
-    );
   await shows("#views", /^\s*Alerts(\d+ \w+)?\s*Inbox(\d+ unread|not loaded)?\s*$/);
   if (options.password) await shows("#inbox-count", /^(\d+ unread)?$/);
   return {
     ...user,
     notifications,
-    text_of,
-    shows,
+    text_of: (selector) => text_of(page, selector),
     attention: (state) => page.evaluate((next) => window.set_attention(next), state),
     is_notified: (text) =>
       until(`${name} is notified of ${text}`, async () => (await notifications()).some((one) => one.includes(text))),

@@ -1,7 +1,13 @@
-// Runs the cases that the web UI shares with the Rust code. This needs only Node.js.
+// Runs the cases that the web UI shares with the Rust code, and those of its other parsers. This needs only Node.js.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import process from "node:process";
+import { find_links } from "../../src/web/base/links.js";
+import { parse_time } from "../../src/web/base/parse_time.js";
+import { ALIASES, COMMANDS, parse_input } from "../../src/web/commands/parse.js";
+import { find_terms } from "../../src/web/search/highlight.js";
+import { parse_query } from "../../src/web/search/query.js";
 import { find_mentions } from "../../src/web/talk/mentions.js";
 import { Timeline } from "../../src/web/talk/timeline.js";
 
@@ -51,4 +57,60 @@ for (const [text, expected] of cases) {
     text,
   );
 }
-console.log(`cases: ok, ${timelines.length} timelines and ${cases.length} texts`);
+
+const times = load("times");
+const now = Date.parse(times.now);
+process.env.TZ = times.zone;
+for (const [text, start, length] of times.valid) {
+  assert.deepEqual(parse_time(text, now), { start: Date.parse(start), length }, text);
+}
+for (const text of times.invalid) assert.equal(parse_time(text, now), null, text);
+
+const { queries, matches } = load("searches");
+for (const { text, error, ...expected } of queries) {
+  if (error) assert.ok(parse_query(text, now).error?.includes(error), text);
+  else assert.deepEqual(parse_query(text, now), expected, text);
+}
+for (const [text, term, is_match] of matches) {
+  assert.equal(find_terms(text, [term]).length > 0, is_match, `${term} in ${text}`);
+}
+assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "der"]), [
+  [0, 10],
+  [11, 17],
+]);
+
+const { commands, aliases } = load("commands");
+assert.deepEqual(Object.keys(COMMANDS).sort(), commands.sort());
+assert.deepEqual(ALIASES, aliases);
+for (const [input, expected] of [
+  ["hello /join", { text: "hello /join" }],
+  ["//etc is full", { text: "/etc is full" }],
+  ["  /etc/hosts", { text: "  /etc/hosts" }],
+  [" /TELL ann  a secret", { command: "msg", rest: "ann  a secret" }],
+  ["/edit\n  a: 1\n  b: 2", { command: "edit", rest: "  a: 1\n  b: 2" }],
+  ["/", { command: "help", rest: "" }],
+]) {
+  assert.deepEqual(parse_input(input), expected, input);
+}
+for (const input of ["/mgs ann a secret", "/constructor", "/var/log is full", "/join", "/msg"]) {
+  assert.ok(parse_input(input).error, input);
+}
+
+// A text is its URL unless the URLs follow it.
+for (const [text, ...urls] of [
+  ["https://x.test/?g=(a:(b:c))"],
+  ["https://x.test/?q=x[5m]"],
+  ['https://x.test/?q=up{job="api"}'],
+  ["https://x.test/a。次に", "https://x.test/a"],
+  ["(see https://x.test/a_(b)), or <http://y.test>.", "https://x.test/a_(b)", "http://y.test"],
+  ['{"a":"https://x.test/a","b":"https://x.test/b"}', "https://x.test/a", "https://x.test/b"],
+]) {
+  assert.deepEqual(
+    find_links(text).map((range) => text.slice(...range)),
+    urls.length ? urls : [text],
+  );
+}
+assert.deepEqual(find_links("https://... javascript:alert(1)"), []);
+
+const shared = [timelines, cases, times.valid, times.invalid, queries, matches].flat(1).length;
+console.log(`cases: ok, ${shared} of them shared`);

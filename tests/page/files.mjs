@@ -284,7 +284,7 @@ async function failover(mara, jonas, { running }) {
   await mara.says("chat does not wait");
   await jonas.sees("chat does not wait");
   running[0].kill("SIGKILL");
-  await mara.sees("server1 stopped responding");
+  await mara.sees("The connection to server1 was lost");
   await allow(mara, Infinity);
   assert.ok((await download(jonas, "core.bin")).equals(dump));
   await mara.page.locator("#uploads li").waitFor({ state: "detached" });

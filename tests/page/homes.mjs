@@ -42,10 +42,12 @@ export default async function homes() {
     const right = await page.evaluate(() => {
       const table = document.querySelector("#homes");
       table.scrollIntoView();
-      return table.getBoundingClientRect().right;
+      return Math.max(
+        ...[...document.querySelectorAll("#homes, #cluster td svg")].map((one) => one.getBoundingClientRect().right),
+      );
     });
     await pictured("homes-phone");
-    assert.ok(right > 0 && right <= 320, `the table ends at ${right} px`);
+    assert.ok(right > 0 && right <= 320, `the tables and their bars end at ${right} px`);
   } finally {
     await end();
   }

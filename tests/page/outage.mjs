@@ -43,7 +43,7 @@ export default async function outage() {
     const said = Array.from({ length: 5 }, (_, n) => `during the outage ${n}`);
     for (const text of said) await mara.says(text);
     await mara.sees(said.at(-1));
-    await mara.sees("server1 stopped responding, so you were switched to server");
+    await mara.sees("The connection to server1 was lost, so you were switched to server");
     await until("all is stored", () => mara.page.evaluate(() => !document.querySelector("#pending").childElementCount));
     const stored = async (texts) => (await texts()).filter((text) => text.startsWith("during"));
     assert.deepEqual(await stored(mara.texts), said, "once and in order");
@@ -58,7 +58,7 @@ export default async function outage() {
     // Without a majority messages wait, also through a reload, and are sent when it is back.
     running[2].kill("SIGKILL");
     await until("the majority is lost", () => mara.page.evaluate(() => document.querySelector("#quiet").classList.contains("burns")));
-    await mara.sees("server1 and server3 stopped responding");
+    await mara.sees("server2 can’t reach server1 and server3");
     await mara.says("waits for a majority");
     const warned = mara.page.waitForEvent("dialog").then((warning) => warning.accept());
     await Promise.all([warned, mara.page.reload()]);

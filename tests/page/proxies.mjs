@@ -183,12 +183,9 @@ async function without_public_url() {
   );
 }
 
-/** Runs the scenarios. */
+/** @returns {Promise<string | void>} Why the scenarios were skipped, if they were. */
 export default async function proxies() {
-  if (!installed("nginx") || !installed("haproxy")) {
-    console.log("proxies: skipped, because nginx or haproxy is not installed");
-    return;
-  }
+  if (!installed("nginx") || !installed("haproxy")) return "nginx or HAProxy is not installed";
   await below_a_path();
   await at_the_root();
   await without_public_url();

@@ -62,6 +62,7 @@ export default async function rooms() {
       await tab.keyboard.press("Control+k");
       await tab.fill("#wanted", "@plans");
       await tab.keyboard.press("Enter");
+      await tab.getByText("Several have this name").waitFor();
       assert.equal(await tab.getAttribute("#text", "placeholder"), "Message plans (private room)");
       await tab.locator("#choices li", { hasText: "public room" }).click();
       await tab.getByPlaceholder("Message #@plans (public room)").waitFor();
@@ -79,7 +80,8 @@ export default async function rooms() {
     await jonas.sees("it is on thursday edited");
     const row = jonas.page.locator("#log > li", { hasText: "it is on thursday" });
     await row.hover();
-    await row.getByRole("button", { name: "Like" }).click();
+    await row.getByRole("button", { name: "React" }).click();
+    await jonas.page.getByRole("button", { name: "👍" }).click();
     await until("mara sees who agrees", () => mara.page.evaluate(() => document.querySelector("#log").textContent.includes("👍 jonas")));
     const own = mara.page.locator("#log > li", { hasText: "it is on thursday" });
     await own.hover();
@@ -105,7 +107,8 @@ export default async function rooms() {
 
     // Whoever leaves a private room is out of it.
     await jonas.page.click("#title");
-    await jonas.page.click(".box button:has-text('Leave')");
+    await jonas.page.click(".box >> text='Leave room'");
+    await jonas.page.click(".box >> text='Leave'");
     await until("it is gone", async () => (await jonas.page.locator("#rooms").getByText("plans", { exact: true }).count()) === 0 && (await jonas.title()) === "lobby");
     await jonas.goes("ops");
 

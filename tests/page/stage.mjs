@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 
-export const [modules, syncnetd, chromium, pictures] = process.argv.slice(2);
+export const [modules, syncnetd, chromium, firefox, pictures] = process.argv.slice(2);
 const PATIENCE = 20_000;
 
 // Below the ephemeral range, from which any client could take a port before its server binds it, or while it restarts.
@@ -88,6 +88,17 @@ export const browser = await browsers.launch({ executablePath: chromium, args: [
   "--disable-background-networking", "--no-proxy-server", "--host-resolver-rules=MAP *.example.org 127.0.0.1", "--ignore-certificate-errors",
 ] });
 
+/** Returns the texts of all elements that match, one a line. */
+export const text_of = (page, selector) =>
+  page.evaluate((one) => [...document.querySelectorAll(one)].map((element) => element.textContent).join("\n"), selector);
+
+/** Waits until they match a pattern. */
+export const shows = (page, selector, pattern) =>
+  until(`${selector} matches ${pattern}`, async () => pattern.test(await text_of(page, selector))).catch(async (error) => {
+    if (pictures) await page.screenshot({ path: join(pictures, "failure.png") });
+    throw new Error(`${error.message}, which has: ${(await text_of(page, selector)).slice(-1000)}`);
+  });
+
 /** Logs in a new user, at a port or a URL. */
 export async function person(name, place, { room = "ops", password = "", init, ...how } = {}) {
   const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, ...how });
@@ -101,7 +112,11 @@ export async function person(name, place, { room = "ops", password = "", init, .
   await page.fill("#name", name);
   if (password) await page.fill("#password", password);
   await page.keyboard.press("Enter");
-  await page.waitForSelector("dialog.welcome[open]", { state: "hidden" });
+  await until(`${name} is logged in`, async () => {
+    if (await page.isVisible(".offered button")) await page.click(".offered button");
+    else return page.isHidden("dialog.welcome[open]");
+    await page.waitForSelector("dialog.welcome[open]", { state: "hidden" });
+  });
   const title = () => page.evaluate(() => document.querySelector("#title").textContent);
   if (!room.includes("=")) {
     await until(`${name} is in ${room}`, async () => {
@@ -113,7 +128,7 @@ export async function person(name, place, { room = "ops", password = "", init, .
   }
   const texts = () => page.evaluate(() => Array.from(document.querySelectorAll("#log .text"), (text) => text.textContent));
   return {
-    page, context, title, texts, sockets,
+    page, context, title, texts, sockets, shows: (selector, pattern) => shows(page, selector, pattern),
     sees: (text) => until(`${name} sees ${text}`, async () => (await texts()).some((shown) => shown.includes(text))),
     says: async (text) => {
       await page.fill("#text", text);

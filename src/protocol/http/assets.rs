@@ -28,16 +28,22 @@ macro_rules! scripts {
 
 /// The JavaScript modules.
 const SCRIPTS: &[(&str, &str)] = scripts!(
-    "main.js" "base/dialog.js" "base/dom.js" "base/store.js" "base/time.js" "talk/alerts.js" "talk/chat.js" "talk/link.js" "talk/rooms.js"
-    "talk/session.js" "messages/composer.js" "messages/messages.js" "messages/rows.js" "around/about.js" "around/keys.js" "around/notify.js"
-    "around/people.js" "around/search.js" "around/settings.js" "around/sidebar.js" "around/switcher.js" "around/welcome.js"
-    "cluster/homes.js" "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js"
-    "talk/inbox.js" "talk/mentions.js" "talk/reading.js" "talk/timeline.js" "talk/watcher.js" "messages/alert.js" "around/overview.js"
-    "around/notification_settings.js" "talk/handling.js" "talk/unread.js" "base/site.js" "talk/diagnosis.js" "talk/invitation.js"
-    "talk/continuity.js" "talk/drafts.js" "base/policy.js"
-    "files/attachment.js" "files/card.js" "files/cards.js" "files/channel.js" "files/image_preview.js" "files/parts.js"
-    "files/socket.js" "files/staging.js" "files/text.js" "files/text_preview.js" "files/transfer.js"
-    "files/upload_rows.js" "files/uploads.js"
+    "main.js" "admin/accounts.js" "admin/invitations.js" "admin/parts.js" "admin/tokens.js" "around/about.js"
+    "around/directory.js" "around/install.js" "around/keys.js" "around/notification_settings.js" "around/notify.js"
+    "around/overview.js" "around/panel.js" "around/people.js" "around/room_dialogs.js" "around/search.js"
+    "around/settings.js" "around/sidebar.js" "around/switcher.js" "around/welcome.js" "base/dialog.js" "base/dom.js"
+    "base/links.js" "base/parse_time.js" "base/policy.js" "base/rich.js" "base/site.js" "base/store.js" "base/time.js"
+    "cluster/homes.js" "cluster/page.js" "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js" "commands/parse.js"
+    "commands/run.js" "commands/targets.js" "files/attachment.js" "files/card.js" "files/cards.js" "files/channel.js"
+    "files/image_preview.js" "files/parts.js" "files/socket.js" "files/staging.js" "files/text.js"
+    "files/text_preview.js" "files/transfer.js" "files/upload_rows.js" "files/uploads.js" "messages/alert.js"
+    "messages/composer.js" "messages/markup.js" "messages/messages.js" "messages/pending.js" "messages/pickers.js"
+    "messages/rows.js" "messages/suggestions.js" "search/highlight.js" "search/query.js" "shell/room_view.js"
+    "shell/router.js" "talk/alerts.js" "talk/chat.js" "talk/claims.js" "talk/continuity.js" "talk/diagnosis.js"
+    "talk/directory.js" "talk/drafts.js" "talk/handling.js" "talk/inbox.js" "talk/invitation.js" "talk/link.js"
+    "talk/login.js" "talk/lookup.js" "talk/membership.js" "talk/mentions.js" "talk/operations.js" "talk/outbox.js"
+    "talk/reading.js" "talk/room_list.js" "talk/rooms.js" "talk/session.js" "talk/subscriptions.js" "talk/timeline.js"
+    "talk/unread.js" "talk/watcher.js"
 );
 
 /// The HTML document. The style sheet is inlined and all scripts are preloaded, for a fast first render. Its URLs

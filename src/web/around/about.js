@@ -2,31 +2,46 @@
 
 import { dialog, field } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
+import { rich } from "../base/rich.js";
 import { room_notifications } from "./notification_settings.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat @typedef {import("../talk/rooms.js").Room} Room */
 
-/** @param {Chat} chat @param {Room} room */
-export function about(chat, room) {
+/** Leaves a room. A private one asks first, because the user can't return alone. @param {Chat} chat @param {Room} room */
+export function confirm_leave(chat, room) {
+  if (room.privacy === "everybody") return chat.membership.leave(room);
+  const way_back = room.privacy === "direct" ? "You get no further messages from it until it is started again." : "You need an invitation to return.";
+  const box = dialog(`Leave ${room.title(chat.me)}?`, make("p", {}, `${way_back} When the last member leaves, it is deleted with all its messages.`),
+    make("p", {}, button("Leave", () => {
+      box.close();
+      chat.membership.leave(room);
+    })));
+}
+
+/** @param {Chat} chat @param {Room} room @param {() => void} show_pins */
+export function about(chat, room, show_pins) {
+  const then = (/** @type {() => void} */ does) => () => {
+    box.close();
+    does();
+  };
   const act = (/** @type {any} */ what) => {
     box.close();
-    chat.session.do(what);
+    chat.operations.submit(what);
   };
   const id = room.id;
-  const owns = room.standing === "owner" || (chat.is_administrator && room.privacy === "everybody");
+  const owns = chat.owns(room);
   const is_private = room.privacy === "members";
   const box = dialog(room.title(chat.me),
-    room.privacy !== "direct" && field("Topic", "Save", { value: room.topic, maxlength: 1000 }, (text) => act({ topic: { room: id, text } })),
+    room.topic && make("p", { class: "text", dir: "auto" }, ...rich(room.topic, "")),
+    make("p", { class: "buttons" }, button("Pinned messages", then(show_pins)), chat.membership.has_left(id) ? button("Join room", then(() => chat.membership.join(room)))
+      : button(room.privacy === "direct" ? "Leave conversation" : "Leave room", then(() => confirm_leave(chat, room)))),
+    room.privacy !== "direct" && room.may_write && field("Topic", "Save", { value: room.topic, maxlength: 1000 }, (text) => act({ topic: { room: id, text } })),
     is_private && chat.moderates(room)
-      && field("Add a member", "Invite", { placeholder: "Username", required: true }, (person) => act({ place: { room: id, person, standing: "member" } })),
+      && field("Add a member", "Invite", { placeholder: "Username", required: true }, (person) => act({ place: { room: id, person: person.replace(/^@/, ""), standing: "member" } })),
     owns && room.privacy !== "direct" && field("Room name", "Rename", { value: room.name, maxlength: 64, required: true }, (name) => act({ title: { room: id, name } })),
     owns && room.privacy !== "direct" && make("p", {}, button(room.archived ? "Unarchive room" : "Archive room", () => act({ archive: { room: id, on: !room.archived } }))),
     owns && room.privacy !== "direct" && field("Delete this room and all its messages", "Delete", { placeholder: `Type ${room.name} to confirm` }, (typed) =>
       typed === room.name ? act({ remove: { room: id } }) : `Type ${room.name} to delete the room. This can’t be undone.`),
-    is_private && make("p", {}, button("Leave room", () => {
-      box.close();
-      chat.leave(room);
-    })),
     room.privacy === "direct" && make("p", {}, "Only the participants can read this conversation."),
     chat.account && room_notifications(chat, room, act));
 }

@@ -1,13 +1,13 @@
 // The keyboard: everything can be done with it.
 
 import { dialog } from "../base/dialog.js";
-import { at, make } from "../base/dom.js";
+import { at, is_composing, make } from "../base/dom.js";
 
 const KEYS = /** @type {[string, [string, string][]][]} */ ([
   ["Navigation", [["Jump to a room or person", "Ctrl K"], ["Next unread room", "Alt ↓"], ["Previous room", "Alt ↑"], ["Move to the next pane", "F6"]]],
-  ["Composing", [["Send", "Enter"], ["New line", "Shift Enter"], ["Edit your last message", "↑"], ["Autocomplete a username", "Tab after @"], ["Focus the message input", "Esc"]]],
+  ["Composing", [["Send", "Enter"], ["New line", "Shift Enter"], ["Edit your last message", "↑"], ["Complete an @name or a /command", "Tab"], ["Focus the message input", "Esc"]]],
   ["Search", [["Search this room", "/"], ["Search all rooms", "Ctrl Shift F"], ["Show keyboard shortcuts", "?"]]],
-  ["Messages", [["Previous or next message", "↑ ↓"], ["First unread message", "N"], ["Next firing alert", "F"], ["Take an alert", "A"], ["Mark it as done", "D"], ["Expand an alert or a file", "Enter"], ["Copy", "C"], ["Retry sending", "R"]]],
+  ["Messages", [["Previous or next message", "↑ ↓"], ["First unread message", "N"], ["Next firing alert", "F"], ["Take an alert", "A"], ["Mark it as done", "D"], ["Expand an alert or a file", "Enter"], ["Copy", "C"], ["Reply, or retry sending", "R"], ["Show the thread", "T"], ["Add a reaction", "E"], ["Pin or unpin", "P"]]],
 ]);
 
 export const show_keys = () => dialog("Keyboard shortcuts", make("div", { class: "keys" }, ...KEYS.map(([title, keys]) =>
@@ -20,6 +20,8 @@ export function listen(by) {
   addEventListener("keydown", (event) => {
     const { key, altKey: alt, shiftKey: shift } = event;
     const ctrl = event.ctrlKey || event.metaKey;
+    // Autofill sends key events without a key.
+    if (!key || is_composing(event)) return;
     const lower = key.toLowerCase();
     const target = /** @type {HTMLElement} */ (event.target);
     const writes = /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName);
@@ -70,7 +72,7 @@ function in_messages(target, key) {
   }
   // Enter presses the button that has the focus.
   if (key === "enter" && target !== item) return false;
-  const act = { a: "take", d: "settle", c: "copy", r: "retry", enter: "expand" }[key];
+  const act = { a: "take", d: "settle", c: "copy", r: item.parentElement?.id === "log" ? "reply" : "retry", t: "thread", e: "react", p: "pin", enter: "expand" }[key];
   if (act) /** @type {HTMLElement | null} */ (item.querySelector(`button[data-action="${act}"]`))?.click();
   return act !== undefined || key.startsWith("arrow");
 }

@@ -1,7 +1,8 @@
 // The dialog sections for a room's notification level and escalation, and for notifications on a phone.
 
-import { field } from "../base/dialog.js";
-import { button, copier, make } from "../base/dom.js";
+import { copyable, encode_token } from "../admin/parts.js";
+import { field, select } from "../base/dialog.js";
+import { button, make } from "../base/dom.js";
 import { SHARED_BASE } from "../base/site.js";
 import { random } from "../base/store.js";
 
@@ -43,22 +44,24 @@ export function room_notifications(chat, room, submit) {
   return section(chat, "Notifications", room.id, ({ levels, escalation }) => {
     const default_level = room.privacy === "direct" ? "all" : "mentions";
     const current = new Map(levels).get(room.id) ?? default_level;
-    const options = LEVELS.map(([value, label]) => make("option", { value, selected: value === current }, label));
-    const select = /** @type {HTMLSelectElement} */ (make("select", { id: "level" }, ...options));
-    select.addEventListener("change", () => {
-      const level = select.value === default_level ? null : select.value;
-      chat.session.do({ notification_level: { room: room.id, level } });
+    const options = current === "left" ? [...LEVELS, ["left", "Only mentions of my name (left)"]] : LEVELS;
+    const choice = select(options, current, { id: "level" });
+    choice.addEventListener("change", () => {
+      chat.membership.set_level(room, choice.value === default_level ? null : choice.value);
     });
-    const summary = escalation
-      ? `Alerts that stay untaken for ${minutes(escalation.after_ms)} min are escalated to ${escalation.users.join(", ")}.`
-      : "Untaken alerts are not escalated.";
     return [
-      make("p", { class: "line" }, make("label", { for: "level" }, "Notify me about"), select),
-      room.privacy !== "direct" && make("p", { class: "small" }, summary),
+      make("p", { class: "line" }, make("label", { for: "level" }, "Notify me about"), choice),
+      room.privacy !== "direct" && make("p", { class: "small" }, describe_escalation(escalation)),
       room.privacy !== "direct" && chat.moderates(room) && escalation_form(room, escalation, submit),
     ];
   });
 }
+
+/** @type {(escalation: {after_ms: number, users: string[]} | null) => string} */
+export const describe_escalation = (escalation) =>
+  escalation
+    ? `Alerts that stay untaken for ${minutes(escalation.after_ms)} min are escalated to ${escalation.users.join(", ")}.`
+    : "Untaken alerts are not escalated.";
 
 /** @type {(ms: number) => number} */
 const minutes = (ms) => Number((ms / MINUTE_MS).toFixed(2));
@@ -108,7 +111,7 @@ export function phone_notifications(chat) {
           const error = await chat.change({ type: "read_token", key, label });
           if (error) return void (note.textContent = error);
           token.replaceChildren(...copyable(encode_token(key)));
-          note.textContent = "The token is shown only once. Revoke it with: syncnet token revoke " + label;
+          note.textContent = `The token is shown only once. It is listed as ${label} under “Integrations and tokens”.`;
         },
         { class: "plain" },
       ),
@@ -131,16 +134,4 @@ export function phone_notifications(chat) {
       note,
     ];
   });
-}
-
-/** @type {(text: string) => HTMLElement[]} */
-const copyable = (text) => [make("code", {}, text), copier("Copy", text, { class: "plain" })];
-
-/**
- * @param {string} key In hexadecimal.
- * @returns {string}
- */
-function encode_token(key) {
-  const base64 = btoa(key.replace(/../g, (byte) => String.fromCharCode(parseInt(byte, 16))));
-  return `syncnet_${base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")}`;
 }

@@ -9,6 +9,8 @@ import { subject } from "../talk/alerts.js";
 /** A storm of alerts shows this many notifications in a burst. After that, each replaces the previous one. */
 const BURST = 5;
 const BURST_MS = 10_000;
+/** How often a tab tells the others which room the user is watching. */
+const WATCHING_EVERY = 1000;
 
 /** @typedef {import("../talk/chat.js").Notice} Notice @typedef {import("../talk/rooms.js").Room} Room */
 
@@ -45,29 +47,51 @@ export function offer() {
     button("No thanks", () => decide(false), { class: "plain" }));
 }
 
-let burst = { began: 0, count: 0 };
+export class Notifier {
+  /** @param {import("../talk/chat.js").Chat} chat @param {() => Room | null} watched returns the room whose new messages the user sees */
+  constructor(chat, watched) {
+    this.chat = chat;
+    this.watched = watched;
+    this.was_watching = false;
+    this.burst = { began: 0, count: 0 };
+    for (const type of ["blur", "visibilitychange"]) addEventListener(type, () => this.share_watching());
+    setInterval(() => this.share_watching(), WATCHING_EVERY);
+    // The service worker reports a click on one of its notifications.
+    navigator.serviceWorker?.addEventListener("message", ({ data }) => chat.subscriptions.open_message(data.room, data.position));
+  }
 
-/** Shows a notification. @param {Room} room @param {Notice} notice @param {string} me @param {() => void} open */
-export function tell(room, notice, me, open) {
-  if (!is_wanted()) return;
-  const { reason, user, position } = notice;
-  const place = room.title(me);
-  const title = reason === "alert" ? `${subject(notice) || "Alert"} (${place})` : reason === "escalation" ? `Untaken alert (${place})`
-    : reason === "direct" || room.privacy === "direct" ? user : `${user} in ${place}`;
-  if (Date.now() - burst.began > BURST_MS) burst = { began: Date.now(), count: 0 };
-  const is_storm = (reason === "alert" || reason === "message") && (burst.count += 1) > BURST;
-  // All tabs use the same tag, so the browser shows it once.
-  const tag = NAMESPACE + (is_storm ? `storm:${burst.began}` : `${room.id}:${position}`);
-  const how = { body: excerpt(notice, 200), tag, icon: `${BASE}app/mark.svg` };
-  try {
-    const shown = new Notification(title, how);
-    shown.onclick = () => {
-      focus();
-      open();
-      shown.close();
-    };
-  } catch {
-    // Phones want it from the worker.
-    navigator.serviceWorker?.ready.then((worker) => worker.showNotification(title, how));
+  /** Tells the other tabs not to notify about the room that is watched here. */
+  share_watching() {
+    const room = this.watched();
+    if (room || this.was_watching) always.set("watching", room && { room: room.id, at: Date.now() });
+    this.was_watching = room !== null;
+  }
+
+  /** Shows a notification, unless the user sees the message in some tab. @param {Room} room @param {Notice} notice */
+  tell(room, notice) {
+    const elsewhere = always.get("watching", {});
+    const is_watched_elsewhere = !document.hasFocus() && elsewhere.room === room.id && Date.now() - elsewhere.at < 2 * WATCHING_EVERY;
+    if (!is_wanted() || this.watched() === room || is_watched_elsewhere) return;
+    const { reason, user, position } = notice;
+    const place = room.title(this.chat.me);
+    const title = reason === "alert" ? `${subject(notice) || "Alert"} (${place})` : reason === "escalation" ? `Untaken alert (${place})`
+      : place === `@${user}` ? user : `${user} in ${place}`;
+    if (Date.now() - this.burst.began > BURST_MS) this.burst = { began: Date.now(), count: 0 };
+    const is_storm = (reason === "alert" || reason === "message") && (this.burst.count += 1) > BURST;
+    // All tabs use the same tag, so the browser shows it once.
+    const tag = NAMESPACE + (is_storm ? `storm:${this.burst.began}` : `${room.id}:${position}`);
+    const data = { room: room.id, position, url: `${BASE}#${encodeURIComponent(room.name)}/${position}` };
+    const how = { body: excerpt(notice, 200), tag, icon: `${BASE}app/mark.svg`, data };
+    try {
+      const shown = new Notification(title, how);
+      shown.onclick = () => {
+        focus();
+        this.chat.subscriptions.open_message(room.id, position);
+        shown.close();
+      };
+    } catch {
+      // Phones want it from the worker.
+      navigator.serviceWorker?.ready.then((worker) => worker.showNotification(title, how));
+    }
   }
 }

@@ -1,6 +1,7 @@
 // The Alerts and Inbox views, which span all rooms, and their links in the sidebar.
 
-import { at, button, copier, make, rich } from "../base/dom.js";
+import { at, button, copier, make } from "../base/dom.js";
+import { rich } from "../base/rich.js";
 import { moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
 import { alert_body, alert_marker, handling_buttons } from "../messages/alert.js";
@@ -128,7 +129,7 @@ export class Overview {
    */
   #room_button({ room_id, room: name, position }) {
     const title = this.chat.rooms.get(room_id)?.title(this.chat.me) ?? name;
-    return button(title, () => this.chat.open_message(room_id, position), {
+    return button(title, () => this.chat.subscriptions.open_message(room_id, position), {
       class: "author plain",
       dir: "auto",
       title,
@@ -142,7 +143,7 @@ export class Overview {
   #alert_row(alert) {
     const { chat } = this;
     const handling = handling_of_alert(chat, alert);
-    const buttons = handling_buttons(handling, chat.me, (operation) => chat.handle(operation));
+    const buttons = handling_buttons(handling, chat.me, (operation) => chat.operations.submit(operation));
     const facts = [
       alert.user,
       `since ${moment(alert.first_time)}`,
@@ -193,7 +194,7 @@ export class Overview {
           make("bdi", {}, item.user),
           ` · ${moment(item.time)}`,
         ),
-        button("Open", () => this.chat.open_message(item.room_id, item.position)),
+        button("Open", () => this.chat.subscriptions.open_message(item.room_id, item.position)),
       ),
     );
   }

@@ -1,7 +1,7 @@
 // Who is in the room, and what one can do with them.
 
 import { dialog } from "../base/dialog.js";
-import { at, button, make } from "../base/dom.js";
+import { at, button, is_busy, make } from "../base/dom.js";
 import { span } from "../base/time.js";
 
 /** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
@@ -16,8 +16,8 @@ export class People {
     this.mention = mention;
     /** The one that is open. @type {Room | null} */
     this.room = null;
-    /** @type {string[]} */
-    this.names = [];
+    /** The last list that a server sent, and its room. @type {{room?: Room, here: string[], away: string[]}} */
+    this.listed = { here: [], away: [] };
     this.is_due = false;
   }
 
@@ -33,26 +33,34 @@ export class People {
   async draw(room) {
     this.is_due = false;
     this.room = room;
-    const { here = [], away = [] } = await this.chat.ask({ type: "who", room: room.id });
+    const answer = await this.chat.ask({ type: "who", room: room.id });
     if (this.room !== room) return;
+    if (answer.here || this.listed.room !== room) this.listed = { room, here: answer.here ?? [], away: answer.away ?? [] };
+    const { here, away } = this.listed;
     const programs = new Set(room.items.slice(-RECENT).filter((item) => item.event === "notice").map((item) => item.user));
     const people = here.filter((/** @type {string} */ name) => !programs.has(name));
     // Of a private room the servers name all people.
     const left = room.privacy === "everybody" ? [...room.left.keys()].reverse() : [];
     const absent = [...new Set([...away, ...left])].filter((name) => !here.includes(name));
-    this.names = [...people, ...absent];
+    this.chat.directory.in_room = [...people, ...absent];
     const part = (/** @type {string} */ title, /** @type {string[]} */ names, /** @type {string} */ dot) => (names.length ? [
       make("h2", {}, `${title} (${names.length})`),
       make("ul", {}, ...names.map((name) => make("li", {}, this.person(room, name, dot)))),
     ] : []);
-    at("people").replaceChildren(...part("Online", people, "dot"), ...part("Away", absent, "dot away"), ...part("Integrations", [...programs].sort(), "dot"));
+    // A server that is cut off can't tell who is connected to the others.
+    const members = answer.here && this.chat.is_live ? [...part("Online", people, "dot"), ...part("Away", absent, "dot away")]
+      : [...part("Members", [...people, ...absent].sort(), "dot none"), make("p", { class: "small" }, "Who is online is unknown for now.")];
+    const add = room.privacy === "members" && this.chat.moderates(room) ? [make("p", {}, button("Add a member", () => at("title").click(), { class: "plain" }))] : [];
+    // What is under the finger stays.
+    if (is_busy()) return this.change(room);
+    at("people").replaceChildren(...members, ...add, ...part("Integrations", [...programs].sort(), "dot none"));
   }
 
   /** @param {Room} room @param {string} name @param {string} dot */
   person(room, name, dot) {
     const is_me = name === this.chat.me;
     const left = room.left.get(name);
-    const remark = is_me ? "you" : left !== undefined && span(Math.max(60_000, Date.now() - left));
+    const remark = is_me ? "you" : dot === "dot away" && left !== undefined && `left ${span(Math.max(60_000, Date.now() - left))} ago`;
     return make("button", { type: "button", disabled: is_me, onclick: () => this.about(room, name) },
       make("span", { class: dot, "aria-hidden": "true" }), make("span", { class: "label", dir: "auto" }, name), remark && make("span", { class: "small" }, remark));
   }
@@ -65,12 +73,13 @@ export class People {
     };
     const place = (/** @type {string | null} */ standing) => then(() => this.chat.session.do({ place: { room: room.id, person: name, standing } }));
     const box = dialog(name, make("div", { class: "choices" },
-      this.chat.account && button("Send direct message", then(() => this.chat.talk_to(name))),
+      this.chat.account && button("Send direct message", then(() => this.chat.operations.open_direct([name]))),
       button("Mention", then(() => this.mention(name))),
       ...(this.chat.moderates(room) && room.privacy !== "direct" ? [
         button("Mute (read-only)", place("muted")),
         button("Make member (can post)", place("member")),
         button("Make moderator", place("moderator")),
+        room.privacy === "members" && button("Remove from room", place(null)),
         button("Ban from room", place("banned")),
       ] : [])));
   }

@@ -1,20 +1,25 @@
 // Looks for messages in all rooms that the user may read. A result opens its room, and the search stays.
 
-import { at, button, icon, make, marked } from "../base/dom.js";
+import { at, button, icon, is_composing, is_narrow, make, marked } from "../base/dom.js";
 import { moment } from "../base/time.js";
 import { excerpt } from "../files/attachment.js";
+import { find_terms } from "../search/highlight.js";
+import { parse_query } from "../search/query.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 
 /** It waits for so long whether more is typed. */
 const REST = 200;
-const UNITS = /** @type {Record<string, number>} */ ({ m: 60_000, h: 3_600_000, d: 86_400_000 });
+const EXCERPT_LENGTH = 300;
+/** An excerpt that would miss the first match starts this far before it. */
+const LEAD = 60;
+const HINT = 'Enter words, a "phrase" or a prefix*. Optional filters: from:ann in:ops after:2h before:yesterday';
 
 export class Search {
-  /** @param {Chat} chat @param {(room: import("../talk/rooms.js").Room, position: number) => void} open */
-  constructor(chat, open) {
+  /** @param {Chat} chat @param {() => void} on_show */
+  constructor(chat, on_show) {
     this.chat = chat;
-    this.open = open;
+    this.on_show = on_show;
     this.panel = at("search");
     this.input = /** @type {HTMLInputElement} */ (at("sought"));
     this.count = at("count");
@@ -32,6 +37,7 @@ export class Search {
 
   /** @param {string} [text] */
   show(text) {
+    this.on_show();
     document.body.classList.add("searches");
     this.panel.hidden = false;
     if (text !== undefined) this.input.value = text;
@@ -50,10 +56,11 @@ export class Search {
   /** @param {number} [before] where an earlier answer ended @returns {Promise<void>} */
   async ask(before) {
     const typed = this.input.value;
-    const question = read(typed);
-    if (!question) {
+    const question = parse_query(typed);
+    const is_blank = /^\s*(in:("[^"]*"|\S+))?\s*$/i.test(typed);
+    if ("error" in question || is_blank) {
       this.list.replaceChildren();
-      this.count.textContent = "Enter search terms. Optional filters: from:ann in:ops after:2h before:2026-12-20";
+      this.count.textContent = "error" in question && !is_blank ? question.error : HINT;
       return;
     }
     // The server looks for one thing at a time.
@@ -75,17 +82,19 @@ export class Search {
 
   /** @param {any} hit @param {string[]} words */
   hit(hit, words) {
-    const text = [hit.title, excerpt(hit, 300)].filter(Boolean).join(": ");
+    const own = hit.attachment?.text ?? hit.text ?? "";
+    const [first = 0] = find_terms(own, words)[0] ?? [];
+    const shown = first > EXCERPT_LENGTH - LEAD ? `…${own.slice(first - LEAD)}` : own;
+    const text = [hit.title, excerpt({ text: shown, attachment: hit.attachment && { ...hit.attachment, text: shown } }, EXCERPT_LENGTH)].filter(Boolean).join(": ");
     const go = () => {
-      const room = this.chat.rooms.get(hit.room);
-      if (!room) return;
+      const room = this.chat.rooms.discover({ room: hit.name, room_id: hit.room });
       // On a phone it lies over the messages.
-      if (matchMedia("(max-width: 699px)").matches) this.close();
-      this.open(room, hit.position);
+      if (is_narrow()) this.close();
+      this.chat.subscriptions.open(room, hit.position);
     };
     return make("li", {}, make("button", { type: "button", class: "hit", tabindex: -1, onclick: go },
       make("span", { class: "small" }, make("span", { dir: "auto" }, hit.name), make("time", {}, moment(hit.time))),
-      make("span", { dir: "auto" }, make("b", {}, hit.user), " ", ...marked(text, words))));
+      make("span", { dir: "auto" }, make("b", {}, hit.user), " ", ...marked(text, find_terms(text, words)))));
   }
 
   /** @param {number} index */
@@ -98,32 +107,11 @@ export class Search {
 
   /** @param {KeyboardEvent} event */
   key(event) {
+    if (is_composing(event)) return;
     if (event.key === "ArrowDown") this.choose(this.chosen + 1);
     else if (event.key === "ArrowUp") this.choose(this.chosen - 1);
-    else if (event.key === "Enter" && !event.isComposing) this.list.querySelectorAll("button")[Math.max(0, this.chosen)]?.click();
+    else if (event.key === "Enter") this.list.querySelectorAll("button")[Math.max(0, this.chosen)]?.click();
     else return;
     event.preventDefault();
   }
-}
-
-/** What is typed, as a question. @param {string} typed */
-function read(typed) {
-  /** @type {{words: string[], user?: string, room?: string, since?: number, until?: number}} */
-  const question = { words: [] };
-  for (const word of typed.split(/\s+/).filter(Boolean)) {
-    const [, name, value] = /^(from|in|after|before):(.*)$/i.exec(word) ?? [];
-    if (!name) question.words.push(word);
-    else if (!value) continue;
-    else if (name.toLowerCase() === "from") question.user = value;
-    else if (name.toLowerCase() === "in") question.room = value;
-    else if (time(value)) question[name.toLowerCase() === "after" ? "since" : "until"] = time(value);
-  }
-  return question.words.length || question.user ? question : null;
-}
-
-/** `10m`, `2h` and `3d` ago, or a day. @param {string} text */
-function time(text) {
-  const [, count, unit] = /^(\d+)([mhd])$/.exec(text) ?? [];
-  const at = count ? Date.now() - Number(count) * UNITS[unit] : new Date(`${text}T00:00`).getTime();
-  return Number.isFinite(at) ? Math.max(1, Math.round(at)) : undefined;
 }

@@ -3,7 +3,7 @@
 import { at, icon, make } from "../base/dom.js";
 import { count_untaken } from "../talk/alerts.js";
 
-/** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/alerts.js").OpenAlerts} OpenAlerts */
+/** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
 
 const SECTIONS = [["Rooms", "everybody"], ["Private rooms", "members"], ["Direct messages", "direct"]];
 
@@ -16,14 +16,18 @@ const news_for_you = (room) => (room.privacy === "direct" ? room.unread : room.m
 /** Returns how many unread messages are for the user. @param {Iterable<Room>} rooms */
 export const count_for_you = (rooms) => [...rooms].reduce((sum, room) => sum + news_for_you(room), 0);
 
-/** @param {Iterable<Room>} rooms @param {OpenAlerts} alerts @param {Room | null} current @param {string} me @param {(room: Room) => void} open */
-export function draw_rooms(rooms, alerts, current, me, open) {
-  const all = [...rooms];
+/** Whether the sidebar lists a room. One that the user has left appears only for a mention. @param {Chat} chat @param {Room} room */
+export const is_listed = (chat, room) => !room.archived && (!chat.membership.has_left(room.id) || room.mentions > 0);
+
+/** @param {Chat} chat @param {Room | null} current */
+export function draw_rooms(chat, current) {
+  const { me } = chat;
+  const all = [...chat.rooms.values()];
   const parts = SECTIONS.flatMap(([name, privacy]) => {
-    const some = all.filter((room) => room.privacy === privacy && !room.archived);
+    const some = all.filter((room) => room.privacy === privacy && is_listed(chat, room));
     if (!some.length) return [];
-    some.sort((one, other) => one.title(me).localeCompare(other.title(me)));
-    return [make("h2", {}, name), make("ul", {}, ...some.map((room) => make("li", {}, line(room, alerts.in_room(room.id), room === current, me, open))))];
+    some.sort((one, other) => Number(one.is_audit_log) - Number(other.is_audit_log) || one.title(me).localeCompare(other.title(me)));
+    return [make("h2", {}, name), make("ul", {}, ...some.map((room) => make("li", {}, line(chat, room, room === current))))];
   });
   const list = at("rooms");
   const focused = document.activeElement?.getAttribute("data-room");
@@ -33,22 +37,23 @@ export function draw_rooms(rooms, alerts, current, me, open) {
   at("waiting").textContent = mine ? String(mine) : "";
 }
 
-/** @param {Room} room @param {import("../talk/alerts.js").Alert[]} alerts @param {boolean} is_current @param {string} me @param {(room: Room) => void} open */
-function line(room, alerts, is_current, me, open) {
-  const { unread } = room;
+/** @param {Chat} chat @param {Room} room @param {boolean} is_current */
+function line(chat, room, is_current) {
+  const [{ unread }, { me }, alerts] = [room, chat, chat.alerts.in_room(room.id)];
+  const is_online = room.is_here && chat.is_live;
   const is_direct = room.privacy === "direct";
   const mine = news_for_you(room);
   const free = count_untaken(alerts);
   const words = [
     "", unread && `${unread} unread`, !is_direct && mine && `${mine} ${mine === 1 ? "mention" : "mentions"}`,
-    alerts.length && `${alerts.length} ${alerts.length === 1 ? "alert firing" : "alerts firing"}`, is_direct && room.is_here && "online",
+    alerts.length && `${alerts.length} ${alerts.length === 1 ? "alert firing" : "alerts firing"}`, is_direct && is_online && "online",
   ];
   return make("button", {
     type: "button", class: unread ? "new" : null, "aria-current": is_current ? "page" : null, "data-room": room.id,
-    onclick: () => open(room),
+    onclick: () => chat.subscriptions.open(room),
   },
   room.privacy === "members" && icon("lock"),
-  is_direct && make("span", { class: room.is_here ? "dot" : "dot none" }),
+  is_direct && make("span", { class: is_online ? "dot" : "dot none" }),
   make("span", { class: "label", dir: "auto" }, room.title(me)),
   make("span", { class: "unseen" }, words.filter((word) => word || word === "").join(", ")),
   alerts.length > 0 && make("span", { class: "burning", "aria-hidden": "true" }, make("span", { class: free ? "square" : "square taken" }), String(free || alerts.length)),

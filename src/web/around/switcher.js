@@ -1,84 +1,174 @@
-// The quick way to a room, a person, or what was said.
+// The quick way to a room, a user or a search. Enter alone never creates a room.
 
-import { close, is_open, open } from "../base/dialog.js";
-import { icon, make, marked } from "../base/dom.js";
+import { close, input, is_open, open } from "../base/dialog.js";
+import { icon, is_composing, make, marked } from "../base/dom.js";
+import { matching_names } from "../talk/directory.js";
 import { urgency } from "./sidebar.js";
 
+const SHOWN_MAX = 8;
+
 /** @typedef {import("../talk/chat.js").Chat} Chat */
-/** @typedef {{icon: "room" | "lock" | "search" | "", label: string, small?: string, choose: () => void}} Choice */
+/** @typedef {import("../talk/rooms.js").Room} Room */
+/**
+ * `rank` is 0 for the exact name, 1 for a name that starts with the text, and 2 for another match.
+ * @typedef {{icon?: "room" | "lock" | "search", label: string, remark?: string, rank?: number, creates?: boolean,
+ *   choose: () => void}} Choice
+ */
 
-/** Rooms that are shown. */
-const SHOWN = 8;
-
-/** Removes the prefix and the room id that tell namesakes apart. @param {string} name @returns {string} */
+/**
+ * Removes the prefix and the room id that tell namesakes apart.
+ * @type {(name: string) => string}
+ */
 const bare_name = (name) => name.toLowerCase().replace(/^[#@]+|~\d+$/g, "");
 
-/** @param {Chat} chat @param {string[]} people @param {(text: string) => void} search */
-export function go_to(chat, people, search) {
-  if (is_open("switcher")) return close("switcher");
+/**
+ * @param {Chat} chat
+ * @param {(text: string) => void} search
+ * @returns {void}
+ */
+export function go_to(chat, search) {
+  if (is_open("switcher")) return void close("switcher");
+  const label = "Search rooms, people and messages";
   const list = make("ul", { id: "choices", role: "listbox", "aria-label": "Results" });
-  const input = /** @type {HTMLInputElement} */ (make("input", {
-    id: "wanted", role: "combobox", "aria-controls": "choices", "aria-expanded": "true", "aria-autocomplete": "list", autocomplete: "off", spellcheck: "false",
-    "aria-label": "Search rooms, people and messages", placeholder: "Search rooms, people and messages",
-  }));
+  const hint = make("p", { class: "small", role: "status" });
+  const combobox = {
+    role: "combobox",
+    "aria-controls": "choices",
+    "aria-expanded": "true",
+    "aria-autocomplete": "list",
+  };
+  const field = input({ id: "wanted", ...combobox, "aria-label": label, placeholder: label });
   /** @type {Choice[]} */
   let choices = [];
-  let chosen = 0;
-  const take = (/** @type {Choice | undefined} */ choice) => {
+  let [chosen, has_moved] = [0, false];
+  /** @type {(choice: Choice | undefined) => void} */
+  const take = (choice) => {
     if (!choice) return;
     close("switcher");
     choice.choose();
   };
+  /** @type {() => void} */
   const draw = () => {
-    list.replaceChildren(...choices.map((choice, n) => make("li", {
-      id: `choice${n}`, role: "option", "aria-selected": n === chosen ? "true" : "false", onclick: () => take(choice),
-    }, make("span", { class: "sign" }, choice.icon && icon(choice.icon)), make("span", { class: "label", dir: "auto" }, ...marked(choice.label, [input.value.trim()])),
-    choice.small && make("span", { class: "small" }, choice.small))));
-    input.setAttribute("aria-activedescendant", chosen < 0 ? "" : `choice${chosen}`);
+    list.replaceChildren(...choices.map((choice, n) => option(choice, n, n === chosen, field.value, take)));
+    field.setAttribute("aria-activedescendant", chosen < 0 ? "" : `choice${chosen}`);
     list.children[chosen]?.scrollIntoView({ block: "nearest" });
+    const hints =
+      chosen < 0
+        ? ["Several have this name. Choose one with ↑ ↓."]
+        : ["↑ ↓ to select", "Enter to open", "Esc to close"];
+    if (hint.textContent !== hints.join("")) hint.replaceChildren(...hints.map((text) => make("span", {}, text)));
   };
-  const typed = () => {
-    choices = find(chat, people, search, input.value.trim());
-    // If several destinations have the typed name, another user may have created one of them, so the user must choose.
-    const wanted = bare_name(input.value.trim());
-    chosen = choices.filter((choice) => bare_name(choice.label) === wanted).length > 1 ? -1 : 0;
+  /** @type {() => void} */
+  const update = () => {
+    choices = find(chat, search, field.value.trim());
+    // Another user may have created one of several namesakes, so the user must choose.
+    const is_ambiguous = choices.filter(({ rank }) => rank === 0).length > 1;
+    [chosen, has_moved] = [
+      is_ambiguous
+        ? -1
+        : Math.max(
+            0,
+            choices.findIndex(({ creates }) => !creates),
+          ),
+      false,
+    ];
     draw();
   };
-  input.addEventListener("input", typed);
-  input.addEventListener("keydown", (event) => {
-    if (event.key === "Enter" && !event.isComposing) take(choices[chosen]);
-    else if (event.key === "ArrowDown") chosen = Math.min(chosen + 1, choices.length - 1);
-    else if (event.key === "ArrowUp") chosen = Math.max(chosen - 1, 0);
-    else return;
+  field.addEventListener("input", update);
+  field.addEventListener("keydown", (event) => {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (is_composing(event) || (!step && event.key !== "Enter")) return;
     event.preventDefault();
-    draw();
+    if (!step) return take(choices[chosen]);
+    [chosen, has_moved] = [Math.max(0, Math.min(chosen + step, choices.length - 1)), true];
+    return draw();
   });
-  open("Jump to a room or search", "switcher", input, list, make("p", { class: "small" }, "↑ ↓ to select", make("span", {}, "Enter to open"), make("span", {}, "Esc to close")));
-  typed();
+  open("Jump to a room or search", "switcher", field, list, hint);
+  update();
+  for (const loading of [chat.rooms.refresh(), chat.directory.refresh()]) loading.then(() => has_moved || update());
 }
 
-/** @param {Chat} chat @param {string[]} people @param {(text: string) => void} search @param {string} typed @returns {Choice[]} */
-function find(chat, people, search, typed) {
-  const begun = typed.toLowerCase();
-  const rooms = [...chat.rooms.values()].filter((room) => room.title(chat.me).toLowerCase().includes(begun));
-  const order = (/** @type {import("../talk/rooms.js").Room} */ room) => [urgency(room), room.items.at(-1)?.time ?? 0];
+/**
+ * @param {Choice} choice
+ * @param {number} index
+ * @param {boolean} is_chosen
+ * @param {string} typed
+ * @param {(choice: Choice) => void} take
+ * @returns {HTMLElement}
+ */
+function option(choice, index, is_chosen, typed, take) {
+  const wanted = bare_name(typed.trim());
+  const start = choice.rank === undefined || !wanted ? -1 : choice.label.toLowerCase().indexOf(wanted);
+  return make(
+    "li",
+    { id: `choice${index}`, role: "option", "aria-selected": String(is_chosen), onclick: () => take(choice) },
+    make("span", { class: "sign" }, choice.icon && icon(choice.icon)),
+    make(
+      "span",
+      { class: "label", dir: "auto" },
+      ...marked(choice.label, start < 0 ? [] : [[start, start + wanted.length]]),
+    ),
+    make("span", { class: "small" }, choice.remark),
+  );
+}
+
+/**
+ * @param {Chat} chat
+ * @param {(text: string) => void} search
+ * @param {string} typed `#ops` finds only rooms, and `@ann` only users and what is named like one.
+ * @returns {Choice[]}
+ */
+function find(chat, search, typed) {
+  const { rooms, operations, me, account } = chat;
+  const wanted = typed.toLowerCase().replace(/^#/, "");
+  /** @type {(name: string) => number} */
+  const rank_of = (name) =>
+    !typed ? 2 : bare_name(name) === bare_name(typed) ? 0 : bare_name(name).startsWith(bare_name(typed)) ? 1 : 2;
+  const matching = [...rooms.values()]
+    .filter((room) => room.title(me).toLowerCase().includes(wanted) && !(typed[0] === "#" && room.privacy === "direct"))
+    .sort((a, b) => urgency(b) - urgency(a) || (b.items.at(-1)?.time ?? 0) - (a.items.at(-1)?.time ?? 0));
+  const found = matching.map((room) => ({ ...room_choice(chat, room, typed !== ""), rank: rank_of(room.title(me)) }));
+  const titles = new Set(matching.filter(({ privacy }) => privacy === "direct").map((room) => room.title(me)));
+  const names =
+    account && typed && typed[0] !== "#" ? matching_names(chat.directory.names, wanted.replace(/^@/, "")) : [];
+  for (const name of names.filter((one) => !titles.has(`@${one}`))) {
+    found.push({
+      label: `@${name}`,
+      remark: "direct message",
+      rank: rank_of(name),
+      choose: () => operations.open_direct([name]),
+    });
+  }
   // The exact name comes first, or another user could put a room in its place by posting there.
-  const is_exact = (/** @type {import("../talk/rooms.js").Room} */ room) => bare_name(room.title(chat.me)) === bare_name(typed);
-  rooms.sort((one, other) => Number(is_exact(other)) - Number(is_exact(one)) || order(other)[0] - order(one)[0] || order(other)[1] - order(one)[1]);
-  const found = rooms.slice(0, SHOWN).map((room) => /** @type {Choice} */ ({
-    icon: room.privacy === "everybody" ? "room" : room.privacy === "members" ? "lock" : "", label: room.title(chat.me),
-    small: [typed && room.audience, room.unread ? `${room.unread} unread` : room.archived && "archived"].filter(Boolean).join(", "),
-    choose: () => chat.open(room),
-  }));
-  if (!typed) return found;
-  const is_word = !/\s/.test(typed);
-  if (chat.account) {
-    const known = people.filter((name) => name !== chat.me && `@${name}`.toLowerCase().includes(begun) && !rooms.some((room) => room.title(chat.me) === `@${name}`));
-    found.push(...known.slice(0, SHOWN).map((name) => /** @type {Choice} */ ({ icon: "", label: name, small: "direct message", choose: () => chat.talk_to(name) })));
+  /** @type {Choice[]} */
+  const choices = found.sort((a, b) => a.rank - b.rank).slice(0, SHOWN_MAX);
+  if (!typed) return choices;
+  const name = typed.replace(/^#/, "");
+  if (/^[^\s@/-]\S*$/.test(name) && !rooms.typed(typed)) {
+    choices.push({ icon: "room", label: `Create room ${name}`, creates: true, choose: () => operations.create(name) });
+    /** @type {() => void} */
+    const choose = () => operations.create(name, { is_private: true });
+    if (account) choices.push({ icon: "lock", label: `Create private room ${name}`, creates: true, choose });
   }
-  if (is_word && !chat.named(typed)) {
-    found.push({ icon: "room", label: `Create room ${typed}`, choose: () => chat.make(typed, true) });
-    if (chat.account) found.push({ icon: "lock", label: `Create private room ${typed}`, choose: () => chat.found({ gather: { name: typed, people: [] } }) });
-  }
-  return [...found, { icon: "search", label: `Search messages for “${typed}”`, choose: () => search(typed) }];
+  return [...choices, { icon: "search", label: `Search messages for “${typed}”`, choose: () => search(typed) }];
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Room} room
+ * @param {boolean} shows_audience
+ * @returns {Choice}
+ */
+function room_choice({ me, membership, subscriptions }, room, shows_audience) {
+  const state = membership.has_left(room.id)
+    ? "left"
+    : room.archived
+      ? "archived"
+      : room.unread && `${room.unread} unread`;
+  return {
+    icon: room.privacy === "everybody" ? "room" : room.privacy === "members" ? "lock" : undefined,
+    label: room.title(me),
+    remark: [shows_audience && room.audience, state].filter(Boolean).join(", "),
+    choose: () => subscriptions.open(room),
+  };
 }

@@ -2,12 +2,27 @@
 
 import { close, is_open, open } from "../base/dialog.js";
 import { button, make, shape } from "../base/dom.js";
+import { tracks } from "../cluster/tracks.js";
 import { invitation_code } from "../talk/invitation.js";
+import { authenticate, enter_as } from "../talk/login.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 
-/** @param {Chat} chat @param {string} fault @param {HTMLElement} tracks */
-export function greet(chat, fault, tracks) {
+/** @typedef {import("../cluster/servers.js").Servers} Servers */
+
+/** The cluster's state, once a server has described it. @param {Chat} chat @param {Servers} servers */
+function live(chat, servers) {
+  const element = make("div");
+  Promise.all([chat.ask({ type: "past" }), servers.look()]).then(([past]) => {
+    if (!past.changes) return;
+    element.className = "live";
+    element.append(make("p", { class: "why" }, servers.sentence()[0]), tracks(past, chat.link.servers.map(({ id }) => id), chat.server, chat.link.roles));
+  });
+  return element;
+}
+
+/** @param {Chat} chat @param {Servers} servers @param {string} fault */
+export function greet(chat, servers, fault) {
   if (is_open("welcome")) {
     // Whoever is typing goes on, at another server.
     if (fault) /** @type {HTMLElement} */ (document.querySelector(".welcome .fault")).textContent = fault;
@@ -21,6 +36,7 @@ export function greet(chat, fault, tracks) {
   const password = input({ id: "password", type: "password", autocomplete: invited ? "new-password" : "current-password", required: !is_open_to_all });
   const code = input({ id: "invitation", autocomplete: "off", value: invited });
   const enter = make("button", { class: "main" }, "Continue");
+  const offered = make("span", { class: "offered" });
   const look = () => {
     const wanted = name.value.trim();
     wrong.textContent = /\s/.test(wanted) ? "Usernames can’t contain spaces." : "";
@@ -32,7 +48,19 @@ export function greet(chat, fault, tracks) {
     const wanted = name.value.trim();
     if (!wanted || /\s/.test(wanted)) return;
     // The page goes on only once it is in: then `greeted` closes this.
-    wrong.textContent = (await chat.come(wanted, password.value, invitation_code(code.value.trim()) || code.value.trim())) ?? "";
+    if (chat.auth === "open" && !password.value) return enter_as(chat, wanted);
+    const credentials = { name: wanted, password: password.value, invitation: invitation_code(code.value.trim()) || code.value.trim() };
+    const refusal = await authenticate(chat, { type: credentials.invitation ? "register" : "login", ...credentials });
+    wrong.textContent = refusal?.text ?? "";
+    if (refusal?.code !== "wrong_password" || chat.auth !== "open") return;
+    // The name may be mistyped, so an account is created only on request.
+    wrong.textContent = "No account has this username and password. Check both, or create a new account.";
+    offered.replaceChildren(button(`Create account ${wanted}`, async () => {
+      const failure = await authenticate(chat, { type: "register", ...credentials });
+      const exists = ["name_owned", "name_taken", "has_account"].includes(failure?.code ?? "");
+      wrong.textContent = exists ? `${wanted} is taken. If this is your account, check the password.` : failure?.text ?? "";
+      if (failure) offered.replaceChildren();
+    }, { class: "plain" }));
   };
   const [title, why] = invited ? ["You’re invited", "Choose a username. Others will see it and use it to mention you."]
     : is_open_to_all ? ["Choose a username", "Others will see it and use it to mention you."] : ["Log in", "This cluster requires an account."];
@@ -40,12 +68,12 @@ export function greet(chat, fault, tracks) {
     make("p", { class: "field-of" }, make("label", { for: of.id }, label), make("span", { class: "small" }, small), of, below && make("span", { class: "small" }, below));
   const invitation = field("Invitation code", "", code, "");
   invitation.hidden = !invited;
-  const form = make("form", { onsubmit: submit },
+  const form = make("form", { onsubmit: submit, oninput: () => offered.replaceChildren() },
     make("h1", {}, title), make("p", { class: "why" }, why),
     field("Username", "", name, ""),
     field("Password", is_open_to_all ? "optional" : "", password, is_open_to_all
       ? "Set a password to use this name on other devices. Without one, it only works in this browser." : ""),
-    invitation, wrong, enter);
+    invitation, wrong, enter, offered);
   const other = make("div", { class: "ways" },
     is_open_to_all && make("h2", {}, "Already have an account?"),
     is_open_to_all && make("p", {}, "Enter your username and password."),
@@ -56,7 +84,7 @@ export function greet(chat, fault, tracks) {
     }), " or open the invite link."));
   const mark = shape("svg", { class: "mark", viewBox: "0 0 24 24", "aria-hidden": "true" }, shape("path", { d: "M2 5h10M7 12h10M12 19h10" }));
   open(title, "welcome", make("div", { class: "inside" },
-    make("p", { class: "brand" }, mark, "SyncNet", make("span", {}, "the chat that stays up during the outage")), form, other, tracks));
+    make("p", { class: "brand" }, mark, "SyncNet", make("span", {}, "the chat that stays up during the outage")), form, other, live(chat, servers)));
   name.focus();
   if (name.value) look();
   if (fault) wrong.textContent = fault;

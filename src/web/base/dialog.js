@@ -15,6 +15,7 @@ export function open(title, kind, ...inside) {
   box.setAttribute("aria-label", title);
   box.replaceChildren(...inside.filter((part) => part instanceof Node));
   box.showModal();
+  /** @type {HTMLElement | null} */ (box.querySelector("[data-focus]"))?.focus();
   return box;
 }
 
@@ -36,11 +37,38 @@ export const is_open = (kind) => box.open && box.className === kind;
  * @param {string} label @param {string} name @param {Record<string, any>} has @param {(value: string) => Promise<string | void> | string | void} does
  */
 export function field(label, name, has, does) {
-  const input = /** @type {HTMLInputElement} */ (make("input", { autocomplete: "off", ...has }));
+  const control = /** @type {HTMLInputElement} */ (make("input", { autocomplete: "off", ...has }));
   const fault = make("p", { class: "fault", role: "alert" });
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
-    fault.textContent = (await does(input.value.trim())) ?? "";
+    fault.textContent = (await does(has.type === "password" ? control.value : control.value.trim())) ?? "";
   };
-  return make("form", { class: "field-form", onsubmit: submit }, make("label", {}, make("span", {}, label), input), make("button", {}, name), fault);
+  return make("form", { class: "field-form", onsubmit: submit }, labeled(label, control), make("button", {}, name), fault);
+}
+
+/** A control below its label. @param {string} label @param {HTMLElement} control */
+export const labeled = (label, control) => make("label", {}, make("span", {}, label), control);
+
+/** @param {Record<string, any>} has */
+export const input = (has) => /** @type {HTMLInputElement} */ (make("input", { autocomplete: "off", autocapitalize: "none", spellcheck: "false", ...has }));
+
+/** A choice among values, each with its label. @param {(string | number)[][]} options @param {string | number} [chosen] @param {Record<string, any>} [has] */
+export const select = (options, chosen, has = {}) => /** @type {HTMLSelectElement} */ (
+  make("select", has, ...options.map(([value, label]) => make("option", { value, selected: value === chosen }, String(label)))));
+
+/**
+ * A form with several controls, its button, and a place for the error that `does` returns.
+ * @param {import("./dom.js").Part[]} controls @param {string} name @param {() => Promise<string | void> | string | void} does
+ */
+export function form(controls, name, does) {
+  const [press, fault] = [make("button", {}, name), make("p", { class: "fault", role: "alert" })];
+  let is_running = false;
+  const submit = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    if (is_running) return;
+    is_running = true;
+    fault.textContent = (await does()) ?? "";
+    is_running = false;
+  };
+  return make("form", { class: "wide-form", onsubmit: submit }, ...controls, press, fault);
 }

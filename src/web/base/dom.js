@@ -1,7 +1,5 @@
 // Elements, made from values and texts: what others wrote is never markup.
 
-import { mentions_of } from "../talk/mentions.js";
-
 /** @param {string} id */
 export const at = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
@@ -81,39 +79,27 @@ const ICONS = {
 /** @param {keyof typeof ICONS} name */
 export const icon = (name) => shape("svg", { viewBox: "0 0 16 16", "aria-hidden": "true" }, shape("path", { d: ICONS[name] }));
 
-const LINK = /\bhttps?:\/\/[^\s<>"]+[^\s<>".,;:!?)\]}']/g;
+/** Whether a key belongs to an input method. Safari ends the composition before it reports Enter. @param {KeyboardEvent} event */
+export const is_composing = (event) => event.isComposing || event.keyCode === 229;
 
-/** A text with its links, and with the reader's name marked unless `me` is empty. @param {string} text @param {string} me */
-export function rich(text, me) {
-  const parts = [];
-  let from = 0;
-  for (const found of text.matchAll(LINK)) {
-    // A bracket that was opened in it belongs to it.
-    const end = found.index + found[0].length;
-    const address = text[end] === ")" && found[0].lastIndexOf("(") > found[0].lastIndexOf(")") ? `${found[0]})` : found[0];
-    parts.push(...mentions(text.slice(from, found.index), me), link(address, address));
-    from = found.index + address.length;
-  }
-  return [...parts, ...mentions(text.slice(from), me)];
+/** Whether the views are shown one at a time, as on a phone. */
+export const is_narrow = () => matchMedia("(max-width: 699px)").matches;
+
+/** Whether the user types on a screen, whose keyboard covers the messages. */
+export const is_touch = () => matchMedia("(pointer: coarse)").matches;
+
+/** A button for what can't be undone, which is pressed twice. @param {string} name @param {() => void} does @param {Record<string, any>} [has] */
+export function confirming(name, does, has = {}) {
+  const question = `Confirm ${name.toLowerCase()}`;
+  const press = button(name, () => {
+    if (press.textContent === question) return does();
+    press.textContent = question;
+  }, { onblur: () => (press.textContent = name), onpointerleave: (/** @type {PointerEvent} */ event) => event.pointerType === "mouse" && (press.textContent = name), ...has });
+  return press;
 }
 
-/** A way out of the page. @param {string} name @param {string} address @param {Record<string, any>} [has] */
-export const link = (name, address, has = {}) => make("a", { href: address, target: "_blank", rel: "noopener noreferrer", ...has }, name);
-
-/** @param {string} text @param {string} me */
-function mentions(text, me) {
-  let from = 0;
-  const parts = (me ? mentions_of(text, me) : []).flatMap(({ start, end }) => {
-    const before = text.slice(from, start);
-    from = end;
-    return [before, make("span", { class: "name-of-you" }, text.slice(start, end))];
-  });
-  return [...parts, text.slice(from)];
-}
-
-/** A text in which some words are marked. @param {string} text @param {string[]} words */
-export function marked(text, words) {
-  const wanted = words.filter(Boolean).map((word) => word.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
-  if (!wanted.length) return [text];
-  return text.split(new RegExp(`(${wanted.join("|")})`, "gi")).map((part, n) => (n % 2 ? make("mark", {}, part) : part));
+/** A text in which ranges are marked. @param {string} text @param {[number, number][]} ranges in order, without overlaps */
+export function marked(text, ranges) {
+  const parts = ranges.flatMap(([start, end], n) => [text.slice(ranges[n - 1]?.[1] ?? 0, start), make("mark", {}, text.slice(start, end))]);
+  return [...parts, text.slice(ranges.at(-1)?.[1] ?? 0)];
 }

@@ -18,8 +18,10 @@ function read(storage, name, otherwise) {
 function write(storage, name, value) {
   try {
     storage.setItem(NAMESPACE + name, JSON.stringify(value));
+    return true;
   } catch {
     // It is full or forbidden.
+    return false;
   }
 }
 
@@ -27,6 +29,8 @@ function write(storage, name, value) {
 export const always = {
   get: (/** @type {string} */ name, /** @type {any} */ otherwise) => read(localStorage, name, otherwise),
   set: (/** @type {string} */ name, /** @type {any} */ value) => write(localStorage, name, value),
+  remove: (/** @type {string} */ name) => localStorage.removeItem(NAMESPACE + name),
+  names: (/** @type {string} */ prefix) => Object.keys(localStorage).filter((key) => key.startsWith(NAMESPACE + prefix)).map((key) => key.slice(NAMESPACE.length)),
 };
 
 /** For this tab, also after a reload. */

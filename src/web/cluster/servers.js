@@ -2,6 +2,8 @@
 
 import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
+import { span } from "../base/time.js";
+import { message_of } from "../talk/session.js";
 
 /** How often it asks while somebody looks. */
 const EVERY = 3000;
@@ -35,17 +37,18 @@ export class Servers {
 
   /** The sentence, and whether it burns. @returns {[string, boolean]} */
   sentence() {
-    const { link, server, has_quorum, session, last_words } = this.chat;
+    const { link, server, has_quorum, outbox, last_words } = this.chat;
     const all = link.servers.length;
     const away = this.with("silent");
-    const waiting = session.waiting.filter(({ act }) => act.post || act.edit).length;
+    const waiting = outbox.waiting.filter(message_of).length;
     const wait = waiting ? ` ${waiting} ${waiting === 1 ? "message" : "messages"} queued.` : "";
     if (!link.is_up && !link.is_searching) {
       const has_tried_all = link.tried > link.urls.length;
+      if (!navigator.onLine && link.tried > 1) return [`This device is offline.${wait}`, true];
       if (has_tried_all && (last_words || link.diagnosis.problem)) return [last_words || link.diagnosis.problem + wait, true];
       // Attempts that time out get more time, so a slow network is no reason for alarm yet.
       if (has_tried_all && (link.tried > link.timeouts + 1 || link.timeouts > SLOW_ATTEMPTS)) return [`Can’t reach any server. Check your network connection.${wait}`, true];
-      if (server && !has_tried_all) return [`${server} isn’t responding. Trying another server…`, false];
+      if (server && !has_tried_all) return [`No response from ${server}. Trying another server…`, false];
       return [link.timeouts ? `Still connecting. The network or the server is slow…${wait}` : "Connecting…", false];
     }
     // The server describes the cluster only after a login.
@@ -61,6 +64,22 @@ export class Servers {
     return [`Connected to ${server}. ${all === 1 ? "It is the only server." : `All ${all} servers are healthy.`}`, false];
   }
 
+  /** Describes an interruption that has ended. The browser can't tell a failed server from a failed network. @param {import("../talk/chat.js").Interruption} interruption */
+  describe({ server: lost, since, was_offline }) {
+    const { server } = this.chat;
+    const pause = `No server responded for ${span(Date.now() - since)}.`;
+    if (was_offline) return `This device was offline, and is now connected to ${server}. ${pause}`;
+    return `The connection to ${lost} was lost${lost === server ? ", and is restored" : `, so you were switched to ${server}`}. ${pause}`;
+  }
+
+  /** Describes the quorum after it has changed. */
+  describe_quorum() {
+    const { has_quorum, server } = this.chat;
+    if (has_quorum) return "Quorum restored. Sending any queued messages.";
+    const unreachable = list(this.with("silent")) || "a majority of the servers";
+    return `${server || "The server"} can’t reach ${unreachable}. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`;
+  }
+
   /** @param {Doing} doing */
   with(doing) {
     const { roles } = this.chat.link;
@@ -69,7 +88,7 @@ export class Servers {
 
   dots() {
     const { link, server } = this.chat;
-    const kind = (/** @type {string} */ id) => (this.doing.get(id) === "silent" ? "dot away" : id === server && link.is_up ? "dot yours" : "dot");
+    const kind = (/** @type {string} */ id) => (this.doing.get(id) === "silent" || (!link.is_up && !link.is_searching) ? "dot away" : id === server && link.is_up ? "dot yours" : "dot");
     return link.servers.map(({ id }) => make("span", { class: kind(id), "aria-hidden": "true" }));
   }
 

@@ -20,8 +20,9 @@ const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
 export function as_written(event) {
   if (!event.attachment) return event;
   const { text, link } = event.attachment;
-  const is_plain = !event.title && !link && !event.tags && !event.key && event.priority === DEFAULT_PRIORITY;
-  return { ...event, text, link, event: is_plain ? "message" : "notice" };
+  const tags = event.reply_to ? event.tags?.replace(/^reply-to:\d+,?/, "") : event.tags;
+  const is_plain = !event.title && !link && !tags && !event.key && event.priority === DEFAULT_PRIORITY;
+  return { ...event, text, link, tags, event: is_plain ? "message" : "notice" };
 }
 
 /**

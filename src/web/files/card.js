@@ -30,7 +30,7 @@ export class FileCard {
   /** @type {Rejection | null} */
   #failure = null;
   #status = make("span", { class: "small" });
-  #button = button("Download", () => (this.#download ? this.#download.abort() : this.#save()));
+  #button = button("Download", () => (this.#download ? this.cancel_download() : this.download()));
   /** @type {ImagePreview | TextPreview | null} */
   #preview = null;
   #bar;
@@ -78,6 +78,11 @@ export class FileCard {
     if (!is_near && this.#is_loading) this.unload();
   }
 
+  /** Ends the download, if one is running. */
+  cancel_download() {
+    this.#download?.abort();
+  }
+
   /** Frees the preview's content. */
   unload() {
     this.#load?.abort();
@@ -87,7 +92,7 @@ export class FileCard {
 
   /** Ends all transfers, and frees the preview. */
   dispose() {
-    this.#download?.abort();
+    this.cancel_download();
     this.is_near = false;
     this.unload();
   }
@@ -117,7 +122,8 @@ export class FileCard {
   }
 
   /** @returns {Promise<void>} */
-  async #save() {
+  async download() {
+    if (this.#download) return;
     const { id, name, size } = this.#attachment;
     const { signal } = (this.#download = new AbortController());
     /** @type {() => void} */

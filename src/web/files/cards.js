@@ -36,9 +36,9 @@ export class FileCards {
 
   /**
    * @param {import("./attachment.js").Attachment} attachment
-   * @returns {HTMLElement}
+   * @returns {FileCard}
    */
-  element(attachment) {
+  get(attachment) {
     let card = this.#cards.get(attachment.id);
     if (!card) {
       card = new FileCard(attachment, this.#channel, () => this.#trim());
@@ -46,7 +46,12 @@ export class FileCards {
       this.#ids.set(card.element, attachment.id);
       this.#observer.observe(card.element);
     }
-    return card.element;
+    return card;
+  }
+
+  /** Ends all downloads. */
+  cancel_downloads() {
+    this.#cards.forEach((card) => card.cancel_download());
   }
 
   /** Forgets all cards, because the file ids have changed. */

@@ -27,14 +27,14 @@ export class FileChannel {
   }
 
   /**
-   * Waits for an open socket. That requires an open session, which confirms the history that file ids belong to.
+   * Waits for an open socket. That requires a chat connection, which checks the history that file ids belong to.
    * @param {AbortSignal} signal
    * @returns {Promise<FileSocket>}
    */
   async connect(signal) {
     for (;;) {
       signal.throwIfAborted();
-      if (this.#chat.session.is_open && performance.now() >= this.#not_before) this.#socket ??= this.#open();
+      if (this.#chat.is_ready && performance.now() >= this.#not_before) this.#socket ??= this.#open();
       const socket = this.#socket;
       await socket?.settled;
       signal.throwIfAborted();

@@ -1,4 +1,4 @@
-// Turns the start of a text file into printable lines. This module has no DOM dependencies.
+// Makes terminal output and text files printable. This module has no DOM dependencies.
 
 /** Longer lines are cut, because they make the layout slow. */
 const LINE_LENGTH_MAX = 2000;
@@ -10,6 +10,16 @@ const CONTROL = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g;
 /* eslint-enable no-control-regex */
 
 /**
+ * Removes terminal escape sequences and control characters, and makes every line break a newline.
+ * @type {(text: string) => string}
+ */
+export const plain_text = (text) =>
+  text
+    .replace(ESCAPE, "")
+    .replace(/\r{1,2}\n|\r/g, "\n")
+    .replace(CONTROL, "");
+
+/**
  * @param {Uint8Array} bytes UTF-8, or UTF-16 with a byte order mark.
  * @param {boolean} is_whole False if the bytes may end within a character.
  * @returns {string[]}
@@ -17,9 +27,7 @@ const CONTROL = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g;
 export function decode_lines(bytes, is_whole) {
   const encoding = { 0xfffe: "utf-16le", 0xfeff: "utf-16be" }[(bytes[0] << 8) | bytes[1]] ?? "utf-8";
   const text = new TextDecoder(encoding).decode(bytes, { stream: !is_whole });
-  const lines = text.replace(ESCAPE, "").split(/\r{0,2}\n|\r/);
+  const lines = plain_text(text).split("\n");
   if (lines.at(-1) === "") lines.pop();
-  return lines
-    .map((line) => line.replace(CONTROL, ""))
-    .map((line) => (line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}…` : line));
+  return lines.map((line) => (line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}…` : line));
 }

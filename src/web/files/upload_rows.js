@@ -77,7 +77,7 @@ export class UploadRows {
         "div",
         { class: "below" },
         make("b", { role: "alert" }, failure.message),
-        file.content && button("Retry", () => retry(upload)),
+        button("Retry", () => retry(upload)),
         button("Edit", () => edit(upload)),
         text !== "" && copier("Copy", text),
         button("Discard", () => discard(upload)),

@@ -12,8 +12,8 @@ const UNCONFIRMED = { code: "unconfirmed", text: "This message may already have 
 /** @typedef {{code?: string, text?: string, file?: number}} Outcome */
 /** @typedef {{name: string, size: number, content: Promise<Blob>}} LocalFile */
 /**
- * `file` lacks its content after a reload. `sent` counts the bytes that the server has.
- * @typedef {{room: number, text: string, file: Omit<LocalFile, "content"> & Partial<LocalFile>, sent: number,
+ * `sent` counts the bytes that the server has.
+ * @typedef {{room: number, text: string, reply_to?: number, file: LocalFile, sent: number,
  *   state: "queued" | "sending" | "posting" | "failed", failure?: Rejection, abort: AbortController}} Upload
  */
 
@@ -27,15 +27,6 @@ export class Uploads {
   /** @param {import("../talk/chat.js").Chat} chat */
   constructor(chat) {
     this.#chat = chat;
-    // Messages whose files were stored before a reload are still in the outbox.
-    chat.session.is_own.then(() => {
-      for (const sent of chat.session.waiting.filter(({ act }) => act.post_file)) {
-        const { room, text, attachment } = sent.act.post_file;
-        const upload = this.#add(room, text, attachment);
-        upload.state = "posting";
-        this.#run(upload, () => this.#outcome(sent));
-      }
-    });
   }
 
   /** @returns {boolean} */
@@ -44,14 +35,35 @@ export class Uploads {
   }
 
   /**
+   * @param {Sent} sent
+   * @returns {boolean} Whether an operation belongs to an upload of this page.
+   */
+  owns(sent) {
+    return this.#waiting.has(sent);
+  }
+
+  /**
    * Posts one message for each file, in order. The first one has the text.
    * @param {number} room
    * @param {string} text
    * @param {LocalFile[]} files
+   * @param {number} [reply_to]
    * @returns {Promise<void>}
    */
-  async send(room, text, files) {
-    const uploads = files.map((file, n) => this.#add(room, n === 0 ? text : "", file));
+  async send(room, text, files, reply_to) {
+    /** @type {Upload[]} */
+    const uploads = files.map((file, n) => {
+      return {
+        room,
+        text: n === 0 ? text : "",
+        reply_to,
+        file,
+        sent: 0,
+        state: "queued",
+        abort: new AbortController(),
+      };
+    });
+    this.all.push(...uploads);
     for (const upload of uploads) if (!upload.abort.signal.aborted) await this.start(upload);
   }
 
@@ -100,41 +112,27 @@ export class Uploads {
   }
 
   /**
-   * Handles an acknowledgment. Returns whether it is that of a file operation.
+   * Handles an acknowledgment. Returns whether it belongs to an upload.
    * @param {Sent} sent
    * @param {Outcome} outcome
    * @returns {boolean}
    */
   on_outcome(sent, outcome) {
-    if (!sent.act.reserve_file && !sent.act.post_file && !sent.act.cancel_file) return false;
     const waiter = this.#waiting.get(sent);
+    // The reservation of a closed page expires by itself.
+    if (!waiter) return Boolean(sent.act.reserve_file || sent.act.cancel_file);
     this.#waiting.delete(sent);
     this.#chat.session.drop(sent);
-    if (waiter) waiter.resolve({ ...outcome, text: waiter.text ?? outcome.text });
-    // This reservation was requested before a reload.
-    else if (outcome.file) this.#chat.session.do({ cancel_file: { file: outcome.file } });
+    waiter.resolve({ ...outcome, text: waiter.text ?? outcome.text });
     return true;
   }
 
   /** Ends the wait for operations that were lost with an expired or abandoned session. */
   on_session_opened() {
     for (const sent of this.#waiting.keys()) {
-      if (this.#chat.session.sent.includes(sent)) continue;
+      if (this.#chat.session.waiting.includes(sent)) continue;
       this.on_outcome(sent, sent.act.post_file ? UNCONFIRMED : { code: "no_such_file", text: "The session expired." });
     }
-  }
-
-  /**
-   * @param {number} room
-   * @param {string} text
-   * @param {Upload["file"]} file
-   * @returns {Upload}
-   */
-  #add(room, text, file) {
-    /** @type {Upload} */
-    const upload = { room, text, file, sent: 0, state: "queued", abort: new AbortController() };
-    this.all.push(upload);
-    return upload;
   }
 
   /**
@@ -167,7 +165,7 @@ export class Uploads {
    * @param {Upload} upload
    */
   #check({ text }) {
-    const too_long = this.#chat.check_length(text);
+    const too_long = this.#chat.operations.check_length(text);
     if (too_long) throw new Rejection({ code: "text_too_long", text: too_long });
     if (this.#chat.continuity.is_server_outdated) {
       throw new Rejection({ code: "not_yet", text: "Files are unavailable until all servers are upgraded." });
@@ -180,8 +178,8 @@ export class Uploads {
    */
   async #reserve_and_post(upload) {
     const { session, file_channel } = this.#chat;
-    const { room, text, abort } = upload;
-    const content = await /** @type {Promise<Blob>} */ (upload.file.content);
+    const { room, text, reply_to, abort } = upload;
+    const content = await upload.file.content;
     const { file = 0 } = accept(await this.#outcome(session.do({ reserve_file: { room, size: content.size } })));
     /** @type {() => void} */
     const cancel = () => void session.do({ cancel_file: { file } });
@@ -197,7 +195,7 @@ export class Uploads {
         abort.signal.throwIfAborted();
         this.#update(upload, { state: "posting", sent: content.size });
         const attachment = { ...stored, name: upload.file.name };
-        const outcome = await this.#outcome(session.do({ post_file: { room, text, attachment } }));
+        const outcome = await this.#outcome(session.do({ post_file: { room, text, reply_to, attachment } }));
         if (outcome.code !== "file_not_stored") return accept(outcome);
       }
     } catch (error) {

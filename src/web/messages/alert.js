@@ -1,8 +1,10 @@
 // Shows an alert, and who is handling an alert or a message. The room and the Alerts view share this.
 
-import { button, link, make, rich } from "../base/dom.js";
+import { button, make } from "../base/dom.js";
+import { link, rich } from "../base/rich.js";
 import { span } from "../base/time.js";
 import { subject } from "../talk/alerts.js";
+import { expanded, render } from "./markup.js";
 
 /** A longer first line is cut until the user expands the alert. */
 const SUMMARY_LENGTH_MAX = 240;
@@ -63,7 +65,8 @@ export function handling_buttons(handling, me, submit) {
 
 /**
  * Returns an alert's text and state. The text wraps, so that the controls never hide where the alert fires.
- * @param {{title?: string, text?: string, link?: string, times?: number}} alert
+ * @param {{title?: string, text?: string, link?: string, times?: number,
+ *   markup?: import("./markup.js").MarkupNode[], first_seq?: number}} alert
  * @param {Handling} handling
  * @param {string} me
  * @param {HTMLElement} [action] The button that is always visible.
@@ -74,23 +77,20 @@ export function alert_body(alert, handling, me, action) {
   const title = subject(alert);
   const summary = full.split("\n", 1)[0].slice(0, SUMMARY_LENGTH_MAX);
   const text = make("div", { class: "text", dir: "auto" });
-  /** @type {(shown: string) => void} */
-  const show = (shown) => text.replaceChildren(...(title ? [make("b", {}, title), " "] : []), ...rich(shown, me));
-  show(summary);
+  const id = `${handling.room}:alert${alert.first_seq}`;
+  const more = button("", () => show(!expanded.has(id)), { class: "small", "data-action": "expand" });
+  /** @type {(is_open: boolean) => void} */
+  const show = (is_open) => {
+    if (is_open) expanded.add(id);
+    else expanded.delete(id);
+    const content =
+      is_open || summary === full ? render(alert.markup ?? [full], { me, id, blocks: 0 }) : rich(summary, me);
+    text.replaceChildren(...(title ? [make("b", {}, title), " "] : []), ...content);
+    more.textContent = is_open ? "Less" : "More";
+  };
+  show(expanded.has(id));
 
-  const side = make("div", { class: "side" });
-  if (summary !== full) {
-    const more = button(
-      "More",
-      () => {
-        const is_open = text.classList.toggle("open");
-        show(is_open ? full : summary);
-        more.textContent = is_open ? "Less" : "More";
-      },
-      { class: "small", "data-action": "expand" },
-    );
-    side.append(more);
-  }
+  const side = make("div", { class: "side" }, summary !== full && more);
   if (/^https?:/.test(address)) side.append(link("View", address, { class: "small" }));
   const remark = assignment(handling) || (times && `${times} times today`);
   if (remark) side.append(make("span", { class: "small", dir: "auto" }, remark));

@@ -1,9 +1,8 @@
 // The messages of the room that is open. Some hundred of them have rows; which ones follows where the reader scrolls.
 
-import { at, button, copier, make } from "../base/dom.js";
+import { at, make } from "../base/dom.js";
 import { is_mentioned } from "../talk/mentions.js";
 import { firing_for } from "./alert.js";
-import { row } from "./rows.js";
 
 /** Rows at most, and how many come at once at an end that is scrolled to. */
 const ROWS = 400;
@@ -19,17 +18,17 @@ const FOCUS_PAUSE = 300;
 /** The space above the "New" line when the view stops there. */
 const CONTEXT = 48;
 
-/** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/session.js").Sent} Sent */
+/** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room */
 
 export class Messages {
   /**
-   * @param {import("./rows.js").Acts & {older: (room: Room) => void, newest: (room: Room) => void, again: (sent: Sent) => void, drop: (sent: Sent) => void,
-   *   shorten: (sent: Sent) => void, seen: (room: Room, seq: number) => void}} by
+   * @param {import("./rows.js").Rows} factory
+   * @param {{older: (room: Room) => void, newest: (room: Room) => void, seen: (room: Room, seq: number) => void}} by
    */
-  constructor(by) {
+  constructor(factory, by) {
+    this.factory = factory;
     this.by = by;
     this.log = at("log");
-    this.pending = at("pending");
     this.scroll = at("scroll");
     this.news = at("news");
     /** @type {Room | null} */
@@ -50,8 +49,6 @@ export class Messages {
     /** The position that is to be shown. */
     this.wanted = 0;
     this.is_due = false;
-    /** How what waits was last shown. */
-    this.looks = "[]";
     this.scroll.addEventListener("scroll", () => this.scrolled(), { passive: true });
     this.news.addEventListener("click", () => {
       if (this.room?.is_cut) return this.by.newest(this.room);
@@ -137,7 +134,7 @@ export class Messages {
   refresh() {
     for (const item of this.items.slice(this.from, this.to)) {
       const shown = this.drawn.get(item);
-      if (shown !== undefined && shown !== JSON.stringify(this.by.handling(item))) this.change(item);
+      if (shown !== undefined && shown !== this.factory.signature(item)) this.change(item);
     }
   }
 
@@ -182,7 +179,8 @@ export class Messages {
     this.from = Math.max(0, from);
     this.to = Math.min(to, this.items.length);
     this.log.replaceChildren(...this.rows(this.from, this.to));
-    if (!this.items.length) this.log.append(make("li", { class: "empty" }, "No messages yet. Start the conversation."));
+    const is_missing = this.room && !this.room.next && this.room.seq > 0;
+    if (!this.items.length) this.log.append(make("li", { class: "empty" }, is_missing ? "The messages have not loaded yet." : "No messages yet. Start the conversation."));
   }
 
   /** Shows these items, some of which have rows already. @param {number} from @param {number} to */
@@ -203,8 +201,8 @@ export class Messages {
   rows(from, to) {
     const [items, room] = [this.items, /** @type {Room} */ (this.room)];
     return items.slice(from, to).map((item, n) => {
-      this.drawn.set(item, JSON.stringify(this.by.handling(item)));
-      return row(item, items[from + n - 1], room, this.me, this.by);
+      this.drawn.set(item, this.factory.signature(item));
+      return this.factory.create(item, items[from + n - 1], room);
     });
   }
 
@@ -297,7 +295,7 @@ export class Messages {
 
   /** The way to the end, for whoever is elsewhere. */
   bar() {
-    const is_far = this.room?.is_cut || this.room?.is_pinned;
+    const is_far = this.room?.is_cut || this.room?.is_anchored;
     const missed = this.room?.unread ?? 0;
     const { scrollTop, scrollHeight, clientHeight } = this.scroll;
     const is_at_end = this.to === this.items.length && scrollHeight - scrollTop - clientHeight < 1 && !this.room?.is_cut;
@@ -318,6 +316,7 @@ export class Messages {
     if (!old) return;
     const has_focus = old.contains(document.activeElement);
     const [now] = this.rows(index, index + 1);
+    now.className = old.className;
     old.replaceWith(now);
     if (has_focus) now.focus({ preventScroll: true });
     if (this.is_following) this.follow();
@@ -326,39 +325,5 @@ export class Messages {
   /** Alerts fire for longer and longer. */
   tick() {
     for (const one of document.querySelectorAll("[data-since]")) one.textContent = firing_for(Number(one.getAttribute("data-since")));
-  }
-
-  /** What the user has written and isn't stored yet. @param {Sent[]} all @param {boolean} can_store */
-  wait(all, can_store) {
-    const here = all.filter(({ act }) => this.room && (act.post ?? act.edit)?.room === this.room.id);
-    // Where somebody is about to press a button nothing moves without need.
-    const looks = JSON.stringify(here.map((sent) => [sent.at, sent.n, sent.state, this.state(sent, can_store)]));
-    if (looks === this.looks) return;
-    this.looks = looks;
-    this.pending.replaceChildren(...here.map((sent, n) => this.waiting(sent, n === 0, can_store)));
-    if (this.is_following) this.follow();
-  }
-
-  /** What stands in the place of the time, and whether the line is dashed. @param {Sent} sent @param {boolean} can_store @returns {[string, boolean]} */
-  state(sent, can_store) {
-    if (sent.state !== "new") return [sent.state === "failed" ? "not sent" : "unconfirmed", true];
-    const age = Date.now() - sent.at;
-    return can_store ? [age > 1000 ? "sending" : "", age > 150] : ["queued", true];
-  }
-
-  /** @param {Sent} sent @param {boolean} is_first @param {boolean} can_store */
-  waiting(sent, is_first, can_store) {
-    const [state, is_dashed] = this.state(sent, can_store);
-    const { text } = sent.act.post ?? sent.act.edit;
-    const body = make("div", { class: "said" }, make("div", { class: "text", dir: "auto" }, text, sent.act.edit && make("span", { class: "small" }, " (edit)")));
-    if (sent.state !== "new") {
-      const why = sent.state === "failed" ? sent.why : "This message may already have been delivered.";
-      body.append(make("div", { class: "below" }, make("b", {}, why ?? ""),
-        sent.is_long ? button("Edit", () => this.by.shorten(sent)) : button("Retry", () => this.by.again(sent), { "data-action": "retry" }),
-        copier("Copy", text, { "data-action": "copy" }), button("Discard", () => this.by.drop(sent))));
-    }
-    const kind = ["row", is_first && "first", sent.state === "failed" && "failed", is_dashed && "dashed"];
-    return make("li", { tabindex: -1 }, make("div", { class: kind.filter(Boolean).join(" ") },
-      make("span", { class: "state" }, state), is_first && make("span", { class: "author you", dir: "auto" }, this.me), body));
   }
 }

@@ -8,16 +8,23 @@ const RETRY_MS = 250;
 
 /** @typedef {{room: number, position: number, lamport: number, time: number}} Mark */
 /** @typedef {{id: string, address: string | null, role: string}} Member */
+/** @typedef {{id: string, marks: Mark[]}} History */
 
 export class Continuity {
-  /** What this tab knew before a reload, or else what the last tab knew. @type {{id: string, marks: Mark[]}} */
+  /** Whether the connected server has the known history. False if the connection was lost first. */
+  verified = Promise.resolve(false);
+  /** What this tab knew before a reload, or else what the last tab knew. @type {History} */
   #known = here.get("history", null) ?? always.get("history", { id: "", marks: [] });
   /** The version of the newest list of members. */
   #version = 0;
   /** @type {Member[]} */
   #members = [];
-  /** What the connected server has said. @type {"asked" | "empty" | "same" | "other" | "unsupported"} */
+  /** What the connected server has said. @type {"asked" | "answered" | "unsupported"} */
   #server = "asked";
+  /** The id of its cluster. It is empty while the server has no data. */
+  #cluster_id = "";
+  /** Called when the server has answered, or the connection is lost. @type {(value: void) => void} */
+  #on_answer = () => {};
   /** Counts the connections, so that a verification does not outlive its own. */
   #connection = 0;
   #is_verified = false;
@@ -36,8 +43,14 @@ export class Continuity {
     return this.#server === "unsupported";
   }
 
+  /** @returns {History} */
+  get known() {
+    return this.#known;
+  }
+
   /** Asks the server for the cluster's id and members. */
   watch() {
+    this.disconnected();
     this.#server = "asked";
     this.#chat.link.send({ type: "watch_cluster" });
   }
@@ -47,6 +60,8 @@ export class Continuity {
     this.#connection += 1;
     this.#log_mark = null;
     this.#is_verified = false;
+    this.verified = Promise.resolve(false);
+    this.#on_answer();
   }
 
   /**
@@ -57,13 +72,15 @@ export class Continuity {
   hear({ type, id, code, cluster_id, version, servers, mark }) {
     if (type === "refused" && id === 0 && code === "malformed" && this.#server === "asked") {
       this.#server = "unsupported";
+      this.#on_answer();
       return true;
     }
     if (type !== "cluster") return false;
     this.#log_mark = mark;
     this.#known.id ||= cluster_id ?? "";
-    this.#server = cluster_id === this.#known.id ? "same" : cluster_id ? "other" : "empty";
-    if (servers.length && (version >= this.#version || this.#server === "other")) {
+    [this.#server, this.#cluster_id] = ["answered", cluster_id ?? ""];
+    this.#on_answer();
+    if (servers.length && (version >= this.#version || cluster_id !== this.#known.id)) {
       [this.#version, this.#members] = [version, servers];
     }
     // This also corrects the list in the welcome of a server that lags behind.
@@ -82,24 +99,41 @@ export class Continuity {
   }
 
   /**
-   * Waits until the server has confirmed the history that this tab knows. Starts over if it has another.
-   * @returns {Promise<boolean>} False if the history has changed or the connection was lost.
+   * Has the server confirm the history that this tab knows, after `watch`. Starts over if it has another.
+   * @param {() => void} on_readable Called once it has, or if it cannot decide without a quorum.
    */
-  async verify() {
+  verify(on_readable) {
     const connection = this.#connection;
-    const marks = [...this.#known.marks];
-    let result = this.#is_verified ? "intact" : "";
-    while (result !== "intact" && result !== "changed") {
-      result = await this.#check(marks[0]);
+    this.verified = new Promise((done) => (this.#on_answer = done)).then(async () => {
+      const result = connection === this.#connection && (await this.compare(this.#known, on_readable));
+      if (result === "changed") this.#chat.start_over();
+      if (result !== "intact") return false;
+      this.#is_verified = true;
+      if (this.#log_mark) this.observe(this.#log_mark);
+      this.#save();
+      on_readable();
+      return true;
+    });
+  }
+
+  /**
+   * Waits until the connected server has decided whether a history is part of its own.
+   * @param {History} history
+   * @param {() => void} [on_no_quorum]
+   * @returns {Promise<"intact" | "changed" | "disconnected">}
+   */
+  async compare({ id, marks: [...marks] }, on_no_quorum) {
+    const connection = this.#connection;
+    while (connection === this.#connection) {
+      const result = await this.#check(id, marks[0]);
+      if (connection !== this.#connection) break;
+      if (result === "intact" || result === "changed") return result;
       if (result === "unknown") marks.shift();
-      if (!result) await new Promise((done) => setTimeout(done, RETRY_MS));
-      if (connection !== this.#connection) return false;
+      if (result) continue;
+      if (!this.#chat.has_quorum) on_no_quorum?.();
+      await new Promise((done) => setTimeout(done, RETRY_MS));
     }
-    this.#is_verified = result === "intact";
-    if (this.#log_mark) this.observe(this.#log_mark);
-    if (this.#is_verified) this.#save();
-    else this.#chat.start_over();
-    return this.#is_verified;
+    return "disconnected";
   }
 
   /** Forgets the previous history. */
@@ -109,13 +143,15 @@ export class Continuity {
   }
 
   /**
+   * @param {string} id
    * @param {Mark | undefined} mark
    * @returns {Promise<string>} The result of `check_history`, or an empty string if the server cannot decide yet.
    */
-  async #check(mark) {
-    if (this.#server === "asked" || this.#server === "empty") return "";
-    if (this.#server === "other") return "changed";
-    if (this.#server === "unsupported" || !mark) return "intact";
+  async #check(id, mark) {
+    if (this.#server === "unsupported") return "intact";
+    if (this.#server === "asked" || !this.#cluster_id) return "";
+    if (id && id !== this.#cluster_id) return "changed";
+    if (!mark) return "intact";
     return (await this.#chat.ask({ type: "check_history", ...mark })).result ?? "";
   }
 

@@ -27,6 +27,26 @@ export function save_draft({ id, name }, text) {
 }
 
 /**
+ * What the message box of a room is used for: a reply, or an edit. An edit has its own text, so that it keeps the draft.
+ * `prefix` is the mention that the reply started with.
+ * @typedef {{reply?: {seq: number, user: string, excerpt: string, prefix: string}, edit?: {seq: number, text: string}}} Context
+ */
+
+/** @type {(room: Room) => Context} */
+export const load_context = ({ id }) => always.get("draft_contexts", {})[id] ?? {};
+
+/**
+ * @param {Room} room
+ * @param {Context} context
+ */
+export function save_context({ id }, context) {
+  always.set("draft_contexts", {
+    ...always.get("draft_contexts", {}),
+    [id]: context.reply || context.edit ? context : undefined,
+  });
+}
+
+/**
  * Stores all drafts by room name, and puts unsent messages in front of them.
  * @param {{name: string, text: string}[]} unsent
  */
@@ -43,4 +63,5 @@ export function detach_drafts(unsent) {
   }
   always.set("drafts", by_name);
   always.set("draft_rooms", null);
+  always.set("draft_contexts", null);
 }

@@ -20,7 +20,8 @@ const ALONE_MAX = 60_000;
 const clock = () => Math.floor(performance.now());
 
 export class Link {
-  /** @param {{heard: (message: any) => void, lost: () => void, failed: () => void}} told `failed` follows a failed attempt to connect. */
+  /** @param {{heard: (message: any) => void, lost: (since: number) => void, failed: () => void}} told `since` is when the
+   *   server was last known to respond. `failed` follows a failed attempt to connect. */
   constructor(told) {
     this.told = told;
     /** @type {{id: string, address: string}[]} */
@@ -34,7 +35,8 @@ export class Link {
     /** @type {WebSocket | null} */
     this.socket = null;
     this.is_up = false;
-    this.heard_at = 0;
+    /** When the last message arrived, and when the wait for the next one began. */
+    this.answered_at = this.heard_at = 0;
     /** The round-trip time. Until the first pong of a connection, the time that connecting took. */
     this.round_trip = 0;
     this.looked_at = Date.now();
@@ -54,8 +56,13 @@ export class Link {
     return [OWN_SOCKET, ...all.filter((_, index) => index !== own)];
   }
 
+  /** The URL of the current connection or attempt. */
+  get url() {
+    return this.urls[this.index] ?? OWN_SOCKET;
+  }
+
   connect() {
-    const url = this.urls[this.index] ?? OWN_SOCKET;
+    const { url } = this;
     const socket = new WebSocket(url);
     this.socket = socket;
     const began = clock();
@@ -66,7 +73,7 @@ export class Link {
     }, Math.min(timeout, CONNECT_TIMEOUT_MAX));
     socket.onmessage = (event) => {
       if (this.socket !== socket) return;
-      this.heard_at = Date.now();
+      this.answered_at = this.heard_at = Date.now();
       const message = JSON.parse(event.data);
       if (message.type === "pong") return void (this.round_trip = clock() - message.id);
       if (!this.is_up) this.round_trip = clock() - began;
@@ -77,6 +84,8 @@ export class Link {
     socket.onclose = () => {
       if (this.socket !== socket) return;
       if (!this.is_up && url === OWN_SOCKET) this.diagnosis.run().then(this.told.failed);
+      // A connection that closes between two pings has worked until now.
+      if (Date.now() - this.answered_at < 2 * PING) this.answered_at = Date.now();
       this.next();
     };
   }
@@ -140,7 +149,7 @@ export class Link {
     this.timer = setTimeout(() => this.connect(), rest);
     if (!this.is_up) return this.told.failed();
     this.is_up = false;
-    this.told.lost();
+    this.told.lost(this.answered_at);
   }
 
   /** @param {any} message */

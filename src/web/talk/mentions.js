@@ -7,7 +7,7 @@ const TYPED_NAME_MAX = 96;
 const LOOKUPS_MAX = 512;
 
 /** A character that continues a word. Scripts that do not separate words with spaces never do. */
-const WORD = String.raw`(?:(?![\u0e00-\u0eff\u2e80-\u9fff\uac00-\ud7af\uf900-\ufaff\u{20000}-\u{3ffff}])[\p{Alphabetic}\p{N}\p{M}])`;
+export const WORD = String.raw`(?:(?![\u0e00-\u0eff\u2e80-\u9fff\uac00-\ud7af\uf900-\ufaff\u{20000}-\u{3ffff}])[\p{Alphabetic}\p{N}\p{M}])`;
 const LINK_REST = String.raw`[^\p{White_Space}\u3000-\u303f\uff00-\uff0f\uff1a-\uff1f]*`;
 /** The start of code, a possible mention, or a link. */
 const TOKEN = new RegExp(`\`+|(?<!${WORD})@|(?<=${WORD})://${LINK_REST}|(?<!${WORD})www\\.${LINK_REST}`, "gu");

@@ -33,7 +33,13 @@ export class Room {
     /** It was opened at a place of long ago, and what came after it was too much: the end isn't here. */
     this.is_cut = false;
     /** The user looks at a place that was looked for. */
-    this.is_pinned = false;
+    this.is_anchored = false;
+    /** Where the last subscription started, if the room is followed. @type {object | null} */
+    this.start = null;
+    /** Whether it is the room that the tab shows. */
+    this.is_open = false;
+    /** The position of the last message of this tab that was acknowledged. Its event may not have arrived yet. */
+    this.last_own_position = 0;
     /** Whether older ones were asked for. */
     this.is_reading = false;
     /** While the room is open: the message after which the "New" line is, and the position of the line. */
@@ -85,8 +91,13 @@ export class Room {
     return this.is_whole || (this.items.find((item) => item.first_seq)?.first_seq ?? Infinity) <= this.reading.seq + 1;
   }
 
+  /** No other room's name starts with a slash. It can't be joined or written to. */
+  get is_audit_log() {
+    return this.name.startsWith("/");
+  }
+
   get may_write() {
-    return !this.archived && !["muted", "banned"].includes(this.standing);
+    return !this.is_audit_log && !this.archived && !["muted", "banned"].includes(this.standing);
   }
 
   /** Whether all that was said there and is kept is here, from the beginning. */
@@ -158,16 +169,17 @@ export class Room {
     return { what: "older" };
   }
 
-  /** Something that only this reader is told. Several within a minute become one. @param {string} text @returns {News} */
-  note(text) {
+  /** Something that only this reader is told. Several within a minute become one, unless they are the output of commands.
+   * @param {string} text @param {boolean} is_output @returns {News} */
+  note(text, is_output) {
     const last = this.items.at(-1);
-    if (last?.event === "note" && Date.now() - last.time < 60_000) {
+    if (last?.event === "note" && !is_output && !last.is_output && Date.now() - last.time < 60_000) {
       last.text = last.text?.includes(text) ? last.text : `${last.text} ${text}`;
       return { what: "changed", item: last };
     }
     const position = (last?.position ?? 0) + 0.001;
     /** @type {Item} */
-    const item = { room: this.id, position, seq: 0, time: Date.now(), session: 0, n: 0, user: "", event: "note", text };
+    const item = { room: this.id, position, seq: 0, time: Date.now(), session: 0, n: 0, user: "", event: "note", text, is_output };
     return this.timeline.append(item);
   }
 
@@ -179,12 +191,14 @@ export class Room {
 
   /** The user comes in: what is new is marked until the room is left. */
   enter() {
+    this.is_open = true;
     this.backlog_end = this.position;
     if (!this.next) this.told = this.position;
     this.mark_new(this.unread ? this.reading.seq : Infinity);
   }
 
   leave() {
+    this.is_open = false;
     this.mark_new(Infinity);
   }
 }

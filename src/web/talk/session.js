@@ -1,187 +1,199 @@
-// What the user does has numbers in a session, which any server goes on with. An act is sent again until it is acknowledged, and is done once.
+// A session numbers the user's operations. Each is sent again, to any server, until it is acknowledged, and is applied
+// once. Only the page that created a session adds operations to it, so any tab can safely send them again.
 
-import { NAMESPACE, always, here, random } from "../base/store.js";
+import { random } from "../base/store.js";
+
+const BUSY_RETRY_MS = 500;
+/** An operation that every server rejects. It uses up the number of one that the server could not parse. */
+const PLACEHOLDER = { leave: { room: 0 } };
 
 /**
- * @typedef {{n: number, act: any, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean}} Sent
+ * An operation in the outbox. `why` explains a failure. A message with `to` is for those users: its room is `null`
+ * until the preceding operation has opened the conversation. Such an operation `is_quiet`.
+ * @typedef {{n: number, act: any, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean,
+ *   room_name?: string, to?: string[], is_quiet?: boolean, is_unsupported?: boolean}} Sent
+ */
+/** @typedef {{id: number, secret: string, next: number}} SessionState */
+/**
+ * `may_resume` is awaited before anything is sent in an open session. `is_held` delays the operations further.
+ * @typedef {{send: (message: object) => void, changed: () => void, may_resume: () => Promise<boolean>,
+ *   is_held: () => boolean, supports: (act: any) => boolean, opened: () => void,
+ *   told: (sent: Sent, outcome: any) => void, expired: () => void, refused: (code: string, text: string) => void}} Host
  */
 
-const tabs = new BroadcastChannel(NAMESPACE);
-/** The secrets of this tab's sessions. @type {Set<string>} */
-const owned = new Set();
-/** For so long the other tabs may say that a session is theirs. */
-const OBJECTIONS = 100;
+/**
+ * Returns the part of an operation that has the user's text, if it has one.
+ * @type {(sent: Sent) => {room: number, text: string, reply_to?: number} | undefined}
+ */
+export const message_of = ({ act }) => act.post ?? act.edit ?? act.post_file;
 
-/** Takes a session for this tab; false if it is another's. @param {string} secret @returns {Promise<boolean>} */
-function own(secret) {
-  return new Promise((done) => {
-    const object = (/** @type {MessageEvent} */ { data }) => data.owned === secret && done(false);
-    tabs.addEventListener("message", object);
-    tabs.postMessage({ wanted: secret });
-    setTimeout(() => {
-      tabs.removeEventListener("message", object);
-      done(true);
-    }, OBJECTIONS);
-  }).then((is_free) => {
-    if (is_free) owned.add(secret);
-    return is_free;
-  });
-}
-tabs.addEventListener("message", ({ data }) => owned.has(data.wanted) && tabs.postMessage({ owned: data.wanted }));
+/**
+ * Returns whether the user would miss an operation.
+ * @type {(sent: Sent) => boolean}
+ */
+export const matters = ({ act }) => !(act.join || act.leave || act.reserve_file || act.cancel_file);
+
+/** @returns {SessionState} */
+const new_state = () => ({ id: 0, secret: random(16), next: 1 });
 
 export class Session {
-  /** @param {{send: (message: any) => void, told: (sent: Sent, outcome: any) => void, opened: () => void, refused: (code: string, text: string) => void,
-   *   lost: () => void, verify: () => Promise<boolean>}} by */
-  constructor(by) {
-    this.by = by;
-    this.key = always.get("key", "");
-    if (!this.key) always.set("key", (this.key = random(32)));
-    // This tab may have been on another site while its user logged out.
-    const owner = this.key.slice(0, 8);
-    if (here.get("owner", owner) !== owner) here.clear();
-    here.set("owner", owner);
-    this.name = always.get("name", "");
-    /** @type {{id: number, secret: string, next: number}} */
-    this.state = here.get("session", { id: 0, secret: random(16), next: 1 });
-    /** @type {Sent[]} */
-    this.sent = here.get("sent", []);
-    this.is_open = false;
-    this.is_own = own(this.state.secret).then((is_own) => {
-      if (is_own) return;
-      // This tab is a copy of another, which goes on with that session and what waits in it.
-      this.abandon();
-    });
-  }
+  is_open = false;
+  /** The last operation that was sent on this connection. */
+  #last_put = 0;
+  /** Makes the servers keep the outcomes from this operation on, for the tab that created an adopted session. */
+  #keep_from = Infinity;
+  #host;
 
-  /** Gives up the session and everything that waits in it. */
-  abandon() {
-    this.state = { id: 0, secret: random(16), next: 1 };
-    this.sent = [];
-    this.save();
-    own(this.state.secret);
-  }
-
-  save() {
-    here.set("session", this.state);
-    // A text that no server takes would need all the room that there is.
-    here.set("sent", this.sent.filter((sent) => !sent.is_long));
-  }
-
-  /** A server has greeted. */
-  async begin() {
-    this.is_open = false;
-    await this.is_own;
-    if (this.state.id) {
-      this.by.send({ type: "attach", session: this.state.id, secret: this.state.secret });
-    } else if (this.name) {
-      this.by.send({ type: "open", name: this.name, key: this.key, secret: this.state.secret });
-    }
-  }
-
-  /** The user has chosen a name. @param {string} name */
-  call(name) {
-    this.rename(name);
-    this.begin();
-  }
-
-  /** @param {string} name */
-  rename(name) {
+  /**
+   * @param {Host} host
+   * @param {string} key
+   * @param {string} name
+   * @param {{state: SessionState, sent: Sent[]}} [adopted]
+   */
+  constructor(host, key, name, adopted) {
+    this.#host = host;
+    this.key = key;
     this.name = name;
-    always.set("name", name);
+    this.state = adopted?.state ?? new_state();
+    /** @type {Sent[]} */
+    this.sent = adopted?.sent ?? [];
+    if (adopted) this.#keep_from = this.waiting[0]?.n ?? Infinity;
   }
 
-  /** Acts that aren't acknowledged and may still be. */
+  /** @returns {Sent[]} The operations that are not acknowledged yet. */
   get waiting() {
     return this.sent.filter((sent) => sent.state === "new");
   }
 
-  /** Does something, now or as soon as a server can. @param {any} act */
-  do(act) {
+  /** Opens or attaches the session on a new connection. Opening needs a quorum. */
+  begin() {
+    const { id, secret } = this.state;
+    this.is_open = false;
+    if (id) this.#host.send({ type: "attach", session: id, secret });
+    else if (this.name) this.#host.send({ type: "open", name: this.name, key: this.key, secret });
+  }
+
+  /**
+   * Submits an operation, now or as soon as a server can store it.
+   * @param {any} act
+   * @param {Partial<Sent>} [details]
+   * @returns {Sent}
+   */
+  do(act, details = {}) {
     /** @type {Sent} */
-    const sent = { n: this.state.next, act, at: Date.now(), state: "new" };
+    const sent = { ...details, n: this.state.next, act, at: Date.now(), state: "new" };
     this.state.next += 1;
     this.sent.push(sent);
-    this.save();
-    if (this.is_open) this.put(sent);
+    this.#host.changed();
+    this.flush();
     return sent;
   }
 
-  /** @param {Sent} sent */
-  put(sent) {
-    this.by.send({ type: "act", n: sent.n, oldest: this.waiting[0]?.n ?? sent.n, act: sent.act });
+  /** Sends the operations that this connection has not seen. */
+  flush() {
+    if (!this.is_open || this.#host.is_held()) return;
+    const { waiting } = this;
+    for (const sent of waiting.filter(({ n }) => n > this.#last_put)) {
+      if (sent.act.post?.room === null) return;
+      this.#last_put = sent.n;
+      sent.is_unsupported = !this.#host.supports(sent.act);
+      const act = sent.is_unsupported ? PLACEHOLDER : sent.act;
+      this.#host.send({ type: "act", n: sent.n, oldest: Math.min(waiting[0].n, this.#keep_from), act });
+    }
   }
 
-  /** Something that no server would take: it is kept for the user alone. @param {any} act @param {string} why */
-  refuse(act, why) {
-    this.sent.push({ n: 0, act, at: Date.now(), state: "failed", why, is_long: true });
+  /**
+   * Adds messages that are not going to be sent unless the user retries them.
+   * @param {Sent[]} failed
+   */
+  keep(failed) {
+    this.sent = [...this.sent, ...failed.map((sent) => ({ ...sent, n: 0 }))];
+    this.#host.changed();
   }
 
-  /** Takes a failed one away. @param {Sent} sent */
+  /** @param {Sent} sent An operation that is no longer waiting. */
   drop(sent) {
     this.sent = this.sent.filter((other) => other !== sent);
-    this.save();
+    this.#host.changed();
   }
 
-  /** Takes what a server says of the session. Whether it was that. @param {any} message */
-  hear(message) {
-    switch (message.type) {
-      case "opened":
-        this.state.id = message.session;
-        this.state.next = Math.max(this.state.next, message.last + 1);
-        this.name = message.name;
-        always.set("name", this.name);
-        this.save();
-        this.resume();
-        return true;
-      case "open_refused":
-        this.refused(message);
-        return true;
-      case "acks":
-        message.acks.forEach((/** @type {any} */ ack) => this.acknowledged(ack));
-        return true;
-      case "resend":
-        this.waiting.filter((sent) => sent.n >= message.from).forEach((sent) => this.put(sent));
-        return true;
+  /**
+   * Replaces the session with a new one. Waiting messages stay for the user to retry, and other operations are dropped.
+   * @param {string} why Explains the messages that cannot have been sent.
+   * @param {boolean} [may_be_sent]
+   * @returns {boolean} Whether an operation that matters was dropped.
+   */
+  give_up(why, may_be_sent = this.state.id !== 0) {
+    const dropped = this.waiting.filter((sent) => !message_of(sent));
+    this.sent = this.sent.filter((sent) => !dropped.includes(sent));
+    for (const sent of this.waiting) {
+      Object.assign(sent, { n: 0, why, state: may_be_sent && sent.act.post?.room !== null ? "unsure" : "failed" });
     }
-    return false;
+    [this.state, this.is_open] = [new_state(), false];
+    this.#host.changed();
+    return dropped.some((sent) => matters(sent) && !sent.is_quiet);
   }
 
-  /** Continues once the server has confirmed the history, to which the room ids in the waiting acts belong. */
-  async resume() {
-    if (!(await this.by.verify())) return;
+  /** Replaces the session with a new one, and forgets all operations. */
+  abandon() {
+    this.sent = [];
+    this.give_up("");
+  }
+
+  /**
+   * Handles a message about the session. Returns whether it was one.
+   * @param {any} message
+   * @returns {boolean}
+   */
+  hear(message) {
+    if (message.type === "opened") this.#on_opened(message);
+    else if (message.type === "open_refused") this.#on_refused(message);
+    else if (message.type === "acks") for (const ack of message.acks) this.#on_ack(ack);
+    else if (message.type === "resend") this.#resend(message.from);
+    else return false;
+    return true;
+  }
+
+  /** @param {number} from */
+  #resend(from) {
+    this.#last_put = from - 1;
+    this.flush();
+  }
+
+  /**
+   * @param {{session: number, name: string}} opened
+   * @returns {Promise<void>}
+   */
+  async #on_opened({ session, name }) {
+    const { state } = this;
+    [state.id, this.name] = [session, name];
+    this.#host.changed();
+    if (!(await this.#host.may_resume()) || state !== this.state) return;
     this.is_open = true;
-    this.waiting.forEach((sent) => this.put(sent));
-    this.by.opened();
+    this.#resend(1);
+    this.#host.opened();
   }
 
   /** @param {any} ack */
-  acknowledged(ack) {
-    const sent = this.sent.find((other) => other.n === ack.n && other.state === "new");
+  #on_ack(ack) {
+    const sent = this.waiting.find(({ n }) => n === ack.n);
     if (!sent) return;
-    if (ack.code) {
-      Object.assign(sent, { state: "failed", why: ack.text });
-    } else {
-      this.sent = this.sent.filter((other) => other !== sent);
-    }
-    this.save();
-    this.by.told(sent, ack);
+    const unsupported = { code: "not_yet", text: "This is unavailable until all servers are upgraded." };
+    const outcome = ack.code && sent.is_unsupported ? unsupported : ack;
+    const dependent = this.waiting.find(({ n, act }) => n === ack.n + 1 && act.post?.room === null);
+    // No room has the id 0, so the message then fails too.
+    if (dependent) [dependent.act.post.room, dependent.why] = [outcome.room ?? 0, outcome.code && outcome.text];
+    if (outcome.code && message_of(sent)) Object.assign(sent, { state: "failed", why: sent.why || outcome.text });
+    else this.sent = this.sent.filter((other) => other !== sent);
+    this.#host.changed();
+    if (dependent) this.flush();
+    this.#host.told(sent, outcome);
   }
 
   /** @param {{code: string, text: string}} refusal */
-  refused({ code, text }) {
-    if (code === "busy") {
-      setTimeout(() => this.begin(), 500);
-    } else if (this.state.id && ["no_such_session", "wrong_secret"].includes(code)) {
-      // It was away for too long. Nobody can say any more what became of these.
-      const others = this.waiting.filter(({ act }) => !act.post);
-      this.sent = this.sent.filter((sent) => !others.includes(sent));
-      this.waiting.forEach((sent) => Object.assign(sent, { state: "unsure", n: -sent.n }));
-      if (others.some(({ act }) => !act.join)) this.by.lost();
-      this.state = { id: 0, secret: random(16), next: 1 };
-      this.save();
-      this.begin();
-    } else {
-      this.by.refused(code, text);
-    }
+  #on_refused({ code, text }) {
+    if (code === "busy") setTimeout(() => this.is_open || this.begin(), BUSY_RETRY_MS);
+    else if (this.state.id && ["no_such_session", "wrong_secret"].includes(code)) this.#host.expired();
+    else this.#host.refused(code, text);
   }
 }

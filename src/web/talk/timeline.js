@@ -5,17 +5,20 @@
  * A room event, as the server sends it.
  * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
  *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
- *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number,
+ *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number, reply_to?: number,
+ *   markup?: import("../messages/markup.js").MarkupNode[], is_output?: boolean,
  *   attachment?: import("../files/attachment.js").Attachment}} RoomEvent
  */
 
 /**
  * What later events add to a message. `position` and `time` stay those of its first version, and `seq` is that of its
  * latest. `changed` is when it was last replaced or marked as done, and `times` how often the alert fired that day.
- * `is_disputed` means that the source has repeated an alert that is marked as done.
+ * `is_disputed` means that the source has repeated an alert that is marked as done. `pin` and `reminder` name the
+ * version that they were set on.
  * @typedef {{first_seq?: number, state?: "none" | "firing" | "done" | "resolved", is_alert?: boolean,
  *   assignee?: string, edited?: number, editor?: string, reactions?: Map<string, Set<string>>, changed?: number,
- *   times?: number, is_disputed?: boolean}} Amended
+ *   times?: number, is_disputed?: boolean, pin?: {user: string, seq: number},
+ *   reminder?: {user: string, seq: number}, replies?: Item[]}} Amended
  */
 
 /** @typedef {RoomEvent & Amended} Item */
@@ -24,6 +27,12 @@ const DEFAULT_PRIORITY = 3;
 
 /** @type {(event: RoomEvent) => boolean} */
 export const is_message = (event) => event.event === "message" || event.event === "notice";
+
+/** @type {(message: {title?: string, text?: string}) => string} */
+export const full_text = ({ title, text }) => [title, text].filter(Boolean).join(": ");
+
+/** @type {(item: Item) => Item[]} */
+export const replies_to = (item) => (item.replies ?? []).filter(is_message);
 
 /** @type {(event: RoomEvent, tag: string) => boolean} */
 const has_tag = (event, tag) => (event.tags ?? "").split(",").some((one) => one.trim().toLowerCase() === tag);
@@ -64,6 +73,14 @@ export class Timeline {
     if (is_message(event)) return this.#post(event);
     this.items.push(event);
     return { what: "added", item: event };
+  }
+
+  /**
+   * @param {number} seq The number of any version.
+   * @returns {Item | undefined}
+   */
+  get(seq) {
+    return this.#by_seq.get(seq);
   }
 
   /**
@@ -120,11 +137,13 @@ export class Timeline {
     const item = earlier && !fires_again ? earlier : { ...event, first_seq: event.seq, state: "none" };
     if (item === earlier) {
       Object.assign(item, event, { position: item.position, time: item.time, changed: event.time, edited: undefined });
-      item.attachment = event.attachment;
+      [item.attachment, item.markup] = [event.attachment, event.markup];
     } else {
       const is_same_day = earlier && new Date(earlier.time).toDateString() === new Date(event.time).toDateString();
       if (is_same_day) item.times = (earlier.times ?? 1) + 1;
       this.items.push(item);
+      const parent = this.#by_seq.get(event.reply_to ?? 0);
+      if (parent) (parent.replies ??= []).push(item);
     }
     if (fires) Object.assign(item, { is_alert: true, is_disputed: stays_done, state: stays_done ? "done" : "firing" });
     else if (item.is_alert) item.state = "resolved";
@@ -147,13 +166,22 @@ function amend(item, event) {
   // An alert that is done stays closed unless its source has repeated it since.
   const is_closed = item.is_alert && (item.state === "resolved" || (item.state === "done" && !item.is_disputed));
   const open_state = item.is_alert ? "firing" : "none";
+  const setting = { user: event.user, seq: event.of ?? 0 };
+  if (event.event === "taken" || event.event === "settled") item.reminder = undefined;
   switch (event.event) {
+    case "pinned":
+      item.pin = event.on ? setting : undefined;
+      break;
+    case "reminder":
+      item.reminder = setting;
+      break;
     case "edited":
-      Object.assign(item, { text: event.text, edited: event.time, editor: event.user });
+      Object.assign(item, { text: event.text, markup: event.markup, edited: event.time, editor: event.user });
       break;
     case "deleted":
       Object.assign(item, { event: "removed", title: "", text: "", link: "", state: "none", is_alert: false });
       item.assignee = item.reactions = item.edited = item.attachment = undefined;
+      item.markup = item.pin = item.reminder = undefined;
       break;
     case "taken":
       if (!is_closed) Object.assign(item, { state: open_state, assignee: event.user });

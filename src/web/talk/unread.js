@@ -1,6 +1,6 @@
 // Tracks what the user has not read in all rooms, and reports what deserves a notification.
 
-import { always } from "../base/store.js";
+import { NAMESPACE, always } from "../base/store.js";
 import { Inbox } from "./inbox.js";
 import { is_mentioned } from "./mentions.js";
 import { is_firing, is_message } from "./timeline.js";
@@ -26,7 +26,7 @@ export class Unread {
       (item, is_new) => this.#on_inbox_item(item, is_new),
     );
     addEventListener("storage", ({ key }) => {
-      if (key !== "syncnet.read") return;
+      if (key !== `${NAMESPACE}read`) return;
       this.#stored = always.get("read", {});
       for (const { id, reading } of chat.rooms.values()) if (id in this.#stored) reading.read(this.#stored[id]);
       chat.by.counts();
@@ -68,7 +68,7 @@ export class Unread {
     if (seq <= (room.reading.marker ?? -1) || this.#chat.rooms.get(room.id) !== room) return;
     // Looking at old history does not make the messages up to the baseline unread.
     room.reading.read(Math.max(seq, Number.isFinite(room.reading.seq) ? room.reading.seq : 0));
-    if (!room.unread) room.is_pinned = false;
+    if (!room.unread) room.is_anchored = false;
     this.save_marker(room);
     this.#chat.by.counts();
   }
@@ -115,7 +115,7 @@ export class Unread {
       if (event.seq || is_rewrite) this.#count_without_inbox(room, event, message);
     } else if (is_rewrite && event.position > room.told) {
       if (this.inbox.items.some((item) => item.room_id === room.id && item.seq === event.of)) this.inbox.reload();
-      if (room.reading.listed_mentions) this.#chat.look_up(room.name);
+      if (room.reading.listed_mentions) this.#chat.rooms.look_up(room.name);
     }
   }
 
@@ -134,7 +134,7 @@ export class Unread {
     if (event.position <= room.told || event.user === me) return;
     if (is_mention && !was_mention) by.notify(room, { ...event, reason: "mention" });
     else if (is_message(event) && room.privacy === "direct") by.notify(room, { ...event, reason: "direct" });
-    else if (is_firing(event) && alerts.watcher.status === "unsupported")
+    else if (is_firing(event) && alerts.watcher.status === "unsupported" && !this.#chat.membership.has_left(room.id))
       by.notify(room, { ...event, reason: "alert" });
   }
 
@@ -143,7 +143,7 @@ export class Unread {
    * @param {boolean} is_new
    */
   #on_inbox_item(item, is_new) {
-    const room = this.#chat.discover(item, PRIVACY_BY_REASON[item.reason]);
+    const room = this.#chat.rooms.discover(item, PRIVACY_BY_REASON[item.reason]);
     room.seq = Math.max(room.seq, item.seq);
     if (item.seq && item.unread) room.reading.count_from(item.seq);
     else if (item.seq) room.reading.advance(item.seq);

@@ -1,0 +1,127 @@
+// The dialogs in which administrators add and change accounts.
+
+import { dialog, field, form, input, labeled, select } from "../base/dialog.js";
+import { button, confirming, make } from "../base/dom.js";
+import { matching_names } from "../talk/directory.js";
+import { ServerList, date, entry } from "./parts.js";
+import { key_list } from "./tokens.js";
+
+const ROWS_MAX = 100;
+export const PASSWORD_FIELD = {
+  type: "password",
+  minlength: 8,
+  maxlength: 256,
+  required: true,
+  autocomplete: "new-password",
+};
+
+/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {{name: string, administrator: boolean, suspended: boolean, has_password: boolean, since: number}} Account */
+
+/**
+ * @param {Chat} chat
+ * @returns {Promise<Account[] | string>} All accounts, or an error message.
+ */
+async function load_accounts(chat) {
+  /** @type {Account[]} */
+  const accounts = [];
+  for (let more = true; more;) {
+    const page = await chat.ask({ type: "accounts", after: accounts.at(-1)?.name });
+    if (page.code) return page.text;
+    accounts.push(...page.accounts);
+    more = page.more;
+  }
+  return accounts;
+}
+
+/** @type {(account: Account) => unknown[]} */
+const facts = ({ administrator, suspended, has_password, since }) => [
+  administrator ? "Administrator" : "Member",
+  suspended && "suspended",
+  !has_password && "no password",
+  since && `since ${date(since)}`,
+];
+
+/** @param {Chat} chat */
+export function manage_accounts(chat) {
+  let loaded = load_accounts(chat);
+  const filter = input({ type: "search", oninput: () => list.reload() });
+  const list = new ServerList(chat, async () => {
+    const accounts = await loaded;
+    if (typeof accounts === "string") return accounts;
+    const by_name = new Map(accounts.map((account) => [account.name, account]));
+    const names = matching_names([...by_name.keys()], filter.value.trim().replace(/^@/, ""));
+    const rows = names.slice(0, ROWS_MAX).map((name) => {
+      const account = /** @type {Account} */ (by_name.get(name));
+      const attributes = { class: "plain", "aria-label": `Manage ${name}` };
+      return entry(
+        name,
+        facts(account),
+        button("Manage", () => manage_account(chat, account), attributes),
+      );
+    });
+    if (names.length > ROWS_MAX) rows.push(entry(`${names.length - ROWS_MAX} more`, ["Type a name to see others."]));
+    return rows.length ? rows : "No account has this name.";
+  });
+  const [name, password] = [input({ required: true, maxlength: 32 }), input(PASSWORD_FIELD)];
+  const role = select([
+    ["", "Member"],
+    ["administrator", "Administrator"],
+  ]);
+  const add = form(
+    [labeled("Username", name), labeled("Password", password), labeled("Role", role)],
+    "Add user",
+    async () => {
+      const account = { name: name.value.trim(), password: password.value, administrator: role.value !== "" };
+      const error = await chat.change({ type: "add_account", ...account });
+      if (error) return error;
+      name.value = password.value = "";
+      loaded = load_accounts(chat);
+      return list.reload();
+    },
+  );
+  const existing = make("div", { class: "stack" }, labeled("Find a user", filter), list.element);
+  dialog("Manage users", make("h3", {}, "Add a user"), add, make("h3", {}, "Accounts"), existing);
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Account} account
+ */
+function manage_account(chat, account) {
+  const { name, administrator, suspended } = account;
+  const status = make("p", { class: "fault", role: "alert" });
+  /** @type {(change: object | string) => Promise<string | undefined>} */
+  const apply = async (change) => {
+    const error = await chat.change({ type: "change_account", name, change });
+    if (!error && status.isConnected) manage_accounts(chat);
+    return error;
+  };
+  /** @type {(label: string, change: object) => HTMLElement} */
+  const action = (label, change) =>
+    confirming(label, async () => void (status.textContent = (await apply(change)) ?? ""));
+  dialog(
+    name,
+    make("p", { class: "small" }, facts(account).filter(Boolean).join(" · ")),
+    make(
+      "p",
+      { class: "buttons" },
+      action(administrator ? "Demote to member" : "Promote to administrator", { administrator: !administrator }),
+      action(suspended ? "Reactivate" : "Suspend", { suspended: !suspended }),
+    ),
+    status,
+    field("New password, which also revokes all logins and tokens", "Reset", PASSWORD_FIELD, (password) =>
+      apply({ password }),
+    ),
+    field("Delete this account", "Delete", { placeholder: `Type ${name} to confirm` }, (typed) =>
+      typed === name ? apply("deleted") : `Type ${name} to delete the account. This can’t be undone.`,
+    ),
+    make("h3", {}, "Logins and tokens"),
+    key_list(chat, name).element,
+    make(
+      "p",
+      {},
+      button("Back to all users", () => manage_accounts(chat), { class: "plain" }),
+    ),
+  );
+}

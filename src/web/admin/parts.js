@@ -1,0 +1,77 @@
+// What the lists of accounts, invitations and tokens share.
+
+import { confirming, copier, make } from "../base/dom.js";
+
+export const DAY_MS = 86_400_000;
+
+/** @type {(text: string) => HTMLElement[]} */
+export const copyable = (text) => [make("code", {}, text), copier("Copy", text, { class: "plain" })];
+
+/** @type {(time: number) => string} */
+export const date = (time) => new Date(time).toLocaleDateString("en-GB", { dateStyle: "medium" });
+
+/**
+ * @param {string} key In hexadecimal.
+ * @returns {string}
+ */
+export function encode_token(key) {
+  const base64 = btoa(key.replace(/../g, (byte) => String.fromCharCode(parseInt(byte, 16))));
+  return `syncnet_${base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "")}`;
+}
+
+/** A list that the server provides, and that is requested again after each change. */
+export class ServerList {
+  #list = make("ul", { class: "listing", tabindex: -1 });
+  #status = make("p", { class: "small", role: "status" }, "Loading…");
+  element = make("div", {}, this.#list, this.#status);
+  #chat;
+  #load;
+
+  /**
+   * @param {import("../talk/chat.js").Chat} chat
+   * @param {() => Promise<HTMLElement[] | string>} load Returns the rows, or the text to show instead.
+   */
+  constructor(chat, load) {
+    this.#chat = chat;
+    this.#load = load;
+    queueMicrotask(() => this.reload());
+  }
+
+  /** @returns {Promise<void>} */
+  async reload() {
+    const rows = await this.#load();
+    const had_focus = this.#list.contains(document.activeElement);
+    this.#list.replaceChildren(...(typeof rows === "string" ? [] : rows));
+    this.#status.className = "small";
+    this.#status.textContent = typeof rows === "string" ? rows : "";
+    if (had_focus) this.#list.focus();
+  }
+
+  /**
+   * Returns a button that requests a change after a second press.
+   * @param {string} label
+   * @param {object} request
+   * @returns {HTMLElement}
+   */
+  action(label, request) {
+    /** @type {() => Promise<void>} */
+    const run = async () => {
+      const error = await this.#chat.change(request);
+      if (error) Object.assign(this.#status, { className: "fault", textContent: error });
+      else await this.reload();
+    };
+    return confirming(label, run, { class: "plain" });
+  }
+}
+
+/**
+ * Returns a row with a name, facts below it, and actions.
+ * @param {string} name
+ * @param {unknown[]} facts Those that are not truthy are left out.
+ * @param {...(HTMLElement | false)} actions
+ * @returns {HTMLElement}
+ */
+export function entry(name, facts, ...actions) {
+  const details = make("div", { class: "small" }, facts.filter(Boolean).join(" · "));
+  return make("li", {}, make("div", { class: "entry" }, make("b", {}, make("bdi", {}, name)), details), ...actions);
+}

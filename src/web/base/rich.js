@@ -1,0 +1,59 @@
+// Shows plain text with its links and mentions.
+
+import { mentions_of } from "../talk/mentions.js";
+import { make } from "./dom.js";
+import { find_links } from "./links.js";
+
+const NAME = /((?<![\p{L}\p{N}])@[\p{L}\p{N}_.-]+)/u;
+
+/**
+ * Returns a link that opens in a new tab.
+ * @type {(content: string | Node, url: string, attributes?: Record<string, any>) => HTMLElement}
+ */
+export const link = (content, url, attributes = {}) =>
+  make("a", { href: url, target: "_blank", rel: "noopener noreferrer", ...attributes }, content);
+
+/**
+ * Links and mentions have their own direction, so they do not decide that of the text.
+ * @param {string} text
+ * @param {string} me The name to highlight. If it is empty, mentions are left alone, as in code.
+ * @returns {(string | HTMLElement)[]}
+ */
+export function rich(text, me) {
+  let from = 0;
+  const parts = find_links(text).flatMap(([start, end]) => {
+    const [before, url] = [text.slice(from, start), text.slice(start, end)];
+    from = end;
+    return [...with_mentions(before, me), link(url, url, { dir: "ltr" })];
+  });
+  return [...parts, ...with_mentions(text.slice(from), me)];
+}
+
+/**
+ * @param {string} text
+ * @param {string} me
+ * @returns {(string | HTMLElement)[]}
+ */
+function with_mentions(text, me) {
+  if (!me) return [text];
+  let from = 0;
+  const parts = mentions_of(text, me).flatMap(({ start, end }) => {
+    const before = text.slice(from, start);
+    from = end;
+    return [...isolate_names(before), make("bdi", { class: "name-of-you" }, text.slice(start, end))];
+  });
+  return [...parts, ...isolate_names(text.slice(from))];
+}
+
+/** @type {(text: string) => (string | HTMLElement)[]} */
+const isolate_names = (text) => text.split(NAME).map((part, n) => (n % 2 ? make("bdi", {}, part) : part));
+
+/**
+ * Returns the direction of a text, from its first letter outside a mention.
+ * @param {string} text
+ * @returns {"ltr" | "rtl"}
+ */
+export function direction(text) {
+  const [letter = ""] = /\p{L}/u.exec(text.replace(new RegExp(NAME, "gu"), "")) ?? [];
+  return /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/.test(letter) ? "rtl" : "ltr";
+}

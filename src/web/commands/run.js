@@ -1,0 +1,297 @@
+// Runs the slash commands. A command that is used wrongly throws a `CommandError` before it has any effect.
+
+import { confirm_leave } from "../around/about.js";
+import { show_users } from "../around/directory.js";
+import { describe_escalation } from "../around/notification_settings.js";
+import { browse_rooms } from "../around/room_dialogs.js";
+import { dialog } from "../base/dialog.js";
+import { at, make } from "../base/dom.js";
+import { parse_duration, parse_time } from "../base/parse_time.js";
+import { span } from "../base/time.js";
+import { invalid_time } from "../search/query.js";
+import { thread_of } from "../talk/operations.js";
+import { is_message, replies_to } from "../talk/timeline.js";
+import { COMMANDS, CommandError, command_named, split_word, usage } from "./parse.js";
+import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
+
+const [SECOND, MINUTE, DAY] = [1000, 60_000, 86_400_000];
+const HISTORY_DEFAULT = 20;
+const ROLES = ["owner", "moderator", "member", "muted", "banned"];
+const LEVELS = ["all", "mentions", "muted", "left", "default"];
+
+/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("./parse.js").CommandName} CommandName */
+/**
+ * What commands do with the views. `print` shows a text to this user only.
+ * @typedef {{print: (text: string) => void, search: (text: string) => void, show_inbox: () => void,
+ *   show_cluster: () => void, show_thread: (seq: number) => void, show_pins: () => void,
+ *   cards: import("../files/cards.js").FileCards, cancel_uploads: () => void}} Views
+ */
+/** @typedef {{chat: Chat, views: Views, room: Room, name: CommandName, rest: string}} Call */
+/** @typedef {(call: Call) => unknown} Handler */
+
+/** @type {(message: string) => never} */
+const fail = (message) => {
+  throw new CommandError(message);
+};
+
+/** @type {(call: Call) => never} */
+const misused = ({ name }) => fail(`Usage: ${usage(name)}`);
+
+/** @type {(name: string) => string} */
+const user_name = (name) => name.replace(/^@/, "");
+
+/** @type {(call: Call) => string} */
+const one_word = (call) => (/\s/.test(call.rest) ? misused(call) : call.rest);
+
+/** @type {(call: Call) => string} */
+const new_room_name = (call) => one_word(call).replace(/^#(?=.)/, "");
+
+/** @type {(call: Call) => Room} */
+const named_room = ({ chat, room, rest }) =>
+  rest ? (chat.rooms.typed(rest) ?? fail(`There is no room ${rest}. /rooms lists the rooms.`)) : room;
+
+/** @type {(call: Call) => void} */
+const require_account = ({ chat, name }) => void (chat.account || fail(`/${name} needs an account. See Settings.`));
+
+/** @type {(call: Call, text: string, min: number) => number} */
+const interval = (call, text, min) => {
+  const ms = parse_duration(text) ?? 0;
+  return ms >= min && ms <= DAY
+    ? ms
+    : fail(`Usage: ${usage(call.name)}. TIME is ${span(min).replace("60 s", "1 min")} to 24 h.`);
+};
+
+/** @type {(call: Call, person: string, standing: string | null) => void} */
+const place = ({ chat, room }, person, standing) =>
+  chat.operations.submit({ place: { room: room.id, person: user_name(person), standing } });
+
+/** @type {(call: Call, parent: import("../talk/rooms.js").Item, text: string) => void} */
+const reply = ({ chat, room }, parent, text) =>
+  chat.operations.post(room, chat.operations.reply_prefix(parent) + text, thread_of(parent));
+
+/**
+ * Prints the response to a query.
+ * @type {(call: Call, query: object, format: (response: any) => string) => Promise<void>}
+ */
+const report = async ({ chat, views }, query, format) => {
+  const response = await chat.ask(query);
+  views.print(response.code ? response.text : format(response));
+};
+
+/** The alerts as `/alerts` last numbered them. @type {import("../talk/alerts.js").Alert[]} */
+let numbered = [];
+
+/**
+ * @param {"take" | "release" | "settle"} action
+ * @returns {Handler}
+ */
+function handle(action) {
+  return ({ chat, views, room, rest }) => {
+    const { all } = chat.alerts;
+    let alert;
+    if (/^\d+$/.test(rest) && numbered.length) {
+      const listed = numbered[Number(rest) - 1] ?? fail(`The last list has no alert ${rest}.`);
+      alert = chat.alerts.find(listed.room_id, listed) ?? fail(`Alert ${rest} is no longer open.`);
+    } else if (/^\d{1,2}$/.test(rest)) fail("List the alerts with /alerts first.");
+    else if (rest) alert = find_alert(all, room, rest);
+    else if (action === "release") {
+      alert = find_alert(
+        all.filter(({ assignee }) => assignee === chat.me),
+        room,
+        "",
+      );
+    }
+    const is_own_release = action === "release" && !rest;
+    const { seq } =
+      alert ??
+      (is_own_release ? find_message(room, "", (item) => item.assignee === chat.me) : find_others(chat, room, rest));
+    chat.operations.submit({ [action]: { room: alert?.room_id ?? room.id, seq } });
+    if (alert && alert.room_id !== room.id) views.print(`/${action}: ${describe_alert(alert)}`);
+  };
+}
+
+/** @satisfies {Partial<Record<CommandName, Handler>>} */
+const ROOM_COMMANDS = {
+  create: (call) => call.chat.operations.create(new_room_name(call)),
+  private: (call) => {
+    require_account(call);
+    call.chat.operations.create(new_room_name(call), { is_private: true });
+  },
+  join: (call) => {
+    const room = named_room(call);
+    call.chat.membership.join(room);
+    call.chat.subscriptions.open(room);
+  },
+  leave: (call) => confirm_leave(call.chat, named_room(call)),
+  rooms: ({ chat }) => browse_rooms(chat),
+  who: (call) =>
+    report(call, { type: "who", room: named_room(call).id }, ({ here, away }) =>
+      call.chat.is_live
+        ? `Online: ${here.join(", ") || "no one"}. Away: ${away.join(", ") || "no one"}.`
+        : `Members: ${[...here, ...away].join(", ")}. Without a quorum, it is unknown who is online.`,
+    ),
+  topic: ({ chat, views, room, rest }) =>
+    rest ? chat.operations.submit({ topic: { room: room.id, text: rest } }) : views.print(room.topic || "No topic."),
+  invite: (call) => place(call, one_word(call), "member"),
+  remove: (call) => place(call, one_word(call), null),
+  set: (call) => {
+    const [person, role] = split_word(call.rest);
+    place(call, person, ROLES.includes(role.toLowerCase()) ? role.toLowerCase() : misused(call));
+  },
+  rename: (call) => call.chat.operations.submit({ title: { room: call.room.id, name: new_room_name(call) } }),
+  archive: ({ chat, room }) => chat.operations.submit({ archive: { room: room.id, on: true } }),
+  reopen: ({ chat, room }) => chat.operations.submit({ archive: { room: room.id, on: false } }),
+  delete: ({ chat, room, rest }) =>
+    chat.rooms.typed(rest) === room
+      ? chat.operations.submit({ remove: { room: room.id } })
+      : fail(`You are in ${room.name}. Type /delete ${room.name} to delete it and all its messages.`),
+  history: (call) => {
+    const { chat, room, rest } = call;
+    const count = /^[1-9]\d{0,8}$/.test(rest) ? Number(rest) : rest ? misused(call) : HISTORY_DEFAULT;
+    const messages = room.items.filter(is_message);
+    if (room.is_cut || (count > messages.length && !room.is_whole)) chat.subscriptions.seek(room, { last: count });
+    else chat.subscriptions.open(room, messages.slice(-count)[0]?.position);
+  },
+  since: ({ chat, views, room, rest }) => {
+    if (!rest) return room.fresh ? chat.subscriptions.open(room, room.fresh) : views.print("No unread messages.");
+    const { start } = parse_time(rest) ?? fail(invalid_time(rest));
+    const first = room.items.find((item) => item.event !== "note" && item.time >= start);
+    const is_covered = room.is_whole || room.timeline.events[0]?.time < start;
+    if (first ? !is_covered : room.is_cut) chat.subscriptions.seek(room, { time: start });
+    else if (first) chat.subscriptions.open(room, first.position);
+    else views.print(`No messages since ${rest}.`);
+  },
+};
+
+/** @satisfies {Partial<Record<CommandName, Handler>>} */
+const MESSAGE_COMMANDS = {
+  msg: (call) => {
+    require_account(call);
+    const [names, text] = split_word(call.rest);
+    const people = names.split(",").map(user_name);
+    if (people.includes("")) misused(call);
+    if (text) call.chat.operations.post_direct(people, text);
+    else call.chat.operations.open_direct(people);
+  },
+  me: ({ chat, room, rest }) => chat.operations.post(room, `* ${chat.me} ${rest}`),
+  edit: ({ chat, room, rest }) =>
+    chat.operations.submit({ edit: { room: room.id, seq: last_own_message(chat, room).seq, text: rest } }),
+  undo: ({ chat, room, rest }) => {
+    const found = rest
+      ? find_messages(room, rest, (item) => chat.may_change(item) || chat.moderates(room))
+      : [last_own_message(chat, room)];
+    if (found.length > 1) fail(`${found.length} messages match. Add words to select the one to delete.`);
+    chat.operations.submit({ delete: { room: room.id, seq: found[0].seq } });
+  },
+  reply: (call) => reply(call, find_others(call.chat, call.room, ""), call.rest),
+  "reply-to": (call) => {
+    const [, phrase, word, text] = /^(?:["“]([^"”]+)["”]|([^\s"“]\S*))\s+([^]+)$/.exec(call.rest) ?? misused(call);
+    reply(call, find_message(call.room, phrase ?? word), text);
+  },
+  thread: ({ views, room, rest }) => {
+    const latest = rest ? undefined : room.items.findLast((item) => item.reply_to || replies_to(item).length);
+    views.show_thread(thread_of(latest ?? find_message(room, rest)));
+  },
+  pin: ({ chat, room, rest }) => chat.operations.pin(find_message(room, rest), true),
+  unpin: ({ chat, room, rest }) =>
+    chat.operations.pin(
+      find_message(room, rest, (item) => Boolean(item.pin)),
+      false,
+    ),
+  pins: ({ views }) => views.show_pins(),
+  react: ({ chat, room, rest }) => {
+    const [sign, words] = split_word(rest);
+    chat.operations.react(find_others(chat, room, words), sign);
+  },
+  remind: (call) => {
+    const [time, words] = split_word(call.rest);
+    const every_ms = interval(call, time, MINUTE);
+    call.chat.operations.remind(find_message(call.room, words), every_ms);
+  },
+  search: ({ views, rest }) => views.search(rest),
+  upload: ({ rest }) => (rest ? fail("A browser can’t read a path. Type /upload alone.") : at("attach").click()),
+  download: ({ views, room, rest }) => {
+    const { attachment } = find_message(room, rest, (item) => Boolean(item.attachment));
+    if (attachment) views.cards.get(attachment).download();
+  },
+  cancel: ({ views }) => views.cancel_uploads(),
+};
+
+/** @satisfies {Partial<Record<CommandName, Handler>>} */
+const ALERT_COMMANDS = {
+  alerts: ({ chat, views }) => {
+    numbered = chat.alerts.all;
+    const lines = numbered.map((alert, index) => {
+      const state = alert.assignee ? `${alert.state} by ${alert.assignee}` : alert.state;
+      return `${index + 1}. ${describe_alert(alert)} (${state})`;
+    });
+    if (chat.alerts.watcher.status !== "fresh") lines.push("The list of alerts could not be confirmed with a quorum.");
+    views.print(lines.join("\n") || "No open alerts.");
+  },
+  take: handle("take"),
+  ack: handle("take"),
+  release: handle("release"),
+  done: handle("settle"),
+  settle: handle("settle"),
+  inbox: ({ views }) => views.show_inbox(),
+  notify: (call) => {
+    const { chat, room } = call;
+    const level = call.rest.toLowerCase();
+    if (level && !LEVELS.includes(level)) misused(call);
+    if (level === "left") return confirm_leave(chat, room);
+    require_account(call);
+    if (level) return chat.membership.set_level(room, level === "default" ? null : level);
+    return report(call, { type: "notification_settings" }, ({ levels, topic }) => {
+      return `Notification level: ${new Map(levels).get(room.id) ?? "default"}. Inbox topic: ${topic}`;
+    });
+  },
+  escalate: (call) => {
+    const { chat, room } = call;
+    const [time, ...users] = call.rest.split(/[\s,]+/).filter(Boolean);
+    const query = { type: "notification_settings", room: room.id };
+    if (!time) return report(call, query, ({ escalation }) => describe_escalation(escalation));
+    if ((time.toLowerCase() === "off") === users.length > 0) misused(call);
+    const after_ms = users.length ? interval(call, time, SECOND) : 0;
+    return chat.operations.submit({ escalation: { room: room.id, after_ms, users: users.map(user_name) } });
+  },
+};
+
+/** @type {Record<CommandName, Handler>} */
+const HANDLERS = {
+  ...ROOM_COMMANDS,
+  ...MESSAGE_COMMANDS,
+  ...ALERT_COMMANDS,
+  users: ({ chat }) => show_users(chat),
+  whereami: ({ chat, views, room }) => {
+    const server = chat.link.is_up ? `connected to ${chat.server}` : "not connected";
+    views.print(`You are ${chat.me}, in ${room.title(chat.me)} (${room.audience}), ${server}.`);
+  },
+  name: (call) => call.chat.operations.submit({ rename: { name: user_name(one_word(call)) } }),
+  ping: ({ chat: { link, server }, views }) =>
+    views.print(link.is_up ? `The last round trip to ${server} took ${span(link.round_trip)}.` : "Not connected."),
+  status: ({ views }) => views.show_cluster(),
+  help: ({ views, rest }) => {
+    if (!rest) return show_commands();
+    const name = command_named(rest.replace(/^\//, "")) ?? fail(`Unknown command ${rest}. /help lists the commands.`);
+    return views.print(`${usage(name)}\n${COMMANDS[name][1]}.`);
+  },
+  quit: ({ views }) => views.print("To quit, close this tab. To log out, open Settings."),
+};
+
+/** @param {Call} call */
+export function run_command(call) {
+  HANDLERS[call.name](call);
+}
+
+/** Lists all commands in a dialog. */
+function show_commands() {
+  const names = /** @type {CommandName[]} */ (Object.keys(COMMANDS));
+  const lines = [
+    ...names.map((name) => [usage(name), COMMANDS[name][1]]),
+    ["//TEXT", "Send a message that starts with a slash"],
+  ];
+  const rows = lines.flatMap(([syntax, effect]) => [make("dt", {}, make("code", {}, syntax)), make("dd", {}, effect)]);
+  dialog("Commands", make("dl", { class: "commands" }, ...rows));
+}

@@ -1,0 +1,89 @@
+// Finds the message or the alert that a command means.
+
+import { subject } from "../talk/alerts.js";
+import { full_text, is_message } from "../talk/timeline.js";
+import { CommandError } from "./parse.js";
+
+/** @typedef {import("../talk/chat.js").Chat} Chat */
+/** @typedef {import("../talk/rooms.js").Item} Item */
+/** @typedef {import("../talk/rooms.js").Room} Room */
+/** @typedef {import("../talk/alerts.js").Alert} Alert */
+
+/** @type {(text: string, words: string) => boolean} */
+const contains = (text, words) =>
+  (words.toLowerCase().match(/[^\s"“”]+/g) ?? []).every((word) => text.toLowerCase().includes(word));
+
+/**
+ * Returns the loaded messages that contain all the words, oldest first. Throws if there is none.
+ * @param {Room} room
+ * @param {string} words
+ * @param {(item: Item) => boolean} [is_eligible]
+ * @returns {Item[]}
+ */
+export function find_messages(room, words, is_eligible = () => true) {
+  const found = room.items.filter(
+    (item) =>
+      is_message(item) && is_eligible(item) && contains(`${full_text(item)} ${item.attachment?.name ?? ""}`, words),
+  );
+  if (found.length && (words || !room.is_cut)) return found;
+  throw new CommandError(
+    words ? `No loaded message matches “${words}”.` : "There is no message for this command here.",
+  );
+}
+
+/** @type {(...parameters: Parameters<typeof find_messages>) => Item} */
+export const find_message = (...parameters) => /** @type {Item} */ (find_messages(...parameters).at(-1));
+
+/**
+ * Returns the last message that contains the words. Without words, returns the last one from another user.
+ * @type {(chat: Chat, room: Room, words: string) => Item}
+ */
+export const find_others = (chat, room, words) =>
+  find_message(room, words, (item) => words !== "" || item.user !== chat.me);
+
+/**
+ * Returns the user's last message in a room. Throws while a later one is on its way or has failed, because the user
+ * means that one.
+ * @param {Chat} chat
+ * @param {Room} room
+ * @returns {Item}
+ */
+export function last_own_message(chat, room) {
+  if (!chat.account) throw new CommandError("Guests can’t edit or delete messages. Create an account in Settings.");
+  // A reminder has the user's name, but no session.
+  const last = room.items.findLast((item) => item.event === "message" && item.user === chat.me && item.session > 0);
+  const later = chat.outbox.all.filter(({ act, to, state, n, at }) => {
+    if (!to && act.post?.room !== room.id) return false;
+    return state === "new" ? !(last?.session === chat.session.state.id && last.n >= n) : at > (last?.time ?? 0);
+  });
+  const is_uploading = chat.uploads.all.some((upload) => upload.room === room.id);
+  const is_arriving = room.last_own_position >= room.next && !room.is_cut;
+  if (later.some(({ state }) => state === "new") || is_uploading || is_arriving) {
+    throw new CommandError("Your last message is still being sent. Try again once it has a time.");
+  }
+  if (later.length) throw new CommandError("Your last message was not sent. Edit or discard it first.");
+  if (!last || room.is_cut || !chat.may_change(last)) {
+    throw new CommandError("You have no message from the last hour here.");
+  }
+  return last;
+}
+
+/** @type {(alert: Alert) => string} */
+export const describe_alert = (alert) =>
+  `[${alert.room}] ${full_text({ title: subject(alert), text: alert.text.split("\n", 1)[0] })}`;
+
+/**
+ * Returns the open alert that the words select, preferably in the given room. Throws if they select several.
+ * @param {Alert[]} alerts
+ * @param {Room} room
+ * @param {string} words
+ * @returns {Alert | undefined}
+ */
+export function find_alert(alerts, room, words) {
+  const all = alerts.filter((alert) => contains(`${alert.room} ${full_text(alert)}`, words));
+  const local = all.filter((alert) => alert.room_id === room.id);
+  const found = local.length ? local : all;
+  if (found.length > 1)
+    throw new CommandError(`${found.length} alerts match. Add words, or use a number from /alerts.`);
+  return found[0];
+}

@@ -1,0 +1,134 @@
+// The list above the message box that completes `@names` and `/commands`. The focus stays in the box.
+
+import { at, make } from "../base/dom.js";
+import { COMMANDS, usage } from "../commands/parse.js";
+import { matching_names } from "../talk/directory.js";
+
+const SHOWN_MAX = 8;
+/** @type {Record<string, string>} */
+const GROUPS = { here: "Everyone in this room who is online", all: "Everyone who can read this room" };
+
+/** @typedef {{word: string, label: string, remark: string}} Suggestion */
+
+export class Suggestions {
+  /** @type {Suggestion[]} */
+  #all = [];
+  #chosen = 0;
+  /** The word before the caret that can be completed, or an empty string. */
+  #word = "";
+  #is_dismissed = false;
+  #list = at("suggestions");
+  #chat;
+  #field;
+
+  /**
+   * @param {import("../talk/chat.js").Chat} chat
+   * @param {HTMLTextAreaElement} field
+   */
+  constructor(chat, field) {
+    this.#chat = chat;
+    this.#field = field;
+    field.addEventListener("input", () => {
+      this.#is_dismissed = false;
+      this.#update();
+      if (this.#word.startsWith("@")) chat.directory.refresh().then(() => this.#update());
+    });
+    field.addEventListener("blur", () => this.close());
+    this.#list.addEventListener("mousedown", (event) => event.preventDefault());
+  }
+
+  /** Hides the list until the next input. */
+  close() {
+    this.#is_dismissed = true;
+    this.#update();
+  }
+
+  /**
+   * @param {KeyboardEvent} event
+   * @returns {boolean} Whether the key was used.
+   */
+  on_key({ key, shiftKey }) {
+    // The caret may have moved.
+    this.#update();
+    const [chosen, count] = [this.#all[this.#chosen], this.#all.length];
+    if (!this.#word || shiftKey) return false;
+    if (key === "Escape") this.close();
+    // Tab must not move on to Send, where the next space would post the incomplete name.
+    else if (!chosen) return key === "Tab";
+    else if (key === "Tab" || (key === "Enter" && chosen.word.toLowerCase() !== this.#word.toLowerCase()))
+      this.#accept(chosen);
+    else if (key === "ArrowDown" || key === "ArrowUp") {
+      this.#chosen = (this.#chosen + (key === "ArrowDown" ? 1 : count - 1)) % count;
+      this.#draw();
+    } else return false;
+    return true;
+  }
+
+  /** Finds the suggestions for the word before the caret. */
+  #update() {
+    const before = this.#field.value.slice(0, this.#field.selectionStart);
+    const found = /^\/[\w-]*$/.exec(before) ?? /(?<=^|[\s(,])@[^\s@,]*$/.exec(before);
+    const word = this.#is_dismissed ? "" : (found?.[0] ?? "");
+    const previous = word === this.#word ? this.#all[this.#chosen]?.word : undefined;
+    this.#word = word;
+    this.#all = !word ? [] : word.startsWith("/") ? commands(word.slice(1)) : this.#names(word.slice(1));
+    this.#chosen = Math.max(
+      0,
+      this.#all.findIndex((one) => one.word === previous),
+    );
+    this.#draw();
+  }
+
+  /**
+   * @param {string} typed
+   * @returns {Suggestion[]}
+   */
+  #names(typed) {
+    const { directory, is_live, me } = this.#chat;
+    const groups = Object.keys(GROUPS).filter((name) => name.startsWith(typed.toLowerCase()));
+    const own = me.toLowerCase() === typed.toLowerCase() ? [me] : [];
+    const names = matching_names([...new Set([...own, ...directory.names, ...groups])], typed).slice(0, SHOWN_MAX);
+    return names.map((name) => {
+      const is_online = is_live && directory.users.some((user) => user.name === name && user.online);
+      return {
+        word: `@${name}`,
+        label: `@${name}`,
+        remark: groups.includes(name) ? GROUPS[name] : is_online ? "online" : "",
+      };
+    });
+  }
+
+  /** @param {Suggestion} suggestion */
+  #accept({ word }) {
+    const end = this.#field.selectionStart;
+    this.#field.setRangeText(`${word} `, end - this.#word.length, end, "end");
+    this.#field.dispatchEvent(new Event("input"));
+  }
+
+  /** Shows the suggestions. */
+  #draw() {
+    const options = this.#all.map((one, n) => {
+      const attributes = { id: `suggestion${n}`, role: "option", "aria-selected": String(n === this.#chosen) };
+      const parts = [make("bdi", { class: "label" }, one.label), make("span", { class: "small" }, one.remark)];
+      return make("li", { ...attributes, onclick: () => this.#accept(one) }, ...parts);
+    });
+    this.#list.replaceChildren(...options);
+    this.#list.hidden = !options.length;
+    if (options.length) this.#field.setAttribute("aria-activedescendant", `suggestion${this.#chosen}`);
+    else this.#field.removeAttribute("aria-activedescendant");
+  }
+}
+
+/**
+ * @param {string} typed
+ * @returns {Suggestion[]}
+ */
+function commands(typed) {
+  const names = Object.keys(COMMANDS).filter((name) => name.startsWith(typed.toLowerCase()));
+  const sorted = /** @type {import("../commands/parse.js").CommandName[]} */ (
+    matching_names(typed ? names : ["help", ...names], typed)
+  );
+  return sorted
+    .slice(0, SHOWN_MAX)
+    .map((name) => ({ word: `/${name}`, label: usage(name), remark: COMMANDS[name][1] }));
+}

@@ -1,0 +1,38 @@
+// Splits a typed search into terms and filters. This module has no DOM dependencies. It follows the same rules as the
+// terminal client, and both pass the queries in tests/cases/searches.json.
+
+import { parse_time } from "../base/parse_time.js";
+
+/** An optional filter name, and then a quoted phrase or a word. */
+const TOKEN = /(?=\S)(?:(from|in|after|before):)?(?:["“„]([^"“”]*)["“”]?(\*?)|(\S*))/gi;
+
+/** @typedef {{words: string[], user?: string, room?: string, since?: number, until?: number}} Query */
+
+/**
+ * @param {string} text
+ * @param {number} [now]
+ * @returns {Query | {error: string}}
+ */
+export function parse_query(text, now) {
+  /** @type {Query} */
+  const query = { words: [] };
+  for (const [, name, phrase, star, word] of text.matchAll(TOKEN)) {
+    const [filter, value] = [name?.toLowerCase(), word ?? phrase.trim()];
+    if (!filter) query.words.push(...(value ? [value + (star ?? "")] : []));
+    else if (!value) return { error: `${filter}: needs a value, with no space before it.` };
+    else if (filter === "from") query.user = value;
+    else if (filter === "in") query.room = value;
+    else {
+      const period = parse_time(value, now);
+      if (!period) return { error: invalid_time(value) };
+      query[filter === "after" ? "since" : "until"] = period.start;
+    }
+  }
+  return query.words.length || Object.keys(query).length > 1 ? query : { error: "There are no search terms." };
+}
+
+/** @type {(text: string) => string} */
+export const invalid_time = (text) =>
+  /^\d+$/.test(text)
+    ? `${text} needs a unit, such as ${text}m or ${text}h.`
+    : `${text} is not a time. Try 10m, 4:00, yesterday or 2026-12-20.`;

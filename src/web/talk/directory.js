@@ -1,0 +1,67 @@
+// The names that the user can mention or write to.
+
+/** A list that is younger than this is not requested again. */
+const FRESH_MS = 2000;
+const USERS_MAX = 10_000;
+
+/** @typedef {{name: string, online: boolean}} User */
+
+/**
+ * Returns the names that contain a text: the exact name first, then those that start with it.
+ * @param {string[]} names
+ * @param {string} text
+ * @returns {string[]}
+ */
+export function matching_names(names, text) {
+  const wanted = text.toLowerCase();
+  /** @type {(name: string) => number} */
+  const rank = (name) => (name.toLowerCase() === wanted ? 0 : name.toLowerCase().startsWith(wanted) ? 1 : 2);
+  return names.filter((name) => name.toLowerCase().includes(wanted)).sort((a, b) => rank(a) - rank(b));
+}
+
+export class Directory {
+  /** All accounts. Guests cannot list them. @type {User[]} */
+  users = [];
+  /** Why the last request failed, or an empty string. */
+  error = "";
+  /** The users of the open room, including guests. @type {string[]} */
+  in_room = [];
+  #requested_at = -Infinity;
+  /** @type {Promise<void>} */
+  #request = Promise.resolve();
+  #chat;
+
+  /** @param {import("./chat.js").Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  /** @returns {string[]} The other users, starting with those of the open room. */
+  get names() {
+    const all = new Set([...this.in_room, ...this.users.map(({ name }) => name)]);
+    return [...all].filter((name) => name !== this.#chat.me);
+  }
+
+  /** @returns {Promise<void>} */
+  refresh() {
+    if (this.#chat.account && performance.now() - this.#requested_at > FRESH_MS) {
+      this.#requested_at = performance.now();
+      this.#request = this.#load();
+    }
+    return this.#request;
+  }
+
+  /** @returns {Promise<void>} */
+  async #load() {
+    /** @type {User[]} */
+    const users = [];
+    for (let more = true; more && users.length < USERS_MAX;) {
+      const page = await this.#chat.ask({ type: "users", after: users.at(-1)?.name });
+      this.error = page.code ? page.text : "";
+      if (page.code) return;
+      users.push(...page.users);
+      more = page.more;
+    }
+    this.users = users;
+  }
+}

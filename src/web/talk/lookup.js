@@ -1,0 +1,101 @@
+// Requests messages that may lie outside the loaded history: pins, threads, and the messages that replies quote.
+
+import { as_written } from "../files/attachment.js";
+import { Timeline } from "./timeline.js";
+
+/** The server's limit for one request. */
+const NUMBERS_MAX = 50;
+const PARENTS_MAX = 2000;
+const RETRY_MS = 5000;
+
+/** @typedef {import("./timeline.js").Item} Item */
+/** @typedef {{items: Item[], fresh: boolean, error: string}} Result */
+
+export class MessageLookup {
+  /** The messages that replies refer to, by room and number. @type {Map<string, Item | "loading" | "gone">} */
+  #parents = new Map();
+  /** The numbers that are still to be requested, by room. @type {Map<number, number[]>} */
+  #wanted = new Map();
+  /** The last request. The server answers one at a time. @type {Promise<unknown>} */
+  #last = Promise.resolve();
+  #chat;
+
+  /** @param {import("./chat.js").Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  /** Forgets all messages. */
+  reset() {
+    this.#parents.clear();
+  }
+
+  /**
+   * @param {number} room
+   * @param {"pinned" | {thread: number} | {numbers: number[]}} select
+   * @returns {Promise<Result>}
+   */
+  select(room, select) {
+    const result = this.#last.then(() => this.#load(room, select));
+    this.#last = result;
+    return result;
+  }
+
+  /**
+   * Returns the message that a reply refers to, and requests it if it is not loaded.
+   * @param {number} room
+   * @param {number} seq
+   * @returns {Item | "loading" | "gone"}
+   */
+  parent(room, seq) {
+    const known = this.#chat.rooms.get(room)?.timeline.get(seq) ?? this.#parents.get(`${room}:${seq}`);
+    if (known) return typeof known === "object" && known.event === "removed" ? "gone" : known;
+    if (this.#parents.size >= PARENTS_MAX) this.reset();
+    this.#parents.set(`${room}:${seq}`, "loading");
+    if (!this.#wanted.has(room)) queueMicrotask(() => this.#load_parents(room));
+    this.#wanted.set(room, [...(this.#wanted.get(room) ?? []), seq]);
+    return "loading";
+  }
+
+  /** @param {Item} event */
+  on_event({ event, room, of }) {
+    if (event === "edited" || event === "deleted") this.#parents.delete(`${room}:${of}`);
+  }
+
+  /**
+   * @param {number} room
+   * @returns {Promise<void>}
+   */
+  async #load_parents(room) {
+    const wanted = this.#wanted.get(room) ?? [];
+    this.#wanted.delete(room);
+    while (wanted.length) {
+      const numbers = wanted.splice(0, NUMBERS_MAX);
+      const { items, error } = await this.select(room, { numbers });
+      for (const seq of numbers) {
+        const key = `${room}:${seq}`;
+        const found = items.find((item) => item.seq === seq || item.first_seq === seq);
+        if (error) setTimeout(() => this.#parents.delete(key), RETRY_MS);
+        else if (this.#parents.has(key)) this.#parents.set(key, found ?? "gone");
+      }
+      this.#chat.by.counts();
+    }
+  }
+
+  /**
+   * @param {number} room
+   * @param {unknown} select
+   * @returns {Promise<Result>}
+   */
+  async #load(room, select) {
+    const timeline = new Timeline();
+    let [after, fresh] = [undefined, true];
+    do {
+      const page = await this.#chat.ask({ type: "messages", room, select, after });
+      if (page.code) return { items: [], fresh: false, error: page.text };
+      for (const event of page.items) timeline.append(as_written(event));
+      [after, fresh] = [page.more, fresh && page.fresh];
+    } while (after);
+    return { items: timeline.items, fresh, error: "" };
+  }
+}

@@ -1,0 +1,95 @@
+// Joins and leaves rooms. For an account, having left a public room is the notification level `left`, which holds on
+// all devices. A guest's choice is stored only in the browser.
+
+import { NAMESPACE, always } from "../base/store.js";
+
+/** @typedef {import("./rooms.js").Room} Room */
+
+export class Membership {
+  /** The public rooms that the user has left. @type {Set<number>} */
+  #left = new Set(always.get("left", []));
+  /** Counts the user's changes, so that a list that was requested before one is ignored. */
+  #changes = 0;
+  #chat;
+
+  /** @param {import("./chat.js").Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+    addEventListener("storage", ({ key }) => {
+      if (key !== `${NAMESPACE}left`) return;
+      this.#left = new Set(always.get("left", []));
+      chat.by.counts();
+    });
+  }
+
+  /**
+   * @param {number} room
+   * @returns {boolean}
+   */
+  has_left(room) {
+    return this.#left.has(room);
+  }
+
+  /** Forgets the rooms, because the history has changed. */
+  reset() {
+    this.#store([]);
+  }
+
+  /** @returns {Promise<void>} */
+  async refresh() {
+    const [chat, changes] = [this.#chat, this.#changes];
+    if (!chat.account || chat.outbox.waiting.some(({ act }) => act.notification_level)) return;
+    /** @type {{levels?: [number, string][]}} */
+    const { levels } = await chat.ask({ type: "notification_settings" });
+    if (!levels || changes !== this.#changes) return;
+    this.#store(levels.filter(([, level]) => level === "left").map(([room]) => room));
+  }
+
+  /** @param {Room} room A room that the user has opened. It then lists the user as online. */
+  enter(room) {
+    const { session } = this.#chat;
+    if (room.privacy === "direct" || room.is_audit_log || this.has_left(room.id)) return;
+    if (!session.waiting.some(({ act }) => act.join?.room === room.name)) session.do({ join: { room: room.name } });
+  }
+
+  /** @param {Room} room A room that the user may have left. */
+  join(room) {
+    if (this.has_left(room.id)) this.set_level(room, null);
+  }
+
+  /**
+   * Leaves a room. The user can return to a private room only by invitation.
+   * @param {Room} room
+   */
+  leave(room) {
+    const { rooms, link, session, account } = this.#chat;
+    if (room.privacy === "everybody") {
+      this.set_level(room, "left");
+      session.do({ leave: { room: room.id } }, { is_quiet: true });
+    } else {
+      rooms.leaving.add(room.id);
+      link.send({ type: "unsubscribe", room: room.id });
+      session.do({ place: { room: room.id, person: account, standing: null } });
+      rooms.forget(room);
+    }
+  }
+
+  /**
+   * @param {Room} room
+   * @param {string | null} level `null` is the default.
+   */
+  set_level(room, level) {
+    const had_left = this.has_left(room.id);
+    this.#changes += 1;
+    this.#store(level === "left" ? [...this.#left, room.id] : [...this.#left].filter((id) => id !== room.id));
+    if (this.#chat.account) this.#chat.session.do({ notification_level: { room: room.id, level } });
+    if (had_left) this.enter(room);
+  }
+
+  /** @param {number[]} rooms */
+  #store(rooms) {
+    this.#left = new Set(rooms);
+    if (!this.#chat.is_left) always.set("left", [...this.#left]);
+    this.#chat.by.counts();
+  }
+}

@@ -1,0 +1,243 @@
+// Turns what the user wants into operations, and handles their outcomes. Buttons and commands share this.
+
+import { excerpt } from "../files/attachment.js";
+import { detach_drafts } from "./drafts.js";
+import { message_of } from "./session.js";
+import { full_text } from "./timeline.js";
+
+/** At four bytes each, this many characters fit into a reminder. */
+const REMINDER_LENGTH_MAX = 120;
+
+/** @typedef {import("./rooms.js").Item} Item */
+/** @typedef {import("./rooms.js").Room} Room */
+/** @typedef {import("./session.js").Sent} Sent */
+
+/** @type {(names: string[]) => string} */
+export const at_names = (names) => names.map((name) => `@${name}`).join(", ");
+
+/**
+ * Returns the number of the message whose thread an item belongs to. Threads are flat.
+ * @type {(item: Item) => number}
+ */
+export const thread_of = (item) => item.reply_to ?? item.first_seq ?? item.seq;
+
+export class Operations {
+  /**
+   * The room that the user has asked for and that does not exist yet. `people` are those of a direct message.
+   * @type {{sent: Sent, title: string, people?: string[]} | null}
+   */
+  opening = null;
+  #chat;
+
+  /** @param {import("./chat.js").Chat} chat */
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  /**
+   * Submits an operation. A text that no server would accept stays in the outbox as failed.
+   * @param {any} act
+   * @param {Partial<Sent>} [details]
+   */
+  submit(act, details = {}) {
+    const { session, rooms, by, me } = this.#chat;
+    const message = act.post ?? act.edit;
+    const why = this.check_length(message?.text ?? "");
+    const room = rooms.get(message?.room);
+    const extra = { ...details, room_name: room && (room.privacy === "direct" ? room.title(me) : room.name) };
+    if (why) session.keep([{ ...extra, n: 0, act, at: Date.now(), state: "failed", why, is_long: true }]);
+    else session.do(act, extra);
+    by.sent();
+  }
+
+  /**
+   * @param {string} text
+   * @returns {string} An error message if the text is too long to send, or else an empty string.
+   */
+  check_length(text) {
+    const max = this.#chat.text_bytes_max;
+    return new TextEncoder().encode(text).length > max
+      ? `Message exceeds the ${Math.floor(max / 1024)} KiB limit.`
+      : "";
+  }
+
+  /**
+   * @param {Room} room
+   * @param {string} text
+   * @param {number} [reply_to]
+   */
+  post(room, text, reply_to) {
+    this.#chat.membership.join(room);
+    this.submit({ post: { room: room.id, text, reply_to } });
+  }
+
+  /**
+   * Returns the mention that a reply starts with, because the server does not notify the parent's author by itself.
+   * @param {Item} parent
+   * @returns {string}
+   */
+  reply_prefix({ room, user, event }) {
+    const is_direct = this.#chat.rooms.get(room)?.privacy === "direct";
+    return is_direct || event !== "message" || user === this.#chat.me ? "" : `@${user} `;
+  }
+
+  /**
+   * Sends a direct message without opening the conversation.
+   * @param {string[]} people
+   * @param {string} text
+   */
+  post_direct(people, text) {
+    if (!this.check_length(text)) this.#chat.session.do({ gather: { name: null, people } }, { is_quiet: true });
+    this.submit({ post: { room: null, text } }, { to: people });
+  }
+
+  /** @param {Sent} sent A message that has failed. */
+  retry(sent) {
+    this.#chat.session.drop(sent);
+    if (sent.to) this.post_direct(sent.to, sent.act.post.text);
+    else this.submit(sent.act);
+  }
+
+  /**
+   * Adds the user's reaction, or removes it if it is there.
+   * @param {Item} item
+   * @param {string} sign
+   */
+  react({ room, seq, reactions }, sign) {
+    this.submit({ react: { room, seq, sign, on: !reactions?.get(sign)?.has(this.#chat.me) } });
+  }
+
+  /**
+   * @param {Item} item
+   * @param {boolean} on
+   */
+  pin({ room, seq, first_seq, pin }, on) {
+    this.submit({ pin: { room, seq: pin?.seq ?? first_seq ?? seq, on } });
+  }
+
+  /**
+   * @param {Item} item
+   * @param {number} every_ms
+   */
+  remind(item, every_ms) {
+    const whole = [...excerpt({ ...item, text: full_text(item) }, 4 * REMINDER_LENGTH_MAX).replace(/\s+/g, " ")];
+    const text = whole.slice(0, REMINDER_LENGTH_MAX).join("") + (whole.length > REMINDER_LENGTH_MAX ? "…" : "");
+    this.submit({ remind: { room: item.room, seq: item.reminder?.seq ?? item.seq, text, every_ms } });
+  }
+
+  /**
+   * Creates a room and opens it.
+   * @param {string} name
+   * @param {{is_private?: boolean, reuse_name?: boolean}} options Following a link must not reuse the name of a former
+   *   private room.
+   */
+  create(name, { is_private = false, reuse_name = true } = {}) {
+    this.#open(is_private ? { gather: { name, people: [] } } : { create: { room: name, reuse_name } }, { title: name });
+  }
+
+  /** @param {string[]} people The other participants of the conversation to open. */
+  open_direct(people) {
+    const { rooms, subscriptions, account } = this.#chat;
+    /** @type {(names: string[]) => string} */
+    const key = (names) => [...new Set(names.map((name) => name.toLowerCase()))].sort().join(" ");
+    const wanted = key([...people, account ?? ""]);
+    const room = [...rooms.values()].find(
+      ({ privacy, name }) => privacy === "direct" && key(name.split(" & ")) === wanted,
+    );
+    if (room) subscriptions.open(room);
+    else this.#open({ gather: { name: null, people } }, { title: at_names(people), people });
+  }
+
+  /** Stays in the current room instead of the one that is being created. */
+  cancel_opening() {
+    this.opening = null;
+    this.#chat.by.opening();
+  }
+
+  /**
+   * Turns unsent messages into drafts, because the room ids in them belong to a replaced history.
+   * @param {Sent[]} outbox
+   * @param {import("../files/uploads.js").Upload[]} [uploads]
+   */
+  return_to_drafts(outbox, uploads = []) {
+    const { rooms, by } = this.#chat;
+    const unsent = [
+      ...outbox.map((sent) => ({ text: message_of(sent)?.text ?? "", name: sent.room_name ?? "" })),
+      ...uploads.map(({ text, room }) => ({ text, name: rooms.get(room)?.name ?? "" })),
+    ].filter(({ text }) => text);
+    detach_drafts(unsent);
+    by.drafts();
+    const texts = unsent.map(({ text }) => `“${text}”`).join(" ");
+    if (texts) by.note(`These messages from before the restore may not have been sent, and are now drafts: ${texts}`);
+  }
+
+  /**
+   * @param {Sent} sent
+   * @param {any} outcome
+   */
+  on_outcome(sent, outcome) {
+    const { uploads, rooms, inbox, outbox, by } = this.#chat;
+    const { post, create, join, gather, remove, rename, place, notification_level } = sent.act;
+    if (uploads.on_outcome(sent, outcome)) return;
+    if (place) rooms.leaving.delete(place.room);
+    const room = rooms.get(outcome.room ?? remove?.room);
+    if (outcome.code) this.#on_rejected(sent, outcome);
+    else if (create || gather) this.#on_created(sent, outcome);
+    else if (join && !room) rooms.refresh();
+    else if (remove && room) rooms.forget(room);
+    else if (notification_level) inbox.reload();
+    else if (rename) outbox.rename(rename.name);
+    else if (post && room) room.last_own_position = outcome.position;
+    if (sent.to && !outcome.code && !room?.is_open) by.note(`Sent to ${at_names(sent.to)}.`);
+    by.counts();
+  }
+
+  /**
+   * @param {Sent} sent
+   * @param {{code: string, text: string}} outcome
+   */
+  #on_rejected(sent, { code, text }) {
+    const { rooms, session, by, me } = this.#chat;
+    const message = message_of(sent);
+    const room = message && rooms.get(message.room);
+    if (code === "not_yet" && sent.act.post?.reply_to && session.sent.includes(sent)) {
+      // During an upgrade, a reply is posted as an ordinary message.
+      delete sent.act.post.reply_to;
+      this.retry(sent);
+    } else if (message) {
+      if (room && !room.is_open) by.note(`A message to ${room.title(me)} was not sent: ${text}`);
+      rooms.report_stranded();
+    } else if (!sent.is_quiet) {
+      // An aborted deletion ends with this code. The server sends the cause separately.
+      by.note(sent.act.remove && code === "busy" ? "Nothing was deleted. Try again." : text);
+    }
+    if (this.opening?.sent === sent) this.cancel_opening();
+  }
+
+  /**
+   * @param {any} act
+   * @param {{title: string, people?: string[]}} destination
+   */
+  #open(act, destination) {
+    this.opening = { sent: this.#chat.session.do(act), ...destination };
+    this.#chat.by.opening();
+  }
+
+  /**
+   * @param {Sent} sent
+   * @param {any} outcome
+   * @returns {Promise<void>}
+   */
+  async #on_created(sent, outcome) {
+    const { rooms, subscriptions, membership, by, me } = this.#chat;
+    const { gather } = sent.act;
+    const privacy = gather ? (gather.name ? "members" : "direct") : "everybody";
+    const room = rooms.get(outcome.room) ?? rooms.update({ ...outcome, privacy, seq: 0 });
+    // Only the list has the user's role, and the name under which the user finds the room.
+    await rooms.refresh();
+    if (sent.is_quiet) return;
+    membership.join(room);
+    if (this.opening?.sent === sent) subscriptions.open(room);
+    else if (!room.is_open) by.note(`${room.title(me)} is ready.`);
+  }
+}

@@ -1,0 +1,208 @@
+// The rooms that the user can read, by id.
+
+import { Room } from "./rooms.js";
+import { message_of } from "./session.js";
+
+const REFRESH_MS = 10_000;
+/** More rooms are found only by their exact name. */
+const ROOMS_MAX = 2000;
+/** The number of rooms that are followed without being opened. */
+const FOLLOWED_MAX = 100;
+/** A list of own rooms that is this long may be incomplete. */
+const OWN_MAX = 50;
+
+/** @extends {Map<number, Room>} */
+export class RoomList extends Map {
+  /** Whether a server has listed the rooms. */
+  is_loaded = false;
+  /** Private rooms that the user is leaving. The servers list them until that is stored. @type {Set<number>} */
+  leaving = new Set();
+  /** Rooms with a higher id were created after the page was loaded. */
+  #last_old_room = Infinity;
+  /** The latest refresh, and the one that has not started yet. @type {Promise<void>} */
+  #latest = Promise.resolve();
+  /** @type {Promise<void> | null} */
+  #queued = null;
+  /** The lookups of discovered rooms, which run one at a time. @type {Promise<unknown>} */
+  #lookups = Promise.resolve();
+  #chat;
+
+  /** @param {import("./chat.js").Chat} chat */
+  constructor(chat) {
+    super();
+    this.#chat = chat;
+    setInterval(() => {
+      if (!chat.is_ready || document.visibilityState !== "visible") return;
+      this.refresh();
+      chat.membership.refresh();
+    }, REFRESH_MS);
+  }
+
+  /** Forgets all rooms, because the history has changed. */
+  reset() {
+    this.clear();
+    this.leaving.clear();
+    [this.is_loaded, this.#last_old_room] = [false, Infinity];
+  }
+
+  /**
+   * @param {string} name
+   * @returns {Room | undefined}
+   */
+  named(name) {
+    return [...this.values()].find((room) => room.name.toLowerCase() === name.toLowerCase());
+  }
+
+  /**
+   * Returns the room that a typed name means: `#ops` is the room `#ops` if that exists, and otherwise `ops`.
+   * @param {string} name
+   * @returns {Room | undefined}
+   */
+  typed(name) {
+    return this.named(name) ?? this.named(name.replace(/^#/, ""));
+  }
+
+  /**
+   * Requests the list. Only one request runs at a time, so that an older list never overrides a newer one.
+   * @returns {Promise<void>}
+   */
+  refresh() {
+    this.#queued ??= this.#latest.then(() => {
+      this.#queued = null;
+      return this.#load();
+    });
+    return (this.#latest = this.#queued);
+  }
+
+  /**
+   * Asks an up-to-date server for a room.
+   * @param {string} name
+   * @returns {Promise<{room?: Room, code?: string, text?: string, fresh?: boolean}>}
+   */
+  async look_up(name) {
+    const { room: info, ...response } = await this.#chat.ask({ type: "lookup", name });
+    const room = info && !this.leaving.has(info.room) ? this.update(info) : undefined;
+    this.#chat.by.counts();
+    return { ...response, room };
+  }
+
+  /**
+   * Returns the room of an alert or an inbox item, and adds it if it is unknown.
+   * @param {{room: string, room_id: number}} source
+   * @param {string} [privacy]
+   * @returns {Room}
+   */
+  discover({ room: name, room_id }, privacy) {
+    const known = this.get(room_id);
+    if (known) return known;
+    const info = { room: room_id, name, privacy };
+    if (this.leaving.has(room_id)) return new Room(info);
+    // Otherwise the first list is about to describe it.
+    if (this.is_loaded) this.#lookups = this.#lookups.then(() => this.look_up(name));
+    return this.update(info);
+  }
+
+  /** @param {any} info A room to which the user was added. */
+  on_invited(info) {
+    this.leaving.delete(info.room);
+    this.update(info);
+    this.#chat.by.rooms();
+  }
+
+  /**
+   * Applies a room object, and follows the room if it is new.
+   * @param {any} info
+   * @param {boolean} [is_own] Whether it is from `own_rooms`.
+   * @returns {Room}
+   */
+  update(info, is_own = false) {
+    let room = this.get(info.room);
+    if (!room) {
+      room = this.add(info);
+      if (room.id > this.#last_old_room) room.reading.count_from(1);
+      if (this.size <= FOLLOWED_MAX) this.#chat.subscriptions.follow(room);
+    }
+    room.update(info);
+    // A discovered room has no position until it is listed.
+    room.told ||= room.position;
+    if (info.unread !== undefined) room.reading.update(info, is_own);
+    this.#chat.unread.save_marker(room);
+    return room;
+  }
+
+  /**
+   * @param {any} info
+   * @returns {Room}
+   */
+  add(info) {
+    const room = new Room(info);
+    this.#chat.unread.restore_marker(room);
+    this.set(room.id, room);
+    return room;
+  }
+
+  /** @param {Room} room A room that is deleted, or that the user can no longer read. */
+  forget(room) {
+    if (!this.delete(room.id)) return;
+    const uploads = this.#chat.uploads.remove((upload) => upload.room === room.id);
+    this.#chat.by.gone(
+      room,
+      uploads.map(({ text, file }) => text || file.name),
+    );
+    this.report_stranded();
+  }
+
+  /** Shows the texts of failed messages whose room is gone, because they have no other place. */
+  report_stranded() {
+    const { session, by } = this.#chat;
+    for (const sent of this.is_loaded ? session.sent : []) {
+      const message = message_of(sent);
+      if (sent.state === "new" || sent.to || !message || this.has(message.room)) continue;
+      session.drop(sent);
+      by.note(`${sent.room_name ?? "A room"} is no longer available. Unsent message: “${message.text}”`);
+    }
+  }
+
+  /** @returns {Promise<void>} */
+  async #load() {
+    const chat = this.#chat;
+    if (!chat.is_ready) return;
+    const own = await chat.ask({ type: "own_rooms" });
+    if (own.code) return;
+    /** @type {Set<Room>} */
+    const listed = new Set();
+    /** @type {(infos: any[], is_own: boolean) => void} */
+    const apply = (infos, is_own) =>
+      infos.forEach((info) => this.leaving.has(info.room) || listed.add(this.update(info, is_own)));
+    apply(own.rooms, true);
+    let more = true;
+    for (let after = 0; more && this.size < ROOMS_MAX;) {
+      const page = await chat.ask({ type: "rooms", after });
+      if (page.code) return;
+      apply(page.rooms, false);
+      [more, after] = [page.more, page.rooms.at(-1)?.room];
+    }
+    if (!this.is_loaded) [this.is_loaded, this.#last_old_room] = [true, Math.max(0, ...this.keys())];
+    chat.unread.on_room_list([...listed]);
+    // A server without a quorum may be behind. A room that was created meanwhile may be missing once.
+    if (!more && own.rooms.length < OWN_MAX && chat.session.is_open && chat.has_quorum) {
+      for (const room of [...this.values()]) {
+        room.missing = listed.has(room) ? 0 : room.missing + 1;
+        if (room.missing > 1) this.forget(room);
+      }
+      this.report_stranded();
+    }
+    chat.by.rooms();
+    await this.#load_presence();
+  }
+
+  /** @returns {Promise<void>} */
+  async #load_presence() {
+    const chat = this.#chat;
+    for (const room of [...this.values()].filter(({ privacy }) => privacy === "direct").slice(0, FOLLOWED_MAX)) {
+      const { here = [] } = await chat.ask({ type: "who", room: room.id });
+      room.is_here = here.some((/** @type {string} */ name) => name !== chat.me);
+    }
+    chat.by.counts();
+  }
+}
