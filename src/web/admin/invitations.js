@@ -35,6 +35,7 @@ export function invitations_section(chat) {
         make("p", { class: "invitation" }, ...copyable(invitation_link(code))),
         make("p", { class: "small" }, remark),
       );
+      result.scrollIntoView({ block: "nearest" });
       return list.reload();
     },
   );

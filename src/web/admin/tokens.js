@@ -106,6 +106,7 @@ export function manage_tokens(chat) {
     const terms = lines.flatMap(([term, text]) => [make("dt", {}, term), make("dd", {}, ...copyable(text))]);
     const remark = make("p", { class: "small" }, `${advice} The token is shown only once.`.trim());
     place.replaceChildren(make("dl", { class: "subscription" }, ...terms), remark);
+    place.scrollIntoView({ block: "nearest" });
     return list.reload();
   };
 

@@ -2,7 +2,7 @@
 
 import { dialog } from "../base/dialog.js";
 import { at, button, is_busy, make } from "../base/dom.js";
-import { span } from "../base/time.js";
+import { moment } from "../base/time.js";
 
 /** @typedef {import("../talk/rooms.js").Room} Room @typedef {import("../talk/chat.js").Chat} Chat */
 
@@ -37,19 +37,19 @@ export class People {
     if (this.room !== room) return;
     if (answer.here || this.listed.room !== room) this.listed = { room, here: answer.here ?? [], away: answer.away ?? [] };
     const { here, away } = this.listed;
-    const programs = new Set(room.items.slice(-RECENT).filter((item) => item.event === "notice").map((item) => item.user));
-    const people = here.filter((/** @type {string} */ name) => !programs.has(name));
     // Of a private room the servers name all people.
-    const left = room.privacy === "everybody" ? [...room.left.keys()].reverse() : [];
+    const left = room.privacy === "everybody" ? [...room.left.keys()].filter((name) => name !== this.chat.me).reverse() : [];
     const absent = [...new Set([...away, ...left])].filter((name) => !here.includes(name));
-    this.chat.directory.in_room = [...people, ...absent];
+    const names = (this.chat.directory.in_room = [...here, ...absent]);
+    // A user's own tokens post under the user's name.
+    const programs = new Set(room.items.slice(-RECENT).filter(({ event, user }) => event === "notice" && !names.includes(user)).map(({ user }) => user));
     const part = (/** @type {string} */ title, /** @type {string[]} */ names, /** @type {string} */ dot) => (names.length ? [
       make("h2", {}, `${title} (${names.length})`),
       make("ul", {}, ...names.map((name) => make("li", {}, this.person(room, name, dot)))),
     ] : []);
     // A server that is cut off can't tell who is connected to the others.
-    const members = answer.here && this.chat.is_live ? [...part("Online", people, "dot"), ...part("Away", absent, "dot away")]
-      : [...part("Members", [...people, ...absent].sort(), "dot none"), make("p", { class: "small" }, "Who is online is unknown for now.")];
+    const members = answer.here && this.chat.is_live ? [...part("Online", here, "dot"), ...part("Away", absent, "dot away")]
+      : [...part("Members", names.toSorted(), "dot none"), make("p", { class: "small" }, "Who is online is unknown for now.")];
     const add = room.privacy === "members" && this.chat.moderates(room) ? [make("p", {}, button("Add a member", () => at("title").click(), { class: "plain" }))] : [];
     // What is under the finger stays.
     if (is_busy()) return this.change(room);
@@ -60,7 +60,7 @@ export class People {
   person(room, name, dot) {
     const is_me = name === this.chat.me;
     const left = room.left.get(name);
-    const remark = is_me ? "you" : dot === "dot away" && left !== undefined && `left ${span(Math.max(60_000, Date.now() - left))} ago`;
+    const remark = is_me ? "you" : dot === "dot away" && left !== undefined && `left ${moment(left).replace("today ", "")}`;
     return make("button", { type: "button", disabled: is_me, onclick: () => this.about(room, name) },
       make("span", { class: dot, "aria-hidden": "true" }), make("span", { class: "label", dir: "auto" }, name), remark && make("span", { class: "small" }, remark));
   }

@@ -36,6 +36,8 @@ export class Composer {
   #context = {};
   /** The title of the room that the user is waiting for. */
   #awaited = "";
+  /** A room that the user asked for, but is not in. The next message needs a second Enter. */
+  #missed = "";
   #suggestions;
   #chat;
   #views;
@@ -64,8 +66,11 @@ export class Composer {
     return !this.room && this.text.value !== "";
   }
 
-  /** @param {Room} room Text that was typed while there was no room is added to its draft. */
-  open(room) {
+  /**
+   * @param {Room} room Text that was typed while there was no room is added to its draft.
+   * @param {boolean} [has_arrived] Whether it is the room that the user was waiting for.
+   */
+  open(room, has_arrived = false) {
     const early = this.room ? "" : this.text.value;
     const awaited = this.#awaited;
     [this.room, this.#context, this.#awaited] = [room, load_context(room), ""];
@@ -76,9 +81,8 @@ export class Composer {
     this.text.value = this.#context.edit?.text ?? load_draft(room);
     this.staging.open(room.id);
     this.#suggestions.close();
-    const title = room.title(this.#chat.me);
-    const is_elsewhere = early && awaited && awaited.toLowerCase() !== title.toLowerCase();
-    this.#advise(is_elsewhere ? `You wrote this for ${awaited}, but you are in ${title}.` : "");
+    this.#missed = has_arrived ? "" : awaited;
+    this.#advise("");
     this.draw();
   }
 
@@ -229,6 +233,11 @@ export class Composer {
       this.fill("");
       if ("text" in input) return void (body && operations.post_direct(people ?? [], input.text));
       return this.#views.run(/** @type {Room} */ (room), input.command, input.rest);
+    }
+    if (this.#missed && body) {
+      const warning = `You are in ${room.title(this.#chat.me)}, not ${this.#missed}. Send again to post this here.`;
+      this.#missed = "";
+      throw new CommandError(warning);
     }
     const files = this.staging.take();
     if (!body && !files.length) return;

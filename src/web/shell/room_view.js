@@ -79,13 +79,16 @@ export class RoomView {
    * @param {number} [position]
    */
   open(room, position) {
+    const { operations } = this.#chat;
+    const has_arrived = operations.opening?.room === room;
+    operations.opening = null;
     if (this.room !== room) {
       this.room?.leave();
       this.panel.close();
       at("topic").className = "";
     }
     this.room = room;
-    if (this.composer.room !== room) this.composer.open(room);
+    if (this.composer.room !== room) this.composer.open(room, has_arrived);
     this.#draw_header(room);
     this.messages.open(room, this.#chat.me, position);
     this.people.draw(room);

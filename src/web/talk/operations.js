@@ -24,7 +24,7 @@ export const thread_of = (item) => item.reply_to ?? item.first_seq ?? item.seq;
 export class Operations {
   /**
    * The room that the user has asked for and that does not exist yet. `people` are those of a direct message.
-   * @type {{sent: Sent, title: string, people?: string[]} | null}
+   * @type {{sent: Sent, title: string, people?: string[], room?: Room} | null}
    */
   opening = null;
   #chat;
@@ -237,7 +237,7 @@ export class Operations {
     await rooms.refresh();
     if (sent.is_quiet) return;
     membership.join(room);
-    if (this.opening?.sent === sent) subscriptions.open(room);
+    if (this.opening?.sent === sent) subscriptions.open((this.opening.room = room));
     else if (!room.is_open) by.note(`${room.title(me)} is ready.`);
   }
 }

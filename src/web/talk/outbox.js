@@ -14,6 +14,8 @@ const RETRY_MS = 1000;
 const FAILURES_MAX = 3;
 /** Older messages are offered instead of sent. A session that was open expires after the same time by default. */
 const AGE_MAX_MS = 24 * 3_600_000;
+/** The shortest `session_expiry` that a cluster can have. */
+const EXPIRY_MIN_MS = 60_000;
 const EXPIRED = "Not sent, because it was queued for too long.";
 
 /** @typedef {import("./session.js").Sent} Sent */
@@ -23,7 +25,10 @@ const EXPIRED = "Not sent, because it was queued for too long.";
  * @typedef {{owner: string, name: string, history: History | null, state: import("./session.js").SessionState,
  *   sent: Sent[]}} OutboxRecord
  */
-/** @typedef {{session: Session, history: History | null, release: () => void, socket: WebSocket | null}} Adopted */
+/**
+ * @typedef {{session: Session, history: History | null, release: () => void, socket: WebSocket | null,
+ *   is_stored?: boolean}} Adopted
+ */
 
 /** @type {(key: string) => string} */
 const owner_of = (key) => key.slice(0, 8);
@@ -92,9 +97,11 @@ export class Outbox {
 
   /** Opens the page's session on a new connection. */
   begin() {
+    const { session } = this;
     // Another tab took this one for closed. If the session that it opened has expired, opening would start a new one.
-    if (this.#is_stored && !this.session.state.id && !always.get(this.#name, null)) this.session.give_up("", true);
-    this.session.begin();
+    const was_adopted = this.#is_stored && !session.state.id && !always.get(this.#name, null);
+    if (was_adopted && session.waiting.some(({ at }) => Date.now() - at > EXPIRY_MIN_MS)) session.give_up("", true);
+    session.begin();
   }
 
   /** Ends all use of the connection that was lost. */
@@ -215,11 +222,12 @@ export class Outbox {
    * @param {string} name
    * @param {Adopted} adopted
    */
-  #on_adopted_change(name, { session, history, release, socket }) {
+  #on_adopted_change(name, adopted) {
+    const { session, history, release, socket } = adopted;
     const failed = session.sent.filter(({ state }) => state !== "new");
     if (failed.length) this.session.keep(failed);
     session.sent = session.waiting;
-    this.#write(name, session, history);
+    adopted.is_stored = this.#write(name, session, history);
     if (!session.sent.some(matters) && this.#adopted.delete(name)) {
       socket?.close();
       release();
@@ -245,8 +253,13 @@ export class Outbox {
     this.#is_delivering = true;
     const chat = this.#chat;
     for (let failures = 0; this.session.is_open && this.#adopted.size > 0;) {
-      const [adopted] = [...this.#adopted.values()].sort((a, b) => a.session.sent[0].at - b.session.sent[0].at);
+      const [[name, adopted]] = [...this.#adopted].sort(([, a], [, b]) => a.session.sent[0].at - b.session.sent[0].at);
       const { session, history } = adopted;
+      // The tab that it belongs to was not closed after all, and has sent it.
+      if (adopted.is_stored && !always.get(name, null)) {
+        session.abandon();
+        continue;
+      }
       const result = history ? await chat.continuity.compare(history) : "intact";
       if (result === "intact") await this.#attempt(adopted);
       if (result === "changed") {

@@ -187,7 +187,7 @@ export class Subscriptions {
     const others = always.get("recent_rooms", []).filter((/** @type {any} */ info) => info.room !== room.id);
     always.set("recent_rooms", [describe(room), ...others].slice(0, RECENT_ROOMS_MAX));
     here.set("room", room.name);
-    this.#sought = this.#chat.operations.opening = null;
+    this.#sought = null;
     this.#chat.by.entered(room, position);
   }
 
