@@ -130,7 +130,11 @@ export default async function rooms() {
     // What was found leads to where it was said.
     const lines = Array.from({ length: 10_000 }, (_, n) => (n === 20 ? "the needle is here" : `line ${n}`));
     program("syncnet", ["send", "ops"], lines.join("\n"));
-    await until("the flood has arrived", async () => (await mara.texts()).includes(lines.at(-1)), LONG_WAY);
+    await until("the flood has arrived", async () => {
+      // If the page reconnects meanwhile, it stops at the first unread message.
+      if (await mara.page.isVisible("#news")) await mara.page.click("#news");
+      return (await mara.texts()).includes(lines.at(-1));
+    }, LONG_WAY);
     await mara.page.keyboard.press("Control+Shift+F");
     await mara.page.fill("#sought", "needle in:ops");
     await mara.page.locator(".hit", { hasText: "needle" }).click();

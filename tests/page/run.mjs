@@ -4,14 +4,14 @@ import { browser } from "./stage.mjs";
 
 // These take too long for CI.
 const slow = process.env.CI === "true" ? [] : ["proxies"];
-const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "homes", "closed", "access", "addresses", "restore", "files", ...slow];
+const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "homes", "closed", "access", "addresses", "restore", "files", "outbox", "daily", "admin", "firefox", ...slow];
 try {
   for (const scene of scenes) {
     const began = Date.now();
-    await (await import(`./${scene}.mjs`)).default();
+    const skipped = await (await import(`./${scene}.mjs`)).default();
     // Pages that look for their dead servers would slow the next scene.
     await Promise.all(browser.contexts().map((context) => context.close()));
-    console.log(`${scene}: ok, ${Math.round((Date.now() - began) / 1000)} s`);
+    console.log(skipped ? `${scene}: skipped, because ${skipped}` : `${scene}: ok, ${Math.round((Date.now() - began) / 1000)} s`);
   }
 } finally {
   await browser.close();

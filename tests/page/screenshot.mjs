@@ -28,7 +28,7 @@ export default async function screenshot() {
 
   try {
     const options = { password: "correct horse battery", timezoneId: "UTC" };
-    const maria = await person("maria", http[0], { ...options, viewport: { width: 1200, height: 640 } });
+    const maria = await person("maria", http[0], { ...options, viewport: { width: 1200, height: 700 } });
     const james = await person("james", http[1], options);
     const priya = await person("priya", http[2], options);
 
@@ -46,7 +46,8 @@ export default async function screenshot() {
     await notify(LATENCY_ALERT, "firing");
     await send(james, "That's probably my deploy. Rolling it back now.");
     await send(priya, "Confirmed: the slow requests all come from `2.14.1`.");
-    await send(james, "Rollback is done, and latency is back to normal.");
+    await send(james, "**Rollback is done**, and latency is back to normal.");
+    await maria.says("/react 🎉 rollback is done");
     await notify(LATENCY_ALERT, "resolved");
 
     await notify(DISK_ALERT, "firing");
@@ -57,7 +58,7 @@ export default async function screenshot() {
       "```\n$ du -sh /var/lib/postgresql /var/tmp/backup\n310G  /var/lib/postgresql\n148G  /var/tmp/backup\n```",
     );
     await send(priya, "@maria OK to delete them? The backup itself was uploaded.");
-    await send(maria, "Yes, go ahead. I'll fix the cleanup job.");
+    await send(maria, "/reply Yes, go ahead. I'll fix the cleanup job.");
 
     await until("the alerts are up to date", async () => {
       const log = await maria.page.textContent("#log");
