@@ -10,6 +10,12 @@ import { is_message, replies_to } from "../talk/timeline.js";
 /** @typedef {import("../talk/rooms.js").Item} Item */
 /** @typedef {import("../talk/rooms.js").Room} Room */
 
+/**
+ * A thread starts with its first message, even if that was replaced after some replies.
+ * @type {(item: Item) => number}
+ */
+const thread_order = (item) => (item.reply_to ? item.position : 0);
+
 export class MessagePanel {
   /** @type {{room: Room, subject: number | "pinned", result?: import("../talk/lookup.js").Result} | null} */
   #shown = null;
@@ -84,7 +90,7 @@ export class MessagePanel {
       : [...(root ? [root, ...replies_to(root)] : []), ...room.items.filter((item) => item.reply_to === subject)];
     const items = [...new Set([...requested, ...loaded])]
       .filter((item) => is_message(item) && (!is_pins || item.pin))
-      .sort((a, b) => (is_pins ? b.position - a.position : a.position - b.position));
+      .sort((a, b) => (is_pins ? b.position - a.position : thread_order(a) - thread_order(b)));
 
     const is_rootless = !is_pins && (!items.length || items[0].reply_to);
     let status = is_pins && !items.length ? "No pinned messages. Point at a message and select Pin." : "";
