@@ -1,8 +1,9 @@
 //! The embedded files of the web UI. Every server serves them, and they load nothing from other hosts.
 //!
 //! The sources are in `src/web`, and the entry point is `main.js`. `talk/` holds the client state and networking;
-//! `messages/`, `around/` (sidebar, dialogs, search) and `cluster/` are the views; `files/` transfers and shows
-//! attached files; `base/` has DOM, time and storage utilities.
+//! `shell/` routes between the views, which are `messages/`, `around/` (sidebar, dialogs), `admin/` and `cluster/`;
+//! `commands/` and `search/` interpret what users type; `files/` transfers and shows attached files; `base/` has DOM,
+//! time and storage utilities.
 
 use std::sync::LazyLock;
 
