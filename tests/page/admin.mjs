@@ -99,12 +99,15 @@ async function users(ann, port) {
     await confirm(page, action);
     await ann.shows(".listing", result);
   }
+  // The suspension may have logged out the first browser.
+  await bob.context.close();
+  const reactivated = await person("bob", port, { password: PASSWORD });
   await page.getByLabel("Manage bob").click();
   await ann.shows(".listing", /^browser/);
   await audit(page, "account");
   await page.getByLabel("New password").fill("another password");
   await page.keyboard.press("Enter");
-  await bob.page.waitForSelector("dialog.welcome[open]");
+  await reactivated.page.waitForSelector("dialog.welcome[open]");
   await page.getByLabel("Manage bob").click();
   await page.getByPlaceholder("Type bob to confirm").fill("bob");
   await page.keyboard.press("Enter");

@@ -8,6 +8,9 @@ import { browser, cluster, person, text_of, until } from "./stage.mjs";
 /** @typedef {Awaited<ReturnType<typeof person>>} User */
 /** @typedef {Awaited<ReturnType<typeof cluster>>} Cluster */
 
+/** Selects the texts of messages, without events and notes. */
+const MESSAGES = "#log .row:not(.event) .text";
+
 /** @type {(user: User, text: string) => any} */
 const row = ({ page }, text) =>
   page.locator("#log > li").filter({ has: page.locator(".text, pre", { hasText: text }) });
@@ -43,7 +46,9 @@ async function commands_and_people(mara, jonas, aiko) {
   await aiko.shows("#rooms", /@mara, 1 unread/);
   for (const text of ["//etc is full", "/me looks", "/topic see https://x.test/runbook"]) await mara.says(text);
   await jonas.shows("#topic a", /^https:\/\/x.test\/runbook$/);
-  assert.deepEqual((await jonas.texts()).slice(1, 3), ["/etc is full", "* mara looks"]);
+  await jonas.shows(MESSAGES, /^\/etc is full\n\* mara looks$/);
+  await mara.says("draft\n/msg jonas secret 5");
+  await mara.shows("#advice", /^\/msg works only at the start/);
   assert.doesNotMatch(await text_of(jonas.page, "#log"), /secret/);
 
   // The switcher finds every account, prefers the exact name, and creates nothing by default.
@@ -79,8 +84,11 @@ async function commands_and_people(mara, jonas, aiko) {
   await mara.sees("set the topic");
   await page.fill("#text", "");
   await page.keyboard.press("ArrowUp");
+  await mara.says("/mgs jonas secret 6");
+  await mara.shows("#advice", /^You are editing/);
   await page.fill("#text", "* mara has looked");
   await page.click("#new-direct");
+  await mara.shows(".box [role=status]", /users?$/);
   for (const name of ["jonas", "aiko"]) await page.getByRole("checkbox", { name }).check();
   await audit(page, "recipients");
   await page.click("text=Open conversation");
@@ -109,7 +117,7 @@ async function text(mara, jonas) {
   for (const message of [...literal, "\x1b[31mFAILED\x1b[0m db1", `\`\`\`shell-session\n${lines}\n\`\`\``])
     await jonas.says(message);
   await mara.shows("#log pre", /^line 0\n[^]*line 19$/);
-  assert.deepEqual((await mara.texts()).slice(-4), [...literal, "FAILED db1"]);
+  assert.deepEqual((await mara.page.locator(MESSAGES).allTextContents()).slice(-4), [...literal, "FAILED db1"]);
   const parts = await row(mara, "Status")
     .locator(".text :is(strong, li, code, blockquote, a, .small)")
     .allTextContents();

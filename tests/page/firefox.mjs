@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { PASSWORD } from "./attention.mjs";
-import { cluster, firefox, modules, shows } from "./stage.mjs";
+import { cluster, firefox, modules, shows, until } from "./stage.mjs";
 
 const LAUNCH_TIMEOUT_MS = 120_000;
 
@@ -52,6 +52,11 @@ export default async function in_firefox() {
     running[0].kill("SIGKILL");
     await page.type("#text", "after the failover\n");
     await shows(page, "#log", /after the failover/);
+    // The tab may be at server3, and the survivor must know that the message is committed.
+    await until("server2 has the message", async () => {
+      const history = await fetch(`http://127.0.0.1:${http[1]}/ops/raw?poll=1`);
+      return (await history.text()).includes("after the failover");
+    });
     running[2].kill("SIGKILL");
     await shows(page, "#sentence", /^No quorum/);
     await page.type("#text", "without a quorum\n");

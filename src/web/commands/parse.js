@@ -102,3 +102,9 @@ export function parse_input(input) {
   const shown = word.length > 40 ? `${word.slice(0, 40)}…` : word;
   return { error: `Unknown command ${shown}. /help lists the commands, and /${shown} sends it as a message.` };
 }
+
+/**
+ * Returns what to type in order to send a text as a message.
+ * @type {(text: string) => string}
+ */
+export const as_input = (text) => text.replace(/^\//, "//");

@@ -38,6 +38,8 @@ export class Composer {
   #awaited = "";
   /** A room that the user asked for, but is not in. The next message needs a second Enter. */
   #missed = "";
+  /** The text about whose embedded command the user has been warned. */
+  #warned = "";
   #suggestions;
   #chat;
   #views;
@@ -81,7 +83,8 @@ export class Composer {
     this.text.value = this.#context.edit?.text ?? load_draft(room);
     this.staging.open(room.id);
     this.#suggestions.close();
-    this.#missed = has_arrived ? "" : awaited;
+    this.#missed = has_arrived ? "" : awaited || (this.#context.missed ?? "");
+    if (early) save_context(room, Object.assign(this.#context, { missed: this.#missed }));
     this.#advise("");
     this.draw();
   }
@@ -221,7 +224,7 @@ export class Composer {
     const body = as_message(edit ? typed : this.#without_prefix(typed));
     // A command after the mention of a reply is still a command.
     const input = parse_input(body);
-    if (edit && room) return this.#submit_edit(room, edit.seq, body, "command" in input);
+    if (edit && room) return this.#submit_edit(room, edit.seq, body, !("text" in input));
     if ("error" in input) throw new CommandError(input.error);
     const people = operations.opening?.people;
     if (!room && !(people && "text" in input)) {
@@ -234,11 +237,7 @@ export class Composer {
       if ("text" in input) return void (body && operations.post_direct(people ?? [], input.text));
       return this.#views.run(/** @type {Room} */ (room), input.command, input.rest);
     }
-    if (this.#missed && body) {
-      const warning = `You are in ${room.title(this.#chat.me)}, not ${this.#missed}. Send again to post this here.`;
-      this.#missed = "";
-      throw new CommandError(warning);
-    }
+    if (body || this.staging.has_files) this.#confirm_room(room, body);
     const files = this.staging.take();
     if (!body && !files.length) return;
     const prefix = reply && typed.startsWith(reply.prefix) ? reply.prefix : "";
@@ -251,6 +250,22 @@ export class Composer {
     this.#context = {};
     this.fill("");
     return this.#views.sent();
+  }
+
+  /**
+   * Rejects a message once if it may be meant for other readers.
+   * @param {Room} room
+   * @param {string} body
+   */
+  #confirm_room(room, body) {
+    const [title, missed] = [room.title(this.#chat.me), this.#missed];
+    [this.#missed, this.#context.missed] = ["", ""];
+    if (missed) throw new CommandError(`You are in ${title}, not ${missed}. Send again to post this here.`);
+    // A text that returns to the box is put in front of the draft, which may be a command.
+    if (body !== this.#warned && /\n\s*\/(msg|tell)\s/i.test(body)) {
+      this.#warned = body;
+      throw new CommandError(`/msg works only at the start of the text. Send again to post all lines in ${title}.`);
+    }
   }
 
   /**

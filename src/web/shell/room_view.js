@@ -1,6 +1,7 @@
 // The open room: its header, messages, message box and side panels.
 
 import { MessagePanel } from "../around/panel.js";
+import { as_input } from "../commands/parse.js";
 import { People } from "../around/people.js";
 import { at, is_narrow, is_touch } from "../base/dom.js";
 import { rich } from "../base/rich.js";
@@ -177,7 +178,7 @@ export class RoomView {
   take_back(upload) {
     const room = this.#chat.rooms.get(upload.room);
     this.#chat.uploads.remove((other) => other === upload);
-    if (room) this.composer.restore(room, upload.text);
+    if (room) this.composer.restore(room, as_input(upload.text));
   }
 
   /** Cancels all uploads whose last step is not in the outbox yet. */
@@ -195,7 +196,7 @@ export class RoomView {
     const { text = "", reply_to = 0 } = message_of(sent) ?? {};
     if (!room) return;
     if (sent.act.edit) return composer.edit(sent.act.edit);
-    composer.restore(room, sent.to ? `/msg ${sent.to.join(",")} ${text}` : text.replace(/^\//, "//"));
+    composer.restore(room, sent.to ? `/msg ${sent.to.join(",")} ${text}` : as_input(text));
     const parent = room.timeline.get(reply_to);
     if (parent) composer.reply(parent, "");
   }

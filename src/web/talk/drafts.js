@@ -28,8 +28,9 @@ export function save_draft({ id, name }, text) {
 
 /**
  * What the message box of a room is used for: a reply, or an edit. An edit has its own text, so that it keeps the draft.
- * `prefix` is the mention that the reply started with.
- * @typedef {{reply?: {seq: number, user: string, excerpt: string, prefix: string}, edit?: {seq: number, text: string}}} Context
+ * `prefix` is the mention that the reply started with. `missed` is another room, for which the draft was typed.
+ * @typedef {{reply?: {seq: number, user: string, excerpt: string, prefix: string}, edit?: {seq: number, text: string},
+ *   missed?: string}} Context
  */
 
 /** @type {(room: Room) => Context} */
@@ -42,7 +43,7 @@ export const load_context = ({ id }) => always.get("draft_contexts", {})[id] ?? 
 export function save_context({ id }, context) {
   always.set("draft_contexts", {
     ...always.get("draft_contexts", {}),
-    [id]: context.reply || context.edit ? context : undefined,
+    [id]: context.reply || context.edit || context.missed ? context : undefined,
   });
 }
 

@@ -1,5 +1,6 @@
 // Turns what the user wants into operations, and handles their outcomes. Buttons and commands share this.
 
+import { as_input } from "../commands/parse.js";
 import { excerpt } from "../files/attachment.js";
 import { detach_drafts } from "./drafts.js";
 import { message_of } from "./session.js";
@@ -44,7 +45,8 @@ export class Operations {
     const message = act.post ?? act.edit;
     const why = this.check_length(message?.text ?? "");
     const room = rooms.get(message?.room);
-    const extra = { ...details, room_name: room && (room.privacy === "direct" ? room.title(me) : room.name) };
+    const room_name = room && (room.privacy === "direct" ? room.title(me) : room.name);
+    const extra = { ...details, room_name, draft_name: room?.name };
     if (why) session.keep([{ ...extra, n: 0, act, at: Date.now(), state: "failed", why, is_long: true }]);
     else session.do(act, extra);
     by.sent();
@@ -162,13 +164,18 @@ export class Operations {
   return_to_drafts(outbox, uploads = []) {
     const { rooms, by } = this.#chat;
     const unsent = [
-      ...outbox.map((sent) => ({ text: message_of(sent)?.text ?? "", name: sent.room_name ?? "" })),
+      ...outbox.map((sent) => ({ text: message_of(sent)?.text ?? "", name: sent.draft_name ?? sent.room_name ?? "" })),
       ...uploads.map(({ text, room }) => ({ text, name: rooms.get(room)?.name ?? "" })),
     ].filter(({ text }) => text);
-    detach_drafts(unsent);
+    // The conversation of a `/msg` may not exist, so its text has no message box to return to.
+    const [drafts, direct] = [unsent.filter(({ name }) => name), unsent.filter(({ name }) => !name)];
+    detach_drafts(drafts.map(({ name, text }) => ({ name, text: as_input(text) })));
     by.drafts();
-    const texts = unsent.map(({ text }) => `“${text}”`).join(" ");
-    if (texts) by.note(`These messages from before the restore may not have been sent, and are now drafts: ${texts}`);
+    const notes = [
+      { list: drafts, start: "These messages from before the restore may not have been sent, and are now drafts" },
+      { list: direct, start: "These direct messages from before the restore may not have been sent" },
+    ].filter(({ list }) => list.length);
+    for (const { list, start } of notes) by.note(`${start}: ${list.map(({ text }) => `“${text}”`).join(" ")}`);
   }
 
   /**

@@ -11,7 +11,7 @@ const PLACEHOLDER = { leave: { room: 0 } };
  * An operation in the outbox. `why` explains a failure. A message with `to` is for those users: its room is `null`
  * until the preceding operation has opened the conversation. Such an operation `is_quiet`.
  * @typedef {{n: number, act: any, at: number, state: "new" | "failed" | "unsure", why?: string, is_long?: boolean,
- *   room_name?: string, to?: string[], is_quiet?: boolean, is_unsupported?: boolean}} Sent
+ *   room_name?: string, draft_name?: string, to?: string[], is_quiet?: boolean, is_unsupported?: boolean}} Sent
  */
 /** @typedef {{id: number, secret: string, next: number}} SessionState */
 /**
