@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::maintenance::ChunkRecipient;
-use super::requests::FreshQuery;
+use super::queries::FreshQuery;
 use super::{Effect, Node, PendingRead};
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};

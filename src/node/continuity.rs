@@ -9,7 +9,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use super::inbox::EventKey;
-use super::requests::{FreshQuery, QUERY_RETRY_INTERVAL};
+use super::queries::{FreshQuery, QUERY_RETRY_INTERVAL};
 use super::{Effect, Node, PendingRead};
 use crate::chat::authorization::Permission;
 use crate::chat::command::Stamp;

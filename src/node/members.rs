@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use super::requests::FreshQuery;
+use super::queries::FreshQuery;
 use super::{Effect, Node};
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;

@@ -52,6 +52,7 @@ mod mentions;
 mod metrics;
 mod presence;
 mod proposer;
+mod queries;
 pub mod rate_limiter;
 mod rejections;
 mod requests;
@@ -135,7 +136,7 @@ pub struct Node {
     /// The retained log range and checkpoints.
     holdings: RetentionStatus,
     apply_progress: apply::ApplyProgress,
-    queries: requests::PendingQueries,
+    queries: queries::PendingQueries,
     searches: BTreeMap<ConnId, search::ActiveSearch>,
     selections: selections::Selections,
     pending_auth: accounts::PendingAuth,
@@ -228,7 +229,7 @@ impl Node {
             backups: backup::Backups::default(),
             holdings: RetentionStatus::default(),
             apply_progress: apply::ApplyProgress::default(),
-            queries: requests::PendingQueries::default(),
+            queries: queries::PendingQueries::default(),
             pending_auth: accounts::PendingAuth::new(seed),
             commands: BlobBuilder::default(),
             facts: Vec::new(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::fairness::{User, has_share};
-use super::requests::FreshQuery;
+use super::queries::FreshQuery;
 use super::{Effect, Node, PendingRead};
 use crate::chat::Room;
 use crate::chat::admission::fold_room;

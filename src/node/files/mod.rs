@@ -19,7 +19,7 @@ mod scrub;
 mod transfers;
 mod uploads;
 
-use super::requests::FreshQuery;
+use super::queries::FreshQuery;
 use super::{Effect, LogLevel, Node};
 use crate::model::{ErrorCode, FileRequest, FileResponse, Response};
 use crate::protocol::wire::files::FilePeerMessage;
