@@ -95,7 +95,7 @@ impl Node {
     /// Returns the cost of a request, counted in queries, for the per-iteration query budget.
     pub(crate) fn query_cost(&self, request: &Request) -> usize {
         match request {
-            Request::Who { .. } => limits::WHO_QUERY_COST,
+            Request::Who { .. } | Request::Users { .. } | Request::Messages { .. } => limits::WHO_QUERY_COST,
             // These can scan thousands of entries that the caller may not read.
             Request::Alerts { .. } | Request::Inbox { .. } | Request::NotificationSettings { .. } => {
                 limits::WHO_QUERY_COST

@@ -37,7 +37,15 @@ async function commands_and_people(mara, jonas, aiko) {
   assert.equal(await page.inputValue("#text"), "/mgs jonas secret 1");
   await mara.says("/msg nobody secret 2");
   await mara.shows("#pending", /not sent.*secret 2 \(to @nobody\).*account/);
+  await page.fill("#text", "a draft for the room");
+  await page.click("#pending >> text=Edit");
+  await mara.sees("Send or clear the text in the message box first");
+  assert.equal(await page.inputValue("#text"), "a draft for the room");
   await page.click("#pending >> text=Discard");
+  for (const names of ["aiko, jonas", "aiko ,jonas"]) {
+    await mara.says(`/msg ${names} secret`);
+    await mara.shows("#advice", /^Usage: \/msg/);
+  }
   await mara.says("/msg nobody");
   await mara.sees("no such account");
   await mara.says("secret 3");
@@ -88,7 +96,7 @@ async function commands_and_people(mara, jonas, aiko) {
   await mara.shows("#advice", /^You are editing/);
   await page.fill("#text", "* mara has looked");
   await page.click("#new-direct");
-  await mara.shows(".box [role=status]", /users?$/);
+  await mara.shows(".box [role=status]", /^3 users\nChoose one user/);
   for (const name of ["jonas", "aiko"]) await page.getByRole("checkbox", { name }).check();
   await audit(page, "recipients");
   await page.click("text=Open conversation");

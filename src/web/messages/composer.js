@@ -115,11 +115,15 @@ export class Composer {
    * Puts the text of a message that was not sent in front of a room's draft.
    * @param {Room} room
    * @param {string} text
+   * @returns {boolean} False if one of the two is a command: together they could reach the wrong readers.
    */
   restore(room, text) {
-    const draft = [text, load_draft(room)].filter(Boolean).join("\n");
+    const parts = [text, load_draft(room)].filter(Boolean);
+    if (parts.length > 1 && parts.some((part) => !("text" in parse_input(part)))) return false;
+    const draft = parts.join("\n");
     if (room === this.room && !this.#context.edit) this.fill(draft);
     else save_draft(room, draft);
+    return true;
   }
 
   /** @param {{seq: number, text?: string}} message */

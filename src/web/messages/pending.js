@@ -20,7 +20,7 @@ export class PendingRows {
 
   /**
    * @param {import("../talk/chat.js").Chat} chat
-   * @param {(sent: Sent) => void} edit Returns a failed message to the message box.
+   * @param {(sent: Sent) => boolean} edit Returns a failed message to the message box, if the box can take it.
    */
   constructor(chat, edit) {
     this.#chat = chat;
@@ -67,18 +67,16 @@ export class PendingRows {
     const content = [...rich(text, me), remark && make("span", { class: "small" }, ` ${remark}`)];
     const body = make("div", { class: "said" }, make("div", { class: "text", dir: "auto" }, ...content));
     if (sent.state !== "new") {
-      /** @type {(then?: (sent: Sent) => void) => () => void} */
-      const remove = (then) => () => {
+      const remove = () => {
         session.drop(sent);
-        then?.(sent);
         by.sent();
       };
       const remedies = [
         make("b", {}, sent.state === "failed" ? sent.why : "This message may already have been delivered."),
         !sent.is_long && button("Retry", () => operations.retry(sent), { "data-action": "retry" }),
-        button("Edit", remove(this.#edit)),
+        button("Edit", () => this.#edit(sent) && remove()),
         copier("Copy", text, { "data-action": "copy" }),
-        button("Discard", remove()),
+        button("Discard", remove),
       ];
       body.append(make("div", { class: "below" }, ...remedies));
     }

@@ -178,7 +178,9 @@ export class RoomView {
   take_back(upload) {
     const room = this.#chat.rooms.get(upload.room);
     this.#chat.uploads.remove((other) => other === upload);
-    if (room) this.composer.restore(room, as_input(upload.text));
+    if (room && !this.composer.restore(room, as_input(upload.text))) {
+      this.#chat.by.note(`Unsent message: “${upload.text}”`);
+    }
   }
 
   /** Cancels all uploads whose last step is not in the outbox yet. */
@@ -189,16 +191,21 @@ export class RoomView {
 
   /**
    * @param {import("../talk/session.js").Sent} sent A failed message that returns to the message box.
-   * @returns {void}
+   * @returns {boolean} Whether the message box has taken it.
    */
   #edit_failed(sent) {
     const { room, composer } = this;
     const { text = "", reply_to = 0 } = message_of(sent) ?? {};
-    if (!room) return;
-    if (sent.act.edit) return composer.edit(sent.act.edit);
-    composer.restore(room, sent.to ? `/msg ${sent.to.join(",")} ${text}` : as_input(text));
+    if (!room) return false;
+    if (sent.act.edit) {
+      composer.edit(sent.act.edit);
+    } else if (!composer.restore(room, sent.to ? `/msg ${sent.to.join(",")} ${text}` : as_input(text))) {
+      this.#chat.by.note("Send or clear the text in the message box first.");
+      return false;
+    }
     const parent = room.timeline.get(reply_to);
     if (parent) composer.reply(parent, "");
+    return true;
   }
 
   /** @param {Room} room */

@@ -233,6 +233,7 @@ pub fn parse(line: &str) -> ChatInput {
     if is_blank(line) {
         return ChatInput::Nothing;
     }
+    let line = if is_direct_message(line.trim_start()) { line.trim_start() } else { line };
     let Some(command) = line.strip_prefix('/') else {
         return ChatInput::Text(line.to_string());
     };
@@ -261,6 +262,10 @@ pub fn parse(line: &str) -> ChatInput {
         "topic" => ChatInput::Topic(argument()),
         "private" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Private),
         "msg" if rest.is_empty() => usage("NAME"),
+        // With a space next to a comma, it is unclear where the names end.
+        "msg" if first.ends_with(',') || more.starts_with(',') => {
+            usage("NAME[,NAME] [TEXT], without spaces between names")
+        }
         "msg" => {
             let recipients = first.split(',').filter_map(|name| without_sign(name, '@'));
             ChatInput::Tell(recipients.collect(), more.to_string())
@@ -328,6 +333,12 @@ pub fn parse(line: &str) -> ChatInput {
             "unknown command /{word}; /help lists the commands, //{word} sends it as a message"
         )),
     }
+}
+
+/// Returns true for `/msg`. It is the one command that may follow spaces, because its text must not be posted to the room.
+fn is_direct_message(line: &str) -> bool {
+    let word = line.strip_prefix('/').and_then(|command| command.split(char::is_whitespace).next());
+    word.is_some_and(|word| canonical(word) == "msg")
 }
 
 /// Returns a command's name in lower case, and resolves the aliases that the help does not list.
@@ -443,6 +454,19 @@ mod tests {
             assert_eq!(parse(typed), parse(plain));
         }
         assert_eq!(parse("/create ##ops"), ChatInput::Create("#ops".into()));
+    }
+
+    #[test]
+    fn a_mistyped_direct_message_reaches_no_other_reader() {
+        for line in [" /msg bob secret", "\t/TELL bob secret", "\u{a0}/msg bob secret"] {
+            assert_eq!(parse(line), ChatInput::Tell(vec!["bob".into()], "secret".into()), "{line}");
+        }
+        for line in ["/msg ann, bob secret", "/msg ann ,bob secret", "/msg ann , bob secret"] {
+            assert!(matches!(parse(line), ChatInput::Wrong(_)), "{line}");
+        }
+        for line in ["  /delete ops", " /msgpack/lib.rs"] {
+            assert_eq!(parse(line), ChatInput::Text(line.into()));
+        }
     }
 
     #[test]

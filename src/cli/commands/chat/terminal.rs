@@ -428,6 +428,7 @@ impl TerminalChat {
             0 => code,
             pending => {
                 self.print(&format!("-- unacknowledged messages: {pending}"));
+                self.print("-- they may not have been posted, and will not be sent again");
                 match code {
                     commands::EXIT_OK => self.model.abort_code(),
                     code => code,
