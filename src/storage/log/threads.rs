@@ -166,7 +166,7 @@ impl<D: Disk> WriterThread<D> {
             let wants_seal = self.log.wants_seal();
             let next = appends.recv_timeout(duration(if wants_seal { SEAL_AFTER } else { FILE_CHECK_INTERVAL }));
             let (mut outcome, stopping) = match next {
-                Ok(first) => (self.batch(&first, appends), false),
+                Ok(first) => (self.batch(first, appends), false),
                 Err(RecvTimeoutError::Timeout) if wants_seal => (self.seal(), false),
                 Err(RecvTimeoutError::Timeout) => (Ok(WriteOutcome::Done), false),
                 Err(RecvTimeoutError::Disconnected) => (self.log.close().map(|()| WriteOutcome::Done), true),
@@ -186,8 +186,7 @@ impl<D: Disk> WriterThread<D> {
     }
 
     /// Writes all waiting appends with one write and one sync.
-    fn batch(&mut self, first: &Append, more: &mailbox::Receiver<Append>) -> io::Result<WriteOutcome> {
-        let mut append = first.clone();
+    fn batch(&mut self, mut append: Append, more: &mailbox::Receiver<Append>) -> io::Result<WriteOutcome> {
         loop {
             if let WriteOutcome::Aborted = self.retry_while_full(|log| log.append(&append))? {
                 return Ok(WriteOutcome::Aborted);

@@ -5,13 +5,14 @@
 pub mod read_only;
 pub mod simulated;
 
-use std::fs::{File, Metadata, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io;
+use std::os::fd::AsFd;
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
+use rustix::fs::{AtFlags, OFlags, StatxFlags, fcntl_getfl, fcntl_setfl};
 use rustix::io::Errno;
 
 use crate::limits::{BLOCK_BYTES, DESCRIPTORS_RETRY, DESCRIPTORS_TIMEOUT, PREWRITE_STEP_BYTES, READ_RETRY, READ_TRIES};
@@ -79,12 +80,20 @@ pub trait Disk: std::fmt::Debug + Send + Sync + Clone + 'static {
     /// Returns any I/O error.
     fn space(&self) -> io::Result<Space>;
 
-    /// Returns the stamp of a file or directory without opening it. The default suits disks that nothing else modifies.
+    /// Returns the stamp of a file without opening it. The default suits disks that nothing else modifies.
     ///
     /// # Errors
     /// `NotFound` if there is no such name.
     fn stamp(&self, _name: &str) -> io::Result<FileStamp> {
         Ok(FileStamp::default())
+    }
+
+    /// Returns the stamp of a directory, which changes with its entries.
+    ///
+    /// # Errors
+    /// `NotFound` if there is no such directory.
+    fn dir_stamp(&self, dir: &str) -> io::Result<FileStamp> {
+        self.stamp(dir)
     }
 }
 
@@ -99,8 +108,16 @@ pub struct FileStamp {
 }
 
 impl FileStamp {
-    fn of(metadata: &Metadata) -> FileStamp {
-        FileStamp { inode: (metadata.dev(), metadata.ino()), modified: (metadata.ctime(), metadata.ctime_nsec()) }
+    /// Identifies a file without asking for its timestamps. Since Linux 6.13, reading them makes the next write store a
+    /// new time, and the next sync may then have to write the inode too.
+    fn of_file(base: impl AsFd, path: &Path, flags: AtFlags) -> io::Result<FileStamp> {
+        let inode = match rustix::fs::statx(&base, path, flags, StatxFlags::INO) {
+            Ok(stat) => (rustix::fs::makedev(stat.stx_dev_major, stat.stx_dev_minor), stat.stx_ino),
+            // Old kernels and some sandboxes have no statx.
+            Err(Errno::NOSYS) => rustix::fs::statat(&base, path, flags).map(|stat| (stat.st_dev, stat.st_ino))?,
+            Err(error) => return Err(error.into()),
+        };
+        Ok(FileStamp { inode, modified: (0, 0) })
     }
 }
 
@@ -276,6 +293,12 @@ fn open_with_retry<T>(mut open: impl FnMut() -> io::Result<T>) -> io::Result<T> 
     }
 }
 
+/// Keeps reads from updating the file's access time. The writer reads the active segment after every sync, and each
+/// update would modify the inode. Only the file's owner may do this; for others it has no effect.
+fn skip_access_times(file: &File) {
+    let _ = fcntl_setfl(file, OFlags::NOATIME);
+}
+
 impl Disk for RealDisk {
     type File = File;
 
@@ -306,11 +329,11 @@ impl Disk for RealDisk {
     fn create(&self, name: &str) -> io::Result<File> {
         let mut options = OpenOptions::new();
         options.read(true).write(true).create_new(true).mode(0o600);
-        open_with_retry(|| options.open(self.path(name)))
+        open_with_retry(|| options.open(self.path(name))).inspect(skip_access_times)
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        open_with_retry(|| OpenOptions::new().read(true).write(true).open(self.path(name)))
+        open_with_retry(|| OpenOptions::new().read(true).write(true).open(self.path(name))).inspect(skip_access_times)
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
@@ -339,7 +362,12 @@ impl Disk for RealDisk {
     }
 
     fn stamp(&self, name: &str) -> io::Result<FileStamp> {
-        Ok(FileStamp::of(&std::fs::metadata(self.path(name))?))
+        FileStamp::of_file(rustix::fs::CWD, &self.path(name), AtFlags::empty())
+    }
+
+    fn dir_stamp(&self, dir: &str) -> io::Result<FileStamp> {
+        let found = std::fs::metadata(self.path(dir))?;
+        Ok(FileStamp { inode: (found.dev(), found.ino()), modified: (found.ctime(), found.ctime_nsec()) })
     }
 }
 
@@ -398,7 +426,7 @@ impl DiskFile for File {
     }
 
     fn stamp(&self) -> io::Result<FileStamp> {
-        Ok(FileStamp::of(&self.metadata()?))
+        FileStamp::of_file(self, Path::new(""), AtFlags::EMPTY_PATH)
     }
 }
 
@@ -406,6 +434,25 @@ impl DiskFile for File {
 mod tests {
     use super::*;
     use crate::storage::log::disk::simulated::SimDisk;
+
+    #[test]
+    fn stamps_identify_files_and_reads_leave_the_inode_alone() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = RealDisk::new(dir.path());
+        let (file, other) = (disk.create("a").unwrap(), disk.create("b").unwrap());
+        let (stamp, found) = (file.stamp().unwrap(), file.metadata().unwrap());
+        assert_eq!(stamp.inode, (found.dev(), found.ino()));
+        assert_ne!(other.stamp().unwrap(), stamp);
+        assert_eq!(disk.stamp("c").unwrap_err().kind(), io::ErrorKind::NotFound);
+
+        DiskFile::write_at(&file, b"hello", 0).unwrap();
+        file.set_times(std::fs::FileTimes::new().set_accessed(std::time::UNIX_EPOCH)).unwrap();
+        for reader in [&file, &disk.open("a").unwrap()] {
+            DiskFile::read_at(reader, &mut [0; 5], 0).unwrap();
+        }
+        assert_eq!(file.metadata().unwrap().atime(), 0);
+        assert_eq!(disk.stamp("a").unwrap(), stamp);
+    }
 
     #[test]
     fn real_disk_follows_the_trait_contract() {

@@ -86,7 +86,7 @@ impl<D: Disk> FileMonitor<D> {
     }
 
     fn check_full_segments(&mut self, kind: FileCheck) -> io::Result<()> {
-        let stamp = self.disk.stamp(DIR_NAME).ok();
+        let stamp = self.disk.dir_stamp(DIR_NAME).ok();
         let is_unchanged = stamp == self.scanned;
         if is_unchanged && (self.is_scan_confirmed || kind == FileCheck::AfterSync) {
             return Ok(());
