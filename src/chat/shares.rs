@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits;
 use crate::types::{AccountId, Origin};
+use crate::util::ordered_table::OrderedTable;
 
 /// The user whose quota a table entry counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -88,7 +89,7 @@ impl<K: Ord + Copy> Counts<K> {
 /// Records which user's quota each entry of another table counts against.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Ledger<K> {
-    owners: BTreeMap<K, Owner>,
+    owners: OrderedTable<K, Owner>,
     counts: Counts<Owner>,
 }
 

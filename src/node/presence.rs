@@ -14,6 +14,7 @@ use crate::model::{Privacy, Response, UserInfo};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ConnId, ServerId, SessionId, Tick};
+use crate::util::ordered_table::OrderedTable;
 
 /// A set of case-folded usernames.
 type Names = BTreeSet<Arc<str>>;
@@ -21,9 +22,9 @@ type Names = BTreeSet<Arc<str>>;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Presence {
     /// The username under which each local session is counted in `local_counts`.
-    counted: BTreeMap<SessionId, Arc<str>>,
+    counted: OrderedTable<SessionId, Arc<str>>,
     /// The number of local sessions per username. Names without sessions have no entry.
-    local_counts: BTreeMap<Arc<str>, u32>,
+    local_counts: OrderedTable<Arc<str>, u32>,
     /// The online users of each connected peer.
     remote: BTreeMap<ServerId, Names>,
     /// The earliest time for the next update.
@@ -39,7 +40,8 @@ impl Presence {
             None => self.counted.remove(&session),
         };
         if let Some(name) = &name {
-            *self.local_counts.entry(Arc::clone(name)).or_default() += 1;
+            let count = self.local_counts.get(name).map_or(1, |count| count + 1);
+            self.local_counts.insert(Arc::clone(name), count);
         }
         if let Some(before) = &before
             && let Some(count) = self.local_counts.get_mut(before)

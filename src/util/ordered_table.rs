@@ -9,6 +9,7 @@
 use std::borrow::Borrow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// The maximum number of entries per chunk.
 const CHUNK_CAPACITY: usize = 64;
@@ -23,6 +24,19 @@ pub struct OrderedTable<K, V> {
     /// The chunks in key order. None of them is empty.
     chunks: Vec<Chunk<K, V>>,
     len: usize,
+    last_found: Hint,
+}
+
+/// The place of the latest successful lookup, as `chunk * CHUNK_CAPACITY + position`. Handling one message looks up the
+/// same session and connection several times. The hint may be outdated, so the key at that place is always compared.
+/// It is atomic only so that the table stays `Sync`.
+#[derive(Default)]
+struct Hint(AtomicUsize);
+
+impl Clone for Hint {
+    fn clone(&self) -> Hint {
+        Hint::default()
+    }
 }
 
 /// Keys and values are stored separately, so that a search reads only keys.
@@ -60,7 +74,7 @@ impl<K, V> Chunk<K, V> {
 
 impl<K, V> Default for OrderedTable<K, V> {
     fn default() -> OrderedTable<K, V> {
-        OrderedTable { first_keys: Vec::new(), chunks: Vec::new(), len: 0 }
+        OrderedTable { first_keys: Vec::new(), chunks: Vec::new(), len: 0, last_found: Hint::default() }
     }
 }
 
@@ -70,11 +84,19 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
     where
         K: Borrow<Q>,
     {
+        let hint = self.last_found.0.load(Ordering::Relaxed);
+        let (chunk, at) = (hint / CHUNK_CAPACITY, hint % CHUNK_CAPACITY);
+        if self.chunks.get(chunk).and_then(|chunk| chunk.keys.get(at)).is_some_and(|found| found.borrow() == key) {
+            return Ok((chunk, at));
+        }
         let after = self.first_keys.partition_point(|first| first.borrow() <= key);
         let chunk = after.saturating_sub(1);
         let keys = self.chunks.get(chunk).map_or(&[][..], |chunk| &chunk.keys);
         match keys.binary_search_by(|probe| probe.borrow().cmp(key)) {
-            Ok(at) => Ok((chunk, at)),
+            Ok(at) => {
+                self.last_found.0.store(chunk * CHUNK_CAPACITY + at, Ordering::Relaxed);
+                Ok((chunk, at))
+            }
             Err(at) => Err((chunk, at)),
         }
     }
@@ -311,6 +333,7 @@ mod tests {
                 } else {
                     assert_eq!(table.remove(&key), tree.remove(&key));
                 }
+                assert_eq!(table.get(&key), tree.get(&key), "the hint must not outlive its entry");
                 let key = rng.below(keys);
                 assert_eq!(table.get(&key), tree.get(&key));
                 assert!(table.keys_from(&key).take(3).eq(tree.range(key..).take(3).map(|(key, _)| key)));
