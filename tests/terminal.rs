@@ -198,6 +198,11 @@ fn a_reply_or_edit_for_a_private_message_does_not_reach_a_public_room() {
     bob.enter("/reply secret");
     bob.expect_text("the last message is in another room");
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["lunch?", "@ann yes"]);
+
+    // Quitting waits for a direct message whose conversation is still being looked up.
+    bob.send_keys("/msg ann goodbye\r/quit\r");
+    ann.expect_text("bob: goodbye");
+    assert_eq!(bob.wait_for_exit(), Some(0), "{bob:?}");
 }
 
 fn assert_survives_crash_of(server: &str) {

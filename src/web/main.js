@@ -84,7 +84,7 @@ const chat = new Chat({
     overview.draw();
   },
   uploads: () => view.draw_outbox(),
-  note: (text) => view.note(text),
+  note: (text, is_output) => view.note(text, is_output),
   gone: (room, unsent) => on_gone(room, unsent),
   quorum: async (available) => {
     draw_outbox();

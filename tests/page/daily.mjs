@@ -42,7 +42,7 @@ async function commands_and_people(mara, jonas, aiko) {
   await mara.sees("Send or clear the text in the message box first");
   assert.equal(await page.inputValue("#text"), "a draft for the room");
   await page.click("#pending >> text=Discard");
-  for (const names of ["aiko, jonas", "aiko ,jonas"]) {
+  for (const names of ["aiko, jonas", "aiko ,jonas", "@aiko @jonas"]) {
     await mara.says(`/msg ${names} secret`);
     await mara.shows("#advice", /^Usage: \/msg/);
   }
@@ -52,6 +52,8 @@ async function commands_and_people(mara, jonas, aiko) {
   await mara.shows("#advice", /^You are in ops, not @nobody/);
   await mara.says("/msg @aiko secret 4");
   await aiko.shows("#rooms", /@mara, 1 unread/);
+  await mara.sees("Sent to @aiko.");
+  assert.ok((await mara.texts()).includes("Sent to @aiko."), "the confirmation is not merged with the note before it");
   for (const text of ["//etc is full", "/me looks", "/topic see https://x.test/runbook"]) await mara.says(text);
   await jonas.shows("#topic a", /^https:\/\/x.test\/runbook$/);
   await jonas.shows(MESSAGES, /^\/etc is full\n\* mara looks$/);

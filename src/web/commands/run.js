@@ -171,8 +171,8 @@ const MESSAGE_COMMANDS = {
     require_account(call);
     const [names, text] = split_word(call.rest);
     const people = names.split(",").map(user_name);
-    // With a space next to a comma, it is unclear where the names end.
-    if (people.includes("") || text.startsWith(",")) misused(call);
+    // With a space next to a comma, or between two mentions, it is unclear where the names end.
+    if (people.includes("") || text.startsWith(",") || (names.startsWith("@") && text.startsWith("@"))) misused(call);
     if (text) call.chat.operations.post_direct(people, text);
     else call.chat.operations.open_direct(people);
   },

@@ -67,6 +67,7 @@ export class PendingRows {
     const content = [...rich(text, me), remark && make("span", { class: "small" }, ` ${remark}`)];
     const body = make("div", { class: "said" }, make("div", { class: "text", dir: "auto" }, ...content));
     if (sent.state !== "new") {
+      /** @type {() => void} */
       const remove = () => {
         session.drop(sent);
         by.sent();

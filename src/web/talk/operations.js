@@ -195,7 +195,8 @@ export class Operations {
     else if (notification_level) inbox.reload();
     else if (rename) outbox.rename(rename.name);
     else if (post && room) room.last_own_position = outcome.position;
-    if (sent.to && !outcome.code && !room?.is_open) by.note(`Sent to ${at_names(sent.to)}.`);
+    // Merged with other notes, this could be taken for the confirmation of another message.
+    if (sent.to && !outcome.code && !room?.is_open) by.note(`Sent to ${at_names(sent.to)}.`, true);
     by.counts();
   }
 

@@ -262,8 +262,8 @@ pub fn parse(line: &str) -> ChatInput {
         "topic" => ChatInput::Topic(argument()),
         "private" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Private),
         "msg" if rest.is_empty() => usage("NAME"),
-        // With a space next to a comma, it is unclear where the names end.
-        "msg" if first.ends_with(',') || more.starts_with(',') => {
+        // With a space next to a comma, or between two mentions, it is unclear where the names end.
+        "msg" if first.ends_with(',') || more.starts_with(',') || (first.starts_with('@') && more.starts_with('@')) => {
             usage("NAME[,NAME] [TEXT], without spaces between names")
         }
         "msg" => {
@@ -461,7 +461,7 @@ mod tests {
         for line in [" /msg bob secret", "\t/TELL bob secret", "\u{a0}/msg bob secret"] {
             assert_eq!(parse(line), ChatInput::Tell(vec!["bob".into()], "secret".into()), "{line}");
         }
-        for line in ["/msg ann, bob secret", "/msg ann ,bob secret", "/msg ann , bob secret"] {
+        for line in ["/msg ann, bob secret", "/msg ann ,bob secret", "/msg ann , bob secret", "/msg @ann @bob secret"] {
             assert!(matches!(parse(line), ChatInput::Wrong(_)), "{line}");
         }
         for line in ["  /delete ops", " /msgpack/lib.rs"] {

@@ -102,6 +102,10 @@ impl ChatModel {
             Some(PendingRequest::Post { text, .. }) => {
                 self.note(&format!("? this may or may not have been posted: {}", render::excerpt(&text)));
             }
+            // The text is posted only after the conversation is known.
+            Some(PendingRequest::DirectMessage { text, .. }) => {
+                self.report_unsent(&text, "the conversation could not be opened")
+            }
             Some(PendingRequest::Confirm(text)) => self.note(&format!("? this may or may not have happened: {text}")),
             // A join is safe whether or not the request took effect, and deferred input is waiting for the room.
             Some(PendingRequest::Create(room) | PendingRequest::Join(room)) => self.join(room),
@@ -213,8 +217,8 @@ impl ChatModel {
             (PendingRequest::Create(room) | PendingRequest::CreatePrivate(room), Outcome::Room { .. }) => {
                 self.join(room)
             }
-            (PendingRequest::DirectMessage(text), Outcome::Room { room, name, position, .. }) => {
-                self.post_direct(room, name.to_string(), position, text);
+            (PendingRequest::DirectMessage { text, announced }, Outcome::Room { room, name, position, .. }) => {
+                self.post_direct(room, name.to_string(), position, text, announced);
             }
             (PendingRequest::OpenDirect, Outcome::Room { room, name, topic, position, .. }) => {
                 self.follow_direct(room, name.to_string(), position, StartAt::Last(SHOWN_AT_JOIN));
@@ -222,7 +226,7 @@ impl ChatModel {
             }
             // The room's subscription will be rejected too, and that rejection is shown to the user.
             (PendingRequest::Rejoin, Outcome::Refused(ErrorCode::NoSuchRoom | ErrorCode::NotPermitted)) => {}
-            (PendingRequest::DirectMessage(text), Outcome::Refused(code)) => self.report_unsent(&text, code),
+            (PendingRequest::DirectMessage { text, .. }, Outcome::Refused(code)) => self.report_unsent(&text, code),
             (PendingRequest::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
                 self.on_joined(room, name.to_string(), &topic, position);
             }
@@ -426,10 +430,10 @@ impl ChatModel {
     }
 
     /// Posts a direct message once its room exists.
-    fn post_direct(&mut self, room: RoomId, name: String, position: Position, text: String) {
+    fn post_direct(&mut self, room: RoomId, name: String, position: Position, text: String, announced: bool) {
         self.follow_direct(room, name, position, StartAt::Position(position.next()));
         self.last_sent_room = Some(room);
-        let pending_request = PendingRequest::Post { text: text.clone(), announced: false };
+        let pending_request = PendingRequest::Post { text: text.clone(), announced };
         self.submit(pending_request, Operation::Post { room, text: text.into(), dedup: None });
     }
 

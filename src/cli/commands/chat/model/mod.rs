@@ -65,7 +65,10 @@ enum PendingRequest {
     /// Changes a room, a membership or a message. The result appears as a room event.
     Change,
     /// Opens a direct conversation in order to post this text to it.
-    DirectMessage(String),
+    DirectMessage {
+        text: String,
+        announced: bool,
+    },
     /// Opens a direct conversation in order to make it the current room.
     OpenDirect,
     /// Creates a private room in order to join it.
@@ -183,11 +186,15 @@ impl ChatModel {
         }
     }
 
-    /// Counts unacknowledged messages, including those that are waiting for a room switch.
+    /// Counts unacknowledged messages, including those that are waiting for a room switch or for their conversation.
     #[must_use]
     pub fn pending(&self) -> usize {
-        let text = |line: &&String| matches!(input::parse(line), ChatInput::Text(_) | ChatInput::Me(_));
-        self.pending_posts() + self.deferred.iter().filter(text).count()
+        let is_message = |line: &&String| match input::parse(line) {
+            ChatInput::Tell(_, text) => !text.is_empty(),
+            input => matches!(input, ChatInput::Text(_) | ChatInput::Me(_)),
+        };
+        let direct = self.requests.values().filter(|request| matches!(request, PendingRequest::DirectMessage { .. }));
+        self.pending_posts() + direct.count() + self.deferred.iter().filter(is_message).count()
     }
 
     fn pending_posts(&self) -> usize {
@@ -243,7 +250,7 @@ impl ChatModel {
             ChatInput::WhereAmI => self.where_am_i(),
             ChatInput::History(count) => self.history(count),
             ChatInput::Private(room) => self.create_private_room(room),
-            ChatInput::Tell(recipients, text) => self.direct_message(&recipients, text),
+            ChatInput::Tell(recipients, text) => self.direct_message(&recipients, text, was_deferred),
             ChatInput::Place(user, role) => self.set_role(&user, role),
             ChatInput::Title(name) => self.change_room(RoomChange::Name(room_name(&name))),
             ChatInput::Archive(is_archived) => self.change_room(RoomChange::Archived(is_archived)),
@@ -292,7 +299,9 @@ impl ChatModel {
 
     /// Handles an operation that was rejected because the outbox is full.
     pub fn outbox_full(&mut self, ticket: Ticket) {
-        if let Some(PendingRequest::Post { text, .. }) = self.requests.remove(&ticket) {
+        if let Some(PendingRequest::Post { text, .. } | PendingRequest::DirectMessage { text, .. }) =
+            self.requests.remove(&ticket)
+        {
             self.report_unsent(&text, OUTBOX_FULL);
         } else {
             self.note(&format!("✗ {OUTBOX_FULL}"));
@@ -306,15 +315,26 @@ impl ChatModel {
     pub fn report_slow(&mut self) {
         let mut new = false;
         for pending_request in self.requests.values_mut() {
-            if let PendingRequest::Post { announced, .. } = pending_request {
+            if let PendingRequest::Post { announced, .. } | PendingRequest::DirectMessage { announced, .. } =
+                pending_request
+            {
                 new |= !*announced;
                 *announced = true;
             }
         }
         if new {
-            let pending = self.pending();
-            self.note(&format!("… pending ({pending})"));
+            self.report_pending();
         }
+    }
+
+    fn report_pending(&mut self) {
+        let pending = self.pending();
+        self.note(&format!("… pending ({pending})"));
+    }
+
+    /// Returns true if a new message cannot be stored right now.
+    fn must_queue(&self) -> bool {
+        self.connection.server().is_none() || !self.connection.has_quorum() || self.session.is_none()
     }
 
     /// Returns true while a room switch is in progress.
@@ -336,8 +356,7 @@ impl ChatModel {
             return self.report_unsent(line, OUTBOX_FULL);
         }
         self.deferred.push_back(line.to_string());
-        let pending = self.pending();
-        self.note(&format!("… pending ({pending})"));
+        self.report_pending();
     }
 
     /// Returns true if input is waiting for a room switch, or for a query that precedes its operation.
@@ -346,7 +365,10 @@ impl ChatModel {
         let is_waiting = |request| {
             matches!(
                 request,
-                &PendingRequest::AlertAction(_) | &PendingRequest::Settings(..) | &PendingRequest::Messages(_)
+                &PendingRequest::DirectMessage { .. }
+                    | &PendingRequest::AlertAction(_)
+                    | &PendingRequest::Settings(..)
+                    | &PendingRequest::Messages(_)
             )
         };
         !self.deferred.is_empty() || self.requests.values().any(is_waiting)
@@ -384,13 +406,12 @@ impl ChatModel {
         let Some(room) = self.current else {
             return self.report_no_room(None);
         };
-        let is_queued = self.connection.server().is_none() || !self.connection.has_quorum() || self.session.is_none();
+        let is_queued = self.must_queue();
         let pending_request = PendingRequest::Post { text: text.clone(), announced: is_queued || was_deferred };
         (self.last_sent_room, self.has_unsent_line) = (Some(room), false);
         self.submit(pending_request, Operation::post_or_reply(room, text.into(), parent));
         if is_queued && !was_deferred {
-            let pending = self.pending();
-            self.note(&format!("… pending ({pending})"));
+            self.report_pending();
         }
     }
 
@@ -426,12 +447,16 @@ impl ChatModel {
     }
 
     /// Sends a direct message, or switches to the conversation if `text` is empty.
-    fn direct_message(&mut self, recipients: &[String], text: String) {
-        let recipients = recipients.iter().map(|name| user_name(name)).collect();
-        self.submit(
-            if text.is_empty() { PendingRequest::OpenDirect } else { PendingRequest::DirectMessage(text) },
-            Operation::Gather { name: None, people: recipients },
-        );
+    fn direct_message(&mut self, recipients: &[String], text: String, was_deferred: bool) {
+        let gather = Operation::Gather { name: None, people: recipients.iter().map(|name| user_name(name)).collect() };
+        if text.is_empty() {
+            return self.submit(PendingRequest::OpenDirect, gather);
+        }
+        let is_queued = self.must_queue();
+        self.submit(PendingRequest::DirectMessage { text, announced: is_queued || was_deferred }, gather);
+        if is_queued && !was_deferred {
+            self.report_pending();
+        }
     }
 
     fn set_role(&mut self, user: &str, role: Option<RoomRole>) {
@@ -466,7 +491,7 @@ impl ChatModel {
         };
         if is_own == Some(true) {
             if self.requests.values().any(|pending_request| {
-                matches!(pending_request, PendingRequest::Post { .. } | PendingRequest::DirectMessage(_))
+                matches!(pending_request, PendingRequest::Post { .. } | PendingRequest::DirectMessage { .. })
             }) {
                 return self.note("your last message is still pending; try again once it is sent");
             }

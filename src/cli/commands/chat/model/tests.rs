@@ -202,6 +202,23 @@ fn messages_typed_while_disconnected_stay_pending_until_acknowledged() {
 }
 
 #[test]
+fn a_direct_message_is_pending_until_it_is_posted() {
+    let mut chat = Harness::in_lobby();
+    chat.event(lost());
+    chat.typed("/msg bob secret");
+    assert!(chat.printed("… pending (1)"));
+    assert!(chat.model.has_deferred(), "quitting must wait for the conversation");
+    chat.event(connected("server2"));
+    let ticket = chat.last_ticket();
+    chat.done(ticket, in_room_of(RoomId(9), "ann & bob"));
+    assert_eq!(chat.model.pending(), 1);
+    let ticket = chat.last_ticket();
+    chat.done(ticket, posted());
+    assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent");
+    assert_eq!(chat.model.pending(), 0);
+}
+
+#[test]
 fn input_typed_before_joining_is_sent_after_joining() {
     let mut chat = Harness::new();
     chat.typed("early");
