@@ -40,8 +40,7 @@ spawn() {
 
 # Each start function sets `port` to the server that takes the load.
 start_syncnet() {
-    local id
-    for id in "${ids[@]}"; do start "$id"; done
+    start_all
     await_preferred_leader
     port=$((base + 3))
 }
@@ -97,20 +96,16 @@ stop_all() {
 
 # load SYSTEM WORKLOAD NUMBER…: prints the JSON report of one run.
 load() {
-    local options
+    local ours=(--json --timeout 30 -s "127.0.0.1:$port") theirs=("$generator" "${1/inspircd/irc}" "127.0.0.1:$port" "$2")
+    local -x XDG_CONFIG_HOME=$work/home XDG_STATE_HOME=$work/home
     case $1:$2 in
-    syncnet:publish) options=(--connections "$3" --in-flight "$4" --seconds "$seconds") ;;
-    syncnet:fanout) options=(--readers "$3" --seconds "$seconds" ${4:+--rate "$4"}) ;;
-    syncnet:idle) options=(--connections "$3" --seconds 1) ;;
-    *:publish) options=("$3" "$4" "$seconds") ;;
-    *:fanout) options=("$3" "$seconds" "${@:4}") ;;
-    *:idle) options=("$3" "${pid_of[$1]}") ;;
+    syncnet:publish) "$bin/syncnetctl" bench publish "${ours[@]}" --connections "$3" --in-flight "$4" --seconds "$seconds" ;;
+    syncnet:fanout) "$bin/syncnetctl" bench fanout "${ours[@]}" --readers "$3" --seconds "$seconds" ${4:+--rate "$4"} ;;
+    syncnet:idle) "$bin/syncnetctl" bench idle "${ours[@]}" --connections "$3" --seconds 1 ;;
+    *:publish) "${theirs[@]}" "$3" "$4" "$seconds" ;;
+    *:fanout) "${theirs[@]}" "$3" "$seconds" "${@:4}" ;;
+    *:idle) "${theirs[@]}" "$3" "${pid_of[$1]}" ;;
     esac
-    if [[ $1 == syncnet ]]; then
-        XDG_CONFIG_HOME=$work/home XDG_STATE_HOME=$work/home "$bin/syncnetctl" bench "$2" --json --timeout 30 -s "127.0.0.1:$port" "${options[@]}"
-    else
-        "$generator" "${1/inspircd/irc}" "127.0.0.1:$port" "$2" "${options[@]}"
-    fi
 }
 
 # compare TITLE higher|lower JQ_FILTER PEERS WORKLOAD NUMBER…: prints a row for each system. `higher` or `lower` is better.
@@ -135,15 +130,15 @@ compare() {
             function short(x) { return sprintf(x < 100 ? "%.2f" : "%.0f", x) }
             NR == 1 { lowest = $1 }
             END {
-                printf "  %-10s %9s  %-22s", name, short(median), "(" short(lowest) " to " short($1) ")"
-                if (name != "syncnet") printf "SyncNet is %.2f times as good", (better == "higher" ? ours / median : median / ours)
+                printf "  %-10s %9s  (%s to %s)", name, short(median), short(lowest), short($1)
+                if (name != "syncnet") printf ", ratio %.2f", (better == "higher" ? ours / median : median / ours)
                 print ""
             }'
     done
 }
 
 describe() {
-    printf '%s CPUs (%s), Linux %s. Medians of %s runs of %s s, with 128-byte messages.\n\n' "$(nproc)" \
+    printf '%s CPUs (%s), Linux %s. Medians of %s runs of %s s, with 128-byte messages.\nA ratio above 1 favors SyncNet.\n\n' "$(nproc)" \
         "$(sed -n '/^model name/{s/.*: //p;q}' /proc/cpuinfo)" "$(uname -r)" "$runs" "$seconds"
     printf '%s\n  3 servers. A message is synced to disk on 2 before it is acknowledged or delivered.\n' "$("$bin/syncnetd" --version)"
     [[ $systems != *' redis '* ]] ||

@@ -160,6 +160,22 @@ kill_server() {
     pid_of[$1]=''
 }
 
+start_all() {
+    local id
+    for id in "${ids[@]}"; do start "$id"; done
+}
+
+kill_all() {
+    local id
+    for id in "${ids[@]}"; do kill_server "$id"; done
+}
+
+# bench ARGUMENT…: prints the JSON report of `syncnetctl bench`.
+bench() {
+    local options=(--json --timeout 30)
+    "$bin/syncnetctl" bench "$@" "${options[@]}" 2>>"$work/bench.log" || die "syncnetctl bench $* failed"
+}
+
 status() {
     "$bin/syncnetctl" status --json --timeout 2 "${addresses[@]}"
 }
