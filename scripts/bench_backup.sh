@@ -75,7 +75,7 @@ client_port = $((base + 9))
 heartbeat_port = $((base + 29))
 peer_port = $((base + 39))
 TOML
-for id in "${ids[@]}"; do start "$id"; done
+start_all
 await_preferred_leader
 create=("$bin/syncnetctl" backup create --config "$work/cluster.toml")
 

@@ -112,7 +112,7 @@ download_curl() {
 transfer() {
     local client=$1 id began first_term last_term deadline
     local -A resident
-    for id in "${ids[@]}"; do start "$id"; done
+    start_all
     await_preferred_leader
     await_idle_disk
     (chat 5) || die "syncnetctl bench publish failed"

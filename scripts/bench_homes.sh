@@ -101,7 +101,7 @@ kill_each_server() {
 
 setup_cluster homes 3
 write_configuration homes </dev/null
-for id in "${ids[@]}"; do start "$id"; done
+start_all
 await_preferred_leader
 for n in 1 2 3; do "$bin/syncnet" send --only -s "$(address $n)" -u "writer$n" "bench-$n" first; done
 

@@ -16,35 +16,23 @@ runs=3 seconds=4
 parse_counts 'runs seconds' "$@"
 command -v jq >/dev/null || { echo "install jq" >&2; exit 2; }
 
-# workload TITLE ARGUMENT…: prints the medians of `syncnetctl bench ARGUMENT…`.
-workload() {
+# measure JQ_FILTER ARGUMENT…: runs `syncnetctl bench ARGUMENT…` on new clusters, and writes a line per run to `results`.
+measure() {
     local run
     rm -f "$work/results"
     for ((run = 0; run < runs; run++)); do
         start_all
         await_preferred_leader
-        bench "${@:2}" --seconds "$seconds" | jq -r '"\(.deliveries_per_s // .messages_per_s) \(.latency_ms.p50) \(.latency_ms.p99)"
-            + " \(.cpu_s_per_million_deliveries // .cpu_s_per_million_messages)"' >>"$work/results"
-        kill_all
-        rm -rf "$work"/server?
-        sync -f "$work"
+        bench "${@:2}" | jq -r "$1" >>"$work/results"
+        discard_servers
     done
-    printf '%-48s %9.0f %7.2f %7.2f %8.2f\n' "$1" "$(median results)" "$(median results 2)" "$(median results 3)" "$(median results 4)"
 }
 
-# idle TITLE OPTION…: prints the leader's memory per idle connection.
-idle() {
-    local run
-    rm -f "$work/results"
-    for ((run = 0; run < runs; run++)); do
-        start_all
-        await_preferred_leader
-        bench idle "${leader[@]}" --connections 5000 --seconds 1 "${@:2}" |
-            jq '[.servers[].bytes_per_connection // 0] | max / 1024' >>"$work/results"
-        kill_all
-        rm -rf "$work"/server?
-    done
-    printf '%-48s %9.2f KiB\n' "$1" "$(median results)"
+# workload TITLE ARGUMENT…: prints the medians of the rate, the latencies and the CPU time.
+workload() {
+    measure '"\(.deliveries_per_s // .messages_per_s) \(.latency_ms.p50) \(.latency_ms.p99)"
+        + " \(.cpu_s_per_million_deliveries // .cpu_s_per_million_messages)"' "${@:2}" --seconds "$seconds"
+    printf '%-48s %9.0f %7.2f %7.2f %8.2f\n' "$1" "$(median results)" "$(median results 2)" "$(median results 3)" "$(median results 4)"
 }
 
 setup_cluster workloads 3
@@ -72,4 +60,5 @@ write_configuration workloads <<TOML
 certificate_file = "tls/server.crt"
 key_file = "tls/server.key"
 TOML
-idle "Memory per idle TLS connection" --tls "$work/tls/ca.crt"
+measure '[.servers[].bytes_per_connection // 0] | max / 1024' idle "${leader[@]}" --connections 5000 --seconds 1 --tls "$work/tls/ca.crt"
+printf '%-48s %9.2f KiB\n' "Memory per idle TLS connection" "$(median results)"

@@ -77,21 +77,11 @@ CONF
 start_ntfy() {
     port=$((base + 8))
     mkdir "$work/ntfy"
-    # The empty file keeps this machine's /etc/ntfy/server.yml out. The pragmas are those that ntfy recommends for speed.
+    # The empty file keeps this machine's /etc/ntfy/server.yml out. The pragmas keep SQLite from syncing each message.
     touch "$work/ntfy/server.yml"
     spawn ntfy "$port" ntfy serve --config "$work/ntfy/server.yml" --listen-http "127.0.0.1:$port" --log-level warn \
         --cache-file "$work/ntfy/cache.db" --cache-startup-queries 'pragma journal_mode = WAL; pragma synchronous = normal;' \
         --visitor-request-limit-exempt-hosts 127.0.0.1 --visitor-subscription-limit 10000 --keepalive-interval 1h
-}
-
-stop_all() {
-    local id
-    for id in "${!pid_of[@]}"; do
-        [[ -z ${pid_of[$id]} ]] || kill_server "$id"
-        rm -rf "${work:?}/$id"
-    done
-    # Keep the removal of these files from slowing the next run's syncs.
-    sync -f "$work"
 }
 
 # load SYSTEM WORKLOAD NUMBER…: prints the JSON report of one run.
@@ -120,7 +110,7 @@ compare() {
         for system in "${selected[@]}"; do
             "start_$system"
             load "$system" "${@:5}" 2>>"$work/load.log" | jq -e "$filter" >>"$work/results.$system" || die "$title: $system failed"
-            stop_all
+            discard_servers
         done
     done
     printf '\n%s\n' "$title"
@@ -150,9 +140,14 @@ describe() {
             "$(ntfy --help | grep -E '^ntfy [0-9]' | cut -d ' ' -f 1,2)"
 }
 
+generator=${PEERS_GENERATOR:-}
+if [[ -z $generator ]]; then
+    # A benchmark enables more features of the dependencies, so separate builds would compile the library twice.
+    generator=$(cd "$root" && cargo build --release --locked --bins --bench peers --target-dir target \
+        --message-format json-render-diagnostics | jq -r 'select(.target.name == "peers") | .executable')
+    SYNCNET_BIN=$bin
+fi
 setup_cluster compare 3
-generator=${PEERS_GENERATOR:-$(cd "$root" && cargo build --release --locked --bench peers --target-dir target \
-    --message-format json-render-diagnostics | jq -r 'select(.target.name == "peers") | .executable')}
 write_configuration compare </dev/null
 describe
 compare "Writes per second, 1 in flight" higher .messages_per_s "redis ntfy" publish 1 1

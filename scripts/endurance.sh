@@ -273,7 +273,7 @@ segment_size = "$segment_size"
 checkpoint_every = $checkpoint_every
 retention = "$retention"
 TOML
-for id in "${ids[@]}"; do start "$id"; done
+start_all
 await_preferred_leader
 
 printf '%d messages of %d bytes, %d servers, retention %s, segment size %s, a checkpoint every %d entries\n' \

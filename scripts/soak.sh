@@ -195,7 +195,7 @@ segment_size = "1MiB"
 checkpoint_every = 5000
 retention = "8MiB"
 TOML
-for id in "${ids[@]}"; do start "$id"; done
+start_all
 await_preferred_leader
 for ((n = 0; n < ${#users[@]}; n++)); do start_writer "${users[$n]}" "${rooms[n % ${#rooms[@]}]}"; done
 for room in "${rooms[@]}"; do start_reader "$room"; done

@@ -170,6 +170,17 @@ kill_all() {
     for id in "${ids[@]}"; do kill_server "$id"; done
 }
 
+# Kills everything in `pid_of`, and removes the directories of the same names.
+discard_servers() {
+    local id
+    for id in "${!pid_of[@]}"; do
+        [[ -z ${pid_of[$id]} ]] || kill_server "$id"
+        rm -rf "${work:?}/$id"
+    done
+    # Keep the removal of these files from slowing the next run's syncs.
+    sync -f "$work"
+}
+
 # bench ARGUMENT…: prints the JSON report of `syncnetctl bench`.
 bench() {
     local options=(--json --timeout 30)
