@@ -272,7 +272,10 @@ addEventListener("beforeunload", (event) => {
 });
 addEventListener("pagehide", () => {
   if (view.room) chat.subscriptions.remember(view.room);
-  if (!chat.is_left) view.cancel_uploads();
+  if (chat.is_left) return;
+  // Text for a room that does not exist yet becomes a draft of the open room, which asks before posting it.
+  if (chat.operations.opening) chat.operations.cancel_opening();
+  view.cancel_uploads();
 });
 reload_for_new_servers(chat.link, () => {
   const has_files = view.composer.staging.has_files || chat.uploads.all.length > 0 || view.cards.is_downloading;

@@ -84,6 +84,13 @@ export default async function outbox() {
     await shows(first, "#pending", /queued 1.*queued in private \(to @jonas\).*queued 2/);
     await first.press("#text", "ArrowUp");
     await shows(first, "#advice", /last message is still being sent/);
+    await say(first, "/private canceled");
+    await shows(first, "#context", /^Opening canceled/);
+    await first.click("#cancel");
+    await say(first, "not held back");
+    await shows(first, "#pending", /not held back/);
+    await say(first, "/private postmortem");
+    await shows(first, "#context", /^Opening postmortem/);
     await first.fill("#text", "a draft");
     await first.close();
 
@@ -101,6 +108,8 @@ export default async function outbox() {
     const second = await new_tab(mara, url);
     await shows(second, "#pending", /queued 1.*queued 2/);
     assert.equal(await second.inputValue("#text"), "a draft");
+    await second.press("#text", "Enter");
+    await shows(second, "#advice", /^You are in ops, not postmortem/);
     const [[name, record]] = await records(second);
     await say(second, "queued 3");
     await second.fill("#text", "still typing");

@@ -196,7 +196,11 @@ export class Composer {
    * @returns {void}
    */
   #cancel() {
-    if (!this.room) return this.#chat.operations.cancel_opening();
+    if (!this.room) {
+      // The user knows that the wait is over, so only text that was typed during it needs a confirmation.
+      if (!this.text.value) this.#awaited = "";
+      return this.#chat.operations.cancel_opening();
+    }
     const draft = load_draft(this.room);
     const { edit, reply } = this.#context;
     const text = edit ? draft : this.#without_prefix(draft);
