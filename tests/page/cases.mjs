@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { find_links } from "../../src/web/base/links.js";
 import { parse_time } from "../../src/web/base/parse_time.js";
-import { ALIASES, COMMANDS, parse_input } from "../../src/web/commands/parse.js";
+import { ALIASES, COMMANDS, parse_direct_message, parse_input } from "../../src/web/commands/parse.js";
 import { find_terms } from "../../src/web/search/highlight.js";
 import { parse_query } from "../../src/web/search/query.js";
 import { find_mentions } from "../../src/web/talk/mentions.js";
@@ -79,9 +79,10 @@ assert.deepEqual(find_terms("Größe  der Straße", ["strasse", "grösse der", "
   [11, 17],
 ]);
 
-const { commands, aliases } = load("commands");
+const { commands, aliases, direct_messages } = load("commands");
 assert.deepEqual(Object.keys(COMMANDS).sort(), commands.sort());
 assert.deepEqual(ALIASES, aliases);
+for (const [rest, expected] of direct_messages) assert.deepEqual(parse_direct_message(rest), expected, rest);
 for (const [input, expected] of [
   ["hello /join", { text: "hello /join" }],
   ["//etc is full", { text: "/etc is full" }],
@@ -112,5 +113,5 @@ for (const [text, ...urls] of [
 }
 assert.deepEqual(find_links("https://... javascript:alert(1)"), []);
 
-const shared = [timelines, cases, times.valid, times.invalid, queries, matches].flat(1).length;
+const shared = [timelines, cases, times.valid, times.invalid, queries, matches, direct_messages].flat(1).length;
 console.log(`cases: ok, ${shared} of them shared`);

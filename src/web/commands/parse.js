@@ -84,6 +84,22 @@ export function split_word(text) {
   return [word, text.slice(head.length).trimEnd()];
 }
 
+/** @type {(name: string) => string} */
+export const user_name = (name) => name.replace(/^@/, "");
+
+/**
+ * Parses the arguments of `/msg`. Fails if a space next to a comma, or between two mentions, makes it unclear where the
+ * names end.
+ * @param {string} rest
+ * @returns {{recipients: string[], text: string} | null}
+ */
+export function parse_direct_message(rest) {
+  const [names, text] = split_word(rest);
+  const is_ambiguous = names.endsWith(",") || text.startsWith(",") || (names.startsWith("@") && text.startsWith("@"));
+  const recipients = names.split(",").map(user_name).filter(Boolean);
+  return is_ambiguous || !recipients.length ? null : { recipients, text };
+}
+
 /**
  * A text that starts with a slash is never a message, unless it starts with two. Neither is a known command after
  * spaces, which may have been typed by accident.

@@ -11,7 +11,7 @@ import { span } from "../base/time.js";
 import { invalid_time } from "../search/query.js";
 import { thread_of } from "../talk/operations.js";
 import { is_message, replies_to } from "../talk/timeline.js";
-import { COMMANDS, CommandError, command_named, split_word, usage } from "./parse.js";
+import { COMMANDS, CommandError, command_named, parse_direct_message, split_word, usage, user_name } from "./parse.js";
 import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
 
 const [SECOND, MINUTE, DAY] = [1000, 60_000, 86_400_000];
@@ -38,9 +38,6 @@ const fail = (message) => {
 
 /** @type {(call: Call) => never} */
 const misused = ({ name }) => fail(`Usage: ${usage(name)}`);
-
-/** @type {(name: string) => string} */
-const user_name = (name) => name.replace(/^@/, "");
 
 /** @type {(call: Call) => string} */
 const one_word = (call) => (/\s/.test(call.rest) ? misused(call) : call.rest);
@@ -169,12 +166,9 @@ const ROOM_COMMANDS = {
 const MESSAGE_COMMANDS = {
   msg: (call) => {
     require_account(call);
-    const [names, text] = split_word(call.rest);
-    const people = names.split(",").map(user_name);
-    // With a space next to a comma, or between two mentions, it is unclear where the names end.
-    if (people.includes("") || text.startsWith(",") || (names.startsWith("@") && text.startsWith("@"))) misused(call);
-    if (text) call.chat.operations.post_direct(people, text);
-    else call.chat.operations.open_direct(people);
+    const { recipients, text } = parse_direct_message(call.rest) ?? misused(call);
+    if (text) call.chat.operations.post_direct(recipients, text);
+    else call.chat.operations.open_direct(recipients);
   },
   me: ({ chat, room, rest }) => chat.operations.post(room, `* ${chat.me} ${rest}`),
   edit: ({ chat, room, rest }) =>

@@ -262,14 +262,10 @@ pub fn parse(line: &str) -> ChatInput {
         "topic" => ChatInput::Topic(argument()),
         "private" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Private),
         "msg" if rest.is_empty() => usage("NAME"),
-        // With a space next to a comma, or between two mentions, it is unclear where the names end.
-        "msg" if first.ends_with(',') || more.starts_with(',') || (first.starts_with('@') && more.starts_with('@')) => {
-            usage("NAME[,NAME] [TEXT], without spaces between names")
-        }
-        "msg" => {
-            let recipients = first.split(',').filter_map(|name| without_sign(name, '@'));
-            ChatInput::Tell(recipients.collect(), more.to_string())
-        }
+        "msg" => match parse_recipients(first, more) {
+            Some(recipients) => ChatInput::Tell(recipients, more.to_string()),
+            None => usage("NAME[,NAME] [TEXT], without spaces between names"),
+        },
         "invite" => user.map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, Some(RoomRole::Member))),
         "remove" => user.map_or_else(|| usage("NAME"), |name| ChatInput::Place(name, None)),
         "set" => match without_sign(first, '@').zip(RoomRole::from_name(more)) {
@@ -353,6 +349,15 @@ fn without_sign(name: &str, sign: char) -> Option<String> {
     Some(name.strip_prefix(sign).unwrap_or(name).to_string()).filter(|name| !name.is_empty())
 }
 
+/// Parses the first word of a `/msg`. Fails if a space next to a comma, or between two mentions, makes it unclear where
+/// the names end and `text` starts.
+fn parse_recipients(names: &str, text: &str) -> Option<Vec<String>> {
+    let is_ambiguous =
+        names.ends_with(',') || text.starts_with(',') || (names.starts_with('@') && text.starts_with('@'));
+    let recipients: Vec<String> = names.split(',').filter_map(|name| without_sign(name, '@')).collect();
+    (!is_ambiguous && !recipients.is_empty()).then_some(recipients)
+}
+
 fn help_on(word: &str) -> ChatInput {
     let start = format!("/{} ", canonical(word));
     let unknown = || ChatInput::Wrong(format!("unknown command /{word}; /help lists the commands"));
@@ -425,10 +430,13 @@ mod tests {
         assert!(matches!(parse("/jion ops"), ChatInput::Wrong(text) if text.contains("/help")));
     }
 
+    fn shared_cases() -> serde_json::Value {
+        serde_json::from_str(include_str!("../../../../tests/cases/commands.json")).unwrap()
+    }
+
     #[test]
     fn has_the_commands_that_it_shares_with_the_web_ui() {
-        let cases: serde_json::Value =
-            serde_json::from_str(include_str!("../../../../tests/cases/commands.json")).unwrap();
+        let cases = shared_cases();
         let listed = HELP.lines().filter_map(|line| line.split(' ').next()?.strip_prefix('/'));
         let listed: Vec<&str> = listed.filter(|name| !name.starts_with('/')).collect();
         assert_eq!(serde_json::json!(listed), cases["commands"]);
@@ -461,8 +469,13 @@ mod tests {
         for line in [" /msg bob secret", "\t/TELL bob secret", "\u{a0}/msg bob secret"] {
             assert_eq!(parse(line), ChatInput::Tell(vec!["bob".into()], "secret".into()), "{line}");
         }
-        for line in ["/msg ann, bob secret", "/msg ann ,bob secret", "/msg ann , bob secret", "/msg @ann @bob secret"] {
-            assert!(matches!(parse(line), ChatInput::Wrong(_)), "{line}");
+        for case in shared_cases()["direct_messages"].as_array().unwrap() {
+            let parsed = match parse(&format!("/msg {}", case[0].as_str().unwrap())) {
+                ChatInput::Tell(recipients, text) => serde_json::json!({ "recipients": recipients, "text": text }),
+                ChatInput::Wrong(_) => serde_json::Value::Null,
+                other => panic!("{case}: {other:?}"),
+            };
+            assert_eq!(parsed, case[1], "{case}");
         }
         for line in ["  /delete ops", " /msgpack/lib.rs"] {
             assert_eq!(parse(line), ChatInput::Text(line.into()));
