@@ -424,6 +424,9 @@ impl TerminalChat {
                 }
             }
         }
+        if let changes @ 1.. = self.model.pending_changes() {
+            self.print(&format!("-- unacknowledged commands: {changes}; they may not have taken effect"));
+        }
         match self.model.pending() {
             0 => code,
             pending => {

@@ -209,16 +209,21 @@ impl ChatModel {
                 self.report_unsent(&text, code);
             }
             (PendingRequest::Reopen(lost), outcome) => self.on_reopened(lost, outcome),
-            (PendingRequest::Post { announced: true, .. }, _) => {
+            // Naming the recipients also reveals a second name that was taken for the start of the text.
+            (PendingRequest::Post { announced, to, .. }, _) if announced || !to.is_empty() => {
+                let to = if to.is_empty() { String::new() } else { format!(" to {}", render::sanitize(&to.join(","))) };
                 let left = self.pending();
                 let more = if left > 0 { format!(", {left} pending") } else { String::new() };
-                self.note(&format!("✓ sent{more}"));
+                self.note(&format!("✓ sent{to}{more}"));
             }
             (PendingRequest::Create(room) | PendingRequest::CreatePrivate(room), Outcome::Room { .. }) => {
                 self.join(room)
             }
-            (PendingRequest::DirectMessage { text, announced }, Outcome::Room { room, name, position, .. }) => {
-                self.post_direct(room, name.to_string(), position, text, announced);
+            (PendingRequest::DirectMessage { text, announced, to }, Outcome::Room { room, name, position, .. }) => {
+                self.follow_direct(room, name.to_string(), position, StartAt::Position(position.next()));
+                self.last_sent_room = Some(room);
+                let operation = Operation::Post { room, text: text.clone().into(), dedup: None };
+                self.submit(PendingRequest::Post { text, announced, to }, operation);
             }
             (PendingRequest::OpenDirect, Outcome::Room { room, name, topic, position, .. }) => {
                 self.follow_direct(room, name.to_string(), position, StartAt::Last(SHOWN_AT_JOIN));
@@ -427,14 +432,6 @@ impl ChatModel {
             let mark = if self.rooms.contains_key(&info.room) { '*' } else { ' ' };
             self.print(format!("{mark} {}", listing::room_line(info)));
         }
-    }
-
-    /// Posts a direct message once its room exists.
-    fn post_direct(&mut self, room: RoomId, name: String, position: Position, text: String, announced: bool) {
-        self.follow_direct(room, name, position, StartAt::Position(position.next()));
-        self.last_sent_room = Some(room);
-        let pending_request = PendingRequest::Post { text: text.clone(), announced };
-        self.submit(pending_request, Operation::Post { room, text: text.into(), dedup: None });
     }
 
     /// Shows search results in chronological order, so that the newest is directly above the prompt.

@@ -52,7 +52,10 @@ pub enum Effect {
 enum PendingRequest {
     Post {
         text: String,
+        /// Whether the user was told that the message is pending.
         announced: bool,
+        /// The recipients of a `/msg`.
+        to: Vec<String>,
     },
     Create(String),
     Join(String),
@@ -68,6 +71,7 @@ enum PendingRequest {
     DirectMessage {
         text: String,
         announced: bool,
+        to: Vec<String>,
     },
     /// Opens a direct conversation in order to make it the current room.
     OpenDirect,
@@ -94,6 +98,14 @@ enum PendingRequest {
     /// A command that shows or changes the notification settings of a room.
     Settings(RoomId, NotificationCommand),
     Messages(threads::MessageRequest),
+}
+
+impl PendingRequest {
+    /// Returns true for a command that changes something that outlasts this chat, other than by posting a message.
+    fn is_change(&self) -> bool {
+        use PendingRequest::{AlertAction, Change, Confirm, Create, CreatePrivate, Topic};
+        matches!(self, Change | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_))
+    }
 }
 
 /// The state of the interactive chat.
@@ -197,6 +209,11 @@ impl ChatModel {
         self.pending_posts() + direct.count() + self.deferred.iter().filter(is_message).count()
     }
 
+    /// Counts unacknowledged commands that change something, such as `/take`.
+    pub(crate) fn pending_changes(&self) -> usize {
+        self.requests.values().filter(|request| request.is_change()).count()
+    }
+
     fn pending_posts(&self) -> usize {
         let is_post = |pending_request: &&PendingRequest| matches!(pending_request, PendingRequest::Post { .. });
         self.requests.values().filter(is_post).count()
@@ -250,7 +267,7 @@ impl ChatModel {
             ChatInput::WhereAmI => self.where_am_i(),
             ChatInput::History(count) => self.history(count),
             ChatInput::Private(room) => self.create_private_room(room),
-            ChatInput::Tell(recipients, text) => self.direct_message(&recipients, text, was_deferred),
+            ChatInput::Tell(recipients, text) => self.direct_message(recipients, text, was_deferred),
             ChatInput::Place(user, role) => self.set_role(&user, role),
             ChatInput::Title(name) => self.change_room(RoomChange::Name(room_name(&name))),
             ChatInput::Archive(is_archived) => self.change_room(RoomChange::Archived(is_archived)),
@@ -406,12 +423,16 @@ impl ChatModel {
         let Some(room) = self.current else {
             return self.report_no_room(None);
         };
-        let is_queued = self.must_queue();
-        let pending_request = PendingRequest::Post { text: text.clone(), announced: is_queued || was_deferred };
         (self.last_sent_room, self.has_unsent_line) = (Some(room), false);
-        self.submit(pending_request, Operation::post_or_reply(room, text.into(), parent));
-        if is_queued && !was_deferred {
-            self.report_pending();
+        let request = PendingRequest::Post { text: text.clone(), announced: was_deferred, to: Vec::new() };
+        self.submit_message(request, Operation::post_or_reply(room, text.into(), parent));
+    }
+
+    /// Submits the first operation of a message, and reports it as pending if it cannot be stored right now.
+    fn submit_message(&mut self, request: PendingRequest, operation: Operation<'static>) {
+        self.submit(request, operation);
+        if self.must_queue() {
+            self.report_slow();
         }
     }
 
@@ -447,16 +468,12 @@ impl ChatModel {
     }
 
     /// Sends a direct message, or switches to the conversation if `text` is empty.
-    fn direct_message(&mut self, recipients: &[String], text: String, was_deferred: bool) {
-        let gather = Operation::Gather { name: None, people: recipients.iter().map(|name| user_name(name)).collect() };
+    fn direct_message(&mut self, to: Vec<String>, text: String, was_deferred: bool) {
+        let gather = Operation::Gather { name: None, people: to.iter().map(|name| user_name(name)).collect() };
         if text.is_empty() {
             return self.submit(PendingRequest::OpenDirect, gather);
         }
-        let is_queued = self.must_queue();
-        self.submit(PendingRequest::DirectMessage { text, announced: is_queued || was_deferred }, gather);
-        if is_queued && !was_deferred {
-            self.report_pending();
-        }
+        self.submit_message(PendingRequest::DirectMessage { text, announced: was_deferred, to }, gather);
     }
 
     fn set_role(&mut self, user: &str, role: Option<RoomRole>) {
@@ -623,6 +640,9 @@ impl ChatModel {
     }
 
     fn submit(&mut self, pending_request: PendingRequest, operation: Operation<'static>) {
+        if pending_request.is_change() && self.must_queue() {
+            self.note("… the command is queued, and has not taken effect yet");
+        }
         let ticket = self.track(pending_request);
         let deadline = None;
         self.effects.push_back(Effect::Call(Call::Submit { ticket, act: operation, deadline }));

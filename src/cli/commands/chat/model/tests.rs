@@ -214,8 +214,39 @@ fn a_direct_message_is_pending_until_it_is_posted() {
     assert_eq!(chat.model.pending(), 1);
     let ticket = chat.last_ticket();
     chat.done(ticket, posted());
-    assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent");
+    assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent to bob");
     assert_eq!(chat.model.pending(), 0);
+}
+
+#[test]
+fn a_sent_direct_message_names_its_recipients() {
+    for (line, confirmation) in [("/msg bob cat hi", "-- ✓ sent to bob"), ("/msg @bob,cat hi", "-- ✓ sent to bob,cat")]
+    {
+        let mut chat = Harness::in_lobby();
+        chat.typed(line);
+        chat.done(chat.last_ticket(), in_room_of(RoomId(9), "ann & bob"));
+        assert!(!chat.printed("sent"));
+        chat.done(chat.last_ticket(), posted());
+        assert_eq!(chat.lines.last().unwrap(), confirmation);
+    }
+}
+
+#[test]
+fn a_command_is_reported_as_queued_only_without_a_quorum() {
+    for line in ["/topic db1 is full", "/react 👍", "/invite bob", "/create ops"] {
+        for has_quorum in [true, false] {
+            let mut chat = Harness::in_lobby();
+            chat.event(message(6, SessionId(2), "disk full"));
+            if !has_quorum {
+                chat.event(Event::NoQuorum);
+            }
+            chat.typed(line);
+            assert_eq!(chat.printed("the command is queued"), !has_quorum, "{line}");
+            assert_eq!(chat.model.pending_changes(), 1, "{line}");
+            chat.done(chat.last_ticket(), Outcome::Done);
+            assert_eq!(chat.model.pending_changes(), 0, "{line}");
+        }
+    }
 }
 
 #[test]

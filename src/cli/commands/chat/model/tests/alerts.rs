@@ -77,6 +77,17 @@ fn a_repeated_resolution_is_not_shown() {
 }
 
 #[test]
+fn taking_a_message_without_a_quorum_is_reported_as_queued() {
+    let mut chat = Harness::in_lobby();
+    chat.event(message(6, SessionId(2), "disk full"));
+    chat.event(Event::NoQuorum);
+    chat.typed("/take disk");
+    assert_eq!(chat.model.pending_changes(), 1);
+    chat.event(Event::AskRefused { ticket: chat.last_query(), code: ErrorCode::NotYet, text: "upgrade".into() });
+    assert_eq!((chat.count("the command is queued"), chat.model.pending_changes()), (1, 1));
+}
+
+#[test]
 fn a_short_number_never_selects_a_message_by_its_text() {
     let mut chat = Harness::in_lobby();
     chat.event(message(6, SessionId(2), "db1 is full"));
