@@ -273,8 +273,7 @@ addEventListener("beforeunload", (event) => {
 addEventListener("pagehide", () => {
   if (view.room) chat.subscriptions.remember(view.room);
   if (chat.is_left) return;
-  // Text for a room that does not exist yet becomes a draft of the open room, which asks before posting it.
-  if (chat.operations.opening) chat.operations.cancel_opening();
+  view.composer.save_unsaved_text();
   view.cancel_uploads();
 });
 reload_for_new_servers(chat.link, () => {

@@ -111,6 +111,14 @@ export default async function outbox() {
     await second.press("#text", "Enter");
     await shows(second, "#advice", /^You are in ops, not postmortem/);
     const [[name, record]] = await records(second);
+    await say(second, "/msg jonas");
+    await shows(second, "#context", /^Opening @jonas/);
+    await second.fill("#text", "half a secret");
+    second.once("dialog", (warning) => warning.accept());
+    await second.reload();
+    await shows(second, "#pending", /half a secret \(to @jonas\)Not sent, because the page was closed/);
+    assert.equal(await second.inputValue("#text"), "");
+    await second.click("#pending >> text=Discard");
     await say(second, "queued 3");
     await second.fill("#text", "still typing");
 

@@ -99,6 +99,22 @@ export class Composer {
     this.draw();
   }
 
+  /**
+   * Ends the wait for a new room, because the page is closing. Text for a direct conversation keeps its recipients, as
+   * a message that was not sent. Other text becomes a draft of the open room, which asks before posting it.
+   */
+  save_unsaved_text() {
+    const { operations } = this.#chat;
+    if (!operations.opening) return;
+    const { people } = operations.opening;
+    const input = parse_input(as_message(this.text.value));
+    if (people && "text" in input && input.text) {
+      operations.keep_direct(people, input.text, "Not sent, because the page was closed while you were typing.");
+      this.text.value = "";
+    }
+    operations.cancel_opening();
+  }
+
   /** Focuses the box. */
   focus() {
     this.text.focus();

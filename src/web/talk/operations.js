@@ -93,6 +93,18 @@ export class Operations {
     this.submit({ post: { room: null, text } }, { to: people });
   }
 
+  /**
+   * Stores a direct message that is sent only if the user retries it.
+   * @param {string[]} people
+   * @param {string} text
+   * @param {string} why
+   */
+  keep_direct(people, text, why) {
+    const act = { post: { room: null, text } };
+    this.#chat.session.keep([{ n: 0, act, to: people, at: Date.now(), state: "failed", why }]);
+    this.#chat.by.sent();
+  }
+
   /** @param {Sent} sent A message that has failed. */
   retry(sent) {
     this.#chat.session.drop(sent);
