@@ -572,6 +572,12 @@ fn users_on_different_servers_share_a_private_room() {
     read("ann", &["send", "--to", "bob", "the", "backup", "is", "done"]).code(0);
     bob.expect_text("[ann & bob] ");
     bob.expect_text("ann: the backup is done");
+    for selection in [["--after", "0", "--no-follow"].as_slice(), &["--thread", "1"]] {
+        let direct = |name, room| read(name, &[&["tail", "--json", room], selection].concat());
+        assert_eq!(direct("ann", "ann & bob").code(0).texts("text"), ["the backup is done"]);
+        assert_eq!(direct("cy", "Cy & ann & bob").code(0).texts("text"), ["are you there?"]);
+        assert!(direct("cy", "ann & bob").code(1).stderr.contains("room ann & bob does not exist"));
+    }
     // A user who reconnects through another server still sees which messages are unread.
     bob.enter_last("/quit");
     assert_eq!(bob.wait_for_exit(), Some(0));

@@ -1,6 +1,7 @@
 //! Commands that print a list and exit: `syncnet --rooms`, `tail --thread` and `tail --pinned`. The chat prints the same
 //! lines.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -13,6 +14,8 @@ use crate::cli::args::syncnet::Listing;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::model::{MessagePage, MessageQuery, Privacy, RoomInfo, Selection};
 use crate::tls::trust::TlsConnector;
+
+const DIRECT_SEPARATOR: &str = " & ";
 
 /// How to print a list.
 #[derive(Clone, Copy, Debug)]
@@ -72,6 +75,19 @@ pub fn resolve_room(
     Ok(if is_plain { plain.to_string() } else { name })
 }
 
+/// Returns true for the name of a direct conversation, such as `ann & bob`. A lookup does not find such a room, so it
+/// must be picked from the user's own rooms with [`find_direct`].
+pub(super) fn is_direct_name(name: &str) -> bool {
+    name.contains(DIRECT_SEPARATOR)
+}
+
+/// Returns the direct conversation between the users in `name`, which may be in any order and case.
+pub(super) fn find_direct(own_rooms: Vec<RoomInfo>, name: &str) -> Option<RoomInfo> {
+    let users = |name: &str| name.split(DIRECT_SEPARATOR).map(|user| user.trim().to_lowercase()).collect();
+    let wanted: BTreeSet<String> = users(name);
+    own_rooms.into_iter().find(|info| info.privacy == Privacy::Direct && users(&info.name) == wanted)
+}
+
 /// Returns the lines, and whether they are known to be current.
 fn list_rooms(requester: &mut Requester, format: Format) -> Result<(Vec<String>, bool), Failure> {
     #[derive(Serialize)]
@@ -112,7 +128,14 @@ fn list_messages(
     selection: &Selection,
     format: Format,
 ) -> Result<(Vec<String>, bool), Failure> {
-    let room = match requester.query(Query::Lookup { name: name.to_string(), fresh: true })? {
+    let mut lookup = requester.query(Query::Lookup { name: name.to_string(), fresh: true })?;
+    if let Event::Room { room, .. } = &mut lookup
+        && is_direct_name(name)
+        && let Event::Rooms { rooms, .. } = requester.query(Query::OwnRooms)?
+    {
+        *room = find_direct(rooms, name);
+    }
+    let room = match lookup {
         Event::Room { room: Some(info), .. } => info.room,
         Event::Room { fresh: false, .. } => return Ok((Vec::new(), false)),
         _ => return Err((EXIT_REJECTED, format!("room {} does not exist", render::sanitize(name)))),

@@ -11,7 +11,7 @@ use super::export::Export;
 use super::render::{self, Style};
 use super::time::LocalClock;
 use super::timeline::Timeline;
-use super::{inbox, json};
+use super::{inbox, json, listing};
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
@@ -118,6 +118,7 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
         connection: ConnectionStatus::default(),
         printed: 0,
         lookup: Ticket(0),
+        is_lookup_fresh: false,
         was_awaited: false,
         room: None,
         resume_point: None,
@@ -153,6 +154,8 @@ struct TailReader {
     /// Number of messages printed.
     printed: u64,
     lookup: Ticket,
+    /// Whether the server was up to date at the last lookup. A list of rooms does not say that.
+    is_lookup_fresh: bool,
     /// Whether the room did not exist when `tail` started. If so, all its messages are new and are printed.
     was_awaited: bool,
     room: Option<RoomId>,
@@ -254,11 +257,16 @@ impl TailReader {
             TailExit::Code(code)
         })?;
         match event {
-            Event::Room { ticket, room, fresh } if ticket == self.lookup => match room {
-                // After a change of the history, a lagging server might name a room that no longer has this name.
-                Some(info) if fresh || self.resume_point.is_none() => self.subscribe(&info),
-                _ => return self.on_missing_room(fresh).map(Some),
-            },
+            Event::Room { ticket, room, fresh } if ticket == self.lookup => {
+                self.is_lookup_fresh = fresh;
+                if !listing::is_direct_name(&self.tail.room) {
+                    return self.on_looked_up(room);
+                }
+                self.lookup = self.client.query(Query::OwnRooms).unwrap_or(ticket);
+            }
+            Event::Rooms { ticket, rooms, .. } if ticket == self.lookup => {
+                return self.on_looked_up(listing::find_direct(rooms, &self.tail.room));
+            }
             // The subscription was for a room id that was looked up just before the change.
             Event::SubscribeRefused { .. } if self.room.is_none() => {}
             Event::AskRefused { code, text, .. } | Event::SubscribeRefused { code, text, .. } => {
@@ -303,6 +311,16 @@ impl TailReader {
                 print_error("no reachable server has a quorum; waiting");
             }
             _ => {}
+        }
+        Ok(None)
+    }
+
+    /// Returns a delay if the lookup must be retried.
+    fn on_looked_up(&mut self, room: Option<RoomInfo>) -> Result<Option<Duration>, TailExit> {
+        match room {
+            // After a change of the history, a lagging server might name a room that no longer has this name.
+            Some(info) if self.is_lookup_fresh || self.resume_point.is_none() => self.subscribe(&info),
+            _ => return self.on_missing_room(self.is_lookup_fresh).map(Some),
         }
         Ok(None)
     }
