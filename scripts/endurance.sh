@@ -18,7 +18,8 @@
 #   - no data directory ever exceeded 2.5 times the retention size plus 16 MiB. (A server that is being rebuilt keeps
 #     everything it receives until two of its own checkpoints are old enough.)
 #
-# For a 20-second run: scripts/endurance.sh --messages 20000 --retention 4MiB
+# For a 20-second run: scripts/endurance.sh --messages 200000 --retention 32MiB
+# A much smaller run ends before the servers have compared their states often enough to trim their logs.
 # The script kills only processes that it started, and removes its directory unless --keep is given.
 
 set -euo pipefail
