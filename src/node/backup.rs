@@ -161,8 +161,8 @@ impl Node {
     }
 
     fn record_backup(&mut self, conn: ConnId, id: u64, index: LogIndex) {
-        if self.state.level() < FeatureLevel::NOTIFICATIONS {
-            let text = self.upgrade_needed_message(FeatureLevel::NOTIFICATIONS);
+        if self.state.level() < FeatureLevel::BACKUPS {
+            let text = self.upgrade_needed_message(FeatureLevel::BACKUPS);
             return self.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
         }
         if index > self.state.last_backup().index {

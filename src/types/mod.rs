@@ -150,6 +150,8 @@ impl FeatureLevel {
     pub(crate) const MEMBERSHIP: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, the log can override the cluster-wide settings of the configuration files.
     pub(crate) const SETTINGS: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, a cluster can be backed up and restored.
+    pub(crate) const BACKUPS: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, messages can have files.
     pub(crate) const FILES: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, rooms have homes.

@@ -17,7 +17,7 @@ use crate::types::{Blob, BlobBuilder, GroupId, LogIndex, Term};
 
 /// The lowest and highest supported peer protocol versions. The lowest is the version of the first release. The highest
 /// is also the highest feature level that this build supports, so it must be raised when a command kind is added.
-pub const VERSIONS: (u16, u16) = (3, 7);
+pub const VERSIONS: (u16, u16) = (3, 8);
 /// The first version that encrypts peer links, provided that the cluster has a secret.
 pub const ENCRYPTED_SINCE: u16 = 5;
 /// The first version in which servers send [`PeerMessage::ConfiguredAuth`].
