@@ -6,13 +6,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::fanout::Channel;
 use super::{Effect, Iteration, LogLevel, Node, PendingRead};
 use crate::chat::command::{Change, Command, LeaderCommand, Stamp};
-use crate::chat::{OperationStatus, Reply, RoomAction};
+use crate::chat::{OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind};
 use crate::limits;
-use crate::model::{
-    Ack, Amendment, ErrorCode, Name, Operation, Outcome, Response, RoomChange, RoomEvent, RoomRole, SequencedOperation,
-};
+use crate::model::{Ack, Amendment, ErrorCode, Name, Operation, Outcome, Response, RoomEvent, RoomRole};
 use crate::protocol::Codec;
 use crate::protocol::wire::{Error, entry};
 use crate::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest};
@@ -213,22 +211,11 @@ impl Node {
         iteration: &mut Iteration,
     ) {
         let (trimmed, ordering) = (self.state.trimmed(), self.state.homes().ordering());
-        let extra_cost = command.operation().map_or(0, |operation| self.extra_cost(&operation.act));
-        if let Command::Account(command) = command
-            && let Change::Room(room, RoomAction::Delete) = command.change
-        {
-            iteration.extra_cost += self.extra_cost(&Operation::Change { room, change: RoomChange::Deleted });
-        }
+        let extra_cost = self.command_cost(command);
         let applied = self.state.command(stamp, command);
-        match command {
-            Command::Mentioning(mentioning) => {
-                iteration.extra_cost += extra_cost + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
-            }
-            // A report is compared with its group whatever its outcome.
-            Command::Act(SequencedOperation { act: Operation::Report { .. }, .. }) => {
-                iteration.extra_cost += extra_cost
-            }
-            _ => {}
+        // Otherwise a user without access to a large room could use up the budget with operations on it.
+        if !matches!(applied.result, Reply::Act { fate: OperationStatus::Outcome(Outcome::Refused(_)), .. }) {
+            iteration.extra_cost += extra_cost;
         }
         self.confusables.applied(&self.state, command);
         self.on_applied_for_homes(command, &applied.result, ordering);
@@ -254,7 +241,6 @@ impl Node {
             {
                 self.connections.presence_changes.insert(operation.head.session);
             }
-            iteration.extra_cost += extra_cost;
             self.handle_side_effects(index, &operation.act);
         }
         match applied.result {

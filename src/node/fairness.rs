@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::Node;
+use crate::chat::RoomAction;
+use crate::chat::command::{Change, Command};
 use crate::limits;
 use crate::model::{AccountRequest, AdminRequest, FileRequest, Operation, Report, Request, RoomChange, RoomRole};
 use crate::types::{AccountId, ConnId, Origin};
@@ -57,9 +59,23 @@ impl Node {
         self.account_on(conn).map_or_else(|| User::Network(self.origin_of(conn)), User::Account)
     }
 
+    /// Estimates what applying a command costs beyond an ordinary message.
+    pub(super) fn command_cost(&self, command: &Command<'_>) -> usize {
+        match command {
+            Command::Act(operation) => self.extra_cost(&operation.act),
+            Command::Mentioning(mentioning) => {
+                self.extra_cost(&mentioning.0.act) + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
+            }
+            Command::Account(command) if let Change::Room(room, RoomAction::Delete) = command.change => {
+                self.extra_cost(&Operation::Change { room, change: RoomChange::Deleted })
+            }
+            _ => 0,
+        }
+    }
+
     /// Estimates the part of an operation's cost that grows with the size of the state. The unit is the cost of
     /// applying one message.
-    pub(super) fn extra_cost(&self, operation: &Operation<'_>) -> usize {
+    fn extra_cost(&self, operation: &Operation<'_>) -> usize {
         match operation {
             Operation::Report { report, .. } => {
                 return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };

@@ -701,7 +701,7 @@ struct Iteration {
     deferred: VecDeque<Effect>,
     /// The number of commands applied.
     applied: usize,
-    /// The total [`Node::extra_cost`] of those commands.
+    /// What those commands cost beyond ordinary messages.
     extra_cost: usize,
 }
 
