@@ -50,10 +50,10 @@ if [[ -n $decoders ]]; then
     echo "decoders: $decoders inputs each, starting at SYNCNET_DECODER_SEED=$seed"
     SYNCNET_DECODER_RUNS=$decoders SYNCNET_DECODER_SEED=$seed cargo test --release --locked --test decoders
 fi
-SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test processes -- \
+SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test system -- \
     --ignored --exact hostile::hostile_for_long --nocapture
 if ((tries > 0)); then
-    SYNCNET_TRIES=$tries cargo test --release --locked --test processes -- \
+    SYNCNET_TRIES=$tries cargo test --release --locked --test system -- \
         --ignored --exact brute_force::a_hundred_thousand_tries_of_each_kind_slow_nobody --nocapture
-    SYNCNET_TRIES=$tries cargo test --release --locked --test processes -- that_are_forged_replayed
+    SYNCNET_TRIES=$tries cargo test --release --locked --test system -- that_are_forged_replayed
 fi

@@ -59,4 +59,4 @@ if [[ ! -x $release/debug/syncnetd ]]; then
         --config profile.test.package.syncnet.opt-level=0 --manifest-path "$release/source/Cargo.toml" --target-dir "$release"
 fi
 ((${#build_only[@]} == 0)) || exit 0
-SYNCNET_RELEASE=$release/debug SYNCNET_RELEASE_COMMIT=$commit cargo test --locked --test release upgrade:: -- --nocapture
+SYNCNET_RELEASE=$release/debug SYNCNET_RELEASE_COMMIT=$commit cargo test --locked --test system release::upgrade:: -- --nocapture

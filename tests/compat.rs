@@ -7,16 +7,13 @@
 
 #[allow(unused_imports)]
 #[rustfmt::skip]
-#[path = "compat/paths_30973f4.rs"]
 mod paths_30973f4;
 #[allow(unused_imports)]
 #[rustfmt::skip]
-#[path = "compat/paths_655b252.rs"]
 mod paths_655b252;
 // This module copies the released signatures verbatim, so Clippy lints are disabled. It is compiled but never called.
 #[allow(dead_code, irrefutable_let_patterns, unused_must_use, clippy::all)]
 #[rustfmt::skip]
-#[path = "compat/signatures_30973f4.rs"]
 mod signatures_30973f4;
 
 use std::collections::BTreeSet;

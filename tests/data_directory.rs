@@ -1,20 +1,16 @@
 //! Tests `syncnetctl log verify` and `dump` on real data directories: intact, corrupt, missing and in use.
 
-mod support;
-
-#[path = "processes/corruption/data.rs"]
-mod data;
-
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use data::{ENTRY, SEAL, entry_with, files, segments};
-use support::cluster::{Cluster, Options};
-use support::run::{RunOutput, run};
-use support::wait_until;
 use tempfile::TempDir;
+
+use crate::support::cluster::{Cluster, Options};
+use crate::support::data::{ENTRY, SEAL, entry_with, files, segments};
+use crate::support::run::{RunOutput, run};
+use crate::support::wait_until;
 
 /// Small segments and frequent checkpoints, so that a few messages produce several of each.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";

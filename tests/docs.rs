@@ -1,18 +1,16 @@
 //! Checks that the documentation matches the programs: options, exit codes, configuration keys, limits and wire formats.
 
-mod support;
-
-#[path = "docs/markdown.rs"]
 mod markdown;
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 
-use support::package_dir;
 use syncnet::cli::args::{PROGRAMS, Table};
 use syncnet::limits;
 use syncnet::model::ErrorCode;
+
+use crate::support::package_dir;
 
 fn read(path: &str) -> String {
     fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))

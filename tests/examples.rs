@@ -1,12 +1,10 @@
 //! Runs the programs in `examples/`, and the program written against release `30973f4`, on a real cluster.
 
-mod support;
-
 use std::process::Command;
 
-use support::cluster::{Cluster, Options};
-use support::run::{run, spawn};
-use support::{package_dir, wait_until};
+use crate::support::cluster::{Cluster, Options};
+use crate::support::run::{run, spawn};
+use crate::support::{package_dir, wait_until};
 
 /// Returns a command that runs an example with the cluster's client settings.
 fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {

@@ -43,19 +43,12 @@
 //! The exact numbers change with the code. The tests below check that each `Sabotage` is detected, including log
 //! positions forged in both the pre-vote and the vote.
 
-#[path = "exhaustive/membership.rs"]
 mod membership;
-#[path = "exhaustive/model.rs"]
 mod model;
-#[path = "exhaustive/roots.rs"]
 mod roots;
-#[path = "exhaustive/search.rs"]
 mod search;
-#[path = "exhaustive/server.rs"]
 mod server;
-#[path = "exhaustive/state.rs"]
 mod state;
-#[path = "exhaustive/table.rs"]
 mod table;
 
 use std::time::Duration;

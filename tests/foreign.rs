@@ -2,18 +2,17 @@
 //! Alertmanager, promtool, nginx and haproxy. `scripts/check` installs them. Outside CI, a test whose program is missing
 //! is skipped with a message.
 
-#[path = "foreign/proxies.rs"]
 mod proxies;
-mod support;
 
 use std::fs;
 use std::process::Command;
 use std::time::{Duration, SystemTime};
 
 use jiff::Timestamp;
-use support::cluster::{Cluster, Options, tcp_port};
-use support::run::{run, spawn};
-use support::{package_dir, wait_until};
+
+use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::run::{run, spawn};
+use crate::support::{package_dir, wait_until};
 
 /// Checks whether a program runs. A missing program fails the test only in CI.
 fn is_installed(program: &str, args: &[&str]) -> bool {

@@ -1,13 +1,12 @@
 //! Tests the public API against real servers, and checks its results with the `syncnet` program.
 
-mod support;
-
 use std::time::{Duration, SystemTime};
 
-use support::TIMEOUT;
-use support::cluster::{Cluster, Options, tcp_port};
-use support::run::run;
 use syncnet::{Client, ClientBuilder, Error, Event, Message, Post, Start, Subscription};
+
+use crate::support::TIMEOUT;
+use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::run::run;
 
 fn builder(cluster: &Cluster, server: &str) -> ClientBuilder {
     let builder = Client::builder().server(cluster.address(server)).key_file(cluster.path("key"));
@@ -128,7 +127,9 @@ fn an_outage_is_reported_and_the_client_recovers() {
 
     cluster.launch("server1");
     cluster.await_leader("server1");
-    support::wait_until("a send succeeds", || client.send("ops", Post::new("stored").idempotency_key("a")).is_ok());
+    crate::support::wait_until("a send succeeds", || {
+        client.send("ops", Post::new("stored").idempotency_key("a")).is_ok()
+    });
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["stored"]);
     let unused = Client::builder().server(format!("127.0.0.1:{}", tcp_port())).key_file(cluster.path("key"));
     assert!(matches!(unused.timeout(Duration::ZERO).connect(), Err(Error::Unreachable(_))));
@@ -138,7 +139,7 @@ fn an_outage_is_reported_and_the_client_recovers() {
 fn a_message_sent_without_a_quorum_is_stored_once_after_a_retry() {
     let mut cluster = Cluster::start(Options::default());
     let mut client = builder(&cluster, "server3").timeout(Duration::from_secs(3)).connect().unwrap();
-    support::wait_until("the room exists", || client.create_room("ops").is_ok());
+    crate::support::wait_until("the room exists", || client.create_room("ops").is_ok());
     cluster.kill("server1");
     cluster.kill("server2");
     let post = Post::new("disk full").idempotency_key("alert-1");
@@ -146,7 +147,7 @@ fn a_message_sent_without_a_quorum_is_stored_once_after_a_retry() {
     assert!(matches!(result, Err(Error::Unacknowledged | Error::NoQuorum)), "{result:?}");
 
     cluster.launch("server1");
-    support::wait_until("the retry succeeds", || client.send("ops", post.clone()).is_ok());
+    crate::support::wait_until("the retry succeeds", || client.send("ops", post.clone()).is_ok());
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["disk full"]);
 }
 

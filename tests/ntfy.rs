@@ -4,14 +4,9 @@
 //! ntfy must be in `target/foreign` (see `scripts/install_ntfy.sh`) or on the `PATH`. Without it, only SyncNet's side of
 //! the listed differences is checked.
 
-#[path = "ntfy/cases.rs"]
 mod cases;
-#[path = "ntfy/client.rs"]
 mod client;
-#[path = "ntfy/servers.rs"]
 mod servers;
-mod support;
-#[path = "ntfy/transcript.rs"]
 mod transcript;
 
 use std::collections::BTreeSet;
@@ -19,8 +14,9 @@ use std::fs;
 
 use cases::Case;
 use servers::{Access, Ntfy, SyncNet};
-use support::package_dir;
-use support::run::run;
+
+use crate::support::package_dir;
+use crate::support::run::run;
 
 const FILES: [(&str, Access); 4] =
     [("publish", Access::Open), ("json", Access::Open), ("subscribe", Access::Open), ("auth", Access::Closed)];

@@ -28,23 +28,13 @@
 //! The tests do not detect a missing sync after a preallocated segment is filled with zeros, because the server
 //! recreates a segment that is too short.
 
-mod support;
-
-#[path = "power_cuts/disk.rs"]
 mod disk;
-#[path = "power_cuts/disk_faults.rs"]
 mod disk_faults;
-#[path = "power_cuts/machine.rs"]
 mod machine;
-#[path = "power_cuts/mount.rs"]
 mod mount;
-#[path = "power_cuts/rig.rs"]
 mod rig;
-#[path = "power_cuts/trial.rs"]
 mod trial;
-#[path = "power_cuts/uploader.rs"]
 mod uploader;
-#[path = "power_cuts/writers.rs"]
 mod writers;
 
 use trial::{Coverage, trial};

@@ -1,16 +1,15 @@
 //! Runs the README's quick start, and the commands that the demo suggests, in a temporary checkout.
 
-mod support;
-
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use support::cluster::current_build;
-use support::run::{Running, spawn};
-use support::{package_dir, wait_until};
 use tempfile::TempDir;
+
+use crate::support::cluster::current_build;
+use crate::support::run::{Running, spawn};
+use crate::support::{package_dir, wait_until};
 
 const DEMO: &str = "scripts/demo.sh";
 const WEB_UI: &str = "http://127.0.0.1:8010/";

@@ -1,31 +1,13 @@
 //! Checks that this build is compatible with released versions: their data directories, their clients and mixed-version
 //! clusters. `tests/release` holds data and responses recorded from release 655b252. [`level5`] covers release 30973f4.
 
-mod support;
-
-#[path = "release/accounts.rs"]
 mod accounts;
-#[path = "torture/checker.rs"]
-mod checker;
-#[path = "release/client.rs"]
 mod client;
-#[path = "release/conversation.rs"]
 mod conversation;
-#[path = "release/history.rs"]
 mod history;
-#[path = "release/level5.rs"]
 mod level5;
-#[allow(dead_code, reason = "the upgrade test uses no one-off writers")]
-#[path = "torture/load.rs"]
-mod load;
-#[path = "release/transcript.rs"]
 mod transcript;
-#[path = "release/upgrade.rs"]
 mod upgrade;
-#[allow(dead_code, reason = "the upgrade test corrupts no disks")]
-#[path = "torture/watch.rs"]
-mod watch;
-#[path = "release/web.rs"]
 mod web;
 
 use std::fmt::Write as _;
@@ -34,12 +16,13 @@ use std::io::{BufRead, BufReader, Write as _};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use support::cluster::{Cluster, Options};
-use support::package_dir;
-use support::run::run;
-use support::terminal::Terminal;
 use syncnet::model::{Request, Response};
 use syncnet::types::FeatureLevel;
+
+use crate::support::cluster::{Cluster, Options};
+use crate::support::package_dir;
+use crate::support::run::run;
+use crate::support::terminal::Terminal;
 
 fn recorded(name: &str) -> PathBuf {
     package_dir().join("tests/release").join(name)
@@ -54,7 +37,7 @@ fn levels(cluster: &Cluster, id: &str) -> (FeatureLevel, FeatureLevel) {
 }
 
 fn await_highest_level(cluster: &Cluster) {
-    support::wait_until("the feature level is raised", || {
+    crate::support::wait_until("the feature level is raised", || {
         cluster.servers.iter().map(|server| levels(cluster, &server.id)).all(|(level, supported)| level == supported)
     });
 }

@@ -1,16 +1,14 @@
 //! Tests the start and stop scripts in a copy of the source tree with its own ports.
 
-mod support;
-
 use std::fs;
 use std::net::TcpListener;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::Command;
 
-use support::cluster::{Cluster, Options, current_build};
-use support::run::{RunOutput, run, spawn};
-use support::{package_dir, wait_until};
+use crate::support::cluster::{Cluster, Options, current_build};
+use crate::support::run::{RunOutput, run, spawn};
+use crate::support::{package_dir, wait_until};
 
 /// A copy of the scripts, with the configuration of a cluster that is not running.
 struct Tree {

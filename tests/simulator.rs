@@ -3,6 +3,7 @@
 //! `cargo test` runs a fixed set of seeds per mix, the regression seeds in `sim/seeds.txt`, and a few seeds derived
 //! from the commit hash, so that every commit tries something new. `scripts/simulate.sh` runs any number of seeds.
 
+mod exhaustive;
 mod scenarios;
 mod sim;
 

@@ -1,14 +1,11 @@
 //! Tests the programs on a terminal. Typed input must survive incoming messages and server failures, and other users
 //! must not be able to inject escape sequences.
 
-#[path = "terminal/alerts.rs"]
 mod alerts;
-mod support;
-#[path = "terminal/threads.rs"]
 mod threads;
 
-use support::cluster::{Cluster, Options};
-use support::terminal::Terminal;
+use crate::support::cluster::{Cluster, Options};
+use crate::support::terminal::Terminal;
 
 /// Starts the chat as the given user.
 fn start_chat(cluster: &Cluster, name: &str, args: &[&str]) -> Terminal {
@@ -74,7 +71,7 @@ fn register(cluster: &Cluster, names: &[&str]) {
     for name in names {
         let mut login = cluster.command("syncnet", &["login", "--new", name]);
         login.env("SYNCNET_KEY_FILE", cluster.path(&format!("{name}.key"))).env("SYNCNET_PASSWORD", "correct horse");
-        support::run::run(login, "").code(0);
+        crate::support::run::run(login, "").code(0);
     }
 }
 
@@ -226,7 +223,7 @@ fn assert_survives_crash_of(server: &str) {
     ann.enter("/ping");
     ann.expect_text("pong from server");
     let at = if server == "server2" { "server1" } else { "server2" };
-    support::wait_until("all lines are posted", || cluster.messages(at, "ops").stdout.contains("\"after\""));
+    crate::support::wait_until("all lines are posted", || cluster.messages(at, "ops").stdout.contains("\"after\""));
     let tail = cluster.messages(at, "ops");
     assert_eq!(tail.texts("text"), ["before", "while it dies", "once more", "after"], "{tail:?}");
     // Every pending line must eventually be reported as sent.
@@ -256,7 +253,9 @@ fn a_burst_of_lines_is_sent_in_order() {
     ann.expect_text("you are in ops");
     ann.expect_prompt("");
     ann.send_keys("one\rtwo\rthree\r");
-    support::wait_until("the last line is posted", || cluster.messages("server1", "ops").stdout.contains("\"three\""));
+    crate::support::wait_until("the last line is posted", || {
+        cluster.messages("server1", "ops").stdout.contains("\"three\"")
+    });
     let posted = cluster.messages("server1", "ops").texts("text");
     assert_eq!(posted, ["one", "two", "three"], "{ann:?}");
 }
@@ -367,7 +366,7 @@ fn times_are_local_on_a_terminal_and_utc_in_a_pipe() {
     assert_eq!(shown, (in_utc + 19_800) % 86_400);
     let mut piped = cluster.command("syncnet", &args);
     piped.env("TZ", "IST-5:30");
-    assert_eq!(second_of_day(&support::run::run(piped, "").code(0).stdout), in_utc);
+    assert_eq!(second_of_day(&crate::support::run::run(piped, "").code(0).stdout), in_utc);
 }
 
 #[test]
@@ -461,11 +460,11 @@ fn messages_cannot_inject_escape_sequences() {
     let malicious = "a\x1b[7mb\x1b]0;title\x07c\rd\u{9b}7me\u{202e}f";
     let mut mallory = cluster.command("syncnet", &["send", "ops", malicious]);
     mallory.env("SYNCNET_USER", "mallory");
-    let sent = support::run::run(mallory, "");
+    let sent = crate::support::run::run(mallory, "");
     let rejected = sent.status.code() != Some(0);
     let mut end = cluster.command("syncnet", &["send", "ops", "the end"]);
     end.env("SYNCNET_USER", "mallory");
-    support::run::run(end, "").code(0);
+    crate::support::run::run(end, "").code(0);
     ann.expect_text("mallory: the end");
     assert!(rejected || ann.count("mallory: a\u{FFFD}[7mb") == 1, "{sent:?} {ann:?}");
     let raw = ann.raw();
@@ -523,7 +522,7 @@ fn watch_redraws_until_ctrl_c() {
 fn member(cluster: &Cluster, name: &str, server: &str) -> Terminal {
     let mut login = cluster.command("syncnet", &["login", "--new", name]);
     login.env("SYNCNET_KEY_FILE", cluster.path(&format!("{name}.key"))).env("SYNCNET_PASSWORD", "correct horse");
-    support::run::run(login, "").code(0);
+    crate::support::run::run(login, "").code(0);
     let chat = start_chat(cluster, name, &["-s", &cluster.address(server), "lobby"]);
     chat.expect_text("you are in lobby");
     chat
@@ -564,7 +563,7 @@ fn users_on_different_servers_share_a_private_room() {
     let read = |name: &str, args: &[&str]| {
         let mut command = cluster.command("syncnet", args);
         command.env("SYNCNET_KEY_FILE", key(name));
-        support::run::run(command, "")
+        crate::support::run::run(command, "")
     };
     let tail = ["tail", "--no-follow", "--json", "--after", "0", "plans"];
     assert_eq!(read("bob", &tail).code(0).texts("text"), ["the disk of db1 is full"]);

@@ -8,30 +8,13 @@
 //! privileges, they print a message and are skipped. Clock skew is only tested in the simulator, because all processes
 //! here share one kernel.
 
-mod support;
-
-#[path = "torture/checker.rs"]
-mod checker;
-#[path = "processes/corruption/data.rs"]
-mod data;
-#[path = "torture/disk.rs"]
 mod disk;
-#[path = "torture/faults.rs"]
 mod faults;
-#[path = "torture/load.rs"]
-mod load;
-#[path = "torture/relay.rs"]
 mod relay;
-#[path = "torture/rig.rs"]
 mod rig;
-#[path = "torture/secured.rs"]
 mod secured;
-#[path = "torture/table.rs"]
 mod table;
-#[path = "torture/trial.rs"]
 mod trial;
-#[path = "torture/watch.rs"]
-mod watch;
 
 use std::time::{Duration, Instant};
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tungstenite::protocol::Role;
 use tungstenite::{Message, WebSocket};
 
-use crate::cases::{Request, expand};
+use super::cases::{Request, expand};
 
 /// A case that misses a message waits this long. It is shorter than both servers' keepalive interval.
 const TIMEOUT: Duration = Duration::from_secs(20);

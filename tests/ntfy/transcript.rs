@@ -4,9 +4,9 @@ use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde_json::Value;
 
-use crate::cases::{Case, Request, Step};
-use crate::client::{self, Response};
-use crate::servers::{Access, TOKEN, Target};
+use super::cases::{Case, Request, Step};
+use super::client::{self, Response};
+use super::servers::{Access, TOKEN, Target};
 
 /// The message fields that are not compared. A case with `SHOW fields` covers their presence and types.
 const IGNORED: [&str; 5] = ["id", "time", "expires", "user", "seq"];

@@ -8,7 +8,7 @@ use std::os::unix::fs::PermissionsExt;
 use hmac::{Hmac, KeyInit, Mac};
 use serde_json::{Value, json};
 
-use crate::inbox_topic::{connect, new_account};
+use super::inbox_topic::{connect, new_account};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::wait_until;
 

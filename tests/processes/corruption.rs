@@ -6,13 +6,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use crate::support::cluster::{Cluster, Options};
+use crate::support::data::{self, ENTRY, SEAL, STATE};
 use crate::support::run::run;
 use crate::support::wait_until;
-
-#[path = "corruption/data.rs"]
-mod data;
-
-use data::{ENTRY, SEAL, STATE};
 
 /// Small segments and frequent checkpoints, so that there are several of each.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 100";

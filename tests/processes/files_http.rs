@@ -8,8 +8,8 @@ use std::process::Command;
 use serde_json::{Value, json};
 use syncnet::model::Operation;
 
-use crate::inbox_topic::{connect, new_account};
-use crate::private_rooms::RawClient;
+use super::inbox_topic::{connect, new_account};
+use super::private_rooms::RawClient;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::run;
 use crate::support::wait_until;

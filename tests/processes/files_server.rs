@@ -3,8 +3,8 @@
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
 
-use crate::disk_full;
-use crate::resize::{await_voters, member};
+use super::disk_full;
+use super::resize::{await_voters, member};
 use crate::support::cluster::{Cluster, Options};
 use crate::support::copies::{copies, download, has_exactly, sample};
 use crate::support::run::RunOutput;

@@ -8,8 +8,8 @@ use std::process::Command;
 
 use rustix::process::Signal;
 
-use crate::accounts::operator;
-use crate::remembered::{Laptop, SECURE, configure_secure, launch_with_ann};
+use super::accounts::operator;
+use super::remembered::{Laptop, SECURE, configure_secure, launch_with_ann};
 use crate::support::cluster::{Cluster, Host, Options, tcp_port};
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;

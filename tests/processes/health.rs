@@ -1,13 +1,9 @@
 //! Tests that status, `check`, health checks and metrics report deleted files, missing links and bad certificates, and
 //! that they tell an unreachable or closed cluster from an offline one.
 
-#[path = "health/certificates.rs"]
 mod certificates;
-#[path = "health/data_loss.rs"]
 mod data_loss;
-#[path = "health/links.rs"]
 mod links;
-#[path = "health/reachability.rs"]
 mod reachability;
 
 use std::fs;

@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use crate::accounts::operator;
-use crate::finding_servers::{advertise_unreachable, edit_configuration};
-use crate::remembered::{Laptop, configure_secure, launch_with_ann};
+use super::accounts::operator;
+use super::finding_servers::{advertise_unreachable, edit_configuration};
+use super::remembered::{Laptop, configure_secure, launch_with_ann};
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::run::{RunOutput, run};
 

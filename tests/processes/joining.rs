@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use crate::local_clients::{GATEWAY, SERVER, configure, network};
-use crate::resize::{await_voters, member};
+use super::local_clients::{GATEWAY, SERVER, configure, network};
+use super::resize::{await_voters, member};
 use crate::support::cluster::{Cluster, Options, tcp_port};
 use crate::support::run::run;
 use crate::support::wait_until;

@@ -1,6 +1,6 @@
 //! Tests listing and revoking keys with `syncnetctl`.
 
-use crate::accounts::operator;
+use super::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{RunOutput, run};
 

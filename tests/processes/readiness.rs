@@ -1,6 +1,6 @@
 //! `syncnetctl ready`, the health check of the container image. `scripts/test_docker.sh` covers the image itself.
 
-use crate::remembered::{configure_secure, launch_with_ann};
+use super::remembered::{configure_secure, launch_with_ann};
 use crate::support::cluster::Cluster;
 use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use crate::accounts::operator;
+use super::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{RunOutput, run};
 

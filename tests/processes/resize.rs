@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::checker::check;
-use crate::load::Load;
+use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options};
+use crate::support::load::Load;
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::{package_dir, wait_until};
 

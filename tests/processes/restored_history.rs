@@ -8,8 +8,8 @@ use std::time::Duration;
 use rustix::process::Signal;
 use syncnet::{Client, Event, Start};
 
-use crate::accounts::operator;
-use crate::remembered::Laptop;
+use super::accounts::operator;
+use super::remembered::Laptop;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{Running, run, spawn};
 use crate::support::terminal::Terminal;

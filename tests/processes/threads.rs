@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::files_websocket::Client;
+use super::files_websocket::Client;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{RunOutput, run};
 

@@ -10,7 +10,7 @@ use crate::support::package_dir;
 #[test]
 fn alerts_and_dashboard_use_only_existing_metrics() {
     // Some metrics exist only with a certificate.
-    let cluster = crate::remembered::launch_with_ann(crate::remembered::configure_secure(false));
+    let cluster = super::remembered::launch_with_ann(super::remembered::configure_secure(false));
     let page = cluster.get("server3", "/metrics");
     let exported: BTreeSet<&str> =
         page.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()).collect();

@@ -7,7 +7,7 @@ use syncnet::model::{
 use syncnet::protocol::native::{decode_response, encode_request};
 use syncnet::types::{ClientSeq, Lamport, RoomId, Seq};
 
-use crate::conversation::Connection;
+use super::conversation::Connection;
 use crate::support::wait_until;
 
 pub struct Client {

@@ -8,7 +8,7 @@ use syncnet::model::{
 use syncnet::protocol::wire::auth::operator_key;
 use syncnet::types::{RoomId, Seq};
 
-use crate::client::{Client, key, offer, password, room_token};
+use super::client::{Client, key, offer, password, room_token};
 use crate::support::wait_until;
 
 const YEAR_2100_MS: u64 = 4_102_444_800_000;

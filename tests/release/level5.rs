@@ -15,10 +15,10 @@ use syncnet::storage::log::segment::visit::{Visited, visit_records};
 use syncnet::storage::maintenance::offline;
 use syncnet::types::LogIndex;
 
-use crate::client::Client;
+use super::client::Client;
+use super::{conversation, history, recorded, transcript};
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::run::run;
-use crate::{conversation, history, recorded, transcript};
 
 /// The checkpoint interval is larger than the number of commands in one round of the recorded history.
 const LOG: &str = "[log]\nsegment_size = \"1MiB\"\ncheckpoint_every = 120";
@@ -35,7 +35,7 @@ fn start(mut cluster: Cluster, programs: &Path) -> Cluster {
     cluster.programs = programs.to_path_buf();
     cluster.launch_all();
     cluster.await_leader("server1");
-    crate::await_highest_level(&cluster);
+    super::await_highest_level(&cluster);
     cluster
 }
 
@@ -115,7 +115,7 @@ fn the_log_replays_to_the_checkpoints_of_the_release() {
 #[test]
 fn a_restored_data_directory_keeps_accounts_tokens_and_private_rooms() {
     let cluster = unpacked_with_tail();
-    crate::restore_server1(&cluster, "server1");
+    super::restore_server1(&cluster, "server1");
     // A restore closes the session that was in a room.
     let (script, file) = (fs::read_to_string(fixture("data.txt")).expect("a readable file"), cluster.path("data.txt"));
     fs::write(&file, script.replace(r#""members":1"#, r#""members":0"#)).expect("a writable directory");

@@ -20,11 +20,11 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::client::key;
+use super::client::key;
+use super::web::{WebSocket, http};
 use crate::support::TIMEOUT;
 use crate::support::cluster::Cluster;
 use crate::support::run::run;
-use crate::web::{WebSocket, http};
 
 /// Fields whose values vary between runs, so only their types are compared.
 const VARIABLE: &str = "address applied clients commit error expires lamport last last_log level messages now_ms \

@@ -4,13 +4,13 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::accounts::{Team, check_login};
-use crate::checker::check;
-use crate::load::{Load, ROOM};
+use super::accounts::{Team, check_login};
+use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options, current_build};
+use crate::support::load::{Load, ROOM};
 use crate::support::run::run;
 use crate::support::wait_until;
-use crate::watch::StatusMonitor;
+use crate::support::watch::StatusMonitor;
 
 /// The longest that a writer may wait for an acknowledgment. A server restart delays a writer by up to 1.5 s, which is
 /// how long its client needs to detect an unresponsive server. The rest is a margin for busy machines.
@@ -56,7 +56,7 @@ fn upgrade(release: &Path, order: [&str; 3]) {
             }
         }
     }
-    crate::await_highest_level(&cluster);
+    super::await_highest_level(&cluster);
     if let Some(team) = &mut team {
         team.check_token_is_pinned(&cluster);
     }
@@ -109,6 +109,6 @@ fn released_clients_work_with_room_homes() {
 #[test]
 fn the_release_itself_gives_the_recorded_responses() {
     if let Some(release) = std::env::var_os("SYNCNET_RELEASE").filter(|_| has_level_5()) {
-        crate::level5::verify_recordings(Path::new(&release));
+        super::level5::verify_recordings(Path::new(&release));
     }
 }

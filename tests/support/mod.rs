@@ -5,12 +5,16 @@
 // Each test binary uses only part of this module.
 #![allow(dead_code)]
 
+pub mod checker;
 pub mod cluster;
 pub mod copies;
+pub mod data;
+pub mod load;
 pub mod namespace;
 pub mod run;
 pub mod screen;
 pub mod terminal;
+pub mod watch;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};

@@ -10,10 +10,10 @@ use std::time::{Duration, Instant};
 use rustix::process::{Resource, Rlimit, Signal, prlimit};
 use syncnet::util::rng::Rng;
 
-use super::data;
 use super::relay::{NetworkDelay, Relay};
 use super::rig::{Rules, enter_namespace};
 use super::trial::Trial;
+use crate::support::data;
 use crate::support::wait_until;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

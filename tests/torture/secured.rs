@@ -4,8 +4,8 @@
 use std::process::Command;
 use std::thread;
 
-use crate::disk::print_uncaptured;
-use crate::rig::{Rig, skip_reason};
+use super::disk::print_uncaptured;
+use super::rig::{Rig, skip_reason};
 use crate::support::cluster::{Cluster, Host, Options};
 use crate::support::run::{RunOutput, run, spawn};
 use crate::support::wait_until;

@@ -9,15 +9,15 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use syncnet::util::rng::Rng;
 
-use super::checker::check;
 use super::disk::{Disks, print_uncaptured};
 use super::faults::Fault;
-use super::load::{Load, ROOM};
 use super::rig::{Rig, skip_reason};
 use super::table::FaultRecord;
-use super::watch::StatusMonitor;
+use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options};
+use crate::support::load::{Load, ROOM};
 use crate::support::wait_until;
+use crate::support::watch::StatusMonitor;
 
 /// The cluster configuration under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::support::cluster::Cluster;
-use crate::support::run::Running;
-use crate::support::wait_until;
+use super::cluster::Cluster;
+use super::run::Running;
+use super::wait_until;
 
 /// The room that clients use by default.
 pub const ROOM: &str = "ops";

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use super::cluster::Cluster;
 use super::load::number;
-use crate::support::cluster::Cluster;
-use crate::support::run::clone_command;
+use super::run::clone_command;
 
 /// The observations so far.
 #[derive(Default)]
