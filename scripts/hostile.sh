@@ -51,9 +51,9 @@ if [[ -n $decoders ]]; then
     SYNCNET_DECODER_RUNS=$decoders SYNCNET_DECODER_SEED=$seed cargo test --release --locked --test decoders
 fi
 SYNCNET_HOSTILE_MINUTES=$minutes cargo test --release --locked --test system -- \
-    --ignored --exact hostile::hostile_for_long --nocapture
+    --ignored --exact processes::hostile::hostile_for_long --nocapture
 if ((tries > 0)); then
     SYNCNET_TRIES=$tries cargo test --release --locked --test system -- \
-        --ignored --exact brute_force::a_hundred_thousand_tries_of_each_kind_slow_nobody --nocapture
+        --ignored --exact processes::brute_force::a_hundred_thousand_tries_of_each_kind_slow_nobody --nocapture
     SYNCNET_TRIES=$tries cargo test --release --locked --test system -- that_are_forged_replayed
 fi

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 use crate::support::cluster::{Cluster, Options};
-use crate::support::data::{ENTRY, SEAL, entry_with, files, segments};
+use crate::support::data::{self, ENTRY, SEAL, entry_with, files, segments};
 use crate::support::run::{RunOutput, run};
 use crate::support::wait_until;
 
