@@ -37,9 +37,7 @@ const fn from_last_commit(log: &[u8]) -> &[u8] {
     log.split_at(start).1
 }
 
-/// Adds the commit to the version that this program reports.
-pub fn register() {
-    if let Some(commit) = COMMIT {
-        syncnet::util::build::set_commit(&String::from_utf8_lossy(&commit));
-    }
+/// Returns the abbreviated commit, if it is known.
+pub fn get() -> Option<&'static str> {
+    str::from_utf8(COMMIT.as_ref()?).ok()
 }

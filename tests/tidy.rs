@@ -296,6 +296,23 @@ const LAYERS: &[(&str, &[&str])] = &[
             "storage::restore",
         ],
     ),
+    (
+        "cli::programs",
+        &[
+            "cli::args",
+            "cli::backup",
+            "cli::benchmark",
+            "cli::commands",
+            "cli::setup",
+            "cli::status",
+            "chat::authorization",
+            "client",
+            "client::core",
+            "server",
+            "storage::log",
+            "storage::maintenance",
+        ],
+    ),
     ("cli::status", &["cli::args", "cli::commands", "client", "protocol", "protocol::wire"]),
     (
         "cli::benchmark",
@@ -332,7 +349,7 @@ fn absolute(file: &str, path: &str) -> Option<String> {
 fn dependencies(file: &File) -> Vec<String> {
     let Some(module) = file.path.strip_prefix("src/") else { return Vec::new() };
     let module = module.trim_end_matches(".rs").replace('/', "::");
-    if module == "lib" || within(&module, "compat") {
+    if module == "lib" || module == "internals" || within(&module, "compat") {
         return Vec::new();
     }
     let Some(own) = layer(&module) else { return vec![format!("{}: not in any layer of LAYERS", file.path)] };

@@ -4,7 +4,12 @@ pub mod args;
 pub mod backup;
 pub mod benchmark;
 pub mod commands;
+mod programs;
 pub mod setup;
 pub mod status;
+
+pub use programs::syncnet::main as syncnet_main;
+pub use programs::syncnetctl::main as syncnetctl_main;
+pub use programs::syncnetd::main as syncnetd_main;
 
 released_paths!(cli);

@@ -38,7 +38,11 @@ const SMALL_CRATE: &[(&str, &str)] = &[
          [[bin]]\nname = 'program'\npath = 'bin/main.rs'\n",
     ),
     ("src/lib.rs", "pub mod util { pub mod build; }"),
-    ("bin/main.rs", "mod commit; fn main() { commit::register(); print!(\"{}\", syncnet::util::build::version()); }"),
+    (
+        "bin/main.rs",
+        "mod commit; use syncnet::util::build::*;
+         fn main() { commit::get().map(set_commit); print!(\"{}\", version()); }",
+    ),
 ];
 
 /// Runs a shell command in `directory` without the user's git and Cargo settings, and returns its output.

@@ -1,0 +1,270 @@
+//! The `syncnet` program: parses arguments, loads settings and runs the chat or a subcommand.
+
+use std::io::{IsTerminal, Write};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use crate::cli::args::Parsed;
+use crate::cli::args::accounts::AccountCommand;
+use crate::cli::args::syncnet::{Args, Command, Listing, TailStart, parse};
+use crate::cli::commands::chat::terminal;
+use crate::cli::commands::listing::{self, Format};
+use crate::cli::commands::render::Style;
+use crate::cli::commands::search;
+use crate::cli::commands::send;
+use crate::cli::commands::send_file;
+use crate::cli::commands::tail;
+use crate::cli::commands::time::LocalClock;
+use crate::cli::commands::{self, Output, accounts, print_error};
+use crate::client::core::calls::Options;
+use crate::client::settings::{Environment, ExplicitSettings};
+use crate::client::target::Target;
+use crate::tls::trust::TlsConnector;
+use crate::util::build;
+
+/// The room to join if none is given.
+const LOBBY: &str = "lobby";
+/// Default timeout for non-interactive commands. For example, `send` waits this long for an acknowledgment.
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Runs the program with the arguments of this process. `commit` is reported as part of its version.
+pub fn main(commit: Option<&str>) -> ExitCode {
+    if let Some(commit) = commit {
+        build::set_commit(commit);
+    }
+    let args = match parse(std::env::args_os().skip(1)) {
+        Ok(Parsed::Run(args)) => args,
+        Ok(Parsed::Print(text)) => {
+            // A closed stdout is not an error.
+            let _ = std::io::stdout().write_all(text.as_bytes());
+            return ExitCode::SUCCESS;
+        }
+        Err(error) => {
+            // Not `eprintln!`, which panics if stderr is closed.
+            let _ = writeln!(std::io::stderr(), "{}", error.text);
+            return ExitCode::from(error.code);
+        }
+    };
+    ExitCode::from(run(args))
+}
+
+fn run(mut args: Args) -> u8 {
+    let environment = Environment::from_process();
+    if let Command::Own(command) = args.command {
+        return run_account(command, &args.common, &environment);
+    }
+    let (options, trust, has_token) = match options(&args, &environment) {
+        Ok(found) => found,
+        Err(error) => {
+            print_error(&error);
+            return commands::EXIT_USAGE;
+        }
+    };
+    let common = args.common;
+    let terminal = std::io::stdout().is_terminal();
+    let supports_ansi = terminal && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
+    let style = Style::new(supports_ansi, std::env::var_os("NO_COLOR").as_deref());
+    if has_token {
+        let timeout = commands::timeout(common.timeout, Some(SEND_TIMEOUT));
+        if let Err((code, text)) = accounts::check_token(&options, &trust, timeout) {
+            print_error(&text);
+            return code;
+        }
+    }
+    let context = Context { options, trust, common, is_terminal: terminal, style };
+    if let Err((code, text)) = resolve_room(&context, &mut args.command, &mut args.listing) {
+        print_error(&text);
+        return code;
+    }
+    if let Some(listing) = &args.listing {
+        return run_listing(context, listing);
+    }
+    match args.command {
+        // Handled above.
+        Command::Own(_) => commands::EXIT_OK,
+        Command::Chat { room } => run_chat(context, room, environment),
+        Command::Send { room, to, text, id, replace, create } => {
+            let (json, timeout) = (context.common.json, context.timeout(Some(SEND_TIMEOUT)));
+            if text.as_deref().is_some_and(|text| text.split([' ', '=']).next() == Some("--file")) {
+                print_error("--file is sent as text here; to attach a file, put the option before ROOM");
+            }
+            let send = send::SendOptions { room, to, text, id, replace, create, json, timeout };
+            match &args.files.file {
+                Some(path) => send_file::run(
+                    context.options,
+                    context.trust,
+                    &send,
+                    args.reply_to,
+                    path,
+                    args.files.name.as_deref(),
+                ),
+                None => send::run_reply(context.options, context.trust, send, args.reply_to),
+            }
+        }
+        Command::Search { words, count } => run_search(context, &words, count),
+        Command::Tail { room, from, count, follow, wait, stale, events, until, markdown } => {
+            let (begin, until) = match time_range(from, until.as_deref()) {
+                Ok(range) => range,
+                Err(text) => {
+                    print_error(&text);
+                    return commands::EXIT_USAGE;
+                }
+            };
+            // Scripts rely on the defaults and the format of redirected output, so only a person who is watching is told.
+            if !terminal && std::io::stderr().is_terminal() {
+                if markdown && follow {
+                    print_error(
+                        "following the room until Ctrl-C; to export all of it and exit, use --after 0 --no-follow",
+                    );
+                } else if !markdown && !context.common.json {
+                    print_error("times are in UTC; --json and --markdown also print dates");
+                }
+            }
+            let tail = tail::TailOptions {
+                room,
+                begin,
+                until,
+                markdown,
+                count,
+                follow,
+                wait,
+                stale,
+                events,
+                json: context.common.json,
+                clock: (terminal && !markdown).then(LocalClock::local),
+                style,
+                timeout: context.timeout((!follow).then_some(SEND_TIMEOUT)),
+            };
+            match &args.files.download {
+                Some(directory) => tail::run_with_downloads(context.options, context.trust, tail, directory),
+                None => tail::run(context.options, context.trust, tail),
+            }
+        }
+    }
+}
+
+/// The connection and output settings shared by all subcommands.
+struct Context {
+    options: Options,
+    trust: TlsConnector,
+    common: ExplicitSettings,
+    /// Whether stdout is a terminal.
+    is_terminal: bool,
+    style: Style,
+}
+
+impl Context {
+    /// Returns the `--timeout` value, or `default` if the option is absent. `None` means no limit.
+    fn timeout(&self, default: Option<Duration>) -> Option<Duration> {
+        commands::timeout(self.common.timeout, default)
+    }
+}
+
+fn run_account(command: AccountCommand, given: &ExplicitSettings, environment: &Environment) -> u8 {
+    match accounts::run_own(command, given, environment, commands::timeout(given.timeout, Some(SEND_TIMEOUT))) {
+        Ok(lines) => {
+            let mut out = Output::default();
+            let printed = lines.iter().try_for_each(|line| out.line(line)).and_then(|()| out.flush());
+            printed.map_or_else(|stop| stop.code(), |()| commands::EXIT_OK)
+        }
+        Err((code, text)) => {
+            print_error(&text);
+            code
+        }
+    }
+}
+
+fn run_chat(context: Context, room: Option<String>, environment: Environment) -> u8 {
+    let room = room.unwrap_or_else(|| LOBBY.to_string());
+    let (json, timeout) = (context.common.json, context.timeout(None));
+    // `--json` with redirected output means that a program is reading it, so skip the interactive UI even if stdin is a
+    // terminal.
+    if terminal::is_interactive() && (context.is_terminal || !json) {
+        let history = environment.state_home.map(|home| home.join("syncnet/history"));
+        return terminal::run(context.options, context.trust, room, context.style, history);
+    }
+    let send =
+        send::SendOptions { room, to: Vec::new(), text: None, id: None, replace: None, create: false, json, timeout };
+    send::run(context.options, context.trust, send)
+}
+
+/// Replaces a room name such as `#ops` with the name of the room that it means. The interactive chat does that itself.
+fn resolve_room(context: &Context, command: &mut Command, listing: &mut Option<Listing>) -> Result<(), (u8, String)> {
+    let (name, default_timeout) = match (listing, command) {
+        (Some(Listing::Messages(room, _)), _) => (room, Some(SEND_TIMEOUT)),
+        (_, Command::Send { room, to, .. }) if to.is_empty() => (room, Some(SEND_TIMEOUT)),
+        (_, Command::Tail { room, follow, .. }) => (room, (!*follow).then_some(SEND_TIMEOUT)),
+        (_, Command::Chat { room: Some(room) }) if !terminal::is_interactive() => (room, None),
+        _ => return Ok(()),
+    };
+    *name = listing::resolve_room(&context.options, &context.trust, name.clone(), context.timeout(default_timeout))?;
+    Ok(())
+}
+
+fn run_listing(context: Context, listing: &Listing) -> u8 {
+    let format = match (context.common.json, context.is_terminal) {
+        (true, _) => Format::Json,
+        (false, true) => Format::Terminal(context.style),
+        (false, false) => Format::Piped,
+    };
+    let timeout = context.timeout(Some(SEND_TIMEOUT));
+    listing::run(context.options, context.trust, listing, format, timeout)
+}
+
+fn run_search(context: Context, words: &[String], count: u64) -> u8 {
+    let search = match search::parse_query(words, &LocalClock::local(), jiff::Timestamp::now()) {
+        Ok(search) => search,
+        Err(text) => {
+            print_error(&text);
+            return commands::EXIT_USAGE;
+        }
+    };
+    let clock = context.is_terminal.then(LocalClock::local);
+    let output = search::SearchOutput { count, json: context.common.json, clock, style: context.style };
+    let timeout = context.timeout(Some(SEND_TIMEOUT));
+    search::run(context.options, context.trust, &search, output, timeout)
+}
+
+/// Resolves the start and end of `tail` in the local time zone.
+fn time_range(from: TailStart, until: Option<&str>) -> Result<(tail::StartPosition, Option<u64>), String> {
+    let (clock, now) = (LocalClock::local(), jiff::Timestamp::now());
+    let begin = match from {
+        TailStart::After(seq) => tail::StartPosition::After(seq),
+        TailStart::Last(count) => tail::StartPosition::Last(count),
+        TailStart::Since(text) => tail::StartPosition::Since(clock.parse_option(&text, now, None)?),
+    };
+    let after = if let tail::StartPosition::Since(since) = begin { Some(since) } else { None };
+    let until = until.map(|until| clock.parse_period(until, now, after)).transpose()?.map(|period| period.end - 1);
+    if after.zip(until).is_some_and(|(since, until)| until < since) {
+        return Err("--until is earlier than --since; swap the two times".to_string());
+    }
+    Ok((begin, until))
+}
+
+/// Resolves the servers, user name, TLS trust and client key. Also returns whether the key is a token.
+fn options(args: &Args, environment: &Environment) -> Result<(Options, TlsConnector, bool), String> {
+    let target = Target::resolve(&args.common, environment).map_err(|error| error.0)?;
+    target.warnings.iter().for_each(|warning| print_error(warning));
+    let trust = target.trust().map_err(|error| error.0)?;
+    commands::remembering::keep_up_to_date(&target);
+    // A read-only client claims no name and needs no key.
+    let is_read_only = matches!(args.command, Command::Tail { .. }) || args.listing.is_some();
+    let key =
+        if is_read_only { target.existing_key().map(|key| (key.unwrap_or_default(), None)) } else { target.key() };
+    let (key, warning) = key.map_err(|error| error.0)?;
+    if let Some(warning) = warning {
+        if matches!(args.command, Command::Send { id: Some(_), .. }) {
+            // Without a stored key, the next run would count as a different client and its messages would not be
+            // deduplicated.
+            return Err(format!("{warning}; --id requires a persistent key: set SYNCNET_KEY_FILE to a writable path"));
+        }
+        print_error(&warning);
+    }
+    if target.settings.user.is_none() && !is_read_only {
+        return Err("cannot determine a user name; specify one with -u NAME".to_string());
+    }
+    // Private rooms are visible only to clients that authenticate as a member.
+    let shows_key =
+        is_read_only || matches!(args.command, Command::Search { .. } | Command::Send { create: false, .. });
+    Ok((Options { shows_key, ..target.options(key, "syncnet") }, trust, target.settings.token.is_some()))
+}
