@@ -6,8 +6,9 @@ use super::BackupError;
 use super::manifest::{FileInfo, FileKind};
 use crate::chat::State;
 use crate::limits;
-use crate::protocol::wire::checkpoint::{CheckpointAssembler, TransferHeader};
+use crate::protocol::wire::checkpoint::TransferHeader;
 use crate::storage::log::disk::{Disk, DiskFile, read_with_retry};
+use crate::storage::maintenance::replay::SnapshotDecoder;
 use crate::types::LogIndex;
 
 /// Writes a base from pieces of any size.
@@ -54,26 +55,19 @@ impl<F: DiskFile> BaseWriter<F> {
 pub(super) fn load(disk: &impl Disk, info: &FileInfo) -> Result<(TransferHeader, State), BackupError> {
     let name = info.name();
     let file = disk.open(&name).map_err(BackupError::read(&name))?;
-    let (mut assembler, mut hash) = (Ok(CheckpointAssembler::new()), Sha256::new());
-    let (mut block, mut unparsed) = (Vec::new(), Vec::new());
+    let (mut decoder, mut hash) = (SnapshotDecoder::default(), Sha256::new());
+    let (mut block, mut decoded) = (Vec::new(), Ok(()));
     for offset in (0..info.bytes).step_by(limits::CHECKPOINT_BLOCK_BYTES) {
         block.resize((info.bytes - offset).min(limits::CHECKPOINT_BLOCK_BYTES as u64) as usize, 0);
         read_with_retry(&file, &mut block, offset).map_err(BackupError::read(&name))?;
         hash.update(&block);
         // Keep hashing after a decoding error, because only the hash tells corruption from a newer format.
-        assembler = assembler.and_then(|mut assembler| {
-            unparsed.extend_from_slice(&block);
-            let consumed = assembler.take(&unparsed)?;
-            unparsed.drain(..consumed);
-            Ok(assembler)
-        });
+        decoded = decoded.and_then(|()| decoder.push(&block));
     }
     if hash.finalize()[..] != info.sha256 {
         return Err(BackupError::corrupt(&name, "SHA-256 mismatch"));
     }
-    match assembler.and_then(CheckpointAssembler::finish) {
-        Ok((header, state)) if header.at.index == info.last => Ok((header, state)),
-        Ok(_) => Err(BackupError::corrupt(&name, "the file does not match the manifest")),
-        Err(error) => Err(BackupError::corrupt(&name, error)),
-    }
+    let snapshot =
+        decoded.and_then(|()| decoder.finish(info.last)).map_err(|error| BackupError::corrupt(&name, error))?;
+    snapshot.ok_or_else(|| BackupError::corrupt(&name, "the file does not match the manifest"))
 }

@@ -5,13 +5,14 @@ use super::base::BaseWriter;
 use super::create::next_number;
 use super::manifest::{self, FileInfo, Generation, Manifest};
 use super::pack::{PackReader, PackWriter};
-use super::verify::{NeededFiles, apply, replay_from, verify_generation};
+use super::verify::{NeededFiles, verify_generation};
 use super::{Backup, BackupError, Progress, directory};
 use crate::consensus::message::EntryKind;
 use crate::protocol::wire::backup::encode_entry;
 use crate::protocol::wire::checkpoint::{self, TransferHeader};
 use crate::protocol::wire::entry::timestamps;
 use crate::storage::log::disk::Disk;
+use crate::storage::maintenance::replay::Replay;
 use crate::types::{ClusterId, GroupId, LogIndex, Part};
 
 /// What pruning has dropped.
@@ -112,10 +113,10 @@ fn rebase<D: Disk>(backup: &Backup<D>, pruned: &mut Pruned, progress: Progress<'
     let (start, old) = (pruned.start, backup.generation());
     let invalid = |problem: &str| BackupError::corrupt(manifest::FILE_NAME, problem);
     pruned.entries = start.0 - old.start().0;
-    let mut replay = replay_from(backup.base()?);
+    let mut replay = Replay::from_base(backup.base()?);
     let messages_before = replay.state.messages();
     for (done, entry) in (1..=pruned.entries).zip(backup.entries()) {
-        apply(&mut replay, &entry?).map_err(BackupError::Unusable)?;
+        replay.apply_unindexed(&entry?).map_err(BackupError::Unusable)?;
         progress(done, pruned.entries);
     }
     (pruned.messages, pruned.until_ms) = (replay.state.messages() - messages_before, replay.state.clock().time_ms);

@@ -6,7 +6,6 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt, chown};
 
 use super::manifest::Manifest;
-use super::verify::{apply, replay_from};
 use super::*;
 use crate::chat::command::{Command, LeaderCommand, OpenCommand, Stamp};
 use crate::consensus::message::{Entry, EntryKind};
@@ -75,7 +74,7 @@ impl Server {
 
     fn replay(&self, entries: usize) -> Replay {
         let mut replay = Replay::new();
-        self.log[..entries].iter().for_each(|entry| apply(&mut replay, entry).unwrap());
+        self.log[..entries].iter().for_each(|entry| replay.apply_unindexed(entry).unwrap());
         replay
     }
 }
@@ -137,7 +136,7 @@ fn range(disk: &SimDisk, server: &Server) -> (usize, usize) {
     assert_eq!(problems(disk), [""; 0]);
     let backup = Backup::on(disk.clone()).unwrap();
     let (start, end) = (backup.start().0 as usize, backup.end().index.0 as usize);
-    assert_eq!(replay_from(backup.base().unwrap()).state.digest(), server.replay(start).state.digest());
+    assert_eq!(Replay::from_base(backup.base().unwrap()).state.digest(), server.replay(start).state.digest());
     assert_eq!(backup.entries().map(Result::unwrap).collect::<Vec<_>>(), server.log[start..end]);
     (start, end)
 }
@@ -460,5 +459,28 @@ fn foreign_directories_are_left_alone() {
     // Only root can give a file away.
     if chown(path.join("manifest"), Some(path.metadata().unwrap().uid() + 1), None).is_ok() {
         assert!(WriteLock::for_create(path).unwrap_err().to_string().contains("another user"));
+    }
+}
+
+#[test]
+fn a_base_with_a_valid_hash_must_also_match_its_digest_and_the_manifest() {
+    let server = Server::with_messages(5);
+    let Replay { state, at, chain, .. } = server.replay(8);
+    let load = |digest, last| {
+        let disk = SimDisk::new();
+        let header = TransferHeader { group: GroupId::ROOT, at, chain, digest, members: server.log[0].clone() };
+        let mut writer = base::BaseWriter::create(&disk, 1).unwrap();
+        checkpoint::write(&header, &state, |bytes| writer.write(bytes)).unwrap();
+        base::load(&disk, &writer.finish(last).unwrap()).map(|(_, loaded)| loaded.digest())
+    };
+    assert_eq!(load(state.digest(), at.index).unwrap(), state.digest());
+    for (result, expected) in [
+        (load(state.digest() ^ 1, at.index), "the state does not match the header"),
+        (load(state.digest(), at.index.next()), "the file does not match the manifest"),
+    ] {
+        assert!(
+            matches!(&result, Err(BackupError::Corrupt { problem, .. }) if problem.contains(expected)),
+            "{result:?}"
+        );
     }
 }

@@ -6,9 +6,7 @@ use super::manifest::{self, FileInfo, Generation};
 use super::pack::PackReader;
 use super::{Backup, BackupError, Progress, base};
 use crate::chat::State;
-use crate::consensus::message::Entry;
 use crate::model::FileHash;
-use crate::protocol::wire::checkpoint::TransferHeader;
 use crate::storage::files::{CopyKind, VerifiedReader};
 use crate::storage::log::disk::Disk;
 use crate::storage::maintenance::replay::Replay;
@@ -68,7 +66,7 @@ pub(super) fn verify_generation<D: Disk>(
     let mut problems = Vec::new();
     // After a problem the replay cannot continue, but the remaining files are still checked.
     let base = generation.base.map(|info| base::load(disk, &info)).transpose();
-    let mut replay = base.map(replay_from).map_err(|problem| problems.push(problem)).ok();
+    let mut replay = base.map(Replay::from_base).map_err(|problem| problems.push(problem)).ok();
     replay.iter().for_each(|replay| needed.add_all(&replay.state));
     for (first, pack) in generation.packs_with_first() {
         let mut report = |index: LogIndex| progress(index.0 - start.0, head.index.0 - start.0);
@@ -110,22 +108,12 @@ fn verify_pack(
     let mut reader = PackReader::open(disk, *pack, place)?;
     while let Some(entries) = reader.next_block()? {
         if let Some(replay) = &mut replay {
-            let applied =
-                entries.iter().try_for_each(|entry| apply(replay, entry).map(|()| needed.add_new(&replay.state)));
+            let applied = entries
+                .iter()
+                .try_for_each(|entry| replay.apply_unindexed(entry).map(|()| needed.add_new(&replay.state)));
             applied.map_err(|problem| BackupError::corrupt(&pack.name(), problem))?;
         }
         report(entries.last().map_or(pack.last, |entry| entry.index));
     }
-    Ok(())
-}
-
-pub(super) fn replay_from(base: Option<(TransferHeader, State)>) -> Replay {
-    base.map_or_else(Replay::new, |(header, state)| Replay::at(&header, state, header.at.index, Vec::new()))
-}
-
-/// Applies an entry and drops its room events, which only a server's index needs.
-pub(super) fn apply(replay: &mut Replay, entry: &Entry) -> Result<(), String> {
-    replay.apply(entry)?;
-    replay.pending.clear();
     Ok(())
 }

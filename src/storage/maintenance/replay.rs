@@ -59,6 +59,18 @@ impl Replay {
         Replay { state, at: head.at, chain: head.chain, members: Some(head.members.clone()), indexed, pending, ends }
     }
 
+    /// Starts after a checkpoint whose room events are not needed, or before the first entry if there is none.
+    pub fn from_base(base: Option<(TransferHeader, State)>) -> Replay {
+        base.map_or_else(Replay::new, |(head, state)| Replay::at(&head, state, head.at.index, Vec::new()))
+    }
+
+    /// Like [`Replay::apply`], but drops the room events, which only a server's index needs.
+    pub fn apply_unindexed(&mut self, entry: &Entry) -> Result<(), String> {
+        let applied = self.apply(entry);
+        self.pending.clear();
+        applied
+    }
+
     /// Applies the next entry, or returns the reason why it cannot be applied.
     pub fn apply(&mut self, entry: &Entry) -> Result<(), String> {
         let index = entry.index;
@@ -125,16 +137,33 @@ pub(super) fn decode_snapshot<F: DiskFile>(
         offset: 0,
         text: error.to_string(),
     };
-    let mut assembly = CheckpointAssembler::new();
-    let mut bytes = Vec::new();
+    let mut decoder = SnapshotDecoder::default();
     for block in stream {
-        bytes.extend_from_slice(&block?);
-        let consumed = assembly.take(&bytes).map_err(|error| damaged(&error))?;
-        bytes.drain(..consumed);
+        decoder.push(&block?).map_err(|error| damaged(&error))?;
     }
-    let (head, state) = assembly.finish().map_err(|error| damaged(&error))?;
-    if head.at.index != index || state.applied() != index || state.digest() != head.digest {
-        return Err(damaged(&"the contents do not match the header"));
+    let snapshot = decoder.finish(index).map_err(|error| damaged(&error))?;
+    snapshot.ok_or_else(|| damaged(&"the contents do not match the header"))
+}
+
+/// Decodes a snapshot from blocks of any size, for checkpoint files and for the bases of backups.
+#[derive(Debug, Default)]
+pub(crate) struct SnapshotDecoder {
+    assembler: CheckpointAssembler,
+    /// The start of a row that continues in the next block.
+    unparsed: Vec<u8>,
+}
+
+impl SnapshotDecoder {
+    pub fn push(&mut self, block: &[u8]) -> Result<(), Error> {
+        self.unparsed.extend_from_slice(block);
+        let consumed = self.assembler.take(&self.unparsed)?;
+        self.unparsed.drain(..consumed);
+        Ok(())
     }
-    Ok((head, state))
+
+    /// Returns the snapshot, or `None` if it was not taken at entry `index`. Fails if it is incomplete, or if the index
+    /// or digest of its state differs from that in its header.
+    pub fn finish(self, index: LogIndex) -> Result<Option<(TransferHeader, State)>, Error> {
+        Ok(Some(self.assembler.finish()?).filter(|(head, _)| head.at.index == index))
+    }
 }

@@ -68,13 +68,8 @@ impl Source {
         };
         let mut replay = Replay::new();
         let replayed = base.and_then(|base| {
-            if let Some((head, state)) = base {
-                replay = Replay::at(&head, state, head.at.index, Vec::new());
-            }
-            self.entries_after(replay.at.index).try_for_each(|entry| {
-                replay.pending.clear();
-                replay.apply(&entry?)
-            })
+            replay = Replay::from_base(base);
+            self.entries_after(replay.at.index).try_for_each(|entry| replay.apply_unindexed(&entry?))
         });
         let Replay { state, at, .. } = replay;
         let (time_ms, messages, auth) = (state.clock().time_ms, state.messages(), state.auth());

@@ -25,13 +25,8 @@ struct Table {
 impl Table {
     fn load<D: Disk>(offline: &OfflineDirectory<D>) -> Result<Table, String> {
         let mut log = StoredLog::open(offline)?;
-        let base = log.newest_base()?;
-        let mut replay =
-            base.map_or_else(Replay::new, |(head, state)| Replay::at(&head, state, head.at.index, Vec::new()));
-        for entry in log.entries_after(replay.at.index) {
-            replay.apply(&entry?)?;
-            replay.pending.clear();
-        }
+        let mut replay = Replay::from_base(log.newest_base()?);
+        log.entries_after(replay.at.index).try_for_each(|entry| replay.apply_unindexed(&entry?))?;
         let membership = replay.members.and_then(|entry| decode_membership(&entry.payload));
         let directories = membership.into_iter().flat_map(|it| it.members).map(|member| member.directory);
         let others = directories.filter(|directory| *directory != offline.identity.directory).collect();
