@@ -4,142 +4,233 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The reason why a request or operation was rejected.
-///
-/// The numbers are part of the log, checkpoint and client protocol formats, so new codes go at the end of
-/// `ErrorCode::ALL`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(from = "u32", into = "u32")]
-pub enum ErrorCode {
+/// Defines [`ErrorCode`] from rows of the form `Variant = number, name, message;`.
+macro_rules! error_codes {
+    ($($(#[$doc:meta])* $code:ident = $number:literal, $name:literal, $message:literal;)*) => {
+        /// The reason why a request or operation was rejected.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        #[serde(from = "u32", into = "u32")]
+        pub enum ErrorCode {
+            $($(#[$doc])* $code,)*
+            /// A code from a newer release. Only its number is known.
+            Other(u32),
+        }
+
+        impl From<u32> for ErrorCode {
+            #[deny(unreachable_patterns, reason = "two codes must not share a number")]
+            fn from(number: u32) -> ErrorCode {
+                match number {
+                    $($number => ErrorCode::$code,)*
+                    _ => ErrorCode::Other(number),
+                }
+            }
+        }
+
+        impl ErrorCode {
+            #[cfg(test)]
+            const ALL: &[ErrorCode] = &[$(ErrorCode::$code),*];
+
+            /// Returns the number used in the binary formats.
+            #[must_use]
+            pub fn number(self) -> u32 {
+                match self {
+                    $(ErrorCode::$code => $number,)*
+                    ErrorCode::Other(number) => number,
+                }
+            }
+
+            /// Returns the stable name used in JSON output.
+            #[must_use]
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(ErrorCode::$code => $name,)*
+                    ErrorCode::Other(_) => "unknown",
+                }
+            }
+
+            /// Returns the error message for users: what went wrong and what to do next.
+            #[must_use]
+            pub const fn message(self) -> &'static str {
+                match self {
+                    $(ErrorCode::$code => $message,)*
+                    ErrorCode::Other(_) => {
+                        "rejected with an error code that this version does not know; upgrade the client"
+                    }
+                }
+            }
+        }
+    };
+}
+
+// The numbers are part of the log, checkpoint and client protocol formats. A new code goes at the end.
+error_codes! {
     /// The room does not exist, or the caller cannot see it.
-    NoSuchRoom,
+    NoSuchRoom = 0, "no_such_room", "no such room; check the name or create the room first";
     /// A room with that name already exists.
-    RoomExists,
+    RoomExists = 1, "room_exists", "a room with that name already exists; join it or choose another name";
     /// The user name is in use by a client with a different key.
-    NameTaken,
+    NameTaken = 2, "name_taken",
+        "that name is already in use; choose another, or wait a minute if you were just using it";
     /// The user name is empty, too long, or contains invalid characters.
-    BadName,
+    BadName = 3, "bad_name",
+        "invalid name: it must be 1 to 32 bytes long, must not start with / or -, and must not contain spaces, control \
+         characters or invisible characters";
     /// The room name is empty, too long, or contains invalid characters.
-    BadRoomName,
+    BadRoomName = 4, "bad_room_name",
+        "invalid room name: it must be 1 to 64 bytes long, must not start with / or -, and must not contain spaces, \
+         control characters or invisible characters";
     /// The text is empty.
-    EmptyText,
+    EmptyText = 5, "empty_text", "the text is empty; enter some text to send";
     /// The text is longer than `message_size_max`.
-    TextTooLong,
+    TextTooLong = 6, "text_too_long", "the text is too long; shorten it or split it into several messages";
     /// The text contains control characters or is not valid UTF-8.
-    BadText,
+    BadText = 7, "bad_text", "the text contains control characters or invalid UTF-8; remove them and try again";
     /// The session has not joined the room.
-    NotMember,
+    NotMember = 8, "not_member", "you have not joined that room; join it first";
     /// The operation was sent under a name other than the session's current name.
-    WrongName,
+    WrongName = 9, "wrong_name", "the session's user name has changed; send the request again under the new name";
     /// The session has joined the maximum number of rooms.
-    TooManyRooms,
+    TooManyRooms = 10, "too_many_rooms", "you have joined the maximum number of rooms; leave one first";
     /// The cluster has the maximum number of rooms.
-    RoomsFull,
+    RoomsFull = 11, "rooms_full", "the cluster has reached its room limit; use an existing room or delete one";
     /// The cluster has the maximum number of sessions.
-    SessionsFull,
+    SessionsFull = 12, "sessions_full", "the cluster has reached its session limit; try again later";
     /// The table of idempotency keys is full, or the caller has used up their quota.
-    KeysFull,
+    KeysFull = 13, "keys_full", "your quota of idempotency keys is used up; try again later, or send without a key";
     /// The session has expired or never existed.
-    NoSuchSession,
+    NoSuchSession = 14, "no_such_session", "the session has expired or does not exist; open a new session";
     /// The secret or key does not match the session.
-    WrongSecret,
+    WrongSecret = 15, "wrong_secret", "the session belongs to another client; open a new session";
     /// The command cannot be decoded.
-    Malformed,
+    Malformed = 16, "malformed",
+        "the server cannot decode the request; check that the client and server versions match";
     /// No session is open on this connection.
-    NotOpen,
+    NotOpen = 17, "not_open", "no session is open on this connection; open a session first";
     /// The server is temporarily overloaded.
-    Busy,
+    Busy = 18, "busy", "the server is busy; try again in a moment";
     /// The operation needs a feature level that not all servers support yet.
-    NotYet,
+    NotYet = 19, "not_yet",
+        "not all servers support this feature yet; run `syncnetctl status` to see which need an upgrade";
     /// Authentication is required.
-    LoginNeeded,
+    LoginNeeded = 20, "login_needed",
+        "authentication required: you are not logged in, or your key was revoked or has expired; run `syncnet login`";
     /// The account or key lacks the required permission.
-    NotPermitted,
+    NotPermitted = 21, "not_permitted", "permission denied for this account or key; contact a cluster administrator";
     /// An administrator has suspended the account.
-    Suspended,
+    Suspended = 22, "suspended", "this account is suspended; contact a cluster administrator";
     /// The account does not exist or the password is wrong.
-    WrongPassword,
+    WrongPassword = 23, "wrong_password",
+        "incorrect name or password; try again, or ask an administrator to reset the password";
     /// The password is too short or too long.
-    BadPassword,
+    BadPassword = 24, "bad_password", "invalid password: it must be 8 to 256 bytes long";
     /// The invitation is unknown, used up or expired.
-    BadInvitation,
+    BadInvitation = 25, "bad_invitation",
+        "the invitation code is missing, invalid, used up or expired; ask an administrator for a new one";
     /// The key belongs to another account, or is a token.
-    HasAccount,
+    HasAccount = 26, "has_account",
+        "this key is a token or belongs to another account; run `syncnet logout` or unset SYNCNET_TOKEN";
     /// The account does not exist.
-    NoSuchAccount,
+    NoSuchAccount = 27, "no_such_account",
+        "no such account; check the name (administrators can run `syncnetctl user list`)";
     /// The key or invitation does not exist.
-    NoSuchKey,
+    NoSuchKey = 28, "no_such_key", "no such key or invitation; list the keys or invitations to check the id";
     /// The table of accounts is full, or the caller's network has used up its quota.
-    AccountsFull,
+    AccountsFull = 29, "accounts_full",
+        "the limit of 50000 accounts, or your network's quota, has been reached; ask an administrator to delete unused \
+         accounts";
     /// The caller has exceeded a rate limit.
-    TooFast,
+    TooFast = 30, "too_fast", "too many account changes from you or your network; try again in two minutes";
     /// The caller or the caller's network has used up its session quota.
-    TooManySessions,
+    TooManySessions = 31, "too_many_sessions",
+        "your quota of sessions is used up; close some, or try again after idle sessions have expired";
     /// The caller or the caller's network has used up its room quota.
-    TooManyOwnRooms,
+    TooManyOwnRooms = 32, "too_many_own_rooms",
+        "your quota of rooms is used up; use or delete one of your existing rooms";
     /// The name belongs to an account that the client is not authenticated as.
-    NameOwned,
+    NameOwned = 33, "name_owned",
+        "that name belongs to a registered account; log in if it is yours, or choose another name";
     /// The user is muted in the room.
-    Muted,
+    Muted = 34, "muted", "you are muted in that room; ask one of its moderators to unmute you";
     /// The room is archived and read-only.
-    Archived,
+    Archived = 35, "archived", "the room is archived and read-only; use another room";
     /// The message does not exist or was deleted.
-    NoSuchMessage,
+    NoSuchMessage = 36, "no_such_message", "no such message, or it was deleted; check the message number";
     /// The message belongs to another user or is too old to change.
-    NotAuthor,
+    NotAuthor = 37, "not_author",
+        "you can only change your own messages, within an hour of posting; ask a room moderator for help";
     /// The account has the maximum number of keys.
-    TooManyKeys,
+    TooManyKeys = 38, "too_many_keys",
+        "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`";
     /// The cluster has the maximum number of open invitations.
-    InvitationsFull,
+    InvitationsFull = 39, "invitations_full",
+        "the limit of 4096 open invitations has been reached; revoke some or wait until they expire";
     /// The cluster has the maximum number of network bans.
-    BansFull,
+    BansFull = 40, "bans_full",
+        "the limit of 1024 banned networks has been reached; lift a ban, or replace several with one wider range";
     /// The room or direct message would exceed its member limit.
-    TooManyPeople,
+    TooManyPeople = 41, "too_many_people",
+        "too many members: a direct message can have at most 8 users and a room at most 4096 members; list fewer users \
+         or remove some";
     /// The table of reminders is full, or the caller has used up their quota.
-    RemindersFull,
+    RemindersFull = 42, "reminders_full",
+        "your reminder quota is used up (the cluster allows 1024 in total); stop a reminder by taking or resolving its \
+         message";
     /// The table of deleted messages is full, or the caller has used up their quota.
-    DeletionsFull,
+    DeletionsFull = 43, "deletions_full",
+        "your deletion quota is used up (the cluster allows 262144 in total); wait until retention removes old \
+         messages, or ask a moderator";
     /// There were too many password attempts for the name or from the network.
-    TooManyTries,
+    TooManyTries = 44, "too_many_tries",
+        "too many password attempts for that name or from your network; try again in a minute";
     /// The name used to refer to one of the account's private rooms, but the room was renamed or deleted, or the
     /// account is no longer a member.
-    RoomMoved,
+    RoomMoved = 45, "room_moved",
+        "your private room with that name was renamed or deleted, or you are no longer a member; use a name listed by \
+         /rooms, or run /create to use this name again";
     /// The name could refer to several rooms, and the account has not chosen one.
-    AmbiguousRoom,
+    AmbiguousRoom = 46, "ambiguous_room",
+        "that name matches more than one room; use the NAME~ID form that /rooms lists";
     /// The name is reserved, or looks like an existing name.
-    ConfusableName,
+    ConfusableName = 47, "confusable_name", "that name is reserved or too similar to an existing name; choose another";
     /// The key was revoked, and can never be used for an account again.
-    KeyRevoked,
+    KeyRevoked = 48, "key_revoked",
+        "this key was revoked; delete the key file (~/.local/state/syncnet/key) or unset SYNCNET_TOKEN, and log in \
+         again";
     /// The delay of an escalation is out of range.
-    BadDelay,
+    BadDelay = 49, "bad_delay", "the delay of an escalation must be between 1 second and 24 hours";
     /// A user that the operation names may not read the room.
-    NotReader,
+    NotReader = 50, "not_reader", "one of these users cannot read the room; invite them first";
     /// The account or the cluster has too many notification levels.
-    LevelsFull,
+    LevelsFull = 51, "levels_full", "too many notification levels are set; reset some rooms to the default";
     /// The request refers to a history that the cluster does not have, for example because it was restored.
-    HistoryChanged,
+    HistoryChanged = 52, "history_changed",
+        "this refers to history that the cluster does not have; if it was restored from a backup, open the room again, \
+         and read it by time instead of by message number";
     /// The file or upload does not exist, or the caller cannot see it.
-    NoSuchFile,
+    NoSuchFile = 53, "no_such_file", "no such file: it was deleted or has expired, or its upload was abandoned";
     /// The file is larger than `files.size_max`, or than its reservation.
-    FileTooLarge,
+    FileTooLarge = 54, "file_too_large",
+        "the file is larger than files.size_max; send a smaller file, or ask an administrator to raise the limit";
     /// The file does not fit into the caller's `files.user_quota`.
-    FileQuotaExceeded,
+    FileQuotaExceeded = 55, "file_quota_exceeded",
+        "the file exceeds your quota (files.user_quota); delete some of your messages with files";
     /// The file does not fit into `files.total_quota` or the file table.
-    FilesFull,
+    FilesFull = 56, "files_full",
+        "the file exceeds the cluster's quota (files.total_quota); ask an administrator to delete files or raise it";
     /// The caller or the cluster has the maximum number of uploads in progress.
-    TooManyUploads,
+    TooManyUploads = 57, "too_many_uploads", "too many uploads are in progress; try again when one has finished";
     /// A majority does not have the file, or it differs from the attachment.
-    FileNotStored,
+    FileNotStored = 58, "file_not_stored",
+        "a majority of the servers does not have the file yet; finish the upload first";
     /// This server, or so many others that no majority remains, cannot store the file.
-    FileDiskFull,
+    FileDiskFull = 59, "file_disk_full",
+        "the servers have no disk space for the file; ask an administrator to free some";
     /// No reachable server has an intact copy of the file.
-    FileUnavailable,
+    FileUnavailable = 60, "file_unavailable", "no reachable server has an intact copy of the file; try again later";
     /// The transaction to move or delete a room was aborted.
-    Aborted,
+    Aborted = 61, "aborted", "the transaction was aborted, and the room is unchanged; the server log has the cause";
     /// The room, or the cluster, has no space for another pinned message.
-    PinsFull,
-    /// A code from a newer release. Only its number is known.
-    Other(u32),
+    PinsFull = 62, "pins_full", "too many messages are pinned, at most 50 per room; unpin one first";
 }
 
 impl From<ErrorCode> for u32 {
@@ -148,89 +239,7 @@ impl From<ErrorCode> for u32 {
     }
 }
 
-impl From<u32> for ErrorCode {
-    fn from(number: u32) -> ErrorCode {
-        ErrorCode::ALL.get(number as usize).copied().unwrap_or(ErrorCode::Other(number))
-    }
-}
-
 impl ErrorCode {
-    /// All known codes, indexed by number.
-    const ALL: [ErrorCode; 63] = [
-        ErrorCode::NoSuchRoom,
-        ErrorCode::RoomExists,
-        ErrorCode::NameTaken,
-        ErrorCode::BadName,
-        ErrorCode::BadRoomName,
-        ErrorCode::EmptyText,
-        ErrorCode::TextTooLong,
-        ErrorCode::BadText,
-        ErrorCode::NotMember,
-        ErrorCode::WrongName,
-        ErrorCode::TooManyRooms,
-        ErrorCode::RoomsFull,
-        ErrorCode::SessionsFull,
-        ErrorCode::KeysFull,
-        ErrorCode::NoSuchSession,
-        ErrorCode::WrongSecret,
-        ErrorCode::Malformed,
-        ErrorCode::NotOpen,
-        ErrorCode::Busy,
-        ErrorCode::NotYet,
-        ErrorCode::LoginNeeded,
-        ErrorCode::NotPermitted,
-        ErrorCode::Suspended,
-        ErrorCode::WrongPassword,
-        ErrorCode::BadPassword,
-        ErrorCode::BadInvitation,
-        ErrorCode::HasAccount,
-        ErrorCode::NoSuchAccount,
-        ErrorCode::NoSuchKey,
-        ErrorCode::AccountsFull,
-        ErrorCode::TooFast,
-        ErrorCode::TooManySessions,
-        ErrorCode::TooManyOwnRooms,
-        ErrorCode::NameOwned,
-        ErrorCode::Muted,
-        ErrorCode::Archived,
-        ErrorCode::NoSuchMessage,
-        ErrorCode::NotAuthor,
-        ErrorCode::TooManyKeys,
-        ErrorCode::InvitationsFull,
-        ErrorCode::BansFull,
-        ErrorCode::TooManyPeople,
-        ErrorCode::RemindersFull,
-        ErrorCode::DeletionsFull,
-        ErrorCode::TooManyTries,
-        ErrorCode::RoomMoved,
-        ErrorCode::AmbiguousRoom,
-        ErrorCode::ConfusableName,
-        ErrorCode::KeyRevoked,
-        ErrorCode::BadDelay,
-        ErrorCode::NotReader,
-        ErrorCode::LevelsFull,
-        ErrorCode::HistoryChanged,
-        ErrorCode::NoSuchFile,
-        ErrorCode::FileTooLarge,
-        ErrorCode::FileQuotaExceeded,
-        ErrorCode::FilesFull,
-        ErrorCode::TooManyUploads,
-        ErrorCode::FileNotStored,
-        ErrorCode::FileDiskFull,
-        ErrorCode::FileUnavailable,
-        ErrorCode::Aborted,
-        ErrorCode::PinsFull,
-    ];
-
-    /// Returns the number used in the binary formats.
-    #[must_use]
-    pub fn number(self) -> u32 {
-        match self {
-            ErrorCode::Other(number) => number,
-            known => ErrorCode::ALL.iter().position(|code| *code == known).map_or(u32::MAX, |number| number as u32),
-        }
-    }
-
     /// Returns the closest equivalent among the codes of the first release, for use with older clients and at that
     /// release's feature level.
     #[must_use]
@@ -254,215 +263,6 @@ impl ErrorCode {
     pub fn is_name_conflict(self) -> bool {
         matches!(self, ErrorCode::NameTaken | ErrorCode::NameOwned)
     }
-
-    /// Returns the stable name used in JSON output.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            ErrorCode::NoSuchRoom => "no_such_room",
-            ErrorCode::RoomExists => "room_exists",
-            ErrorCode::NameTaken => "name_taken",
-            ErrorCode::BadName => "bad_name",
-            ErrorCode::BadRoomName => "bad_room_name",
-            ErrorCode::EmptyText => "empty_text",
-            ErrorCode::TextTooLong => "text_too_long",
-            ErrorCode::BadText => "bad_text",
-            ErrorCode::NotMember => "not_member",
-            ErrorCode::WrongName => "wrong_name",
-            ErrorCode::TooManyRooms => "too_many_rooms",
-            ErrorCode::RoomsFull => "rooms_full",
-            ErrorCode::SessionsFull => "sessions_full",
-            ErrorCode::KeysFull => "keys_full",
-            ErrorCode::NoSuchSession => "no_such_session",
-            ErrorCode::WrongSecret => "wrong_secret",
-            ErrorCode::Malformed => "malformed",
-            ErrorCode::NotOpen => "not_open",
-            ErrorCode::Busy => "busy",
-            ErrorCode::NotYet => "not_yet",
-            ErrorCode::LoginNeeded => "login_needed",
-            ErrorCode::NotPermitted => "not_permitted",
-            ErrorCode::Suspended => "suspended",
-            ErrorCode::WrongPassword => "wrong_password",
-            ErrorCode::BadPassword => "bad_password",
-            ErrorCode::BadInvitation => "bad_invitation",
-            ErrorCode::HasAccount => "has_account",
-            ErrorCode::NoSuchAccount => "no_such_account",
-            ErrorCode::NoSuchKey => "no_such_key",
-            ErrorCode::AccountsFull => "accounts_full",
-            ErrorCode::TooFast => "too_fast",
-            ErrorCode::TooManySessions => "too_many_sessions",
-            ErrorCode::TooManyOwnRooms => "too_many_own_rooms",
-            ErrorCode::NameOwned => "name_owned",
-            ErrorCode::Muted => "muted",
-            ErrorCode::Archived => "archived",
-            ErrorCode::NoSuchMessage => "no_such_message",
-            ErrorCode::NotAuthor => "not_author",
-            ErrorCode::TooManyKeys => "too_many_keys",
-            ErrorCode::InvitationsFull => "invitations_full",
-            ErrorCode::BansFull => "bans_full",
-            ErrorCode::TooManyPeople => "too_many_people",
-            ErrorCode::RemindersFull => "reminders_full",
-            ErrorCode::DeletionsFull => "deletions_full",
-            ErrorCode::TooManyTries => "too_many_tries",
-            ErrorCode::RoomMoved => "room_moved",
-            ErrorCode::AmbiguousRoom => "ambiguous_room",
-            ErrorCode::ConfusableName => "confusable_name",
-            ErrorCode::KeyRevoked => "key_revoked",
-            ErrorCode::BadDelay => "bad_delay",
-            ErrorCode::NotReader => "not_reader",
-            ErrorCode::LevelsFull => "levels_full",
-            ErrorCode::HistoryChanged => "history_changed",
-            ErrorCode::NoSuchFile => "no_such_file",
-            ErrorCode::FileTooLarge => "file_too_large",
-            ErrorCode::FileQuotaExceeded => "file_quota_exceeded",
-            ErrorCode::FilesFull => "files_full",
-            ErrorCode::TooManyUploads => "too_many_uploads",
-            ErrorCode::FileNotStored => "file_not_stored",
-            ErrorCode::FileDiskFull => "file_disk_full",
-            ErrorCode::FileUnavailable => "file_unavailable",
-            ErrorCode::Aborted => "aborted",
-            ErrorCode::PinsFull => "pins_full",
-            ErrorCode::Other(_) => "unknown",
-        }
-    }
-
-    /// Returns the error message for users: what went wrong and what to do next.
-    #[must_use]
-    pub const fn message(self) -> &'static str {
-        match self {
-            ErrorCode::NoSuchRoom => "no such room; check the name or create the room first",
-            ErrorCode::RoomExists => "a room with that name already exists; join it or choose another name",
-            ErrorCode::NameTaken => {
-                "that name is already in use; choose another, or wait a minute if you were just using it"
-            }
-            ErrorCode::BadName => {
-                "invalid name: it must be 1 to 32 bytes long, must not start with / or -, and must not \
-                     contain spaces, control characters or invisible characters"
-            }
-            ErrorCode::BadRoomName => {
-                "invalid room name: it must be 1 to 64 bytes long, must not start with / or -, and must not \
-                     contain spaces, control characters or invisible characters"
-            }
-            ErrorCode::EmptyText => "the text is empty; enter some text to send",
-            ErrorCode::TextTooLong => "the text is too long; shorten it or split it into several messages",
-            ErrorCode::BadText => "the text contains control characters or invalid UTF-8; remove them and try again",
-            ErrorCode::NotMember => "you have not joined that room; join it first",
-            ErrorCode::WrongName => "the session's user name has changed; send the request again under the new name",
-            ErrorCode::TooManyRooms => "you have joined the maximum number of rooms; leave one first",
-            ErrorCode::RoomsFull => "the cluster has reached its room limit; use an existing room or delete one",
-            ErrorCode::SessionsFull => "the cluster has reached its session limit; try again later",
-            ErrorCode::KeysFull => "your quota of idempotency keys is used up; try again later, or send without a key",
-            ErrorCode::NoSuchSession => "the session has expired or does not exist; open a new session",
-            ErrorCode::WrongSecret => "the session belongs to another client; open a new session",
-            ErrorCode::Malformed => {
-                "the server cannot decode the request; check that the client and server versions match"
-            }
-            ErrorCode::NotOpen => "no session is open on this connection; open a session first",
-            ErrorCode::Busy => "the server is busy; try again in a moment",
-            ErrorCode::NotYet => {
-                "not all servers support this feature yet; run `syncnetctl status` to see which need an upgrade"
-            }
-            ErrorCode::LoginNeeded => {
-                "authentication required: you are not logged in, or your key was revoked or has expired; \
-                     run `syncnet login`"
-            }
-            ErrorCode::NotPermitted => "permission denied for this account or key; contact a cluster administrator",
-            ErrorCode::Suspended => "this account is suspended; contact a cluster administrator",
-            ErrorCode::WrongPassword => {
-                "incorrect name or password; try again, or ask an administrator to reset the password"
-            }
-            ErrorCode::BadPassword => "invalid password: it must be 8 to 256 bytes long",
-            ErrorCode::BadInvitation => {
-                "the invitation code is missing, invalid, used up or expired; ask an administrator for a new one"
-            }
-            ErrorCode::HasAccount => {
-                "this key is a token or belongs to another account; run `syncnet logout` or unset \
-                     SYNCNET_TOKEN"
-            }
-            ErrorCode::NoSuchAccount => {
-                "no such account; check the name (administrators can run `syncnetctl user list`)"
-            }
-            ErrorCode::NoSuchKey => "no such key or invitation; list the keys or invitations to check the id",
-            ErrorCode::AccountsFull => {
-                "the limit of 50000 accounts, or your network's quota, has been reached; ask an \
-                     administrator to delete unused accounts"
-            }
-            ErrorCode::TooFast => "too many account changes from you or your network; try again in two minutes",
-            ErrorCode::TooManySessions => {
-                "your quota of sessions is used up; close some, or try again after idle sessions have expired"
-            }
-            ErrorCode::TooManyOwnRooms => "your quota of rooms is used up; use or delete one of your existing rooms",
-            ErrorCode::NameOwned => {
-                "that name belongs to a registered account; log in if it is yours, or choose another name"
-            }
-            ErrorCode::Muted => "you are muted in that room; ask one of its moderators to unmute you",
-            ErrorCode::Archived => "the room is archived and read-only; use another room",
-            ErrorCode::NoSuchMessage => "no such message, or it was deleted; check the message number",
-            ErrorCode::NotAuthor => {
-                "you can only change your own messages, within an hour of posting; ask a room moderator for help"
-            }
-            ErrorCode::TooManyKeys => {
-                "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`"
-            }
-            ErrorCode::InvitationsFull => {
-                "the limit of 4096 open invitations has been reached; revoke some or wait until they expire"
-            }
-            ErrorCode::BansFull => {
-                "the limit of 1024 banned networks has been reached; lift a ban, or replace several with \
-                     one wider range"
-            }
-            ErrorCode::TooManyPeople => {
-                "too many members: a direct message can have at most 8 users and a room at most 4096 \
-                     members; list fewer users or remove some"
-            }
-            ErrorCode::RemindersFull => {
-                "your reminder quota is used up (the cluster allows 1024 in total); stop a reminder by taking or \
-                 resolving its message"
-            }
-            ErrorCode::DeletionsFull => {
-                "your deletion quota is used up (the cluster allows 262144 in total); wait until retention \
-                     removes old messages, or ask a moderator"
-            }
-            ErrorCode::TooManyTries => {
-                "too many password attempts for that name or from your network; try again in a minute"
-            }
-            ErrorCode::RoomMoved => {
-                "your private room with that name was renamed or deleted, or you are no longer a member; use a \
-                 name listed by /rooms, or run /create to use this name again"
-            }
-            ErrorCode::AmbiguousRoom => "that name matches more than one room; use the NAME~ID form that /rooms lists",
-            ErrorCode::ConfusableName => "that name is reserved or too similar to an existing name; choose another",
-            ErrorCode::BadDelay => "the delay of an escalation must be between 1 second and 24 hours",
-            ErrorCode::NotReader => "one of these users cannot read the room; invite them first",
-            ErrorCode::LevelsFull => "too many notification levels are set; reset some rooms to the default",
-            ErrorCode::KeyRevoked => {
-                "this key was revoked; delete the key file (~/.local/state/syncnet/key) or unset SYNCNET_TOKEN, and log in again"
-            }
-            ErrorCode::HistoryChanged => {
-                "this refers to history that the cluster does not have; if it was restored from a backup, open the room \
-                 again, and read it by time instead of by message number"
-            }
-            ErrorCode::NoSuchFile => "no such file: it was deleted or has expired, or its upload was abandoned",
-            ErrorCode::FileTooLarge => {
-                "the file is larger than files.size_max; send a smaller file, or ask an administrator to raise the limit"
-            }
-            ErrorCode::FileQuotaExceeded => {
-                "the file exceeds your quota (files.user_quota); delete some of your messages with files"
-            }
-            ErrorCode::FilesFull => {
-                "the file exceeds the cluster's quota (files.total_quota); ask an administrator to delete files or raise it"
-            }
-            ErrorCode::TooManyUploads => "too many uploads are in progress; try again when one has finished",
-            ErrorCode::FileNotStored => "a majority of the servers does not have the file yet; finish the upload first",
-            ErrorCode::FileDiskFull => "the servers have no disk space for the file; ask an administrator to free some",
-            ErrorCode::FileUnavailable => "no reachable server has an intact copy of the file; try again later",
-            ErrorCode::Aborted => {
-                "the transaction was aborted, and the room is unchanged; the server log has the cause"
-            }
-            ErrorCode::PinsFull => "too many messages are pinned, at most 50 per room; unpin one first",
-            ErrorCode::Other(_) => "rejected with an error code that this version does not know; upgrade the client",
-        }
-    }
 }
 
 impl fmt::Display for ErrorCode {
@@ -478,7 +278,7 @@ mod tests {
 
     #[test]
     fn codes_keep_their_numbers() {
-        for (number, code) in (0..).zip(ErrorCode::ALL) {
+        for (number, &code) in (0..).zip(ErrorCode::ALL) {
             assert_eq!((code.number(), ErrorCode::from(number)), (number, code));
         }
         assert_eq!((ErrorCode::NoSuchRoom.number(), ErrorCode::Busy.number()), (0, 18));
