@@ -1,8 +1,8 @@
 //! The data model of the chat: requests, operations, responses and events as plain values, without I/O.
 //!
-//! This module knows nothing about encodings. Each protocol converts between bytes and these values, the log and the
-//! checkpoints have their own formats, and the chat rules are in [`chat`](crate::chat). It depends only on the utility
-//! modules.
+//! This module numbers operations and error codes, but encodes nothing. Each protocol converts between bytes and these
+//! values, the log and the checkpoints have their own formats, and the chat rules are in [`chat`](crate::chat). It
+//! depends only on the utility modules.
 //!
 //! - [`Request`] and [`Response`]: what a client and a server send to each other.
 //! - [`Operation`]: a replicated operation in a session, sent as one kind of request.
@@ -71,6 +71,7 @@ pub use membership::{ChangeError, ChangeRecord, Member, MemberAddress, MemberCha
 pub use name::Name;
 pub use notice::Notice;
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
+pub(crate) use operation::{OperationKind, RoomUse, Weight};
 pub(crate) use reply::with_reply_tag;
 pub use report::{AlertGroup, GroupMember, Report};
 pub use request::{Request, StartAt, StopAt};

@@ -16,7 +16,7 @@ pub struct IdempotencyKey(pub [u8; 16]);
 
 /// A replicated operation. It is applied exactly once and produces an [`Outcome`](super::Outcome).
 ///
-/// After you add a variant, the compiler points out where to add its feature level, encoding, validation and effect.
+/// After you add a variant, the compiler points out where to add its properties, encoding, validation and effect.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Operation<'a> {
     /// Posts a text message. If the same client key has already posted with the idempotency key `dedup`, the message is
@@ -118,54 +118,162 @@ pub enum Operation<'a> {
     },
 }
 
-impl Operation<'_> {
-    /// Returns the feature level that the cluster needs in order to apply this operation.
-    #[must_use]
-    pub fn level(&self) -> FeatureLevel {
-        match self {
-            Operation::Post { .. }
-            | Operation::Create { .. }
-            | Operation::Join { .. }
-            | Operation::Leave { .. }
-            | Operation::Topic { .. }
-            | Operation::Rename { .. }
-            | Operation::Close => FeatureLevel::RELEASED,
-            Operation::Notify { .. } => FeatureLevel(4),
-            Operation::ReserveFile { .. } | Operation::PostFile { .. } | Operation::CancelFile { .. } => {
-                FeatureLevel::FILES
-            }
-            Operation::Report { .. }
-            | Operation::SetNotificationLevel { .. }
-            | Operation::SetEscalation { .. }
-            | Operation::Amend { amendment: Amendment::Released, .. } => FeatureLevel::NOTIFICATIONS,
-            Operation::Amend { amendment: Amendment::Pinned(_), .. } => FeatureLevel::PINS,
-            Operation::Gather { .. } | Operation::Place { .. } | Operation::Change { .. } | Operation::Amend { .. } => {
-                FeatureLevel(5)
+/// How an operation counts against the rate limit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Weight {
+    /// As one short message.
+    Minimal,
+    /// As a message of its encoded size.
+    Message,
+    /// As a change, which every client has to process.
+    Change,
+    /// As a change or as a message of its encoded size, whichever is more.
+    SizedChange,
+}
+
+/// The room id that an operation carries, and what for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RoomUse {
+    None,
+    /// The operation concerns presence in the room, or adds nothing to its history.
+    Reference(RoomId),
+    /// The operation adds to the room's history, so the room's home orders it.
+    History(RoomId),
+}
+
+/// Defines [`OperationKind`] and one method of [`Operation`] per column. A row starts with the variant, the fields that
+/// its columns use, and its kind number.
+macro_rules! operations {
+    ($(
+        $variant:ident { $($field:ident),* } = $number:literal, level: $level:expr,
+        weight: $weight:ident, needs_name: $needs_name:literal, room: $room:expr, text_bytes: $text_bytes:expr;
+    )*) => {
+        /// An [`Operation`] without its fields. The discriminant is its command kind on the wire and in the log.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[repr(u16)]
+        pub(crate) enum OperationKind {
+            $($variant = $number,)*
+        }
+
+        impl OperationKind {
+            pub(crate) const fn from_number(number: u16) -> Option<OperationKind> {
+                match number {
+                    $($number => Some(OperationKind::$variant),)*
+                    _ => None,
+                }
             }
         }
-    }
 
+        #[expect(unused_variables, reason = "each column uses only some of its row's fields")]
+        impl Operation<'_> {
+            pub(crate) fn kind(&self) -> OperationKind {
+                match self {
+                    $(Operation::$variant { $($field,)* .. } => OperationKind::$variant,)*
+                }
+            }
+
+            /// Returns the feature level that the cluster needs in order to apply this operation.
+            #[must_use]
+            pub fn level(&self) -> FeatureLevel {
+                match self {
+                    $(Operation::$variant { $($field,)* .. } => $level,)*
+                }
+            }
+
+            pub(crate) fn weight(&self) -> Weight {
+                match self {
+                    $(Operation::$variant { $($field,)* .. } => Weight::$weight,)*
+                }
+            }
+
+            /// Returns whether the session must hold its name. Renaming and closing do not require that, so that a
+            /// session that has lost its name can recover.
+            pub(crate) fn needs_name(&self) -> bool {
+                match self {
+                    $(Operation::$variant { $($field,)* .. } => $needs_name,)*
+                }
+            }
+
+            pub(crate) fn room_use(&self) -> RoomUse {
+                match self {
+                    $(Operation::$variant { $($field,)* .. } => $room,)*
+                }
+            }
+
+            /// Returns the approximate size of the texts, which counts against the limits of a client's outbox.
+            pub(crate) fn text_bytes(&self) -> usize {
+                match self {
+                    $(Operation::$variant { $($field,)* .. } => $text_bytes,)*
+                }
+            }
+        }
+    };
+}
+
+// A number must never change or be reused. `protocol::wire::command` has those of the other commands.
+operations! {
+    Post { room, text } = 1, level: FeatureLevel::RELEASED,
+        weight: Message, needs_name: true, room: RoomUse::History(*room), text_bytes: text.len();
+    Create { room } = 2, level: FeatureLevel::RELEASED,
+        weight: Change, needs_name: true, room: RoomUse::None, text_bytes: room.shown.len();
+    Join { room } = 3, level: FeatureLevel::RELEASED,
+        weight: Change, needs_name: true, room: RoomUse::None, text_bytes: room.shown.len();
+    Leave { room } = 4, level: FeatureLevel::RELEASED,
+        weight: Change, needs_name: true, room: RoomUse::Reference(*room), text_bytes: 0;
+    Topic { room, text } = 5, level: FeatureLevel::RELEASED,
+        weight: Change, needs_name: true, room: RoomUse::History(*room), text_bytes: text.len();
+    Rename { name } = 6, level: FeatureLevel::RELEASED,
+        weight: Change, needs_name: false, room: RoomUse::None, text_bytes: name.shown.len();
+    Close {} = 8, level: FeatureLevel::RELEASED,
+        weight: Minimal, needs_name: false, room: RoomUse::None, text_bytes: 0;
+    Notify { room, notice } = 9, level: FeatureLevel(4),
+        weight: Message, needs_name: true, room: RoomUse::History(*room), text_bytes: notice.len();
+    Gather { people } = 10, level: FeatureLevel(5),
+        weight: Change, needs_name: true, room: RoomUse::None, text_bytes: name_bytes(people);
+    Place { room } = 11, level: FeatureLevel(5),
+        weight: Change, needs_name: true, room: RoomUse::History(*room), text_bytes: 0;
+    Change { room } = 12, level: FeatureLevel(5),
+        weight: Change, needs_name: true, room: RoomUse::History(*room), text_bytes: 0;
+    Amend { room, amendment } = 13, level: amendment_level(amendment),
+        weight: Change, needs_name: true, room: RoomUse::History(*room),
+        text_bytes: if let Amendment::Text(text) = amendment { text.len() } else { 0 };
+    Report { room, notice } = 20, level: FeatureLevel::NOTIFICATIONS,
+        weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: notice.len();
+    SetNotificationLevel { room } = 21, level: FeatureLevel::NOTIFICATIONS,
+        weight: SizedChange, needs_name: true, room: RoomUse::Reference(*room), text_bytes: 0;
+    SetEscalation { room, users } = 22, level: FeatureLevel::NOTIFICATIONS,
+        weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: name_bytes(users);
+    ReserveFile { room } = 23, level: FeatureLevel::FILES,
+        weight: SizedChange, needs_name: true, room: RoomUse::Reference(*room), text_bytes: 0;
+    PostFile { room, notice } = 24, level: FeatureLevel::FILES,
+        weight: SizedChange, needs_name: true, room: RoomUse::History(*room), text_bytes: notice.len();
+    CancelFile {} = 25, level: FeatureLevel::FILES,
+        weight: SizedChange, needs_name: false, room: RoomUse::None, text_bytes: 0;
+}
+
+fn amendment_level(amendment: &Amendment<'_>) -> FeatureLevel {
+    match amendment {
+        Amendment::Text(_)
+        | Amendment::Deleted
+        | Amendment::Reaction(..)
+        | Amendment::Taken
+        | Amendment::Settled
+        | Amendment::Reminder { .. } => FeatureLevel(5),
+        Amendment::Released => FeatureLevel::NOTIFICATIONS,
+        Amendment::Pinned(_) => FeatureLevel::PINS,
+    }
+}
+
+fn name_bytes(names: &[Name]) -> usize {
+    names.iter().map(|name| name.shown.len()).sum()
+}
+
+impl Operation<'_> {
     /// Returns the room id that the operation carries, if any.
     pub(crate) fn room_id(&self) -> Option<RoomId> {
-        match *self {
-            Operation::Post { room, .. }
-            | Operation::Notify { room, .. }
-            | Operation::Leave { room }
-            | Operation::Topic { room, .. }
-            | Operation::Place { room, .. }
-            | Operation::Change { room, .. }
-            | Operation::Amend { room, .. }
-            | Operation::Report { room, .. }
-            | Operation::SetNotificationLevel { room, .. }
-            | Operation::ReserveFile { room, .. }
-            | Operation::PostFile { room, .. }
-            | Operation::SetEscalation { room, .. } => Some(room),
-            Operation::Create { .. }
-            | Operation::Join { .. }
-            | Operation::Rename { .. }
-            | Operation::Gather { .. }
-            | Operation::CancelFile { .. }
-            | Operation::Close => None,
+        match self.room_use() {
+            RoomUse::Reference(room) | RoomUse::History(room) => Some(room),
+            RoomUse::None => None,
         }
     }
 

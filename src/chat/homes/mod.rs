@@ -15,7 +15,7 @@ pub(crate) use transactions::{Outcomes, Transaction, Transactions};
 
 use super::Room;
 use crate::limits;
-use crate::model::{Operation, Privacy, RoomChange, RoomOrdering};
+use crate::model::{Operation, Privacy, RoomChange, RoomOrdering, RoomUse};
 use crate::types::{LogIndex, RoomId, ServerId};
 
 /// What decides the [`Route`] of an operation.
@@ -31,26 +31,10 @@ pub(crate) enum Target {
 
 impl Target {
     pub fn of(operation: &Operation<'_>) -> Target {
-        match *operation {
-            Operation::Change { room, change: RoomChange::Deleted } => Target::Deletion(room),
-            Operation::Post { room, .. }
-            | Operation::Notify { room, .. }
-            | Operation::Report { room, .. }
-            | Operation::PostFile { room, .. }
-            | Operation::Amend { room, .. }
-            | Operation::Topic { room, .. }
-            | Operation::Place { room, .. }
-            | Operation::Change { room, .. }
-            | Operation::SetEscalation { room, .. } => Target::Room(room),
-            Operation::Create { .. }
-            | Operation::Gather { .. }
-            | Operation::Join { .. }
-            | Operation::Leave { .. }
-            | Operation::Rename { .. }
-            | Operation::Close
-            | Operation::SetNotificationLevel { .. }
-            | Operation::ReserveFile { .. }
-            | Operation::CancelFile { .. } => Target::Cluster,
+        match (operation, operation.room_use()) {
+            (Operation::Change { room, change: RoomChange::Deleted }, _) => Target::Deletion(*room),
+            (_, RoomUse::History(room)) => Target::Room(room),
+            (_, RoomUse::Reference(_) | RoomUse::None) => Target::Cluster,
         }
     }
 }

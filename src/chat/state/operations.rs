@@ -67,7 +67,7 @@ impl State {
         let author = Author::of(principal, session);
         let mentions = operation.ok().and_then(|(.., mentions)| mentions);
         let operation = operation.and_then(|(user, operation, _)| {
-            if !named && needs_name(operation) {
+            if !named && operation.needs_name() {
                 Err(ErrorCode::NameTaken)
             } else if *user != *session.name.shown {
                 Err(ErrorCode::WrongName)
@@ -87,7 +87,7 @@ impl State {
                     Principal::Account(account, _)
                         if self.auth != AuthMode::Open
                             && account.name.folded != session.name.folded
-                            && needs_name(operation) =>
+                            && operation.needs_name() =>
                     {
                         Err(ErrorCode::WrongName)
                     }
@@ -358,29 +358,6 @@ fn authorize_operation<'a>(
         Operation::Leave { .. } | Operation::CancelFile { .. } | Operation::Close => return Ok(()),
     };
     authorize(auth, principal, permission)
-}
-
-/// Returns whether an operation requires the session to hold its name. Renaming and closing do not, so that a session
-/// that has lost its name can recover.
-fn needs_name(operation: &Operation<'_>) -> bool {
-    match operation {
-        Operation::Post { .. }
-        | Operation::Notify { .. }
-        | Operation::Create { .. }
-        | Operation::Join { .. }
-        | Operation::Leave { .. }
-        | Operation::Topic { .. }
-        | Operation::Gather { .. }
-        | Operation::Place { .. }
-        | Operation::Change { .. }
-        | Operation::Amend { .. }
-        | Operation::Report { .. }
-        | Operation::SetNotificationLevel { .. }
-        | Operation::ReserveFile { .. }
-        | Operation::PostFile { .. }
-        | Operation::SetEscalation { .. } => true,
-        Operation::Rename { .. } | Operation::CancelFile { .. } | Operation::Close => false,
-    }
 }
 
 pub(super) fn room_outcome(room: &Room, created: bool) -> Outcome {

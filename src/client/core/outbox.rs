@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use super::calls::{DeliveryStatus, Ticket};
 use crate::limits;
-use crate::model::{Amendment, Operation, OperationHeader, Outcome, SequencedOperation};
+use crate::model::{Operation, OperationHeader, Outcome, SequencedOperation};
 use crate::types::{ClientSeq, Lamport, SessionId, Tick};
 
 /// A command with a sequence number. It was sent, or is about to be.
@@ -78,7 +78,7 @@ impl Outbox {
     /// Returns the text size of the oldest unacknowledged command.
     #[must_use]
     pub fn first_bytes(&self) -> usize {
-        self.sent.front().map_or(0, |sent| text_bytes(&sent.submission.act))
+        self.sent.front().map_or(0, |sent| sent.submission.act.text_bytes())
     }
 
     /// Returns the highest sequence number up to which all outcomes are known.
@@ -95,7 +95,7 @@ impl Outbox {
 
     /// Appends a command. The caller is responsible for checking capacity.
     pub fn push(&mut self, ticket: Ticket, operation: Operation<'static>, deadline: Option<Tick>) {
-        self.waiting_bytes += text_bytes(&operation);
+        self.waiting_bytes += operation.text_bytes();
         self.earliest = earlier(self.earliest, deadline);
         self.waiting.push_back(Submission { ticket, act: operation, deadline });
     }
@@ -132,7 +132,7 @@ impl Outbox {
     /// Assigns a sequence number to the first waiting command, if it can be sent.
     fn number_next(&mut self, name: &str) -> Option<()> {
         let first = self.waiting.front()?;
-        let bytes = text_bytes(&first.act);
+        let bytes = first.act.text_bytes();
         // Each command includes the user's name, so wait until a pending rename has finished. Receiving its outcome is
         // not enough: the name only changes once all earlier outcomes have arrived too.
         let last = self.sent.back();
@@ -163,7 +163,7 @@ impl Outbox {
         self.sent.front()?.outcome.as_ref()?;
         let sent = self.sent.pop_front()?;
         self.cursor = self.cursor.saturating_sub(1);
-        self.sent_bytes -= text_bytes(&sent.submission.act);
+        self.sent_bytes -= sent.submission.act.text_bytes();
         Some(Finished {
             ticket: sent.submission.ticket,
             seq: sent.seq,
@@ -196,7 +196,7 @@ impl Outbox {
     pub(super) fn withdraw(&mut self, ticket: Ticket) -> bool {
         let at = self.waiting.iter().position(|submission| submission.ticket == ticket);
         if let Some(submission) = at.and_then(|at| self.waiting.remove(at)) {
-            self.waiting_bytes -= text_bytes(&submission.act);
+            self.waiting_bytes -= submission.act.text_bytes();
         }
         self.sent.iter().all(|sent| sent.submission.ticket != ticket)
     }
@@ -227,7 +227,7 @@ impl Outbox {
         }
         self.waiting.retain(|submission| {
             if is_due(submission) {
-                self.waiting_bytes -= text_bytes(&submission.act);
+                self.waiting_bytes -= submission.act.text_bytes();
                 expired.push((submission.ticket, unsent));
             }
             !is_due(submission)
@@ -240,29 +240,6 @@ impl Outbox {
 
 fn earlier(a: Option<Tick>, b: Option<Tick>) -> Option<Tick> {
     [a, b].into_iter().flatten().min()
-}
-
-/// Returns the approximate memory size of an operation.
-fn text_bytes(operation: &Operation<'_>) -> usize {
-    match operation {
-        Operation::Post { text, .. } | Operation::Topic { text, .. } => text.len(),
-        Operation::Notify { notice, .. } | Operation::Report { notice, .. } | Operation::PostFile { notice, .. } => {
-            notice.len()
-        }
-        Operation::ReserveFile { .. } | Operation::CancelFile { .. } => 0,
-        Operation::Create { room, .. } | Operation::Join { room } => room.shown.len(),
-        Operation::Rename { name } => name.shown.len(),
-        Operation::Amend { amendment: Amendment::Text(text), .. } => text.len(),
-        Operation::Gather { people, .. } | Operation::SetEscalation { users: people, .. } => {
-            people.iter().map(|user| user.shown.len()).sum()
-        }
-        Operation::Leave { .. }
-        | Operation::Close
-        | Operation::Place { .. }
-        | Operation::Change { .. }
-        | Operation::SetNotificationLevel { .. }
-        | Operation::Amend { .. } => 0,
-    }
 }
 
 #[cfg(test)]

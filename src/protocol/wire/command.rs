@@ -1,5 +1,6 @@
 //! The command encoding, used both on the wire and in the log: kind, version, length, body. The bytes that a client
-//! sends are stored in the log unchanged (see [`super::entry`]). Kind numbers are assigned here and must never change.
+//! sends are stored in the log unchanged (see [`super::entry`]). Kind numbers must never change. Those of operations
+//! are declared with [`Operation`], and the others here.
 
 use std::borrow::Cow;
 
@@ -8,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::{Error, decode as decode_body, encode as encode_body, varint};
 use crate::chat::command::{AccountCommand, Command, LeaderCommand, OpenCommand, ServerCommand};
 use crate::limits;
-use crate::model::{IdempotencyKey, Notice, Operation, OperationHeader, SequencedOperation};
+use crate::model::{IdempotencyKey, Notice, Operation, OperationHeader, OperationKind, SequencedOperation};
 use crate::types::{Blob, ClientSeq, Lamport, Origin, RoomId, SessionId};
 
 /// The size of the kind, version and length that precede the body.
@@ -16,48 +17,40 @@ pub(super) const ENVELOPE_BYTES: usize = 8;
 /// The current body version of every command kind.
 const VERSION: u16 = 1;
 
-const POST: u16 = 1;
-const CREATE: u16 = 2;
-const JOIN: u16 = 3;
-const LEAVE: u16 = 4;
-const TOPIC: u16 = 5;
-const RENAME: u16 = 6;
-const SKIP: u16 = 7;
-const CLOSE: u16 = 8;
-const NOTIFY: u16 = 9;
-const GATHER: u16 = 10;
-const PLACE: u16 = 11;
-const CHANGE: u16 = 12;
-const AMEND: u16 = 13;
-const REPORT: u16 = 20;
-const NOTIFICATION_LEVEL: u16 = 21;
-const ESCALATION: u16 = 22;
-const RESERVE_FILE: u16 = 23;
-const POST_FILE: u16 = 24;
-const CANCEL_FILE: u16 = 25;
-const OPEN: u16 = 16;
-const OPEN_FROM: u16 = 17;
-const TOUCH: u16 = 32;
-const RELEASE: u16 = 33;
-const EXPIRE: u16 = 34;
-const FORGET_KEYS: u16 = 35;
-const SETTINGS: u16 = 36;
-const RECORD_SETTINGS: u16 = 37;
-const RESTORED: u16 = 38;
-const AUDIT_MEMBERS: u16 = 39;
-const TRIM: u16 = 40;
-const RAISE: u16 = 41;
-const ADMIT: u16 = 42;
-const SEEN: u16 = 43;
-const REMIND: u16 = 44;
-const ESCALATE: u16 = 45;
-const MENTIONING: u16 = 46;
-const BACKED_UP: u16 = 47;
-const SERVER_HOMES: u16 = 48;
-const LEADER_HOMES: u16 = 49;
-const SERVER_FILES: u16 = 51;
-const LEADER_FILES: u16 = 52;
-const ACCOUNT: u16 = 64;
+/// Defines the kind numbers of the commands that are not operations, and checks that no operation has one of them.
+macro_rules! command_kinds {
+    ($($name:ident = $number:literal,)*) => {$(
+        const $name: u16 = $number;
+        const _: () = assert!(OperationKind::from_number($name).is_none(), concat!("kind ", $number, " is used twice"));
+    )*};
+}
+
+command_kinds! {
+    SKIP = 7,
+    OPEN = 16,
+    OPEN_FROM = 17,
+    TOUCH = 32,
+    RELEASE = 33,
+    EXPIRE = 34,
+    FORGET_KEYS = 35,
+    SETTINGS = 36,
+    RECORD_SETTINGS = 37,
+    RESTORED = 38,
+    AUDIT_MEMBERS = 39,
+    TRIM = 40,
+    RAISE = 41,
+    ADMIT = 42,
+    SEEN = 43,
+    REMIND = 44,
+    ESCALATE = 45,
+    MENTIONING = 46,
+    BACKED_UP = 47,
+    SERVER_HOMES = 48,
+    LEADER_HOMES = 49,
+    SERVER_FILES = 51,
+    LEADER_FILES = 52,
+    ACCOUNT = 64,
+}
 
 /// Encodes a command.
 #[must_use]
@@ -122,43 +115,40 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
 /// Encodes an operation as clients send it, appending it to `out`.
 pub fn encode_operation(operation: &SequencedOperation<'_>, out: &mut Vec<u8>) {
     let SequencedOperation { head, user, act: operation } = operation;
+    let kind = operation.kind() as u16;
     match operation {
-        Operation::Post { room, text, dedup } => write_command(POST, (head, room, user, text, dedup), out),
+        Operation::Post { room, text, dedup } => write_command(kind, (head, room, user, text, dedup), out),
         Operation::Notify { room, notice, dedup } => {
             let Notice { title, text, link, tags, key, priority } = &**notice;
-            write_command(NOTIFY, (head, room, user, text, dedup, (title, link, tags, key, priority)), out);
+            write_command(kind, (head, room, user, text, dedup, (title, link, tags, key, priority)), out);
         }
         Operation::Report { room, notice, report, dedup } => {
             let Notice { title, text, link, tags, key, priority } = &**notice;
-            write_command(REPORT, (head, room, user, text, dedup, (title, link, tags, key, priority), report), out);
+            write_command(kind, (head, room, user, text, dedup, (title, link, tags, key, priority), report), out);
         }
-        Operation::ReserveFile { room, size, dedup } => {
-            write_command(RESERVE_FILE, (head, user, room, size, dedup), out)
-        }
+        Operation::ReserveFile { room, size, dedup } => write_command(kind, (head, user, room, size, dedup), out),
         Operation::PostFile { room, notice, attachment, dedup } => {
             let Notice { title, text, link, tags, key, priority } = &**notice;
             let details = (title, link, tags, key, priority);
-            write_command(POST_FILE, (head, room, user, text, dedup, details, attachment), out);
+            write_command(kind, (head, room, user, text, dedup, details, attachment), out);
         }
-        Operation::CancelFile { file } => write_command(CANCEL_FILE, (head, user, file), out),
-        Operation::SetNotificationLevel { room, level } => {
-            write_command(NOTIFICATION_LEVEL, (head, user, room, level), out)
-        }
+        Operation::CancelFile { file } => write_command(kind, (head, user, file), out),
+        Operation::SetNotificationLevel { room, level } => write_command(kind, (head, user, room, level), out),
         Operation::SetEscalation { room, after_ms, users } => {
-            write_command(ESCALATION, (head, user, room, after_ms, users), out)
+            write_command(kind, (head, user, room, after_ms, users), out)
         }
-        Operation::Create { room, or_find } => write_command(CREATE, (head, user, room, or_find), out),
-        Operation::Join { room } => write_command(JOIN, (head, user, room), out),
-        Operation::Leave { room } => write_command(LEAVE, (head, user, room), out),
-        Operation::Topic { room, text } => write_command(TOPIC, (head, user, room, text), out),
-        Operation::Rename { name } => write_command(RENAME, (head, user, name), out),
-        Operation::Close => write_command(CLOSE, (head, user), out),
-        Operation::Gather { name, people: users } => write_command(GATHER, (head, user, name, users), out),
+        Operation::Create { room, or_find } => write_command(kind, (head, user, room, or_find), out),
+        Operation::Join { room } => write_command(kind, (head, user, room), out),
+        Operation::Leave { room } => write_command(kind, (head, user, room), out),
+        Operation::Topic { room, text } => write_command(kind, (head, user, room, text), out),
+        Operation::Rename { name } => write_command(kind, (head, user, name), out),
+        Operation::Close => write_command(kind, (head, user), out),
+        Operation::Gather { name, people: users } => write_command(kind, (head, user, name, users), out),
         Operation::Place { room, person: principal, standing: role } => {
-            write_command(PLACE, (head, user, room, principal, role), out)
+            write_command(kind, (head, user, room, principal, role), out)
         }
-        Operation::Change { room, change } => write_command(CHANGE, (head, user, room, change), out),
-        Operation::Amend { room, seq, amendment } => write_command(AMEND, (head, user, room, seq, amendment), out),
+        Operation::Change { room, change } => write_command(kind, (head, user, room, change), out),
+        Operation::Amend { room, seq, amendment } => write_command(kind, (head, user, room, seq, amendment), out),
     }
 }
 
@@ -283,83 +273,83 @@ fn read_body<'a, T: Deserialize<'a>>(body: &'a [u8], what: &'static str) -> Resu
 
 /// Decodes the operation in a command body. Returns `None` if `kind` is not a session operation.
 fn parse_operation(kind: u16, body: &[u8]) -> Result<Option<SequencedOperation<'_>>, Error> {
+    let Some(kind) = OperationKind::from_number(kind) else { return Ok(None) };
     let (head, user, operation): (_, &str, _) = match kind {
-        POST => {
+        OperationKind::Post => {
             if let Some(post) = decode_post_fast(body) {
                 return Ok(Some(post));
             }
             let (head, room, user, text, dedup): (_, _, _, &str, _) = read_body(body, "post")?;
             (head, user, Operation::Post { room, text: text.into(), dedup })
         }
-        NOTIFY => {
+        OperationKind::Notify => {
             let (head, room, user, text, dedup, details): (_, _, _, &str, _, _) = read_body(body, "notice")?;
             (head, user, Operation::Notify { room, notice: notice(text, details), dedup })
         }
-        REPORT => {
+        OperationKind::Report => {
             let (head, room, user, text, dedup, details, report) = read_body(body, "report")?;
             (head, user, Operation::Report { room, notice: notice(text, details), report, dedup })
         }
-        RESERVE_FILE => {
+        OperationKind::ReserveFile => {
             let (head, user, room, size, dedup) = read_body(body, "reserve file")?;
             (head, user, Operation::ReserveFile { room, size, dedup })
         }
-        POST_FILE => {
+        OperationKind::PostFile => {
             let (head, room, user, text, dedup, details, attachment) = read_body(body, "post file")?;
             (head, user, Operation::PostFile { room, notice: notice(text, details), attachment, dedup })
         }
-        CANCEL_FILE => {
+        OperationKind::CancelFile => {
             let (head, user, file) = read_body(body, "cancel file")?;
             (head, user, Operation::CancelFile { file })
         }
-        NOTIFICATION_LEVEL => {
+        OperationKind::SetNotificationLevel => {
             let (head, user, room, level) = read_body(body, "notification level")?;
             (head, user, Operation::SetNotificationLevel { room, level })
         }
-        ESCALATION => {
+        OperationKind::SetEscalation => {
             let (head, user, room, after_ms, users) = read_body(body, "escalation")?;
             (head, user, Operation::SetEscalation { room, after_ms, users })
         }
-        CREATE => {
+        OperationKind::Create => {
             let (head, user, room, or_find) = read_body(body, "create")?;
             (head, user, Operation::Create { room, or_find })
         }
-        JOIN => {
+        OperationKind::Join => {
             let (head, user, room) = read_body(body, "join")?;
             (head, user, Operation::Join { room })
         }
-        LEAVE => {
+        OperationKind::Leave => {
             let (head, user, room) = read_body(body, "leave")?;
             (head, user, Operation::Leave { room })
         }
-        TOPIC => {
+        OperationKind::Topic => {
             let (head, user, room, text): (_, _, _, &str) = read_body(body, "topic")?;
             (head, user, Operation::Topic { room, text: text.into() })
         }
-        RENAME => {
+        OperationKind::Rename => {
             let (head, user, name) = read_body(body, "rename")?;
             (head, user, Operation::Rename { name })
         }
-        CLOSE => {
+        OperationKind::Close => {
             let (head, user) = read_body(body, "close")?;
             (head, user, Operation::Close)
         }
-        GATHER => {
+        OperationKind::Gather => {
             let (head, user, name, users) = read_body(body, "gather")?;
             (head, user, Operation::Gather { name, people: users })
         }
-        PLACE => {
+        OperationKind::Place => {
             let (head, user, room, principal, role) = read_body(body, "place")?;
             (head, user, Operation::Place { room, person: principal, standing: role })
         }
-        CHANGE => {
+        OperationKind::Change => {
             let (head, user, room, change) = read_body(body, "change")?;
             (head, user, Operation::Change { room, change })
         }
-        AMEND => {
+        OperationKind::Amend => {
             let (head, user, room, seq, amendment) = read_body(body, "amend")?;
             (head, user, Operation::Amend { room, seq, amendment })
         }
-        _ => return Ok(None),
     };
     Ok(Some(SequencedOperation { head, user: user.into(), act: operation }))
 }

@@ -2,7 +2,7 @@
 //! writes too fast, the server briefly stops reading from it. No messages are lost, and other clients are still served.
 
 use crate::limits;
-use crate::model::{ErrorCode, Operation, Response};
+use crate::model::{ErrorCode, Operation, Response, Weight};
 use crate::node::rate_limiter::RateLimiter;
 use crate::server::ready_list::ReadyList;
 use crate::types::{AccountId, ConnId, Origin, Span, Tick};
@@ -56,24 +56,11 @@ pub(super) fn too_fast() -> Response {
 
 /// Returns the weight, in messages, of an operation with the given encoded length.
 pub fn weight(operation: &Operation<'_>, bytes: usize) -> u64 {
-    match operation {
-        Operation::Post { .. } | Operation::Notify { .. } => weight_of_text(bytes),
-        Operation::ReserveFile { .. }
-        | Operation::PostFile { .. }
-        | Operation::CancelFile { .. }
-        | Operation::Report { .. }
-        | Operation::SetNotificationLevel { .. }
-        | Operation::SetEscalation { .. } => CHANGE_WEIGHT.max(weight_of_text(bytes)),
-        Operation::Create { .. }
-        | Operation::Join { .. }
-        | Operation::Leave { .. }
-        | Operation::Topic { .. }
-        | Operation::Rename { .. }
-        | Operation::Gather { .. }
-        | Operation::Place { .. }
-        | Operation::Change { .. }
-        | Operation::Amend { .. } => CHANGE_WEIGHT,
-        Operation::Close => 1,
+    match operation.weight() {
+        Weight::Minimal => 1,
+        Weight::Message => weight_of_text(bytes),
+        Weight::Change => CHANGE_WEIGHT,
+        Weight::SizedChange => CHANGE_WEIGHT.max(weight_of_text(bytes)),
     }
 }
 
