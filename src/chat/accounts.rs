@@ -82,6 +82,10 @@ pub enum Principal<'a> {
 }
 
 impl Principal<'_> {
+    pub(super) fn account_id(self) -> Option<AccountId> {
+        if let Principal::Account(account, _) = self { Some(account.id) } else { None }
+    }
+
     /// Returns the user whose quota is charged when this principal connects with `key` from the network `origin`.
     pub(super) fn owner(self, key: &KeyId, origin: Origin) -> Owner {
         match self {

@@ -164,11 +164,15 @@ impl Rooms {
     /// account, and receive everything that it sends to `ops`.
     #[must_use]
     pub fn find(&self, account_id: Option<AccountId>, folded: &str) -> Option<&Room> {
-        self.resolve(account_id, folded).ok().flatten()
+        self.resolve_for_account(account_id, folded).ok().flatten()
     }
 
     /// Like [`Rooms::find`], but distinguishes an unused name (`Ok(None)`) from a blocked or ambiguous name (`Err`).
-    pub(super) fn resolve(&self, account: Option<AccountId>, folded: &str) -> Result<Option<&Room>, ErrorCode> {
+    pub(super) fn resolve_for_account(
+        &self,
+        account: Option<AccountId>,
+        folded: &str,
+    ) -> Result<Option<&Room>, ErrorCode> {
         let Some(account) = account else { return Ok(self.named(folded)) };
         let name = Arc::from(folded);
         if let Some(former) = self.private.former_room(account, &name) {
@@ -185,14 +189,18 @@ impl Rooms {
         }
     }
 
+    /// Like [`Rooms::resolve_for_account`], but a token that is limited to one public room always finds that room.
+    pub(super) fn resolve(&self, principal: Principal<'_>, folded: &str) -> Result<Option<&Room>, ErrorCode> {
+        match self.pinned(principal, folded) {
+            Some(room) => Ok(Some(room)),
+            None => self.resolve_for_account(principal.account_id(), folded),
+        }
+    }
+
     /// Like [`Rooms::resolve`], but for callers that never create a room. A blocked name that no existing room has is
     /// reported as not found rather than as an error.
     pub(crate) fn lookup(&self, principal: Principal<'_>, folded: &str) -> Result<Option<&Room>, ErrorCode> {
-        if let Some(room) = self.pinned(principal, folded) {
-            return Ok(Some(room));
-        }
-        let account = if let Principal::Account(account, _) = principal { Some(account.id) } else { None };
-        match (self.resolve(account, folded), account) {
+        match (self.resolve(principal, folded), principal.account_id()) {
             (Err(_), Some(account)) if self.successor(account, &folded.into()) == Ok(None) => Ok(None),
             (resolved, _) => resolved,
         }
@@ -200,7 +208,7 @@ impl Rooms {
 
     /// Returns the public room with this name if the principal is a token that is limited to exactly that room. Such a
     /// token keeps working even if an invitation makes the name ambiguous for its account.
-    pub(super) fn pinned(&self, principal: Principal<'_>, folded: &str) -> Option<&Room> {
+    fn pinned(&self, principal: Principal<'_>, folded: &str) -> Option<&Room> {
         let Principal::Account(_, token_scope) = principal else { return None };
         let [only] = &token_scope.rooms[..] else { return None };
         self.named(folded).filter(|room| pinned_room(only) == Some(room.id))

@@ -176,8 +176,7 @@ impl State {
         }
         // Private rooms with this name are considered only if the caller is a member. Other users must not learn that
         // they exist.
-        let pinned = self.rooms.pinned(self.principal_of(session)?, &name.folded);
-        match (pinned.map_or_else(|| self.rooms.resolve(owner, &name.folded), |room| Ok(Some(room))), owner) {
+        match (self.rooms.resolve(self.principal_of(session)?, &name.folded), owner) {
             (Ok(Some(room)), _) => {
                 return if or_find { self.find_readable(session, room.id) } else { Err(ErrorCode::RoomExists) };
             }
@@ -306,8 +305,7 @@ fn authorize_operation<'a>(
         Principal::Operator | Principal::Proxy | Principal::Guest => None,
     };
     let named = |room: &'a Name| {
-        let found =
-            rooms.pinned(principal, &room.folded).or_else(|| rooms.find(own.map(|account| account.id), &room.folded));
+        let found = rooms.resolve(principal, &room.folded).ok().flatten();
         found.map_or(RoomRef::named(&room.folded), RoomRef::from)
     };
     let permission = match operation {

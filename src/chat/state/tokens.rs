@@ -45,7 +45,7 @@ impl State {
                 return Err(ErrorCode::TooManyKeys);
             }
             for name in &key.reach.rooms {
-                self.rooms.resolve(Some(account), name)?;
+                self.rooms.resolve_for_account(Some(account), name)?;
             }
         }
         if self.accounts.key(&key.id).is_none()
