@@ -7,7 +7,7 @@ use super::super::shares::Quota;
 use super::{EventLocations, LastBackup, Reply, State};
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, Name};
-use crate::types::{LogIndex, SessionId};
+use crate::types::{FeatureLevel, LogIndex, SessionId};
 
 impl State {
     pub(super) fn server_command(&mut self, command: &ServerCommand) -> Reply {
@@ -26,7 +26,7 @@ impl State {
                 Reply::None
             }
             ServerCommand::BackedUp { index } => {
-                if self.has_notifications() && self.last_backup.index < *index && *index < self.applied {
+                if self.level >= FeatureLevel::BACKUPS && self.last_backup.index < *index && *index < self.applied {
                     self.last_backup = LastBackup { index: *index, time_ms: self.clock.time_ms };
                 }
                 Reply::None

@@ -15,7 +15,7 @@ impl State {
     }
 
     pub(super) fn restore(&mut self, index: LogIndex, first_id: u64, revokes: bool, events: &mut EventLocations) {
-        self.raise_level(FeatureLevel::NOTIFICATIONS);
+        self.raise_level(FeatureLevel::BACKUPS);
         self.restores.add(index, first_id);
         // The backups so far belong to the old cluster.
         self.last_backup = Default::default();

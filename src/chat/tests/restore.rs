@@ -35,7 +35,7 @@ fn a_restore_ends_all_sessions_and_is_audited() {
     log.join(ann, "lobby");
     let applied = log.apply(&restored(FIRST_ID, false));
     assert_eq!(*applied.items, [(RoomId(FIRST_ID), Position(1), Seq(1))]);
-    assert_eq!(log.state.level(), FeatureLevel::NOTIFICATIONS);
+    assert_eq!(log.state.level(), FeatureLevel::BACKUPS);
     assert_eq!((log.state.sizes(), log.state.users_in(LOBBY)), ((0, 0, 0), vec![]));
     assert_eq!(outcome(&log.apply(&post(ann, 50, "ann"))), rejected(ErrorCode::NoSuchSession));
     let ann = log.open("ann", 1);
