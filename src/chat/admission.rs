@@ -10,6 +10,7 @@ use unicode_normalization::char::is_combining_mark;
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Report, RoomChange};
 use crate::util::file_name::safe_file_name;
+pub(crate) use crate::util::truncate::shorten;
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///
@@ -153,14 +154,6 @@ fn check_fields(notice: &Notice<'_>, bytes_max: usize, may_be_empty: bool) -> Re
         return Err(ErrorCode::BadText);
     }
     Ok(())
-}
-
-/// Cuts a text that is longer than `bytes_max`, and ends it with an ellipsis.
-pub(crate) fn shorten(text: &str, bytes_max: usize) -> String {
-    if text.len() <= bytes_max {
-        return text.to_string();
-    }
-    format!("{}…", &text[..text.floor_char_boundary(bytes_max.saturating_sub('…'.len_utf8()))])
 }
 
 /// Returns whether `text` has only printable ASCII, tabs and newlines. This fast path has no early exit, so that it can

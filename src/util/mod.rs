@@ -9,3 +9,4 @@ pub mod plain_text;
 pub mod rng;
 pub(crate) mod shell;
 pub mod small_list;
+pub(crate) mod truncate;

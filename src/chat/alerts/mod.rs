@@ -93,7 +93,7 @@ impl Alert {
 }
 
 pub(super) fn excerpt(text: &str) -> String {
-    super::admission::shorten(text, limits::ALERT_EXCERPT_BYTES)
+    crate::util::truncate::shorten(text, limits::ALERT_EXCERPT_BYTES)
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

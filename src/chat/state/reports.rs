@@ -4,7 +4,6 @@
 //! rewrites it according to the state that its server has applied. `apply` decides again, and if another command has
 //! changed the result in between, it rejects the operation as busy and the proxy session submits it anew.
 
-use super::super::admission::shorten;
 use super::super::alerts::{Alert, AlertId, GroupState, Merged, Status};
 use super::super::sessions::Session;
 use super::super::shares::Owner;
@@ -13,6 +12,7 @@ use super::State;
 use crate::limits;
 use crate::model::{AlertGroup, ErrorCode, FIRING_TAG, MARKED_DONE_TAG, Notice, RESOLVED_TAG};
 use crate::types::{RoomId, SessionId};
+use crate::util::truncate::shorten;
 
 /// The effect of a notification on its group.
 pub(super) struct GroupUpdate {

@@ -7,6 +7,7 @@ use crate::model::{Notice, with_reply_tag};
 use crate::protocol::http::error::HttpError;
 use crate::types::Seq;
 use crate::util::plain_text::{InvalidText, repair, repair_line};
+use crate::util::truncate::shorten;
 
 /// The text that is substituted for an empty message, as in ntfy.
 const TRIGGERED: &str = "triggered";
@@ -129,8 +130,7 @@ fn title(title: &str, text: &mut String) -> String {
         return line.into_owned();
     }
     add_line(text, &[&repair(title)]);
-    let end = (0..=limits::NOTICE_LINE_BYTES_MAX - '…'.len_utf8()).rfind(|&end| line.is_char_boundary(end));
-    format!("{}…", &line[..end.unwrap_or_default()])
+    shorten(&line, limits::NOTICE_LINE_BYTES_MAX)
 }
 
 /// Returns as many whole tags as fit in a notice, and adds the others to `text`.

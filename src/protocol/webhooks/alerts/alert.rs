@@ -6,6 +6,7 @@ use crate::limits::{ALERT_ANNOTATION_BYTES_MAX, ALERT_FIELDS_MAX, ALERT_LABEL_BY
 use crate::protocol::json::Json;
 use crate::protocol::webhooks::payload::text;
 use crate::protocol::webhooks::text::{and_more, line, link};
+use crate::util::truncate::cut;
 
 /// The annotations that describe the problem, from typically shortest to longest. They are shown without their names.
 const DESCRIPTIONS: [&str; 4] = ["summary", "title", "description", "message"];
@@ -139,12 +140,6 @@ pub fn shown(json: Json<'_>) -> impl Iterator<Item = (&str, Cow<'_, str>)> {
 fn rank(name: &str) -> usize {
     let first = ["alertname", "instance", "Error"].iter().chain(&DESCRIPTIONS).chain(&SITE_LABELS).chain(&HOST_LABELS);
     first.into_iter().position(|first| *first == name).unwrap_or(usize::MAX)
-}
-
-/// Truncates a value and marks it as truncated, without changing it otherwise.
-pub fn cut(value: Cow<'_, str>, bytes_max: usize) -> Cow<'_, str> {
-    let end = || (0..=bytes_max).rev().find(|end| value.is_char_boundary(*end)).unwrap_or(0);
-    if value.len() <= bytes_max { value } else { format!("{}…", &value[..end()]).into() }
 }
 
 fn values(alert: Json<'_>) -> String {

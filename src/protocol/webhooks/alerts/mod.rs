@@ -18,6 +18,7 @@ use super::payload::text;
 use super::text::{priority, seconds_between};
 use crate::limits::{ALERT_LABEL_BYTES_MAX, ALERTS_LISTED_MAX};
 use crate::protocol::json::Json;
+use crate::util::truncate::cut;
 
 /// Converts an alert group into a notice. `payload` holds the fields other than the alerts. Returns `None` if the group
 /// is empty.
@@ -101,7 +102,7 @@ impl Summary {
             self.labels.keep_common(alert.get("labels"));
             self.annotations.keep_common(alert.get("annotations"));
         }
-        let name = alert::cut(text(alert, "labels.alertname").into(), ALERT_LABEL_BYTES_MAX);
+        let name = cut(text(alert, "labels.alertname").into(), ALERT_LABEL_BYTES_MAX);
         if is_first || *name < *self.first_name {
             self.first_name = name.into_owned();
         }
@@ -119,7 +120,7 @@ impl Subset {
         let severity = text(alert, "labels.severity");
         let rank = |severity: &str| (priority(severity), !severity.is_empty());
         if self.count == 0 || severity != self.severity && rank(severity) > rank(&self.severity) {
-            self.severity = alert::cut(severity.into(), ALERT_LABEL_BYTES_MAX).into_owned();
+            self.severity = cut(severity.into(), ALERT_LABEL_BYTES_MAX).into_owned();
         }
         self.count += 1;
         if self.listed.len() < ALERTS_LISTED_MAX {
