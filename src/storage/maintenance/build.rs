@@ -6,7 +6,7 @@
 use std::io;
 
 use super::MaintenanceReport;
-use super::progress::{Build, BuildGoal};
+use super::progress::{Build, BuildError, BuildGoal};
 use super::replay::{Replay, load};
 use super::segment_rescan::entry_positions;
 use super::worker::MaintenanceWorker;
@@ -28,53 +28,43 @@ impl Build {
     /// # Errors
     /// Returns any disk error.
     pub fn step<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> io::Result<bool> {
-        let advanced = match self.advance(worker) {
+        let reason = match self.advance(worker) {
+            Ok(has_ended) => return Ok(has_ended),
+            Err(BuildError::Unavailable(reason)) => reason,
             // The disk is full. Abandon the build and its partially written file.
-            Err(error) if is_full(&error) => Err(error.to_string()),
-            other => other?,
+            Err(BuildError::Io(error)) if is_full(&error) => error.to_string(),
+            Err(BuildError::Io(error)) => return Err(error),
         };
-        match advanced {
-            Ok(finished) => Ok(finished),
-            Err(reason) => {
-                let report = match self.goal {
-                    BuildGoal::Checkpoint(index, _) => MaintenanceReport::Unmade { index, why: reason },
-                    BuildGoal::Index(target) => MaintenanceReport::Said {
-                        level: LogLevel::Warn,
-                        text: format!("{}: cannot rebuild the index file: {reason}", target.segment.file()),
-                    },
-                };
-                if let BuildGoal::Index(target) = self.goal {
-                    let changes = worker.shared.read().changes();
-                    worker.failed_rebuilds.retain(|&(segment, _)| segment != target.segment);
-                    worker.failed_rebuilds.push((target.segment, changes));
-                    worker.slept = Span(0);
-                }
-                worker.report(report);
-                Ok(true)
-            }
+        let report = match self.goal {
+            BuildGoal::Checkpoint(index, _) => MaintenanceReport::Unmade { index, why: reason },
+            BuildGoal::Index(target) => MaintenanceReport::Said {
+                level: LogLevel::Warn,
+                text: format!("{}: cannot rebuild the index file: {reason}", target.segment.file()),
+            },
+        };
+        if let BuildGoal::Index(target) = self.goal {
+            let changes = worker.shared.read().changes();
+            worker.failed_rebuilds.retain(|&(segment, _)| segment != target.segment);
+            worker.failed_rebuilds.push((target.segment, changes));
+            worker.slept = Span(0);
         }
+        worker.report(report);
+        Ok(true)
     }
 
-    fn advance<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> io::Result<Result<bool, String>> {
+    fn advance<D: Disk>(&mut self, worker: &mut MaintenanceWorker<D>) -> Result<bool, BuildError> {
         let end = self.end();
         let Some(replay) = &mut self.replay else {
-            let begin = match self.goal {
+            let replay = match self.goal {
                 BuildGoal::Checkpoint(index, _) => worker.replay_before(index.previous(), None)?,
                 BuildGoal::Index(target) => worker.replay_before(target.last, Some(target.first.previous()))?,
             };
-            let replay = match begin {
-                Ok(replay) => replay,
-                Err(reason) => return Ok(Err(reason)),
-            };
             if let BuildGoal::Index(target) = self.goal {
                 self.as_of = worker.shared.read().changes();
-                match worker.rescan(target, worker.unneeded())? {
-                    Ok(live_entries) => self.live_entries = live_entries,
-                    Err(reason) => return Ok(Err(reason)),
-                }
+                self.live_entries = worker.rescan(target, worker.unneeded())?;
             }
             self.replay = Some(replay);
-            return Ok(Ok(false));
+            return Ok(false);
         };
         if replay.at.index < end {
             // End the batch just before the segment's first entry, because events from earlier entries do not belong in
@@ -87,18 +77,11 @@ impl Build {
             let live_entries = self.live_entries.range(next..=stop.max(next)).take(limits::READ_ENTRIES_MAX);
             let live_entries: Vec<Entry> = live_entries.map(|(_, (_, entry))| entry.clone()).collect();
             let entries = if live_entries.first().is_some_and(|entry| entry.index == next) {
-                Ok(live_entries)
+                live_entries
             } else {
                 worker.entries(next, stop)?
             };
-            match entries {
-                Ok(entries) => {
-                    if let Some(reason) = entries.iter().find_map(|entry| replay.apply(entry).err()) {
-                        return Ok(Err(reason));
-                    }
-                }
-                Err(reason) => return Ok(Err(reason)),
-            }
+            entries.iter().try_for_each(|entry| replay.apply(entry)).map_err(BuildError::Unavailable)?;
         }
         match self.goal {
             BuildGoal::Index(target) => {
@@ -106,43 +89,45 @@ impl Build {
                     replay.indexed_to(target.first.previous());
                 }
                 if replay.at.index < end {
-                    return Ok(Ok(false));
+                    return Ok(false);
                 }
                 let positions = entry_positions(&self.live_entries, target);
                 let range = (target.first, target.last);
-                worker.write_index(replay, target.segment, range, (positions, self.as_of))
+                worker.write_index(replay, target.segment, range, (positions, self.as_of))?;
+                Ok(true)
             }
             BuildGoal::Checkpoint(index, live) => {
                 // Write index files as the replay advances, so that `pending` never grows beyond about one segment's
                 // worth of events.
                 if worker.index_segment(replay)? || replay.at.index < end {
-                    return Ok(Ok(false));
+                    return Ok(false);
                 }
                 let replayed = replay.state.digest();
                 if live != replayed {
                     worker.report(MaintenanceReport::Differs { index, live, made: replayed });
-                    return Ok(Ok(true));
+                    return Ok(true);
                 }
-                worker.write_checkpoint(replay, false)
+                worker.write_checkpoint(replay, false)?;
+                Ok(true)
             }
         }
     }
 }
 
 impl<D: Disk> MaintenanceWorker<D> {
-    /// Reads a batch of the entries `from..=to` from disk. The inner error says why they are unavailable.
-    fn entries(&mut self, from: LogIndex, to: LogIndex) -> io::Result<Result<Vec<Entry>, String>> {
+    /// Reads a batch of the entries `from..=to` from disk.
+    fn entries(&mut self, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, BuildError> {
         let request =
             ReadRequest::Entries { token: 0, group: GroupId::ROOT, from, to, bytes_max: limits::READ_BYTES_MAX };
-        Ok(match self.reader.read(&request)? {
+        match self.reader.read(&request)? {
             ReadResponse::Entries { entries, .. } if !entries.is_empty() => Ok(entries),
             ReadResponse::Damaged { group, holes, what, .. } => {
                 let reason = what.clone();
                 self.report(MaintenanceReport::Damaged { group, holes, what });
-                Err(reason)
+                Err(BuildError::Unavailable(reason))
             }
-            _ => Err(format!("entry {from} is not in the log")),
-        })
+            _ => Err(BuildError::Unavailable(format!("entry {from} is not in the log"))),
+        }
     }
 
     /// Returns the index up to which entries are no longer needed. Unreadable entries in that range are not repaired,
@@ -153,8 +138,8 @@ impl<D: Disk> MaintenanceWorker<D> {
     }
 
     /// Loads the newest checkpoint at or before `end` that can supply all room events after entry `indexed`. `indexed`
-    /// defaults to the last entry covered by an index file. The inner error says why no checkpoint qualifies.
-    fn replay_before(&mut self, end: LogIndex, indexed: Option<LogIndex>) -> io::Result<Result<Replay, String>> {
+    /// defaults to the last entry covered by an index file.
+    fn replay_before(&mut self, end: LogIndex, indexed: Option<LogIndex>) -> Result<Replay, BuildError> {
         let (first, target) = {
             let index = self.shared.read();
             let target = index.last_indexed(GroupId::ROOT).unwrap_or(LogIndex(0));
@@ -164,14 +149,14 @@ impl<D: Disk> MaintenanceWorker<D> {
         let fits = |info: &&CheckpointInfo| info.id.at.index <= end && info.indexed <= indexed;
         while let Some(info) = self.checkpoints.list().iter().rev().find(fits).copied() {
             match load(&self.checkpoints, &info) {
-                Ok(replay) => return Ok(Ok(replay)),
+                Ok(replay) => return Ok(replay),
                 Err(error) => self.quarantine_checkpoint(&info, error)?,
             }
         }
         if first > LogIndex(1) {
-            return Ok(Err(format!("no checkpoint exists before entry {end}")));
+            return Err(BuildError::Unavailable(format!("no checkpoint exists before entry {end}")));
         }
-        Ok(Ok(Replay::new()))
+        Ok(Replay::new())
     }
 
     /// Writes the index file for the oldest full segment that has none, provided that all its entries have been
@@ -211,7 +196,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         if first.0 + positions.len() as u64 != last.0 + 1 {
             return Ok(false); // some entries are unreadable
         }
-        Ok(self.write_index(replay, segment, (first, last), (positions, as_of))?.is_ok())
+        self.write_index(replay, segment, (first, last), (positions, as_of))?;
+        Ok(true)
     }
 
     /// Writes the index file for the entries `first..=last` and for their room events, which are taken from
@@ -222,7 +208,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         segment: Segment,
         (first, last): (LogIndex, LogIndex),
         (positions, as_of): (Vec<Lsn>, u64),
-    ) -> io::Result<Result<bool, String>> {
+    ) -> io::Result<()> {
         let ends = replay.ends.iter().map(|(&room, &(position, seq))| (room, position, seq));
         let mut writer = IndexFileWriter::new(segment, GroupId::ROOT, first, ends);
         for (index, lsn) in (first.0..).map(LogIndex).zip(positions) {
@@ -238,13 +224,13 @@ impl<D: Disk> MaintenanceWorker<D> {
         let covered = replay.pending.partition_point(|event| event.index <= last);
         replay.pending.drain(..covered);
         (replay.ends, replay.indexed) = (ends, replay.indexed.max(last));
-        Ok(Ok(true))
+        Ok(())
     }
 
     /// Writes a checkpoint of the replay. `begins` says that the log starts after it.
-    pub(super) fn write_checkpoint(&mut self, replay: &Replay, begins: bool) -> io::Result<Result<bool, String>> {
+    pub(super) fn write_checkpoint(&mut self, replay: &Replay, begins: bool) -> Result<(), BuildError> {
         let Some(members) = replay.members.clone() else {
-            return Ok(Err("no membership entry found".to_owned()));
+            return Err(BuildError::Unavailable("no membership entry found".to_owned()));
         };
         let head = TransferHeader {
             group: GroupId::ROOT,
@@ -266,6 +252,6 @@ impl<D: Disk> MaintenanceWorker<D> {
         let id = self.checkpoints.finish(writer, &summary, &replay.pending)?;
         self.thin_checkpoints()?;
         self.report(MaintenanceReport::Made { id });
-        Ok(Ok(true))
+        Ok(())
     }
 }

@@ -3,6 +3,7 @@
 
 use std::io;
 
+use super::progress::BuildError;
 use super::replay::Replay;
 use super::worker::MaintenanceWorker;
 use crate::chat::State;
@@ -130,7 +131,10 @@ impl<D: Disk> Import<D> {
     }
 
     fn checkpoint(&mut self, begins: bool) -> io::Result<()> {
-        self.worker.write_checkpoint(&self.replay, begins)?.map_err(io::Error::other)?;
+        self.worker.write_checkpoint(&self.replay, begins).map_err(|error| match error {
+            BuildError::Unavailable(reason) => io::Error::other(reason),
+            BuildError::Io(error) => error,
+        })?;
         while self.worker.next_report().is_some() {}
         self.checkpointed = self.log.end();
         Ok(())

@@ -1,6 +1,7 @@
 //! The state that the maintenance worker keeps between steps: an unfinished build, the scrub, and search indexing.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::io;
 
 use super::replay::Replay;
 use crate::consensus::message::Entry;
@@ -23,6 +24,20 @@ pub(super) enum BuildGoal {
     Checkpoint(LogIndex, u64),
     /// A replacement for a segment's unreadable index file.
     Index(IndexedSegment),
+}
+
+/// Why a build cannot continue.
+#[derive(Debug)]
+pub(super) enum BuildError {
+    /// An entry or checkpoint that it needs is missing or unusable, for this reason. The worker itself can continue.
+    Unavailable(String),
+    Io(io::Error),
+}
+
+impl From<io::Error> for BuildError {
+    fn from(error: io::Error) -> BuildError {
+        BuildError::Io(error)
+    }
 }
 
 /// An unfinished checkpoint or index file.

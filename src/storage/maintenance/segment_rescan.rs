@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use super::MaintenanceReport;
-use super::progress::SegmentEntries;
+use super::progress::{BuildError, SegmentEntries};
 use super::worker::MaintenanceWorker;
 use crate::consensus::chain::chain;
 use crate::consensus::message::{Entry, Hole};
@@ -23,21 +23,16 @@ type Changed = BTreeMap<LogIndex, Option<Lsn>>;
 
 impl<D: Disk> MaintenanceWorker<D> {
     /// Scans a previously indexed segment and returns all its entries. Memory use is bounded by roughly the segment
-    /// size. Entries up to `unneeded` may be missing from the result. If a later entry is unavailable, the inner error
-    /// says why.
+    /// size. Entries up to `unneeded` may be missing from the result.
     ///
     /// # Errors
-    /// Returns any disk error.
-    pub(super) fn rescan(
-        &mut self,
-        indexed: IndexedSegment,
-        unneeded: LogIndex,
-    ) -> io::Result<Result<SegmentEntries, String>> {
+    /// Fails if a later entry is unavailable, and on any disk error.
+    pub(super) fn rescan(&mut self, indexed: IndexedSegment, unneeded: LogIndex) -> Result<SegmentEntries, BuildError> {
         let (first, last) = (indexed.first, indexed.last);
         let count = (last.0 + 1 - first.0) as usize;
         let changed = match self.shared.read().lookup(GroupId::ROOT, first, last, count) {
             Lookup::InFile(known, changed) if known == indexed => changed,
-            _ => return Ok(Err("the index file is no longer needed".to_owned())),
+            _ => return Err(BuildError::Unavailable("the index file is no longer needed".to_owned())),
         };
         let (mut live_entries, committed, (end, checksum)) = self.scan_entries(indexed, &changed)?;
         let after = end.next();
@@ -73,7 +68,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         if missing.is_empty() {
             let unknown =
                 format!("cannot read entry {after}, which is needed to tell whether earlier entries were overwritten");
-            return Ok(proved.map(|_| live_entries).ok_or(unknown));
+            return proved.map(|_| live_entries).ok_or(BuildError::Unavailable(unknown));
         }
         let file = indexed.segment.file();
         let description = format!("{CORRUPTION_PREFIX} {file}: {} entries are missing", missing.len());
@@ -89,7 +84,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             holes: missing.into_iter().map(|index| Hole { index, term: None }).collect(),
             what: description.clone(),
         });
-        Ok(Err(description))
+        Err(BuildError::Unavailable(description))
     }
 
     /// Finds an entry's position by scanning another segment whose index file is also lost.
