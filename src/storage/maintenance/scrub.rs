@@ -110,7 +110,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         self.report(MaintenanceReport::Damaged {
             group: GroupId::ROOT,
             holes: bad.into_iter().map(|index| Hole { index, term: None }).collect(),
-            what: format!("{CORRUPTION_PREFIX} {} at offset {offset}: {description}", segment.file()),
+            what: format!("{} at offset {offset}: {description}", segment.file()),
         });
     }
 

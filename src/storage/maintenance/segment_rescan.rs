@@ -71,7 +71,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             return proved.map(|_| live_entries).ok_or(BuildError::Unavailable(unknown));
         }
         let file = indexed.segment.file();
-        let description = format!("{CORRUPTION_PREFIX} {file}: {} entries are missing", missing.len());
+        let description = format!("{file}: {} entries are missing", missing.len());
         let mut index = self.shared.write();
         // Some entries may have been filled since the lookup.
         if let Lookup::InFile(_, now) = index.lookup(GroupId::ROOT, first, last, count) {
@@ -84,7 +84,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             holes: missing.into_iter().map(|index| Hole { index, term: None }).collect(),
             what: description.clone(),
         });
-        Err(BuildError::Unavailable(description))
+        Err(BuildError::Unavailable(format!("{CORRUPTION_PREFIX} {description}")))
     }
 
     /// Finds an entry's position by scanning another segment whose index file is also lost.
