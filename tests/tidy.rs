@@ -257,8 +257,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "storage::maintenance::RetainedCheckpoint",
         ],
     ),
-    // HTTP clients have no outbox, so a proxy session posts for them.
-    ("protocol", &["client::core::proxy_session", "client::core::proxy_uploads", "protocol::wire"]),
+    ("protocol", &["protocol::wire"]),
     (
         "server",
         &[
@@ -267,7 +266,6 @@ const LAYERS: &[(&str, &[&str])] = &[
             "protocol::wire",
             "client::core::proxy_session",
             "client::core::proxy_pool",
-            "client::core::proxy_uploads",
             // A joining server is the client of a member.
             "client::members",
             "client::operator_channel",

@@ -36,6 +36,7 @@ mod membership;
 mod name;
 mod notice;
 mod operation;
+pub(crate) mod proxy;
 mod reply;
 mod report;
 mod request;

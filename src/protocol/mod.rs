@@ -11,8 +11,8 @@ pub mod wire;
 
 use std::borrow::Cow;
 
-use crate::client::core::proxy_session::ProxyMessage;
 use crate::limits;
+use crate::model::proxy::ProxyMessage;
 use crate::model::{Request, Response, RoomEvent, SequencedOperation};
 use crate::types::Span;
 

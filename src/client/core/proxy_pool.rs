@@ -6,8 +6,8 @@ use std::collections::VecDeque;
 use sha2::{Digest, Sha256};
 
 use super::proxy_session::{ProxyAction, ProxyMessage, ProxySession};
-use super::proxy_uploads::UploadStep;
 use crate::limits;
+use crate::model::proxy::UploadStep;
 use crate::model::{ErrorCode, Response};
 use crate::types::{AccountId, ConnId, LogIndex, Origin, Tick};
 

@@ -5,62 +5,15 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::calls::{Call, DeliveryStatus, Event, Input, Options, Output, Query, Ticket, room_name};
-use super::proxy_uploads::{NewFile, ProxyUploads, ReservedFile, TransferEnd, UploadStep};
+use super::proxy_uploads::{ProxyUploads, ReservedFile, TransferEnd};
 use super::{ClientCore, QUERY_ID_BASE};
 use crate::limits;
-use crate::model::{
-    Ack, Attachment, ErrorCode, IdempotencyKey, KeySecret, Notice, Operation, Outcome, Report, Request, Response,
-};
+use crate::model::proxy::{NewFile, UploadStep};
+use crate::model::{Ack, Attachment, ErrorCode, KeySecret, Operation, Outcome, Request, Response};
 use crate::types::{ClientSeq, ConnId, Origin, RoomId, Tick};
 
-/// A message from a client that has no outbox. Its room is created if it does not exist.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct ProxyMessage {
-    /// The author name shown in the room.
-    pub author: &'static str,
-    pub room: String,
-    pub notice: Notice<'static>,
-    /// The alerts that the notice describes, or its version, if it comes from a webhook.
-    pub report: Option<Box<Report>>,
-    /// The idempotency key. Messages with the same key are posted only once, regardless of which server receives them.
-    pub dedup: Option<IdempotencyKey>,
-    /// The key that the client authenticated with. The name of its account is used as the author. All zeros if the
-    /// client was authorized without an account.
-    pub key: KeySecret,
-    /// The network that the client connected from, used for the quota on rooms that an account creates. For a cluster
-    /// token, this is a synthetic value derived from the token.
-    pub origin: Origin,
-}
-
-impl ProxyMessage {
-    /// Returns the operation that posts this message to `room`. A notice that has only text is sent as a plain message.
-    /// `is_plain` forces a plain message, for clusters with older servers that cannot apply notices.
-    fn to_operation(&self, room: RoomId, is_plain: bool) -> Operation<'static> {
-        let (notice, dedup) = (&self.notice, self.dedup);
-        let is_text = Notice { text: "".into(), ..notice.by_ref() } == Notice::default();
-        if is_plain || is_text {
-            Operation::Post { room, text: notice.plain().into(), dedup }
-        } else if let Some(report) = self.report.clone() {
-            Operation::Report { room, notice: notice.clone().into(), report, dedup }
-        } else {
-            Operation::Notify { room, notice: notice.clone().into(), dedup }
-        }
-    }
-}
-
-/// An action that the server must perform for a proxy session.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum ProxyAction {
-    /// Open a connection to the node with this origin, and report it with [`ProxySession::connected`].
-    Connect(Origin),
-    /// Pass the request to the node on the given connection.
-    Ask(ConnId, Request),
-    /// Close the given connection.
-    Disconnect(ConnId),
-    /// Respond to the waiting client on the given connection. The response is `Acks` with one entry, or `Refused` if
-    /// the message has no known outcome.
-    Tell(ConnId, Response),
-}
+pub use super::proxy_action::ProxyAction;
+pub use crate::model::proxy::ProxyMessage;
 
 /// The operation that a message with a file is waiting for. Between the two, it is in [`ProxyUploads`].
 #[derive(Clone, Debug)]

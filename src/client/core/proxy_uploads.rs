@@ -3,34 +3,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::proxy_session::{ProxyAction, ProxyMessage};
+use super::proxy_action::ProxyAction;
 use crate::limits;
+use crate::model::proxy::ProxyMessage;
 use crate::model::{Attachment, ErrorCode, FileRequest, FileResponse, Request, Response};
 use crate::types::{Blob, ConnId, FileId, RoomId, Tick};
 
 /// The id of an upload's requests is this plus its requester, which is far above the ids of the client core.
 const ID_BASE: u64 = 1 << 62;
-
-/// What a client without an outbox does to upload a file. At any time, the client may get `Response::Refused` or the
-/// acknowledgment of its message, which ends the upload.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum UploadStep {
-    /// The client must then wait for the acknowledgment `Outcome::Reserved`.
-    Start(Box<ProxyMessage>, NewFile),
-    /// The next bytes. At most `limits::FILE_WINDOW_BYTES` may be unconfirmed by `FileResponse::Written`.
-    Write(Blob),
-    /// Posts the message once the file is durable.
-    Finish,
-    /// Abandons the upload, unless its message has been submitted.
-    Cancel,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct NewFile {
-    /// If this is empty, the name is derived from the media type.
-    pub name: String,
-    pub size: Option<u64>,
-}
 
 /// A file that has a reservation, and the message that it belongs to.
 #[derive(Clone, Debug)]

@@ -14,7 +14,7 @@ use super::request::HttpRequest;
 use super::routes::{METHODS, OPENAPI, Route};
 use super::upload::Upload;
 use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, assets, inbox, proxy, publish, stage_after, upgrade};
-use crate::client::core::proxy_session::ProxyMessage;
+use crate::model::proxy::ProxyMessage;
 use crate::model::{KeySecret, Request};
 use crate::protocol::webhooks::{self, WebhookDelivery, WebhookSender};
 use crate::protocol::{ClientMessage, Codec};

@@ -56,10 +56,10 @@ use core::net::IpAddr;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::client::core::proxy_uploads::UploadStep;
 use crate::config::{HttpTrust, PublicUrl};
 use crate::limits;
 use crate::model::AuthMode;
+use crate::model::proxy::UploadStep;
 use crate::protocol::websocket::frame::MessageReader;
 use crate::protocol::{ClientMessage, TimeoutAction};
 use crate::tls::trust::TlsMode;

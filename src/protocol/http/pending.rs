@@ -3,7 +3,7 @@
 use super::error::HttpError;
 use super::reply::Responder;
 use super::{OK, PLAIN, monitoring, stream};
-use crate::client::core::proxy_session::ProxyMessage;
+use crate::model::proxy::ProxyMessage;
 use crate::model::{Attachment, EventKind, FileMessage, Notice, Outcome, Response, RoomEvent, StatusRow};
 use crate::types::{ClientSeq, SessionId};
 

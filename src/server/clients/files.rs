@@ -7,7 +7,7 @@ use mio::net::TcpStream;
 
 use super::connection::Connection;
 use super::rate_limit::{self, ClientRateLimiter};
-use crate::client::core::proxy_uploads::UploadStep;
+use crate::model::proxy::UploadStep;
 use crate::model::{Ack, FileResponse, Outcome, Response};
 use crate::node::Node;
 use crate::protocol::http::HttpProtocol;

@@ -1,7 +1,7 @@
 //! Tests of a proxy session against a fake node.
 
 use super::*;
-use crate::model::{AuthMode, FileRequest, FileResponse, SequencedOperation};
+use crate::model::{AuthMode, FileRequest, FileResponse, Notice, SequencedOperation};
 use crate::types::{Blob, FileId, Lamport, Position, Seq, SessionId};
 
 const REQUESTER: ConnId = ConnId(9);

@@ -3,9 +3,9 @@
 use core::net::Ipv4Addr;
 use std::sync::Arc;
 
-use crate::client::core::proxy_uploads::{NewFile, UploadStep};
 use crate::config::Secret;
 use crate::limits::{self, FILE_PIECE_BYTES};
+use crate::model::proxy::{NewFile, UploadStep};
 use crate::model::{Ack, Attachment, AuthMode, ErrorCode, FileRequest, FileResponse, Outcome, Request, Response};
 use crate::protocol::http::{Gate, HttpAccess, HttpError, HttpProtocol, RequestSource, Tokens};
 use crate::protocol::webhooks::WebhookReader;

@@ -2,9 +2,8 @@
 //! reservation and the disk keeps up, so an upload holds one piece here and one window in the node.
 
 use super::FileBody;
-use crate::client::core::proxy_session::ProxyMessage;
-use crate::client::core::proxy_uploads::{NewFile, UploadStep};
 use crate::limits::{self, FILE_PIECE_BYTES};
+use crate::model::proxy::{NewFile, ProxyMessage, UploadStep};
 use crate::model::{Attachment, FileResponse, Outcome, Response};
 use crate::protocol::DecodeResult;
 use crate::protocol::http::chunked::BodyStream;

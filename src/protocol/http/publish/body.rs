@@ -2,9 +2,9 @@
 
 use super::draft::{self, Draft};
 use super::{charset, parameters};
-use crate::client::core::proxy_uploads::NewFile;
 use crate::limits;
 use crate::model::Notice;
+use crate::model::proxy::NewFile;
 use crate::protocol::http::error::HttpError;
 use crate::protocol::http::request::HttpRequest;
 use crate::util::plain_text::{self, InvalidText};

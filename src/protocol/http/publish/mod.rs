@@ -17,9 +17,8 @@ use sha2::{Digest, Sha256};
 
 use super::error::HttpError;
 use super::request::HttpRequest;
-use crate::client::core::proxy_session::ProxyMessage;
-use crate::client::core::proxy_uploads::NewFile;
 use crate::limits;
+use crate::model::proxy::{NewFile, ProxyMessage};
 use crate::model::{IdempotencyKey, KeySecret, Notice};
 use crate::types::Origin;
 pub(super) use parameters::{MESSAGE, PRIORITY, TAGS, TITLE, parameter};
