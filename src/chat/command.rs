@@ -22,6 +22,8 @@ use crate::types::{
     AccountId, ClientSeq, FeatureLevel, Lamport, LogIndex, Network, Origin, Position, RoomId, Seq, ServerId, SessionId,
 };
 
+pub use super::actor::{Actor, KeyId};
+
 // Re-exported because earlier releases of the library exposed this path.
 #[doc(hidden)]
 pub use crate::model::Name;
@@ -37,22 +39,6 @@ pub struct Stamp {
     /// The log age: a timestamp in milliseconds on the log's monotonic clock. Session expiry and reminders use this
     /// clock.
     pub age_ms: u64,
-}
-
-/// Identifies a client key by its hash.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct KeyId(pub [u8; 16]);
-
-impl KeyId {
-    /// The key id of the sessions that servers use to post for HTTP clients. It cannot collide with real ids, which are
-    /// hashes.
-    pub const PROXY: KeyId = KeyId(*b"syncnet's agents");
-
-    /// Returns the short form shown to users.
-    #[must_use]
-    pub fn short(&self) -> String {
-        hex::encode(&self.0[..4])
-    }
 }
 
 /// A hash of a session's secret.
@@ -113,27 +99,6 @@ pub struct AccountCommand<'a> {
     /// The name of the affected account or public room, for the audit log and for leave events.
     pub name: Cow<'a, str>,
     pub change: Change,
-}
-
-/// Who requested an account change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Actor {
-    /// A client without a key. It may have presented a password or an invitation.
-    Anonymous,
-    /// The account that this key authenticates as.
-    Key(KeyId),
-    /// A client that has the cluster secret.
-    Operator,
-    /// Like `Anonymous`, but for a registration that counts against this network's account quota. Requires feature
-    /// level 6.
-    Network(Origin),
-}
-
-impl Actor {
-    /// Returns whether the request came without a key.
-    pub(crate) fn is_anonymous(self) -> bool {
-        matches!(self, Actor::Anonymous | Actor::Network(_))
-    }
 }
 
 /// The change that an [`AccountCommand`] makes.

@@ -8,6 +8,7 @@
 //! and finally the tables that they operate on.
 
 pub mod accounts;
+mod actor;
 pub mod admission;
 pub(crate) mod alerts;
 mod applied;

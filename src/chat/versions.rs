@@ -12,7 +12,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::command::KeyId;
+use super::actor::KeyId;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Name;

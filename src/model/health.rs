@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus, StatusRow};
+use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus};
 use crate::limits;
 use crate::types::ServerId;
 
@@ -31,14 +31,6 @@ pub struct ServerHealth {
     /// `None` if the leader orders all rooms. The native protocol has it after `files`.
     #[serde(skip)]
     pub homes: Option<HomeStatus>,
-}
-
-impl StatusRow {
-    /// Describes the problems that do not stop the server from serving clients.
-    pub(crate) fn warnings(&self) -> Vec<String> {
-        let files = self.health.files.iter().flat_map(|it| [it.cluster_problems(), it.server_problems(self.id)]);
-        self.health.warnings().into_iter().chain(files.flatten()).collect()
-    }
 }
 
 impl ServerHealth {

@@ -321,6 +321,12 @@ pub struct StatusRow {
 }
 
 impl StatusRow {
+    /// Describes the problems that do not stop the server from serving clients.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let files = self.health.files.iter().flat_map(|it| [it.cluster_problems(), it.server_problems(self.id)]);
+        self.health.warnings().into_iter().chain(files.flatten()).collect()
+    }
+
     /// Returns the name of the role for users, which tells a replica from a server that has yet to get its vote.
     pub(crate) fn role_name(&self) -> &'static str {
         match self.health.membership.role(self.id) {

@@ -8,7 +8,7 @@ pub(crate) use table::Files;
 
 use serde::{Deserialize, Serialize};
 
-use super::command::KeyId;
+use super::actor::KeyId;
 use super::shares::Owner;
 use super::versions::Slot;
 use crate::limits;

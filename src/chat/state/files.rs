@@ -1,7 +1,5 @@
 //! Applies the commands about files, and removes the files that no message shows any more.
 
-use std::borrow::Cow;
-
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::PostedMessage;
 use super::super::files::{
@@ -12,7 +10,7 @@ use super::super::versions::Slot;
 use super::posts::Author;
 use super::{EventLocations, State};
 use crate::limits::FILES_PER_COMMAND_MAX;
-use crate::model::{Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome};
+use crate::model::{ErrorCode, IdempotencyKey, Operation, Outcome};
 use crate::types::{DirectoryId, FeatureLevel, FileId, LogIndex, RoomId, Seq, SessionId};
 
 impl State {
@@ -246,10 +244,4 @@ impl State {
         });
         self.files.in_deleted_rooms().map(|file| (file, 0)).chain(by_age)
     }
-}
-
-/// Returns what alerts and reminders quote of a message with a file: its notice, or else the file's name.
-pub(super) fn quoted_notice<'a>(notice: &'a Notice<'_>, attachment: &'a Attachment) -> Notice<'a> {
-    let notice = notice.by_ref();
-    if notice.is_empty() { Notice { text: Cow::Borrowed(&attachment.name), ..notice } } else { notice }
 }

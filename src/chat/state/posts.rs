@@ -10,9 +10,8 @@ use super::super::sessions::Session;
 use super::super::shares::{Entry, Owner};
 use super::super::versions::{Slot, Version};
 use super::alerts::Urgency;
-use super::files::quoted_notice;
 use super::{EventLocations, State};
-use crate::model::{ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
+use crate::model::{Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome, Report};
 use crate::types::{AccountId, Lamport, RoomId, Seq, SessionId};
 use std::borrow::Cow;
 
@@ -195,4 +194,10 @@ impl State {
         self.remove_replaced_files((user, author), posted, &notice.key);
         self.versions.compact(room, key);
     }
+}
+
+/// Returns what alerts and reminders quote of a message with a file: its notice, or else the file's name.
+fn quoted_notice<'a>(notice: &'a Notice<'_>, attachment: &'a Attachment) -> Notice<'a> {
+    let notice = notice.by_ref();
+    if notice.is_empty() { Notice { text: Cow::Borrowed(&attachment.name), ..notice } } else { notice }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::peer::deserialize_shared_blobs;
+use super::deserialize_shared_blobs;
 use crate::chat::Incarnation;
 use crate::types::{Blob, LogIndex, ServerId, Term};
 

@@ -23,9 +23,10 @@ pub mod peer;
 pub mod search;
 pub(crate) mod varint;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use std::fmt;
 
+use crate::types::{Blob, BlobBuilder};
 use no_prealloc::NoPrealloc;
 
 /// A decoding error. It always indicates bad input, never a local failure.
@@ -116,6 +117,15 @@ pub fn common_version(ours: (u16, u16), theirs: (u16, u16)) -> Result<u16, Error
         return Err(Error::Version { min: theirs.0, max: theirs.1 });
     }
     Ok(version)
+}
+
+/// Deserializes blobs into a single shared allocation.
+fn deserialize_shared_blobs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
+    let mut pieces = BlobBuilder::default();
+    for piece in Vec::<&'de [u8]>::deserialize(deserializer)? {
+        pieces.push(piece);
+    }
+    Ok(pieces.take().collect())
 }
 
 #[cfg(test)]

@@ -4,16 +4,16 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use super::files::FilePeerMessage;
 use super::homes::HomeMessage;
-use super::{Error, append, decode, encode, frame};
+use super::{Error, append, decode, deserialize_shared_blobs, encode, frame};
 use crate::config::SettingSet;
 use crate::consensus::message::{ClusterMessage, Heartbeat, SenderIdentity};
 use crate::limits;
 use crate::model::{AuthMode, ChangeError, MemberChange, MemberList};
-use crate::types::{Blob, BlobBuilder, GroupId, LogIndex, Term};
+use crate::types::{Blob, GroupId, LogIndex, Term};
 
 /// The lowest and highest supported peer protocol versions. The lowest is the version of the first release. The highest
 /// is also the highest feature level that this build supports, so it must be raised when a command kind is added.
@@ -129,15 +129,6 @@ pub struct AnnouncedSettings {
     pub written: SettingSet,
     /// The replicated `auth` mode, if the log overrides the files.
     pub logged_auth: Option<AuthMode>,
-}
-
-/// Deserializes blobs into a single shared allocation.
-pub(super) fn deserialize_shared_blobs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Blob>, D::Error> {
-    let mut pieces = BlobBuilder::default();
-    for piece in Vec::<&'de [u8]>::deserialize(deserializer)? {
-        pieces.push(piece);
-    }
-    Ok(pieces.take().collect())
 }
 
 /// Appends a handshake frame to `out`.

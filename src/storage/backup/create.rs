@@ -4,6 +4,7 @@ use super::base::BaseWriter;
 use super::files::{self, FileCopier};
 use super::manifest::{Absence, FileInfo, FileKind, Generation, Manifest};
 use super::pack::{self, PackWriter};
+use super::source::{CopyError, Source, unexpected_response};
 use super::{BackupError, directory};
 use crate::consensus::chain::chain;
 use crate::limits;
@@ -11,33 +12,7 @@ use crate::model::{BackupHead, BackupRequest, BackupResponse};
 use crate::protocol::wire::backup::decode_entries;
 use crate::protocol::wire::checkpoint::{CheckpointPart, Decoder, Parsed};
 use crate::storage::log::disk::{Disk, DiskFile};
-use crate::types::{Blob, FileId, LogIndex};
-
-/// A connection to a server.
-pub(crate) trait Source {
-    /// Sends a request and waits for the response. An error is a message for the user.
-    fn request(&mut self, request: BackupRequest) -> Result<BackupResponse, String>;
-
-    /// Like `request`, but returns `None` if the server's version does not know the request.
-    fn request_if_supported(&mut self, request: BackupRequest) -> Result<Option<BackupResponse>, String>;
-
-    /// Reads the next bytes of a posted file. The server fetches them from its peers if it has to.
-    fn read_file(&mut self, file: FileId, offset: u64) -> Result<Result<Blob, Absence>, String>;
-}
-
-#[derive(Debug)]
-pub(crate) enum CopyError {
-    /// The server has failed. The run can continue with another one.
-    Source(String),
-    /// The run cannot continue.
-    Backup(BackupError),
-}
-
-impl From<BackupError> for CopyError {
-    fn from(error: BackupError) -> CopyError {
-        CopyError::Backup(error)
-    }
-}
+use crate::types::{FileId, LogIndex};
 
 /// The result of a successful run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -273,8 +248,4 @@ fn with_advice(error: BackupError) -> BackupError {
         }
         other => other,
     }
-}
-
-pub(super) fn unexpected_response() -> CopyError {
-    CopyError::Source("unexpected response".to_owned())
 }

@@ -10,13 +10,18 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsE
 use std::path::Path;
 
 use super::manifest::{FILE_NAME, FileKind, Manifest};
-use super::{BackupError, files, is_backup};
+use super::{BackupError, files};
 use crate::limits;
 use crate::storage::log::checked_file::{commit_file, create_or_replace};
 use crate::storage::log::disk::{Disk, DiskFile, RealDisk, read_with_retry};
 
 const LOCK: &str = "lock";
 const TEMPORARY: &str = "manifest.tmp";
+
+/// Returns whether a directory is meant to be a backup, which does not mean that it is intact.
+pub(crate) fn is_backup(path: &Path) -> bool {
+    path.join(FILE_NAME).exists()
+}
 
 /// The right to change a backup directory, until this is dropped.
 #[derive(Debug)]

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 
-use super::create::unexpected_response;
 use super::manifest::{Absence, Manifest};
+use super::source::unexpected_response;
 use super::{BackupError, CopyError, Progress, Source};
 use crate::model::{BackupHead, BackupRequest, BackupResponse, FileContent};
 use crate::storage::files::copy::CopyWriter;

@@ -6,7 +6,8 @@
 //! Renaming the manifest commits a run. Until then, a run only creates files and appends to the last pack, and readers
 //! ignore whatever the manifest does not list. syncnet-protocol(7) specifies the formats.
 //!
-//! Suggested reading order: [`manifest`], `pack`, `base`, `reader`, `directory`, `create`, `files`, `verify`, `prune`.
+//! Suggested reading order: [`manifest`], `pack`, `base`, `reader`, `directory`, `source`, `create`, `files`,
+//! `verify`, `prune`.
 
 mod base;
 mod create;
@@ -16,15 +17,17 @@ pub mod manifest;
 mod pack;
 mod prune;
 mod reader;
+mod source;
 #[cfg(test)]
 mod tests;
 mod verify;
 
-pub(crate) use create::{CopyError, Created, Run, Source};
-pub(crate) use directory::WriteLock;
+pub(crate) use create::{Created, Run};
+pub(crate) use directory::{WriteLock, is_backup};
 pub(crate) use manifest::Absence;
 pub(crate) use prune::{Pruned, prune};
-pub(crate) use reader::{Backup, is_backup};
+pub(crate) use reader::Backup;
+pub(crate) use source::{CopyError, Source};
 pub(crate) use verify::verify;
 
 use std::fmt;

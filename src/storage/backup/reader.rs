@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
-use super::manifest::{self, Absence, Generation, Manifest};
+use super::manifest::{Absence, Generation, Manifest};
 use super::pack::PackReader;
 use super::{BackupError, base, directory};
 use crate::chat::State;
@@ -13,11 +13,6 @@ use crate::protocol::wire::checkpoint::TransferHeader;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::disk::read_only::ReadOnlyDisk;
 use crate::types::{FileId, LogIndex};
-
-/// Returns whether a directory is meant to be a backup, which does not mean that it is intact.
-pub(crate) fn is_backup(path: &Path) -> bool {
-    path.join(manifest::FILE_NAME).exists()
-}
 
 /// A backup as of the moment when it was opened. Later runs do not disturb it, and it cannot be pruned while it is open.
 #[derive(Debug)]

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 
 use super::OfflineDirectory;
+use super::findings::{Findings, Severity};
 use super::stored_log::StoredLog;
-use super::verify::{Severity, VerifyState};
 use crate::chat::State;
 use crate::chat::files::{FileRecord, FileStage, Post};
 use crate::consensus::members::decode_membership;
@@ -70,7 +70,7 @@ fn list(disk: &impl Disk) -> io::Result<BTreeMap<FileId, CopyKind>> {
 }
 
 /// Verifies all copies, and returns how many are intact.
-pub(super) fn verify_copies<D: Disk>(offline: &OfflineDirectory<D>, found: &mut VerifyState) -> u64 {
+pub(super) fn verify_copies<D: Disk>(offline: &OfflineDirectory<D>, found: &mut Findings) -> u64 {
     // A running server adds and removes copies, but one that the log lists is in one of the two listings.
     let (before, table, copies) = (list(&offline.disk), Table::load(offline), list(&offline.disk));
     let (before, copies) = match before.and_then(|before| Ok((before, copies?))) {
@@ -126,7 +126,7 @@ fn verify_copy<D: Disk>(
     offline: &OfflineDirectory<D>,
     table: Option<&Table>,
     (file, kind): (FileId, CopyKind),
-    found: &mut VerifyState,
+    found: &mut Findings,
 ) -> bool {
     // Until a file is posted, two servers may have received different bytes from a client that has failed over.
     let record = table.and_then(|table| table.state.files().get(file)).filter(|it| it.reservation().is_none());

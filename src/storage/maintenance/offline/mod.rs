@@ -6,6 +6,7 @@ mod copies;
 pub mod dump;
 pub mod fields;
 mod file_commands;
+mod findings;
 mod home_commands;
 pub(crate) mod stored_log;
 pub mod verify;

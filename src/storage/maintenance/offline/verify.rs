@@ -13,13 +13,12 @@ use super::OfflineDirectory;
 use super::copies::verify_copies;
 use super::dump::hard_state;
 use super::fields::{FieldValue, Fields};
+use super::findings::{Findings, NEWER};
 use crate::limits::OFFLINE_CORRUPT_RANGES_MAX;
-use crate::storage::log::checked_file::FileError;
 use crate::storage::log::checkpoint::{self, CheckpointInfo, Checkpoints};
 use crate::storage::log::data_directory::DirectoryIdentity;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::file::{self, IndexFile};
-use crate::storage::log::recovery::OpenError;
 use crate::storage::log::recovery::dry_run::{DryRun, dry_run};
 use crate::storage::log::segment::record::{Header, RecordKind};
 use crate::storage::log::segment::visit::{Visited, visit_records};
@@ -27,61 +26,7 @@ use crate::storage::log::segment::{DIR_NAME, Segment, file_name};
 use crate::storage::maintenance::replay::load;
 use crate::types::{GroupId, LogIndex, Lsn, Term};
 
-/// The severity of a finding.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Severity {
-    /// Informational only.
-    Note,
-    /// A write was interrupted by a crash. Startup truncates it.
-    Torn,
-    /// The data could not be inspected.
-    Unreadable,
-    /// The data is corrupt.
-    Damage,
-}
-
-impl Severity {
-    fn name(self) -> &'static str {
-        match self {
-            Severity::Note => "note",
-            Severity::Torn => "torn",
-            Severity::Unreadable => "unreadable",
-            Severity::Damage => "damage",
-        }
-    }
-}
-
-/// A problem or note found during verification.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Finding {
-    /// The severity.
-    pub weight: Severity,
-    /// The file, relative to the data directory.
-    pub file: String,
-    /// The byte offset in the file.
-    pub offset: u64,
-    /// A description.
-    pub text: String,
-}
-
-impl Finding {
-    /// Formats the finding as a human-readable line.
-    #[must_use]
-    pub fn line(&self) -> String {
-        let Finding { weight: severity, file, offset, text } = self;
-        format!("{}: {file} at offset {offset}: {text}", severity.name())
-    }
-
-    /// Returns the finding as fields for JSON output.
-    #[must_use]
-    pub fn fields(&self) -> Fields {
-        Fields::new()
-            .text("finding", self.weight.name())
-            .text("file", &self.file)
-            .number("offset", self.offset)
-            .text("text", &self.text)
-    }
-}
+pub use super::findings::{Finding, Severity};
 
 /// The overall result of a verification.
 #[derive(Clone, Debug)]
@@ -215,10 +160,8 @@ impl InvalidRange {
 
 /// The results accumulated while scanning.
 #[derive(Debug, Default)]
-pub(super) struct VerifyState {
-    findings: Vec<Finding>,
-    damaged: u64,
-    unreadable: u64,
+struct VerifyState {
+    findings: Findings,
     records: u64,
     entries: u64,
     invalid_ranges: Vec<InvalidRange>,
@@ -235,55 +178,6 @@ pub(super) struct VerifyState {
 }
 
 impl VerifyState {
-    pub fn add(&mut self, severity: Severity, file: impl Into<String>, offset: u64, text: impl Into<String>) {
-        match severity {
-            Severity::Damage => self.damaged += 1,
-            Severity::Unreadable => self.unreadable += 1,
-            Severity::Note | Severity::Torn => {}
-        }
-        if self.findings.len() < OFFLINE_CORRUPT_RANGES_MAX {
-            let (file, text) = (file.into(), text.into());
-            self.findings.push(Finding { weight: severity, file, offset, text });
-        }
-    }
-
-    fn is_known(&self, file: &str, offset: u64) -> bool {
-        let same = |finding: &Finding| finding.file == file && finding.offset == offset;
-        self.findings.iter().any(same)
-    }
-
-    /// Records an I/O error for a file.
-    pub fn io_error(&mut self, file: &str, offset: u64, error: &io::Error) {
-        let severity = match error.kind() {
-            // A running server removes files that it no longer needs, so a second run may succeed.
-            io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied => Severity::Unreadable,
-            _ => Severity::Damage,
-        };
-        self.add(severity, file, offset, error.to_string());
-    }
-
-    fn file(&mut self, error: &FileError) {
-        match error {
-            FileError::Damaged { file, offset, text } => self.add(Severity::Damage, file, *offset, text),
-            FileError::Newer { file } => self.add(Severity::Unreadable, file, 0, NEWER),
-            FileError::Io { file, error } => self.io_error(file, 0, error),
-        }
-    }
-
-    fn open(&mut self, error: &OpenError, consequence: &str) {
-        match error {
-            OpenError::Untrusted { file, offset, text } => {
-                self.add(Severity::Damage, file, *offset, format!("{text}{consequence}"));
-            }
-            OpenError::Newer { file, offset } if !self.is_known(file, *offset) => {
-                self.add(Severity::Unreadable, file, *offset, NEWER);
-            }
-            OpenError::Newer { .. } => {}
-            OpenError::Io { file, error } if !self.is_known(file, 0) => self.io_error(file, 0, error),
-            OpenError::Io { .. } => {}
-        }
-    }
-
     fn record(&mut self, header: &Header) {
         self.records += 1;
         self.synced = self.synced.max(header.synced);
@@ -346,18 +240,16 @@ impl VerifyState {
     }
 }
 
-const NEWER: &str = "written by a newer version of this program; use that version to inspect it";
-
 /// Verifies the whole data directory and passes each finding to `report`. Findings are reported in file order. Findings
 /// about the log as a whole come after the findings about individual byte ranges.
 pub fn verify<D: Disk>(offline: &OfflineDirectory<D>, report: &mut dyn FnMut(&Finding)) -> VerifySummary {
     let mut found = VerifyState::default();
     let mut reported = 0;
     let mut flush = |found: &VerifyState| {
-        found.findings.iter().skip(reported).for_each(&mut *report);
-        reported = found.findings.len();
+        found.findings.listed.iter().skip(reported).for_each(&mut *report);
+        reported = found.findings.listed.len();
     };
-    let checkpoints = verify_checkpoints(offline, &mut found);
+    let checkpoints = verify_checkpoints(offline, &mut found.findings);
     flush(&found);
     found.checkpoint_ends = checkpoints.iter().map(|info| (info.id.at.index, Default::default())).collect();
     let (segments, log) = match offline.segments() {
@@ -369,14 +261,14 @@ pub fn verify<D: Disk>(offline: &OfflineDirectory<D>, report: &mut dyn FnMut(&Fi
             (segments, log)
         }
         Err(error) => {
-            found.open(&error, "");
+            found.findings.open(&error, "");
             (Vec::new(), None)
         }
     };
     flush(&found);
-    let indexes = verify_indexes(offline, &segments, &mut found);
+    let indexes = verify_indexes(offline, &segments, &mut found.findings);
     flush(&found);
-    let files = verify_copies(offline, &mut found);
+    let files = verify_copies(offline, &mut found.findings);
     flush(&found);
     VerifySummary {
         identity: offline.identity,
@@ -386,14 +278,14 @@ pub fn verify<D: Disk>(offline: &OfflineDirectory<D>, report: &mut dyn FnMut(&Fi
         indexes,
         checkpoints: checkpoints.iter().map(|info| info.id.at.index).collect(),
         log,
-        damaged: found.damaged + found.omitted_ranges,
-        unreadable: found.unreadable,
+        damaged: found.findings.damaged + found.omitted_ranges,
+        unreadable: found.findings.unreadable,
         files,
     }
 }
 
 /// Returns the intact checkpoints. Each is read in full, and its state must match the digest in its header.
-fn verify_checkpoints<D: Disk>(offline: &OfflineDirectory<D>, found: &mut VerifyState) -> Vec<CheckpointInfo> {
+fn verify_checkpoints<D: Disk>(offline: &OfflineDirectory<D>, found: &mut Findings) -> Vec<CheckpointInfo> {
     let checkpoints = match Checkpoints::open_read_only(offline.disk.clone(), offline.identity.directory) {
         Ok(checkpoints) => checkpoints,
         Err(error) => {
@@ -426,12 +318,12 @@ fn scan<D: Disk>(offline: &OfflineDirectory<D>, segment: Segment, found: &mut Ve
                 at = offset;
                 found.add_invalid_range(segment, offset, bytes, header);
             }
-            Visited::Newer(_, offset) => found.add(Severity::Unreadable, segment.file(), offset, NEWER),
+            Visited::Newer(_, offset) => found.findings.add(Severity::Unreadable, segment.file(), offset, NEWER),
         }
         true
     });
     if let Err(error) = visited {
-        found.io_error(&segment.file(), at, &error);
+        found.findings.io_error(&segment.file(), at, &error);
     }
 }
 
@@ -446,9 +338,9 @@ fn verify_log<D: Disk>(
     let newest = checkpoints.last();
     if segments.is_empty() {
         if identity.log_end > Lsn(0) || newest.is_some() {
-            found.add(Severity::Damage, file_name(Lsn(0)), 0, "the segment is missing");
+            found.findings.add(Severity::Damage, file_name(Lsn(0)), 0, "the segment is missing");
         } else {
-            found.add(Severity::Note, DIR_NAME, 0, "no log exists yet");
+            found.findings.add(Severity::Note, DIR_NAME, 0, "no log exists yet");
         }
         return None;
     }
@@ -462,14 +354,14 @@ fn verify_log<D: Disk>(
     for range in std::mem::take(&mut found.invalid_ranges) {
         let (severity, text) = classify(found, &range, begin, end, examined.is_ok());
         if let Some(severity) = severity {
-            found.add(severity, range.segment.file(), range.offset, text);
+            found.findings.add(severity, range.segment.file(), range.offset, text);
         }
     }
     match examined {
         Ok(examined) => {
             for (file, offset, text) in &examined.report.damaged {
-                if !found.is_known(file, *offset) {
-                    found.add(Severity::Damage, file, *offset, text);
+                if !found.findings.is_known(file, *offset) {
+                    found.findings.add(Severity::Damage, file, *offset, text);
                 }
             }
             if let Some((file, offset)) = &examined.report.cut_at {
@@ -477,7 +369,7 @@ fn verify_log<D: Disk>(
                 let text = format!(
                     "{bytes} bytes of a torn write; this is not corruption, and they are discarded at the next startup"
                 );
-                found.add(Severity::Torn, file, *offset, text);
+                found.findings.add(Severity::Torn, file, *offset, text);
             }
             if let Some(info) = newest {
                 verify_checkpoint_matches_log(info, &examined, found);
@@ -487,7 +379,7 @@ fn verify_log<D: Disk>(
         Err(error) => {
             let consequence = "; the log cannot be trusted: in a multi-server cluster, the server quarantines \
                                the directory and resyncs from its peers";
-            found.open(&error, consequence);
+            found.findings.open(&error, consequence);
             None
         }
     }
@@ -543,7 +435,7 @@ fn verify_checkpoint_matches_log(info: &CheckpointInfo, examined: &DryRun, found
         } else {
             (Severity::Damage, format!("the log does not contain entry {index}, the last entry of this checkpoint"))
         };
-        found.add(severity, file, 0, text);
+        found.findings.add(severity, file, 0, text);
         return;
     }
     let Some(&(term, chain)) = found.checkpoint_ends.get(&index) else {
@@ -552,12 +444,12 @@ fn verify_checkpoint_matches_log(info: &CheckpointInfo, examined: &DryRun, found
     let in_log = examined.groups.iter().any(|(group, tail)| *group == GroupId::ROOT && tail.base.index < index);
     if in_log && chain != 0 && info.id.chain != 0 && (term, chain) != (info.id.at.term, info.id.chain) {
         let text = format!("entry {index} in the log does not match the last entry of this checkpoint");
-        found.add(Severity::Damage, file, 32, text);
+        found.findings.add(Severity::Damage, file, 32, text);
     }
 }
 
 /// Verifies the index files and returns how many are valid.
-fn verify_indexes<D: Disk>(offline: &OfflineDirectory<D>, segments: &[Segment], found: &mut VerifyState) -> usize {
+fn verify_indexes<D: Disk>(offline: &OfflineDirectory<D>, segments: &[Segment], found: &mut Findings) -> usize {
     let names = match offline.disk.list(DIR_NAME) {
         Ok(names) => names,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return 0,
