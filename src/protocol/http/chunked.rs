@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use super::error::HttpError;
-use super::request::too_long;
 use crate::limits;
 
 /// Progress through a chunked body. The chunks stay in the input until the body is complete, so this has a fixed size.
@@ -18,6 +17,14 @@ pub(super) struct ChunkedBody {
     length: usize,
 }
 
+pub(super) enum ChunkedProgress {
+    Incomplete,
+    /// The request ends at this offset.
+    Complete(usize),
+    /// The data exceeds the limit.
+    TooLong,
+}
+
 impl ChunkedBody {
     pub fn starting_at(start: usize) -> ChunkedBody {
         ChunkedBody { start, next: start, chunks: 0, length: 0 }
@@ -27,14 +34,16 @@ impl ChunkedBody {
         bytes.len() > self.start
     }
 
-    /// Returns the end offset of the request once it is complete. `bytes_max` limits the length of the data.
-    pub fn read(&mut self, bytes: &[u8], bytes_max: usize) -> Result<Option<usize>, HttpError> {
+    /// Reads the chunks that have arrived. `bytes_max` limits the length of the data.
+    pub fn read(&mut self, bytes: &[u8], bytes_max: usize) -> Result<ChunkedProgress, HttpError> {
         while let Some(data) = chunk_at(bytes, self.next)? {
             if data.is_empty() {
-                return trailers_end(bytes, data.start);
+                return Ok(
+                    trailers_end(bytes, data.start)?.map_or(ChunkedProgress::Incomplete, ChunkedProgress::Complete)
+                );
             }
             if data.len() > bytes_max - self.length {
-                return Err(too_long(bytes_max));
+                return Ok(ChunkedProgress::TooLong);
             }
             let framing = data.start - self.start - self.length;
             if self.chunks >= limits::HTTP_CHUNKS_MAX || framing > limits::HTTP_CHUNK_FRAMING_BYTES_MAX {
@@ -50,7 +59,7 @@ impl ChunkedBody {
             }
             (self.next, self.chunks, self.length) = (data.end + 2, self.chunks + 1, self.length + data.len());
         }
-        Ok(None)
+        Ok(ChunkedProgress::Incomplete)
     }
 
     /// Returns the data of the chunks that [`ChunkedBody::read`] has accepted.

@@ -71,3 +71,8 @@ impl HttpError {
         serde_json::to_string(&body).unwrap_or_default()
     }
 }
+
+pub(super) fn too_long(bytes_max: usize) -> HttpError {
+    let text = format!("the body exceeds the limit of {} KiB", bytes_max / 1024);
+    HttpError::new(413, "body_too_long", &text)
+}

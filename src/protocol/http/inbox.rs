@@ -15,10 +15,6 @@ use super::stream::StreamFormat;
 use crate::model::{INBOX_TOPIC_PREFIX, InboxItem, InboxPage, Request, Response, StartAt, StopAt, Watched};
 use crate::types::{Lamport, RoomId};
 
-/// Distinguishes an item's id from that of its room event. The ntfy app drops a message whose id it has seen in any
-/// topic.
-const ID_SUFFIX: &str = "-i";
-
 /// The request id of subscriptions that end.
 const CATCH_UP: u64 = 1;
 
@@ -30,14 +26,6 @@ pub(super) fn is_topic(name: &str) -> bool {
 pub(super) fn check_not_topic(room: &str) -> Result<(), HttpError> {
     let text = "an inbox topic accepts no posts: post to a room, and mention the user as @NAME";
     if is_topic(room) { Err(HttpError::new(403, "read_only_topic", text)) } else { Ok(()) }
-}
-
-pub(super) fn item_id(time: Lamport) -> String {
-    time.message_id() + ID_SUFFIX
-}
-
-pub(super) fn parse_item_id(id: &str) -> Option<Lamport> {
-    Lamport::from_message_id(id.strip_suffix(ID_SUFFIX)?)
 }
 
 /// The inbox side of a subscription.

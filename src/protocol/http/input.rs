@@ -1,10 +1,12 @@
 //! Handles what the client sends: HTTP requests and, after an upgrade, WebSocket frames.
 
 use super::admission::{self, Authenticating};
-use super::endpoints::Call;
+use super::call::Call;
+use super::endpoints::serve;
 use super::error::HttpError;
+use super::parser::ParseResult;
 use super::reply::Responder;
-use super::request::{HttpRequest, ParseResult};
+use super::request::HttpRequest;
 use super::routes::{Route, route};
 use super::source::{self, Gate, RequestSource};
 use super::{HttpProtocol, HttpStage, NO_ENDPOINT, Outgoing, StreamFormat, proxy};
@@ -162,6 +164,6 @@ impl HttpProtocol {
         out: &mut Vec<u8>,
     ) -> Result<HttpStage, HttpError> {
         let (access, credential, origin) = (&*self.access, self.credential, self.origin);
-        Call { request, responder, access, credential, key, account, origin }.serve(route, &mut self.outgoing, out)
+        serve(&Call { request, responder, access, credential, key, account, origin }, route, &mut self.outgoing, out)
     }
 }

@@ -5,10 +5,10 @@
 //! This file holds the state of a connection, which `input` and `output` advance. A request passes through these
 //! modules:
 //!
-//! - `request`, `chunked`: parsing. `upload`: large webhook bodies.
+//! - `parser`, `chunked`: from bytes to a `request`. `upload`: large webhook bodies.
 //! - `routes`: from the path to an endpoint. `proxy`: paths that a reverse proxy should have changed.
 //! - `admission`: whether it is served, based on `source`, `hosts` and `tokens`.
-//! - `endpoints`: what each endpoint does, with the parameters from `publish` and `subscribe`.
+//! - `endpoints`: what each endpoint does with a `call`, with the parameters from `publish` and `subscribe`.
 //! - `authorizing`, `pending`, `alerts`: waiting for the node. `files`: uploads and downloads.
 //! - `reply`, `stream`, `rewrite`, `inbox`: the response. `upgrade`, `chat`: WebSockets.
 //! - `rejected`: what is counted and logged about a rejection.
@@ -17,6 +17,7 @@ mod admission;
 mod alerts;
 pub mod assets;
 mod authorizing;
+mod call;
 mod chat;
 mod chunked;
 mod endpoints;
@@ -28,6 +29,7 @@ mod input;
 mod messages;
 mod monitoring;
 mod output;
+mod parser;
 mod pending;
 mod proxy;
 mod publish;
@@ -70,9 +72,9 @@ use authorizing::Authorizing;
 use chat::ChatSocket;
 use files::{FileDownload, FileUpload};
 use messages::MessageList;
+use parser::HttpParser;
 use pending::PendingResponse;
 use reply::Responder;
-use request::HttpParser;
 use rewrite::Rewriter;
 use subscribe::HttpSubscriber;
 use upload::Upload;

@@ -57,7 +57,7 @@ pub(super) fn check_path<'a>(
 
 #[cfg(test)]
 mod tests {
-    use super::super::request::{HttpParser, ParseResult};
+    use super::super::parser::{HttpParser, ParseResult};
     use super::super::routes::route;
     use super::*;
 

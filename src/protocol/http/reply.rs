@@ -6,9 +6,11 @@ use jiff::fmt::rfc2822::DateTimePrinter;
 use super::error::HttpError;
 use super::publish::parameter;
 use super::request::HttpRequest;
-use super::routes::METHODS;
 use super::stream::StreamFormat;
 use super::subscribe::POLL;
+
+/// All supported methods.
+pub const METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";
 
 const NO_STORE: (&str, &str) = ("Cache-Control", "no-store");
 

@@ -2,15 +2,13 @@
 
 use super::assets;
 use super::error::HttpError;
+use super::reply::METHODS;
 use super::request::HttpRequest;
 use super::stream::StreamFormat;
 use super::{OK, PendingResponse};
 use crate::model::{AuthMode, ErrorCode};
 use crate::protocol::webhooks::WebhookSender;
 use crate::types::FileId;
-
-/// All supported methods.
-pub const METHODS: &str = "GET, HEAD, POST, PUT, OPTIONS";
 
 /// The OpenAPI document.
 pub const OPENAPI: &str = include_str!("openapi.json");

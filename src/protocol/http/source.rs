@@ -5,7 +5,8 @@
 
 use core::net::{IpAddr, SocketAddr};
 
-use super::request::{HttpRequest, too_long};
+use super::error::too_long;
+use super::request::HttpRequest;
 use crate::config::HttpTrust;
 use crate::protocol::webhooks::WebhookReader;
 use crate::types::Origin;

@@ -5,10 +5,13 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
-use super::inbox;
 use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};
+
+/// Distinguishes an inbox item's id from that of its room event. The ntfy app drops a message whose id it has seen in
+/// any topic.
+const ID_SUFFIX: &str = "-i";
 
 /// The format of a subscription stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -135,7 +138,7 @@ impl StreamFormat {
 
     /// Returns an inbox item as a message, without its chunk or frame header.
     pub(super) fn inbox_item(self, topic: &str, item: &InboxItem) -> String {
-        let (id, title) = (inbox::item_id(item.id), inbox_title(item));
+        let (id, title) = (item_id(item.id), inbox_title(item));
         let message = if item.text.is_empty() { &item.title } else { &item.text };
         // The item's own text and link name the file, which is redundant beside `attachment`.
         let file = item.file.as_deref();
@@ -251,6 +254,14 @@ fn chunk(parts: &[impl AsRef<[u8]>], out: &mut Vec<u8>) {
 
 /// The final chunk, which ends the body.
 pub const END: &[u8] = b"0\r\n\r\n";
+
+pub(super) fn item_id(time: Lamport) -> String {
+    time.message_id() + ID_SUFFIX
+}
+
+pub(super) fn parse_item_id(id: &str) -> Option<Lamport> {
+    Lamport::from_message_id(id.strip_suffix(ID_SUFFIX)?)
+}
 
 #[cfg(test)]
 mod tests {

@@ -6,7 +6,7 @@ use super::inbox::{self, InboxStream};
 use super::publish::{self, parameter};
 use super::request::HttpRequest;
 use super::rewrite::{Rewriter, StreamEncoding, part_of};
-use super::stream::StreamFormat;
+use super::stream::{StreamFormat, item_id, parse_item_id};
 use crate::limits;
 use crate::model::{Request, Response, RoomInfo, StartAt, StopAt};
 use crate::protocol::websocket::frame;
@@ -106,7 +106,7 @@ impl HttpSubscriber {
             if let StartAt::Ago(ms) = from {
                 from = StartAt::Time(now_ms.saturating_sub(ms));
             }
-            let start = inbox::parse_item_id(&since).map_or(from, StartAt::After);
+            let start = parse_item_id(&since).map_or(from, StartAt::After);
             Box::new(InboxStream::new(topic, encoding, start, is_poll))
         });
         Ok(HttpSubscriber {
@@ -330,7 +330,7 @@ impl HttpSubscriber {
         match (self.inbox.as_deref(), self.from) {
             (Some(inbox), StartAt::Last(_)) if inbox.has_items() => return None,
             (Some(&InboxStream { start: StartAt::After(item), .. }), StartAt::After(id)) if item > id => {
-                return Some(inbox::item_id(item));
+                return Some(item_id(item));
             }
             _ => {}
         }
@@ -390,7 +390,7 @@ fn parse_since(since: &str, is_poll: bool) -> Result<StartAt, HttpError> {
     let is_ntfy_id =
         since.len() == 12 && since.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     // Both precede the room event with the same time.
-    if let Some(id) = part_of(since).or_else(|| inbox::parse_item_id(since)) {
+    if let Some(id) = part_of(since).or_else(|| parse_item_id(since)) {
         return Ok(StartAt::After(Lamport(id.0.saturating_sub(1))));
     }
     Ok(match since {

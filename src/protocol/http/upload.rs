@@ -2,11 +2,11 @@
 //! on the basis of its head, except that a signature can only be verified at the end.
 
 use super::admission::Credential;
+use super::call::Call;
 use super::chunked::BodyStream;
-use super::endpoints::Call;
-use super::error::HttpError;
+use super::error::{HttpError, too_long};
 use super::reply::Responder;
-use super::request::{HttpRequest, too_long};
+use super::request::HttpRequest;
 use super::source::Gate;
 use super::tokens::SignatureCheck;
 use super::{HttpProtocol, HttpStage};

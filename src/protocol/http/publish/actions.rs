@@ -1,7 +1,7 @@
 //! Extracts the links from ntfy's action buttons. Only an action's type, label and URL are read, because its headers and
 //! body may hold credentials. An action that is malformed or has no web URL is skipped.
 
-use super::json::{self, field};
+use super::lenient_json::{self, field};
 use crate::limits;
 use crate::protocol::json::Json;
 
@@ -38,7 +38,7 @@ pub fn parse(text: &str) -> Vec<Action> {
     // Only a string in a JSON message can be longer than a header.
     let mut rest = if text.len() > limits::HTTP_HEAD_BYTES_MAX { "" } else { text.trim() };
     if rest.starts_with(['[', '{']) {
-        return json::parse(rest.as_bytes()).map(|document| from_json(document.root())).unwrap_or_default();
+        return lenient_json::parse(rest.as_bytes()).map(|document| from_json(document.root())).unwrap_or_default();
     }
     let mut actions = Vec::new();
     while !rest.is_empty() && actions.len() < limits::PUBLISH_ACTIONS_MAX {

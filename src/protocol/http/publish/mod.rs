@@ -9,6 +9,7 @@ mod body;
 mod charset;
 mod draft;
 mod json;
+mod lenient_json;
 mod parameters;
 #[cfg(test)]
 mod tests;

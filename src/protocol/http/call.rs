@@ -1,0 +1,84 @@
+//! An authenticated request, and how it posts on behalf of its client.
+
+use super::admission::Credential;
+use super::error::HttpError;
+use super::pending::PendingResponse;
+use super::reply::Responder;
+use super::request::HttpRequest;
+use super::{HttpAccess, HttpStage, OK, Outgoing, PLAIN, publish, stage_after};
+use crate::model::KeySecret;
+use crate::model::proxy::ProxyMessage;
+use crate::protocol::ClientMessage;
+use crate::protocol::webhooks::{WebhookDelivery, WebhookSender};
+use crate::types::Origin;
+
+/// An authenticated request.
+pub(super) struct Call<'a> {
+    pub request: &'a HttpRequest,
+    pub responder: Responder,
+    pub access: &'a HttpAccess,
+    pub credential: Credential,
+    /// The client's account key and account name. Both are empty if the client is not using an account.
+    pub key: KeySecret,
+    pub account: &'a str,
+    /// The client's network.
+    pub origin: Origin,
+}
+
+impl Call<'_> {
+    pub fn wait_for(
+        &self,
+        message: ClientMessage<'static>,
+        pending: PendingResponse,
+        outgoing: &mut Outgoing,
+    ) -> HttpStage {
+        outgoing.push_back(message);
+        HttpStage::Waiting(self.responder, pending)
+    }
+
+    /// Returns whose quota a post counts toward. All requests that use the same cluster token share one quota,
+    /// regardless of the client address.
+    fn quota_owner(&self) -> Origin {
+        if let Credential::ClusterToken(id) = self.credential { id.origin() } else { self.origin }
+    }
+
+    pub fn with_caller(&self, message: ProxyMessage) -> ProxyMessage {
+        ProxyMessage { key: self.key, origin: self.quota_owner(), ..message }
+    }
+
+    pub fn author(&self, message: &ProxyMessage) -> &str {
+        if self.account.is_empty() { message.author } else { self.account }
+    }
+
+    pub fn publish(&self, posting: ProxyMessage, outgoing: &mut Outgoing) -> HttpStage {
+        let posting = self.with_caller(posting);
+        let pending = PendingResponse::Message(posting.clone().into(), self.author(&posting).into());
+        self.wait_for(ClientMessage::Post(posting.into()), pending, outgoing)
+    }
+
+    /// Posts a webhook that has been read, or only acknowledges it if its event is not shown.
+    pub fn post_webhook(
+        &self,
+        (sender, room): (WebhookSender, &str),
+        read: Result<WebhookDelivery, String>,
+        outgoing: &mut Outgoing,
+        out: &mut Vec<u8>,
+    ) -> Result<HttpStage, HttpError> {
+        let delivery = read.map_err(|text| HttpError::new(400, "bad_hook", &text))?;
+        let Some(notice) = delivery.notice else {
+            self.responder.bytes(PLAIN, OK, out);
+            return Ok(stage_after(self.responder));
+        };
+        let dedup = delivery.once.map(|once| publish::idempotency_key(&[sender.name(), room, &once]));
+        let posting = ProxyMessage {
+            author: sender.name(),
+            room: publish::room(room)?,
+            notice,
+            report: delivery.report,
+            dedup,
+            key: self.key,
+            origin: self.quota_owner(),
+        };
+        Ok(self.wait_for(ClientMessage::Post(posting.into()), PendingResponse::Webhook, outgoing))
+    }
+}
