@@ -250,6 +250,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             begins,
         };
         let id = self.checkpoints.finish(writer, &summary, &replay.pending)?;
+        self.search_indexing.on_checkpoint(&replay.state);
         self.thin_checkpoints()?;
         self.report(MaintenanceReport::Made { id });
         Ok(())

@@ -3,6 +3,7 @@
 
 use std::io;
 
+use super::progress::SearchIndexProgress;
 use super::replay::{Replay, load};
 use super::worker::MaintenanceWorker;
 use crate::chat::State;
@@ -48,11 +49,13 @@ impl<D: Disk> OpenedData<D> {
             let path = checkpoints.quarantine(&file).map_err(io_error)?;
             notes.push(format!("{CORRUPTION_PREFIX} {file} at offset {offset}: {text}; moved the file to {path}"));
         }
+        let mut search_indexing = SearchIndexProgress::default();
         // Find the newest fully readable checkpoint.
         let mut newest = None;
         while let Some(info) = checkpoints.list().last().copied() {
             match load(&checkpoints, &info) {
                 Ok(replay) => {
+                    search_indexing.on_checkpoint(&replay.state);
                     newest = Some((info, replay));
                     break;
                 }
@@ -103,9 +106,10 @@ impl<D: Disk> OpenedData<D> {
         let ends = replay.ends.iter().map(|(&room, &(position, seq))| (room, position, seq));
         opened.reader.seed(ends, &replay.pending);
         opened.reader.trim(replay.state.trimmed());
-        let worker_reader = opened.reader.fork();
+        let mut worker = MaintenanceWorker::new(disk, directory, shared, opened.reader.fork(), checkpoints);
+        worker.search_indexing = search_indexing;
         Ok(OpenedData {
-            keeper: MaintenanceWorker::new(disk, directory, shared.clone(), worker_reader, checkpoints),
+            keeper: worker,
             log: opened.log,
             reader: opened.reader,
             recovered,

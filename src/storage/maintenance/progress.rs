@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 
 use super::replay::Replay;
+use crate::chat::State;
 use crate::consensus::message::Entry;
 use crate::limits;
+use crate::model::Privacy;
 use crate::storage::log::checkpoint::CheckpointInfo;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::IndexedSegment;
@@ -116,8 +118,19 @@ pub(super) struct SearchIndexProgress {
     pub generation: Option<u64>,
     /// Segments without a search index, in ascending order.
     pub remaining: Vec<IndexedSegment>,
-    /// Rooms known to be public, in ascending order. A room's privacy never changes.
+    /// The public rooms of the newest checkpoint, in ascending order. A room's privacy never changes. A missing room
+    /// makes search indexes larger, but does not affect search results.
+    pub checkpointed_public: Vec<RoomId>,
+    /// The value of `checkpointed_public` when `remaining` was computed.
     pub public: Vec<RoomId>,
     /// The segment being indexed, the index of its next entry to process, and the writer for its search index.
     pub current: Option<(IndexedSegment, LogIndex, SearchIndexWriter)>,
+}
+
+impl SearchIndexProgress {
+    /// Records the public rooms of a checkpoint that was just loaded, written or received.
+    pub fn on_checkpoint(&mut self, state: &State) {
+        let public = state.rooms().after(RoomId(0)).filter(|room| room.privacy() == Privacy::Everybody);
+        self.checkpointed_public = public.map(|room| room.id).collect();
+    }
 }

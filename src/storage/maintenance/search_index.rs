@@ -2,17 +2,15 @@
 
 use std::io;
 
-use super::replay::decode_snapshot;
 use super::worker::MaintenanceWorker;
 use crate::consensus::message::EntryKind;
 use crate::limits;
-use crate::model::Privacy;
 use crate::storage::log::disk::{Disk, is_full};
 use crate::storage::log::index::entries::IndexedSegment;
 use crate::storage::log::index::search::{SearchIndexFile, SearchIndexWriter, file_name};
 use crate::storage::log::segment::DIR_NAME;
 use crate::storage::log::{ReadRequest, ReadResponse};
-use crate::types::{GroupId, LogIndex, RoomId};
+use crate::types::{GroupId, LogIndex};
 
 impl<D: Disk> MaintenanceWorker<D> {
     /// Runs one indexing step and returns whether there was any work. If a segment cannot be indexed, it is skipped
@@ -36,7 +34,7 @@ impl<D: Disk> MaintenanceWorker<D> {
                 indexed.into_iter().filter(|it| Some(*it) != current && !has_search_index(it)).collect();
             self.search_indexing.generation = Some(generation);
             if !self.search_indexing.remaining.is_empty() {
-                self.search_indexing.public = self.public_rooms().unwrap_or_default();
+                self.search_indexing.public.clone_from(&self.search_indexing.checkpointed_public);
             }
         }
         let work = self.search_indexing.current.take();
@@ -62,14 +60,5 @@ impl<D: Disk> MaintenanceWorker<D> {
             self.search_indexing.current = Some((indexed, next, writer));
         }
         Ok(true)
-    }
-
-    /// Returns the public rooms in the newest checkpoint. The list may be incomplete, which makes search indexes larger
-    /// but does not affect search results.
-    fn public_rooms(&self) -> Option<Vec<RoomId>> {
-        let id = self.checkpoints.list().last()?.id;
-        let (_, state) = decode_snapshot(self.checkpoints.open_stream(&id).ok()?, id.at.index).ok()?;
-        let public = state.rooms().after(RoomId(0)).filter(|room| room.privacy() == Privacy::Everybody);
-        Some(public.map(|room| room.id).collect())
     }
 }

@@ -83,6 +83,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         };
         self.checkpoints.finish(writer, &summary, &[]).map_err(io_error)?;
         self.checkpoints.drop_partials().map_err(io_error)?;
+        self.search_indexing.on_checkpoint(&state);
         Ok(Some(MaintenanceReport::Installed { id: *id, members: head.members, state: Box::new(state) }))
     }
 

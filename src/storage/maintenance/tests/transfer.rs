@@ -195,3 +195,13 @@ fn install(fixture: &mut Fixture, id: CheckpointId, bytes: &Blob) -> bool {
     fixture.worker.submit(MaintenanceJob::Begun { index: id.at.index, taken: true });
     fixture.worker.step().is_ok()
 }
+
+#[test]
+fn search_indexing_learns_the_public_rooms_of_written_received_and_loaded_checkpoints() {
+    let public = |fixture: &Fixture| fixture.worker.search_indexing.checkpointed_public.clone();
+    let (mut from, mut to) = (Fixture::with_checkpoints(2), Fixture::new(REMOTE));
+    assert_eq!((public(&from), public(&to)), (vec![RoomId::LOBBY], vec![]));
+    transfer(&mut from, &mut to, usize::MAX, None);
+    assert_eq!(public(&to), [RoomId::LOBBY]);
+    assert_eq!(public(&from.reopen()), [RoomId::LOBBY]);
+}
