@@ -11,7 +11,7 @@ use rustls::server::{NoServerSessionStorage, ParsedCertificate};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{Error, InconsistentKeys, ServerConfig, SupportedProtocolVersion, version};
 
-use super::issue::AUTHORITY_NAME;
+use super::certificate::{has_stable_key, validity};
 use super::pin::Pin;
 use super::trust::TlsMode;
 use super::{pem, provider};
@@ -83,14 +83,9 @@ impl TlsIdentity {
         }
     }
 
-    /// Returns how a new user should verify this server. A key is pinned only if the certificate is self-signed or from
-    /// `syncnetctl cert`, because other issuers may replace the key with each renewal.
+    /// Returns how a new user should verify this server.
     pub(crate) fn client_tls(&self) -> TlsMode {
-        let is_private = x509_parser::parse_x509_certificate(&self.leaf).is_ok_and(|(_, leaf)| {
-            leaf.issuer() == leaf.subject()
-                || leaf.issuer().iter_common_name().any(|name| name.as_str() == Ok(AUTHORITY_NAME))
-        });
-        if is_private { TlsMode::Key(self.pin) } else { TlsMode::System }
+        if has_stable_key(&self.leaf) { TlsMode::Key(self.pin) } else { TlsMode::System }
     }
 
     /// Returns the status at `now` for a server that clients reach at `hosts`.
@@ -175,10 +170,4 @@ fn move_leaf_first(certified: &mut CertifiedKey) {
 
 fn read(path: &Path) -> Result<Vec<u8>, String> {
     pem::read(path).map_err(|error| format!("cannot read the certificate: {error}; `syncnetctl cert` creates one"))
-}
-
-pub(super) fn validity(certificate: &CertificateDer<'_>) -> Option<(i64, i64)> {
-    let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
-    let validity = parsed.validity();
-    Some((validity.not_before.timestamp(), validity.not_after.timestamp()))
 }

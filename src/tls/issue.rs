@@ -16,7 +16,8 @@ use rcgen::{
 use time::{Duration, OffsetDateTime};
 use x509_parser::extensions::GeneralName;
 
-use super::identity::{format_date, validity};
+use super::certificate::{AUTHORITY_NAME, validity};
+use super::identity::format_date;
 use super::pin::Pin;
 use crate::config::{Config, PublicUrl};
 
@@ -28,9 +29,6 @@ const BACKDATE: Duration = Duration::hours(24);
 const SERVER_VALIDITY: Duration = Duration::days(825);
 /// The validity period of the CA. It is long because replacing the CA means updating every client.
 const AUTHORITY_VALIDITY: Duration = Duration::days(20 * 365);
-
-/// The common name of the CA.
-pub(super) const AUTHORITY_NAME: &str = "SyncNet CA";
 
 /// File names within the output directory.
 pub const AUTHORITY_CERTIFICATE: &str = "ca.crt";

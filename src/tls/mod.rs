@@ -5,6 +5,7 @@
 //! [`trust`] verifies the certificate on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates
 //! certificates.
 
+mod certificate;
 mod error;
 pub mod identity;
 pub mod issue;

@@ -5,7 +5,7 @@ use std::error::Error as StdError;
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -15,6 +15,7 @@ use rustls::{
     CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError, RootCertStore, SignatureScheme, version,
 };
 
+use super::certificate::has_stable_key;
 pub use super::error::TLS_ERROR_PREFIX;
 pub(crate) use super::error::{CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID};
 use super::pin::Pin;
@@ -95,27 +96,35 @@ impl TlsConnector {
     /// # Errors
     /// Fails if no usable CA certificate is found.
     pub fn new(verify: &TlsMode) -> Result<TlsConnector, String> {
-        let (roots, key) = match verify {
+        let roots = match verify {
             TlsMode::Off => return Ok(TlsConnector::off()),
-            TlsMode::System => (Some(system_roots()?), None),
-            TlsMode::Authorities(file) => {
-                (Some(load_roots(file).map_err(|e| format!("{}: {e}", file.display()))?), None)
-            }
-            TlsMode::Key(pin) => (None, Some(*pin)),
+            TlsMode::System => Some(system_roots()?),
+            TlsMode::Authorities(file) => Some(load_roots(file).map_err(|e| format!("{}: {e}", file.display()))?),
+            TlsMode::Key(_) => None,
         };
         let roots = roots.map(|roots| WebPkiServerVerifier::builder_with_provider(roots.into(), provider()).build());
         let roots = roots.transpose().map_err(|error| format!("cannot build the certificate verifier: {error}"))?;
         let builder = ClientConfig::builder_with_provider(provider()).with_protocol_versions(&[&version::TLS13]);
         let builder = builder.map_err(|error| error.to_string())?;
-        let verifier = Arc::new(Verifier { roots, key, accepted: Mutex::default() });
+        let verifier = Arc::new(Verifier { mode: verify.clone(), roots, presented: Mutex::default() });
         let mut config = builder.dangerous().with_custom_certificate_verifier(verifier.clone()).with_no_client_auth();
         config.resumption = rustls::client::Resumption::disabled();
         Ok(TlsConnector(Some((Arc::new(config), verifier))))
     }
 
-    /// Returns the key of the last server that passed verification, with this connector or a clone of it.
-    pub(crate) fn accepted_key(&self) -> Option<Pin> {
-        *self.0.as_ref()?.1.accepted.lock().ok()?
+    /// Returns how a new user should verify the servers at `addresses`, judging by the last server that passed
+    /// verification with this connector or a clone of it. Returns `Off` if none has.
+    pub(crate) fn mode_for_new_users<'a>(&self, addresses: impl Iterator<Item = &'a str>) -> TlsMode {
+        let Some((_, verifier)) = &self.0 else { return TlsMode::Off };
+        let Presented { accepted: Some(leaf), intermediates } = verifier.presented().clone() else {
+            return TlsMode::Off;
+        };
+        if verifier.mode == TlsMode::System
+            || (!has_stable_key(&leaf) && system_accepts(&leaf, &intermediates, addresses))
+        {
+            return TlsMode::System;
+        }
+        Pin::of(&leaf).map_or(TlsMode::Off, TlsMode::Key)
     }
 
     /// Wraps a socket that is connected to `address` (`host:port`). Starts a TLS session if TLS is enabled.
@@ -124,13 +133,26 @@ impl TlsConnector {
     /// Fails if the host is not a valid TLS server name.
     pub fn connect<S>(&self, socket: S, address: &str) -> io::Result<MaybeTlsStream<S>> {
         let Some((config, _)) = &self.0 else { return Ok(MaybeTlsStream::plain(socket)) };
-        let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
-        let name = ServerName::try_from(host.to_string());
-        let name = name.map_err(|_| {
-            io::Error::new(io::ErrorKind::InvalidData, format!("{TLS_ERROR_PREFIX}{host:?} is not a valid host name"))
-        })?;
-        MaybeTlsStream::client(socket, Arc::clone(config), name)
+        MaybeTlsStream::client(socket, Arc::clone(config), server_name(address)?)
     }
+}
+
+fn server_name(address: &str) -> io::Result<ServerName<'static>> {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
+    ServerName::try_from(host.to_string()).map_err(|_| {
+        io::Error::new(io::ErrorKind::InvalidData, format!("{TLS_ERROR_PREFIX}{host:?} is not a valid host name"))
+    })
+}
+
+/// Returns whether `--tls system` would accept the certificate at one of the addresses.
+fn system_accepts<'a>(
+    leaf: &CertificateDer<'_>,
+    intermediates: &[CertificateDer<'_>],
+    addresses: impl Iterator<Item = &'a str>,
+) -> bool {
+    let Ok(TlsConnector(Some((_, system)))) = TlsConnector::new(&TlsMode::System) else { return false };
+    let mut names = addresses.filter_map(|address| server_name(address).ok());
+    names.any(|name| system.verify_server_cert(leaf, intermediates, &name, &[], UnixTime::now()).is_ok())
 }
 
 fn system_roots() -> Result<RootCertStore, String> {
@@ -162,8 +184,23 @@ fn load_roots(file: &Path) -> Result<RootCertStore, String> {
 #[derive(Debug)]
 struct Verifier {
     roots: Option<Arc<WebPkiServerVerifier>>,
-    key: Option<Pin>,
-    accepted: Mutex<Option<Pin>>,
+    mode: TlsMode,
+    presented: Mutex<Presented>,
+}
+
+/// The certificates of the most recent handshakes.
+#[derive(Clone, Debug, Default)]
+struct Presented {
+    /// The certificate of the last server that passed verification.
+    accepted: Option<CertificateDer<'static>>,
+    /// Not verified. They only help to find a path from `accepted` to a CA.
+    intermediates: Vec<CertificateDer<'static>>,
+}
+
+impl Verifier {
+    fn presented(&self) -> MutexGuard<'_, Presented> {
+        self.presented.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 impl ServerCertVerifier for Verifier {
@@ -175,13 +212,16 @@ impl ServerCertVerifier for Verifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
+        self.presented().intermediates = intermediates.iter().map(|it| it.clone().into_owned()).collect();
         let presented_pin = Pin::of(leaf);
         let reason = match &self.roots {
             Some(roots) => match roots.verify_server_cert(leaf, intermediates, name, ocsp, now) {
                 Ok(verified) => return Ok(verified),
                 Err(error) => describe_rejection(&error, name),
             },
-            None if presented_pin.is_some() && presented_pin == self.key => return Ok(ServerCertVerified::assertion()),
+            None if presented_pin.is_some_and(|pin| self.mode == TlsMode::Key(pin)) => {
+                return Ok(ServerCertVerified::assertion());
+            }
             None => "the server's key does not match the pinned key".to_string(),
         };
         let pin = presented_pin.map_or_else(String::new, |pin| {
@@ -207,9 +247,7 @@ impl ServerCertVerifier for Verifier {
     ) -> Result<HandshakeSignatureValid, Error> {
         // This is the last step: the certificate is trusted, and the server now proves that it has the key.
         let valid = verify_tls13_signature(message, leaf, signed, &provider().signature_verification_algorithms)?;
-        if let Ok(mut accepted) = self.accepted.lock() {
-            *accepted = Pin::of(leaf);
-        }
+        self.presented().accepted = Some(leaf.clone().into_owned());
         Ok(valid)
     }
 

@@ -70,3 +70,29 @@ fn a_cluster_without_tls_or_http_has_invitations_too() {
     let command = field(operator(&cluster, &["invite", "new", "--json"]), "command");
     shell(&Laptop::new(), &command.replace(" NAME", " bob")).code(0);
 }
+
+#[test]
+fn the_operator_gets_a_link_without_a_pin_if_the_system_trusts_the_certificate() {
+    let mut authority = rcgen::CertificateParams::default();
+    authority.distinguished_name.push(rcgen::DnType::CommonName, "Public CA");
+    authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    let authority = rcgen::CertifiedIssuer::self_signed(authority, rcgen::KeyPair::generate().unwrap()).unwrap();
+    for (covers_address, system_cas, trust) in
+        [(true, "public.crt", "&tls=system"), (true, "tls/ca.crt", "&pin="), (false, "public.crt", "&pin=")]
+    {
+        let cluster = configure_secure(true);
+        let address = cluster.address("server1").to_string();
+        let host = if covers_address { address.rsplit_once(':').unwrap().0 } else { "chat.example.org" };
+        let key = rcgen::KeyPair::from_pem(&fs::read_to_string(cluster.path("tls/server.key")).unwrap()).unwrap();
+        let leaf = rcgen::CertificateParams::new([host.to_string()]).unwrap().signed_by(&key, &authority).unwrap();
+        fs::write(cluster.path("tls/server.crt"), leaf.pem()).unwrap();
+        fs::write(cluster.path("public.crt"), authority.pem()).unwrap();
+        let cluster = launch_with_ann(cluster);
+
+        let mut invite = cluster.bare_command("syncnetctl", &["invite", "new", "--json", "--config", "cluster.toml"]);
+        invite.env("SSL_CERT_FILE", cluster.path(system_cas));
+        let command = field(run(invite, ""), "command").replace(" NAME", " bob");
+        assert!(command.contains(trust), "{host}, {system_cas}: {command}");
+        shell(&Laptop::new(), &format!("SSL_CERT_FILE='{}' {command}", cluster.path(system_cas).display())).code(0);
+    }
+}

@@ -17,8 +17,6 @@ use crate::tls::trust::TlsMode;
 #[non_exhaustive]
 pub struct Operator {
     pub target: Target,
-    /// Whether the user trusts the cluster through the system's CAs. Its key may then change with every renewal.
-    pub(crate) uses_system_trust: bool,
     config: PathBuf,
     operator_key: Option<Key>,
 }
@@ -65,8 +63,7 @@ impl Operator {
     ) -> Result<Operator, SettingsError> {
         let mut target = Target::start(given, environment)?;
         target.select_cluster(!is_given);
-        let uses_system_trust = target.settings.tls == TlsMode::System;
-        let mut operator = Operator { target, uses_system_trust, config, operator_key: None };
+        let mut operator = Operator { target, config, operator_key: None };
         match operator.use_configuration(is_given) {
             Err(problem) if is_given || operator.target.is_default() => return Err(SettingsError(problem)),
             Err(problem) => operator.target.warnings.push(problem),

@@ -11,7 +11,7 @@ use crate::cli::commands::{EXIT_REJECTED, EXIT_USAGE, rejection_code};
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, KeyInfo};
-use crate::tls::trust::{TlsConnector, TlsMode};
+use crate::tls::trust::TlsConnector;
 
 /// Runs a command other than `Audit` and returns the lines to print. The timeout applies to each request.
 ///
@@ -49,8 +49,7 @@ pub fn administer(
     let status = if is_invitation { connection.query(Query::Status)?.ok() } else { None };
     let response = connection.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
     if let Some(Event::Status { row, servers, .. }) = status {
-        let pin = trust.accepted_key().map_or(TlsMode::Off, TlsMode::Key);
-        let tls = if operator.uses_system_trust { TlsMode::System } else { pin };
+        let tls = trust.mode_for_new_users(servers.iter().map(|server| server.address.as_str()));
         let [line, instructions] = invitation::describe(&summary, &row, &servers, tls, json);
         let _ = writeln!(io::stderr(), "{instructions}");
         return Ok(vec![line]);
