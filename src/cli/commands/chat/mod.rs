@@ -2,6 +2,7 @@
 
 mod completion;
 pub mod input;
+mod keyboard;
 pub mod model;
 mod paste;
 mod paths;

@@ -1,112 +1,138 @@
-//! Removes terminal control sequences from pasted text before the line editor inserts it.
+//! Removes terminal control sequences from pasted text before the line editor reads it. Does no I/O.
 //!
-//! The editor takes a sequence for a key, and gives up in the middle of those that it does not know, such as most color
-//! codes. This filter therefore collects a paste key by key, and drops the rest of such a sequence.
-
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
-
-use rustyline::{Cmd, ConditionalEventHandler, Event, EventContext, KeyCode, KeyEvent, Modifiers, RepeatCount};
+//! The editor takes a sequence for a key, gives up in the middle of those that it does not know, such as most color
+//! codes, and inserts the rest as text.
 
 use crate::util::plain_text::without_sequences;
 
-/// Set when the editor has consumed only the start of a sequence.
-static IS_UNFINISHED: AtomicBool = AtomicBool::new(false);
+const ESCAPE: u8 = 0x1b;
+const CTRL_C: u8 = 0x03;
+const PASTE_START: &[u8] = b"\x1b[200~";
+const PASTE_END: &[u8] = b"\x1b[201~";
 
+/// A filter for the bytes that the terminal sends.
 #[derive(Default)]
-struct PasteState {
+pub(super) struct PasteFilter {
+    /// The start of a control sequence whose final byte has not arrived.
+    sequence: Vec<u8>,
     /// The text so far, while the terminal is sending a bracketed paste.
-    pasted: Option<String>,
-    /// Whether the next keys are the rest of a control sequence.
-    is_in_sequence: bool,
-    /// The length of `pasted` at the last sequence that the editor did not know.
-    unknown_at: Option<usize>,
+    pasted: Option<Vec<u8>>,
 }
-
-/// A handler for all keys of the editor.
-#[derive(Clone, Default)]
-pub(super) struct PasteFilter(Arc<Mutex<PasteState>>);
 
 impl PasteFilter {
-    /// Creates the filter, and installs the logger that it depends on.
-    pub fn new() -> PasteFilter {
-        if log::set_logger(&EditorLog).is_ok() {
-            log::set_max_level(log::LevelFilter::Debug);
+    /// Consumes input, and returns what the editor should read. A bracketed paste is returned when it is complete.
+    pub fn feed(&mut self, input: &[u8]) -> Vec<u8> {
+        let mut output = Vec::new();
+        for &byte in input {
+            match (self.sequence.as_slice(), byte) {
+                ([], _) => self.on_byte(byte, &mut output),
+                // rxvt ends some keys with bytes that are not final bytes in ECMA-48.
+                ([_, _, _], b'$' | 0x1e) | ([_, _, ..], b'@'..=b'~') => self.end_sequence(byte, &mut output),
+                ([ESCAPE], b'[') | ([_, _, ..], b' '..=b'?') => self.sequence.push(byte),
+                _ => {
+                    // This is Alt and a key, another kind of sequence, or one that was cut off and is dropped.
+                    if std::mem::take(&mut self.sequence) == [ESCAPE] {
+                        self.pasted.as_mut().unwrap_or(&mut output).push(ESCAPE);
+                    }
+                    self.on_byte(byte, &mut output);
+                }
+            }
         }
-        PasteFilter::default()
+        output
     }
 
-    /// Forgets a paste that the editor has abandoned.
-    pub fn reset(&self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = PasteState::default();
+    /// Returns whether the last byte is either the Escape key or the start of a sequence.
+    pub fn holds_escape(&self) -> bool {
+        self.pasted.is_none() && self.sequence == [ESCAPE]
     }
-}
 
-impl ConditionalEventHandler for PasteFilter {
-    fn handle(&self, event: &Event, _: RepeatCount, _: bool, _: &EventContext<'_>) -> Option<Cmd> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).on_key(*event.get(0)?)
+    /// Returns the held Escape key, once it is clear that no sequence follows.
+    pub fn release_escape(&mut self) -> Vec<u8> {
+        std::mem::take(&mut self.sequence)
     }
-}
 
-impl PasteState {
-    /// Returns `None` to let the editor handle the key as usual.
-    fn on_key(&mut self, KeyEvent(code, modifiers): KeyEvent) -> Option<Cmd> {
-        let was_in_sequence = std::mem::replace(&mut self.is_in_sequence, IS_UNFINISHED.swap(false, Ordering::Relaxed));
-        let is_text = !modifiers.intersects(Modifiers::CTRL | Modifiers::ALT);
-        match (code, &mut self.pasted) {
-            (KeyCode::Char(c @ ' '..='~'), _) if was_in_sequence && is_text => self.is_in_sequence = c < '@',
-            (KeyCode::BracketedPasteStart, pasted) => (*pasted, self.unknown_at) = (Some(String::new()), None),
-            (KeyCode::BracketedPasteEnd, _) => return self.finish(),
+    fn on_byte(&mut self, byte: u8, output: &mut Vec<u8>) {
+        match byte {
+            ESCAPE => self.sequence.push(byte),
             // The way out if the terminal never ends the paste.
-            (KeyCode::Char('C'), _) if modifiers == Modifiers::CTRL => return self.finish(),
-            (_, None) => return None,
-            (KeyCode::Enter, Some(text)) => text.push('\r'),
-            (KeyCode::Tab, Some(text)) => text.push('\t'),
-            (KeyCode::Char(c), Some(text)) => {
-                // The editor reports other sequences as Alt and a key, and control characters as Ctrl and a key.
-                text.extend(modifiers.contains(Modifiers::ALT).then_some('\x1b'));
-                let is_control = modifiers.contains(Modifiers::CTRL) && c.is_ascii();
-                text.push(if is_control { char::from(c as u8 & 0x1f) } else { c });
-            }
-            (_, Some(text)) => self.unknown_at = Some(text.len()),
+            CTRL_C if self.pasted.is_some() => self.end_paste(output),
+            _ => self.pasted.as_mut().unwrap_or(output).push(byte),
         }
-        // If the text ends within a sequence, the editor takes the start of the closing bracket for the rest of that.
-        if let (Some(text), Some(at)) = (&mut self.pasted, self.unknown_at)
-            && matches!(text.get(at..), Some("201~" | "[201~"))
-        {
-            text.truncate(at);
-            return self.finish();
-        }
-        Some(Cmd::Noop)
     }
 
-    /// Ends a paste, if there is one, and inserts its text.
-    fn finish(&mut self) -> Option<Cmd> {
-        let text = without_sequences(&self.pasted.take()?).replace("\r\n", "\n").replace('\r', "\n");
-        Some(Cmd::Insert(1, text.replace(|c: char| c.is_control() && c != '\n' && c != '\t', "")))
+    fn end_sequence(&mut self, final_byte: u8, output: &mut Vec<u8>) {
+        let mut sequence = std::mem::take(&mut self.sequence);
+        sequence.push(final_byte);
+        match sequence.as_slice() {
+            PASTE_START => self.pasted = Some(Vec::new()),
+            PASTE_END => self.end_paste(output),
+            // Not every terminal brackets a paste, so sequences are also dropped outside of one.
+            [_, _, parameters @ .., _] if self.pasted.is_none() && may_be_key(parameters) => output.extend(&sequence),
+            _ => {}
+        }
+    }
+
+    fn end_paste(&mut self, output: &mut Vec<u8>) {
+        let Some(pasted) = self.pasted.take() else { return };
+        output.extend(PASTE_START);
+        for chunk in pasted.utf8_chunks() {
+            let text = without_sequences(chunk.valid()).replace(|c: char| c.is_control() && !"\r\n\t".contains(c), "");
+            output.extend(text.bytes());
+            // The editor reports invalid UTF-8.
+            output.extend(chunk.invalid());
+        }
+        output.extend(PASTE_END);
     }
 }
 
-/// A logger that watches the line editor's log output, which is the only place where the editor reports how much of an
-/// unsupported sequence it has consumed.
-struct EditorLog;
+/// Returns whether a sequence has the parameters of a key: none, or a key number and an optional modifier. The editor
+/// reads such a sequence to its end, even if it does not know the key.
+fn may_be_key(parameters: &[u8]) -> bool {
+    let ([number @ .., b';', b'0'..=b'9'] | number) = parameters;
+    parameters.is_empty() || matches!(number, [b'1'..=b'8'] | [b'1'..=b'8', b'0'..=b'9'])
+}
 
-impl log::Log for EditorLog {
-    fn enabled(&self, metadata: &log::Metadata<'_>) -> bool {
-        metadata.target() == "rustyline"
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Filters the input, and checks that the result does not depend on how the reads split it.
+    fn filtered(input: &str) -> String {
+        let whole = PasteFilter::default().feed(input.as_bytes());
+        let mut filter = PasteFilter::default();
+        assert_eq!(input.bytes().flat_map(|byte| filter.feed(&[byte])).collect::<Vec<_>>(), whole, "{input:?}");
+        String::from_utf8(whole).unwrap()
     }
 
-    fn log(&self, record: &log::Record<'_>) {
-        if self.enabled(record.metadata()) {
-            let text = record.args().to_string();
-            let sequence =
-                text.strip_prefix("unsupported esc sequence: \\E[").map(|sequence| sequence.trim_end_matches('\''));
-            // A complete sequence ends with a byte in this range.
-            if sequence.is_some_and(|sequence| !sequence.ends_with(|c| ('@'..='~').contains(&c))) {
-                IS_UNFINISHED.store(true, Ordering::Relaxed);
-            }
+    #[test]
+    fn keys_pass_unchanged() {
+        for key in
+            ["é\r\x03", "\x1b[A", "\x1b[1;5D", "\x1b[15;5~", "\x1b[7$", "\x1b[[A", "\x1bOH", "\x1bb", "\x1b\x1b[C"]
+        {
+            assert_eq!(filtered(key), key);
         }
     }
 
-    fn flush(&self) {}
+    #[test]
+    fn colors_are_dropped_with_or_without_brackets() {
+        for color in ["0m", "01;34m", "1;31;40m", "38;5;196m", "38:5:1m", "91m", "?25l"] {
+            assert_eq!(filtered(&format!("a\x1b[{color}5m")), "a5m");
+            assert_eq!(filtered(&format!("\x1b[200~a\x1b[{color}5m\x1b[A\x1b[201~")), "\x1b[200~a5m\x1b[201~");
+        }
+    }
+
+    #[test]
+    fn a_paste_ends_within_a_sequence_and_at_ctrl_c() {
+        for end in ["\x1b\x1b[201~", "\x1b[\x1b[201~", "\x1b[31;\x1b[201~", "\x03", "\x1b[3\x03"] {
+            assert_eq!(filtered(&format!("\x1b[200~a\r\tb\x15{end}c")), "\x1b[200~a\r\tb\x1b[201~c");
+        }
+    }
+
+    #[test]
+    fn escape_is_a_key_only_outside_a_paste() {
+        let mut filter = PasteFilter::default();
+        assert!(filter.feed(b"\x1b").is_empty() && filter.holds_escape());
+        assert_eq!(filter.release_escape(), [ESCAPE]);
+        assert!(filter.feed(b"\x1b[200~\x1b").is_empty() && !filter.holds_escape());
+    }
 }

@@ -9,15 +9,15 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded, select};
 use nix::sys::signal::{SigSet, Signal};
-use rustix::termios::{OptionalActions, Termios, tcgetattr, tcgetwinsize, tcsetattr};
+use rustix::termios::tcgetwinsize;
 use rustyline::config::{ColorMode, CompletionType, Config};
 use rustyline::error::ReadlineError;
 use rustyline::history::FileHistory;
 use rustyline::{Editor, EventHandler, ExternalPrinter};
 
 use super::completion::Completions;
+use super::keyboard::{Keyboard, set_bracketed_paste};
 use super::model::{ChatModel, Effect};
-use super::paste::PasteFilter;
 use super::screen::AbovePrompt;
 use super::transfers::{ChatTransfers, Report};
 use crate::cli::commands::render::Style;
@@ -78,26 +78,21 @@ const PROMPT_SETUP: Duration = Duration::from_millis(20);
 
 /// Restores the terminal settings when dropped. At that point the prompt thread may still be reading a line, or be
 /// about to start reading one.
-struct TerminalGuard(Option<Termios>);
+struct TerminalGuard(Option<Keyboard>);
 
 impl Drop for TerminalGuard {
     fn drop(&mut self) {
-        if let Some(termios) = &self.0 {
+        if let Some(keyboard) = &self.0 {
             std::thread::sleep(PROMPT_SETUP);
             // Erase any new prompt and turn off bracketed paste, which the editor enabled.
-            let _ = write!(std::io::stdout(), "\r\x1b[K\x1b[?2004l");
-            let _ = std::io::stdout().flush();
-            restore_termios(termios);
+            let _ = write!(std::io::stdout(), "\r\x1b[K");
+            set_bracketed_paste(false);
+            keyboard.restore();
         }
     }
 }
 
-/// Applies `termios` immediately, without blocking on a terminal that accepts no output.
-fn restore_termios(termios: &Termios) {
-    let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, termios);
-}
-
-/// Returns the signal set for Ctrl-Z. Only the prompt thread may receive this signal, because the editor handles it by
+/// Returns the signal set for Ctrl-Z. Only the prompt thread may receive this signal, because it handles the key by
 /// restoring the terminal, stopping the process and redrawing the prompt on resume. If another thread received it, the
 /// prompt would be redrawn before the process stopped.
 fn stop_signal() -> SigSet {
@@ -109,8 +104,8 @@ fn stop_signal() -> SigSet {
 pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, history: Option<PathBuf>) -> u8 {
     let (name, names) = (options.name.clone(), Completions::default());
     let transfers = ChatTransfers::new(options.clone(), trust.clone());
-    let termios = tcgetattr(std::io::stdin()).ok();
-    let original = termios.clone();
+    let keyboard = Keyboard::open().ok();
+    let original = keyboard.clone();
     let is_piped = !std::io::stdout().is_terminal();
     if !is_piped {
         // Threads spawned from here on inherit the signal mask.
@@ -125,7 +120,7 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
             let (editor, printer) = prompt(names.clone())?;
             (Some(editor), Box::new(printer))
         };
-        let interrupts = commands::interrupts(move || original.iter().for_each(restore_termios))?;
+        let interrupts = commands::interrupts(move || original.iter().for_each(Keyboard::restore))?;
         let (client, events) = Client::start(options, trust)?;
         client.show_attachments();
         Ok::<_, ReadlineError>((editor, printer, interrupts, client, events))
@@ -137,12 +132,14 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
             return commands::EXIT_REJECTED;
         }
     };
-    let _restore = (!is_piped).then(|| TerminalGuard(termios));
+    let _restore = (!is_piped).then(|| TerminalGuard(keyboard.clone()));
+    // If no pseudo-terminal is available, the editor reads the terminal itself, and pastes are not filtered.
+    let keyboard = keyboard.filter(|keyboard| !is_piped && keyboard.filter_stdin().is_ok());
     let (ready_tx, ready) = bounded(1);
     let (input_tx, input_rx) = bounded(INPUT_QUEUE_MAX);
     let changed_flag = Arc::clone(&screen_changed);
     let spawned = std::thread::Builder::new().name("syncnet-prompt".to_string()).spawn(move || match editor {
-        Some(editor) => run_prompt(editor, history.as_deref(), &ready, &input_tx, &changed_flag),
+        Some(editor) => run_prompt(editor, keyboard.as_ref(), history.as_deref(), &ready, &input_tx, &changed_flag),
         None => read_lines(&input_tx),
     });
     if let Err(error) = spawned {
@@ -203,6 +200,7 @@ fn read_lines(input_tx: &Sender<TerminalInput>) {
 /// Runs the prompt. Waits for a signal on `ready` before each line so that the previous line's output is printed first.
 fn run_prompt(
     mut editor: Editor<Completions, FileHistory>,
+    keyboard: Option<&Keyboard>,
     history: Option<&Path>,
     ready: &Receiver<()>,
     input_tx: &Sender<TerminalInput>,
@@ -214,12 +212,14 @@ fn run_prompt(
         let _ = file.parent().map(std::fs::create_dir_all);
         let _ = editor.load_history(file);
     }
-    let paste = PasteFilter::new();
-    editor.bind_sequence(rustyline::Event::Any, EventHandler::Conditional(Box::new(paste.clone())));
+    if let Some(keyboard) = keyboard {
+        editor.bind_sequence(rustyline::Event::Any, EventHandler::Conditional(Box::new(keyboard.clone())));
+    }
     let (mut was_invalid, mut rest) = (false, String::new());
     while ready.recv_timeout(PROMPT_WAIT) != Err(RecvTimeoutError::Disconnected) {
+        keyboard.into_iter().for_each(Keyboard::enter_raw_mode);
         let line = editor.readline_with_initial("> ", (&std::mem::take(&mut rest), ""));
-        paste.reset();
+        keyboard.into_iter().for_each(Keyboard::restore);
         changed_flag.store(true, Ordering::Relaxed);
         let input = match line {
             Ok(line) => {
