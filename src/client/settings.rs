@@ -11,6 +11,7 @@ use crate::config::{decode_utf8, toml_error};
 use crate::model::{KeySecret, SecretString};
 use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::Span;
+use crate::util::address::{split_port, strip_brackets};
 
 /// The servers of `conf/cluster.toml`, used by default so that a freshly started local cluster just works.
 pub const LOCAL_SERVERS: [&str; 3] = ["127.0.0.1:8000", "127.0.0.1:8001", "127.0.0.1:8002"];
@@ -279,10 +280,9 @@ pub(crate) fn server_address(text: &str) -> Result<String, String> {
     let lacks_brackets = text.rsplit_once(':').is_some_and(|(host, port)| is_ipv6(host) && is_port(port));
     // A number is a port without a host, although resolvers would take it for an IPv4 address.
     let is_name = text.chars().all(|c| c.is_alphanumeric() || ".-_".contains(c)) && !text.chars().all(char::is_numeric);
-    let is_bracketed = text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).is_some_and(is_ipv6);
     if is_ipv6(text) && !lacks_brackets {
         Ok(format!("[{text}]:{DEFAULT_PORT}"))
-    } else if is_name || is_bracketed {
+    } else if is_name || strip_brackets(text).is_some_and(is_ipv6) {
         Ok(format!("{text}:{DEFAULT_PORT}"))
     } else {
         host_port(text).map(|_| text.to_string())
@@ -303,9 +303,8 @@ pub fn host_port(text: &str) -> Result<(&str, u16), String> {
         };
         format!("{text:?} is not HOST:PORT, such as 127.0.0.1:8000{advice}")
     };
-    let (host, port) = text.rsplit_once(':').ok_or_else(invalid)?;
-    let bracketed = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
-    let host = match bracketed {
+    let (host, Some(port)) = split_port(text) else { return Err(invalid()) };
+    let host = match strip_brackets(host) {
         Some(host) => host,
         None if host.contains(':') => return Err(invalid()),
         None => host,

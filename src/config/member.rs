@@ -1,9 +1,10 @@
 //! Converts between the `[[server]]` sections of the configuration and the members in the log.
 
 use super::public::public_collision;
-use super::schema::{collision, is_host};
+use super::schema::collision;
 use super::{PublicAddresses, ServerConfig};
 use crate::model::{Member, MemberAddress};
+use crate::util::address::is_host;
 
 impl MemberAddress {
     #[must_use]

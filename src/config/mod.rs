@@ -43,8 +43,8 @@ pub(crate) use schema::{decode_utf8, edit_distance, toml_error};
 pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
 pub use setting::{Setting, SettingSet};
-pub(crate) use this_machine::loopback_addresses;
 pub use this_machine::{find_own_server, own_server};
+pub(crate) use this_machine::{loopback_addresses, required_loopback};
 pub use tls::{PlainFrom, TlsConfig, TlsFiles};
 
 /// A validated cluster configuration.

@@ -2,15 +2,15 @@
 //! `public_client_address` and `public_http_address` in `[[server]]`, and `public_url` in `[http]`.
 
 use std::fmt;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::str::FromStr;
 
 use toml::Spanned;
 
-use super::schema::is_host;
 use super::{Config, Invalid, ServerConfig, join_host_port};
 use crate::limits;
 use crate::types::ServerId;
+use crate::util::address::{is_host, parse_ip, split_port};
 
 /// A server's configured public addresses. [`ServerConfig`] has the accessors, which apply the defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -137,21 +137,13 @@ impl Authority {
         if text.contains('/') {
             return Err("must not have a scheme or a path");
         }
-        let (host, port) = match text.rsplit_once(':') {
-            Some((host, port)) if !text.ends_with(']') && text.parse::<Ipv6Addr>().is_err() => {
-                let port = port.parse().ok().filter(|&number| number != 0 && !port.starts_with('+'));
-                (host, Some(port.ok_or("has a port that is not between 1 and 65535")?))
-            }
-            _ => (text, None),
-        };
-        let ip = match host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
-            Some(bracketed) => bracketed.parse().map(IpAddr::V6),
-            None => host.parse(),
-        };
-        let host = match ip {
-            Ok(ip) if ip.is_unspecified() || ip.is_multicast() => return Err("is not an address to connect to"),
-            Ok(ip) => ip.to_string(),
-            Err(_) => host_name(host)?,
+        let (host, port) = split_port(text);
+        let number = |port: &str| port.parse::<u16>().ok().filter(|&number| number != 0 && !port.starts_with('+'));
+        let port = port.map(|port| number(port).ok_or("has a port that is not between 1 and 65535")).transpose()?;
+        let host = match parse_ip(host) {
+            Some(ip) if ip.is_unspecified() || ip.is_multicast() => return Err("is not an address to connect to"),
+            Some(ip) => ip.to_string(),
+            None => host_name(host)?,
         };
         Ok(Authority { host, port })
     }

@@ -19,6 +19,7 @@ use super::{
 use crate::limits;
 use crate::model::{AuthMode, RoomOrdering};
 use crate::types::{RingPosition, ServerId, Span};
+use crate::util::address::is_host;
 
 /// A validated configuration whose secrets have not been loaded yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -611,15 +612,6 @@ pub(super) fn collision(one: &ServerConfig, two: &ServerConfig) -> Option<String
     }
     let port = "heartbeat_port";
     (one.heartbeat_port == two.heartbeat_port).then(|| both((port, one.heartbeat_port), (port, two.heartbeat_port)))
-}
-
-pub(super) fn is_host(text: &str) -> bool {
-    let is_name = |text: &str| {
-        !text.is_empty()
-            && text.len() <= 253
-            && text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'.' | b'_'))
-    };
-    text.parse::<IpAddr>().is_ok() || is_name(text)
 }
 
 /// Suggests a correction for a misspelled key or value. Given a message such as "unknown field `a`, expected one of

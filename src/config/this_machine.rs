@@ -53,15 +53,19 @@ pub fn find_own_server(config: &Config, given: Option<&str>) -> Result<ServerId,
 /// a server here. Resolves the servers' host names in that case.
 pub(crate) fn loopback_addresses(config: &Config) -> Option<Vec<String>> {
     let has_loopback = |server: &&ServerConfig| config.local.listen_loopback || server.bound_host().is_none();
-    let exposed = |server: &ServerConfig| !server.bound_host().is_some_and(super::is_loopback);
-    if !config.tls.rejects_remote_clients() || !config.servers.iter().all(exposed) {
+    if config.servers.iter().any(|server| required_loopback(config, server).is_none()) {
         return None;
     }
     let own = find_own_server(config, None).ok();
     let here = config.servers.iter().filter(has_loopback).filter(|server| Some(server.id) == own || is_here(server));
-    let addresses: Vec<_> =
-        here.map(|server| SocketAddr::from((Ipv4Addr::LOCALHOST, server.client_port)).to_string()).collect();
+    let addresses: Vec<_> = here.filter_map(|server| required_loopback(config, server)).collect();
     (!addresses.is_empty()).then_some(addresses)
+}
+
+/// Returns a server's loopback address if it would reject a client on its own machine at its configured address.
+pub(crate) fn required_loopback(config: &Config, server: &ServerConfig) -> Option<String> {
+    let is_required = config.tls.rejects_remote_clients() && !server.bound_host().is_some_and(super::is_loopback);
+    is_required.then(|| SocketAddr::from((Ipv4Addr::LOCALHOST, server.client_port)).to_string())
 }
 
 fn is_here(server: &ServerConfig) -> bool {

@@ -21,6 +21,7 @@ pub(crate) use super::error::{CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID};
 use super::pin::Pin;
 use super::stream::MaybeTlsStream;
 use super::{pem, provider};
+use crate::util::address::split_port;
 
 released_paths!(tls::trust);
 
@@ -138,7 +139,7 @@ impl TlsConnector {
 }
 
 fn server_name(address: &str) -> io::Result<ServerName<'static>> {
-    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
+    let host = split_port(address).0.trim_matches(['[', ']']);
     ServerName::try_from(host.to_string()).map_err(|_| {
         io::Error::new(io::ErrorKind::InvalidData, format!("{TLS_ERROR_PREFIX}{host:?} is not a valid host name"))
     })

@@ -1,5 +1,6 @@
 //! Small utilities that know nothing about chat or consensus.
 
+pub(crate) mod address;
 pub mod build;
 pub(crate) mod file_name;
 pub mod machine;

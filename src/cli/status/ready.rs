@@ -20,9 +20,7 @@ pub fn check(config: Option<&Path>, server_id: Option<&str>, timeout: Span) -> R
     let config = config::read(&path).map_err(|error| error.to_string())?.config;
     let id = config::find_own_server(&config, server_id)?;
     let address = config.server(id).map_or(String::new(), |server| {
-        let needs_loopback =
-            config.tls.rejects_remote_clients() && !server.bound_host().is_some_and(config::is_loopback);
-        if needs_loopback { format!("127.0.0.1:{}", server.client_port) } else { server.address(server.client_port) }
+        config::required_loopback(&config, server).unwrap_or_else(|| server.address(server.client_port))
     });
 
     let given = ExplicitSettings { servers: vec![address.clone()], only: true, ..ExplicitSettings::default() };
