@@ -1,13 +1,11 @@
 //! The table of configuration keys: which are cluster-wide, and which of the others a running server can reload. It
 //! drives `syncnetctl config`, the effective configuration, reloads and the comparison of files.
 
-use std::path::Path;
-
-use super::quantity::format_size;
 use super::tls::plain_by_default;
-use super::{Config, Setting, SettingSet, edit_distance, parse};
+use super::{Config, Setting, SettingSet};
 use crate::limits;
 use crate::model::AuthMode;
+use crate::util::spelling::edit_distance;
 
 /// Reads each cluster-wide setting.
 const CLUSTER_WIDE: [fn(&Config) -> Setting; 17] = [
@@ -178,35 +176,6 @@ impl Config {
         };
         Err(format!("unknown setting {typed:?}; {hint}"))
     }
-
-    /// Parses a value for a cluster-wide setting as if it stood in a file with the other values of this configuration.
-    /// Quotes are optional.
-    ///
-    /// # Errors
-    /// Describes what is wrong with the key or the value.
-    pub fn parse_setting(&self, key: &str, value: &str) -> Result<Setting, String> {
-        let current = self.find_setting(key)?;
-        let (key, value) = (current.key(), value.trim());
-        let unquote = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
-        let value = unquote('"').or_else(|| unquote('\'')).unwrap_or(value);
-        if value.len() > limits::SETTING_TEXT_BYTES_MAX || value.contains(|c: char| c == '\'' || c.is_control()) {
-            return Err(format!("invalid value for {key}: it is too long, or has a quote or a control character"));
-        }
-        let is_integer = !value.is_empty() && value.bytes().all(|b| b.is_ascii_digit() || b == b'_');
-        let mut text = if is_integer { format!("{key} = {value}\n") } else { format!("{key} = '{value}'\n") };
-        // Add the values that this one is validated against.
-        if current.is_timing() {
-            let others = self.settings().filter(|other| other.is_timing() && *other != current);
-            text.extend(others.map(|other| format!("{} = '{other}'\n", other.key())));
-        }
-        let segment_size = format_size(self.log.segment_size.max(limits::SEGMENT_BYTES_MIN));
-        text += &format!(
-            "log.segment_size = '{segment_size}'\ncluster.name = 'x'\n[[server]]\nid = 'x'\nring_position = 0\n\
-             host = 'localhost'\nclient_port = 1\nheartbeat_port = 2\npeer_port = 3\n"
-        );
-        let parsed = parse(&text, Path::new("")).map_err(|error| format!("invalid value for {key}: {}", error.text))?;
-        parsed.config.find_setting(key)
-    }
 }
 
 impl Setting {
@@ -221,7 +190,7 @@ impl Setting {
         }
     }
 
-    fn is_timing(self) -> bool {
+    pub(super) fn is_timing(self) -> bool {
         self.key().starts_with("timing.")
     }
 }

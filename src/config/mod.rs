@@ -39,7 +39,7 @@ pub use public::{PublicAddresses, PublicUrl};
 pub(crate) use quantity::duration as parse_duration;
 use quantity::format_duration;
 pub use schema::{ParsedConfig, parse};
-pub(crate) use schema::{decode_utf8, edit_distance, toml_error};
+pub(crate) use schema::{decode_utf8, toml_error};
 pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
 pub use setting::{Setting, SettingSet};

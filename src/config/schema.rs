@@ -14,12 +14,13 @@ use super::secret::SECRET_HINT;
 use super::tls::{RawTls, lockout};
 use super::{
     ChatConfig, Config, ConfigError, Election, LeaderMode, LocalConfig, LogConfig, OmittedKeys, PublicAddresses,
-    Retention, Routing, ServerConfig, Timing, is_loopback,
+    Retention, Routing, ServerConfig, Setting, Timing, is_loopback,
 };
 use crate::limits;
 use crate::model::{AuthMode, RoomOrdering};
 use crate::types::{RingPosition, ServerId, Span};
 use crate::util::address::is_host;
+use crate::util::spelling::edit_distance;
 
 /// A validated configuration whose secrets have not been loaded yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +38,37 @@ pub fn parse(text: &str, file: &Path) -> Result<ParsedConfig, ConfigError> {
     let validator = Validator { text, file };
     let raw: RawConfig = toml::from_str(text).map_err(|e| toml_error(text, file, &e))?;
     validator.validate(raw)
+}
+
+impl Config {
+    /// Parses a value for a cluster-wide setting as if it stood in a file with the other values of this configuration.
+    /// Quotes are optional.
+    ///
+    /// # Errors
+    /// Describes what is wrong with the key or the value.
+    pub fn parse_setting(&self, key: &str, value: &str) -> Result<Setting, String> {
+        let current = self.find_setting(key)?;
+        let (key, value) = (current.key(), value.trim());
+        let unquote = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
+        let value = unquote('"').or_else(|| unquote('\'')).unwrap_or(value);
+        if value.len() > limits::SETTING_TEXT_BYTES_MAX || value.contains(|c: char| c == '\'' || c.is_control()) {
+            return Err(format!("invalid value for {key}: it is too long, or has a quote or a control character"));
+        }
+        let is_integer = !value.is_empty() && value.bytes().all(|b| b.is_ascii_digit() || b == b'_');
+        let mut text = if is_integer { format!("{key} = {value}\n") } else { format!("{key} = '{value}'\n") };
+        // Add the values that this one is validated against.
+        if current.is_timing() {
+            let others = self.settings().filter(|other| other.is_timing() && *other != current);
+            text.extend(others.map(|other| format!("{} = '{other}'\n", other.key())));
+        }
+        let segment_size = format_size(self.log.segment_size.max(limits::SEGMENT_BYTES_MIN));
+        text += &format!(
+            "log.segment_size = '{segment_size}'\ncluster.name = 'x'\n[[server]]\nid = 'x'\nring_position = 0\n\
+             host = 'localhost'\nclient_port = 1\nheartbeat_port = 2\npeer_port = 3\n"
+        );
+        let parsed = parse(&text, Path::new("")).map_err(|error| format!("invalid value for {key}: {}", error.text))?;
+        parsed.config.find_setting(key)
+    }
 }
 
 #[derive(Deserialize)]
@@ -624,20 +656,4 @@ fn closest_match(message: &str) -> Option<&str> {
     let unknown = words.next()?;
     let (distance, word) = words.map(|word| (edit_distance(unknown, word), word)).min()?;
     (distance <= word.len() / 3 + 1).then_some(word)
-}
-
-/// Returns the Levenshtein distance between two strings.
-pub(crate) fn edit_distance(one: &str, two: &str) -> usize {
-    let two: Vec<char> = two.chars().take(100).collect();
-    let mut row: Vec<usize> = (0..=two.len()).collect();
-    for (i, a) in one.chars().take(100).enumerate() {
-        let mut next = vec![i + 1];
-        for ((above_left, above), b) in row.iter().zip(row.iter().skip(1)).zip(&two) {
-            let left = next.last().copied().unwrap_or(0);
-            let change = above_left + usize::from(a != *b);
-            next.push(change.min(above + 1).min(left + 1));
-        }
-        row = next;
-    }
-    row.last().copied().unwrap_or(0)
 }

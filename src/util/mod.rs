@@ -10,4 +10,5 @@ pub mod plain_text;
 pub mod rng;
 pub(crate) mod shell;
 pub mod small_list;
+pub(crate) mod spelling;
 pub(crate) mod truncate;

@@ -19,10 +19,10 @@ use std::ffi::{OsStr, OsString};
 use std::fmt;
 
 use crate::client::settings::server_address;
-use crate::config::edit_distance;
 use crate::tls::trust::TlsMode;
 use crate::types::Span;
 use crate::util::build;
+use crate::util::spelling::edit_distance;
 
 /// A command-line option.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +60,8 @@ impl Opt {
 /// The `--tls` option, shared by all client programs.
 const TLS: Opt =
     Opt::value("tls", "MODE", "TLS trust: system, a CA file, sha256:HEX or off [default: as at login, else off]");
+
+const SERVER_ID: Opt = Opt::value("server-id", "ID", "This machine's server [default: found by host name or address]");
 
 /// Options shared by all `syncnet` subcommands.
 const CLIENT_OPTIONS: &[Opt] = &[

@@ -2,8 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::setup::SERVER_ID;
-use super::{Matches, Opt, Table, UsageError};
+use super::{Matches, Opt, SERVER_ID, Table, UsageError};
 
 /// `syncnetctl restore`.
 pub static RESTORE: Table = Table {

@@ -5,11 +5,8 @@ use std::path::PathBuf;
 
 use super::restore::{self, RESTORE, RestoreOptions};
 use super::syncnetd::{JOIN, REPLICA, join_options};
-use super::{Matches, Opt, Table, UsageError};
+use super::{Matches, Opt, SERVER_ID, Table, UsageError};
 use crate::config::JoinOptions;
-
-pub(super) const SERVER_ID: Opt =
-    Opt::value("server-id", "ID", "This machine's server [default: found by host name or address]");
 
 /// `syncnetctl init`.
 pub static INIT: Table = Table {

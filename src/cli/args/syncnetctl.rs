@@ -10,8 +10,8 @@ use super::completions::{self, COMPLETIONS};
 use super::member::{self, MemberCommand};
 use super::rooms::{self, RoomCommand};
 use super::settings::{self, ConfigCommand};
-use super::setup::{self, SERVER_ID, SetupCommand};
-use super::{Opt, Parsed, Table, UsageError};
+use super::setup::{self, SetupCommand};
+use super::{Opt, Parsed, SERVER_ID, Table, UsageError};
 use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId, Span};
 

@@ -1,7 +1,7 @@
 //! Formats the Markdown timeline of `tail --markdown`, which states its time zone and what it leaves out. Does no I/O.
 
 use super::render;
-use super::tail::{StartPosition, TailOptions};
+use super::tail_options::{StartPosition, TailOptions};
 use super::time::LocalClock;
 use crate::model::RoomEvent;
 use crate::types::Seq;

@@ -4,7 +4,8 @@ use std::time::Instant;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
 
-use super::tail::{STDOUT_CHECK_INTERVAL, StartPosition, TailOptions};
+use super::STDOUT_CHECK_INTERVAL;
+use super::tail_options::{StartPosition, TailOptions};
 use super::{ConnectionStatus, Output, OutputError, json, print_error, render};
 use crate::cli::commands;
 use crate::client::core::calls::{Event, Query};

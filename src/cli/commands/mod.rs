@@ -20,6 +20,7 @@ pub mod send;
 pub mod send_file;
 pub mod settings;
 pub mod tail;
+mod tail_options;
 pub mod time;
 pub mod timeline;
 mod transfer;
@@ -53,6 +54,9 @@ pub const EXIT_AUTH: u8 = 5;
 pub const EXIT_UNKNOWN: u8 = 6;
 /// Exit code: interrupted with nothing unacknowledged. This is the shell convention for SIGINT.
 const EXIT_INTERRUPTED: u8 = 130;
+
+/// How often to check for a closed stdout while there is nothing to print.
+const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The notice that a command prints for [`Event::HistoryChanged`].
 const HISTORY_CHANGED: &str = "the cluster's history has changed, probably because it was restored from a backup; \

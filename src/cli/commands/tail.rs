@@ -8,10 +8,10 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 use super::backlog::Backlog;
 use super::downloads::Downloads;
 use super::export::Export;
-use super::render::{self, Style};
-use super::time::LocalClock;
+use super::render;
+pub use super::tail_options::{StartPosition, TailOptions};
 use super::timeline::Timeline;
-use super::{inbox, json, listing};
+use super::{STDOUT_CHECK_INTERVAL, inbox, json, listing};
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
@@ -22,52 +22,6 @@ use crate::limits;
 use crate::model::{self, EventKind, RoomEvent, RoomInfo, StopAt};
 use crate::tls::trust::TlsConnector;
 use crate::types::{Position, RoomId, Seq};
-
-/// How often to check for a closed stdout while there is nothing to print.
-pub(super) const STDOUT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-
-/// Where to start reading.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StartPosition {
-    /// Start after the message with this sequence number.
-    After(Seq),
-    /// Start with the last N messages.
-    Last(u32),
-    /// Start at this Unix time in milliseconds.
-    Since(u64),
-}
-
-/// Options of `syncnet tail`.
-#[derive(Clone, Debug)]
-pub struct TailOptions {
-    /// The room name, or `--inbox` for the inbox.
-    pub room: String,
-    /// Where to start reading.
-    pub begin: StartPosition,
-    /// Exit after this many messages.
-    pub count: Option<u64>,
-    /// Keep printing new messages.
-    pub follow: bool,
-    /// Wait for the room to be created.
-    pub wait: bool,
-    /// Read from the server's local state, even if it may be out of date.
-    pub stale: bool,
-    /// Also print room events other than messages.
-    pub events: bool,
-    /// Stop at this Unix time in milliseconds.
-    pub until: Option<u64>,
-    /// Print a Markdown timeline.
-    pub markdown: bool,
-    /// Print each event as a JSON object on its own line instead of as text.
-    pub json: bool,
-    /// Formats timestamps in local time if stdout is a terminal. `None` for piped output, which uses UTC and has no
-    /// date lines.
-    pub clock: Option<LocalClock>,
-    /// Output styling.
-    pub style: Style,
-    /// Exit if no room event arrives for this long. `None` waits forever.
-    pub timeout: Option<Duration>,
-}
 
 /// Why `tail` stops.
 enum TailExit {

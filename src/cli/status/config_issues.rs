@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::health::ServerRow;
+use super::rows::ServerRow;
 use crate::model::{ConfigIssue, ConfigIssueKind, StatusRow};
 
 /// Lists the issues that make the cluster degraded.

@@ -6,8 +6,8 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use super::health::{ServerRow, is_unreachable};
-use super::query::{Endpoint, QueryError, StatusClient, StatusResponse, Survey, query_status_at};
+use super::exchange::{Endpoint, QueryError, StatusClient, StatusResponse, query_status_at};
+use super::rows::{ServerRow, Survey, is_unreachable};
 use crate::limits;
 use crate::types::{ServerId, Span};
 

@@ -1,8 +1,9 @@
 //! Interprets failed queries. A server that requires a login, or whose certificate is rejected, is not offline. Does no
 //! I/O.
 
-use super::health::{Health, ServerRow, Verdict, evaluate, is_unreachable};
-use super::query::{QueryError, Survey};
+use super::exchange::QueryError;
+use super::health::{Health, Verdict, evaluate};
+use super::rows::{ServerRow, Survey, is_unreachable};
 use crate::tls::trust::{CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID, TLS_ERROR_PREFIX};
 
 const LOGIN_ADVICE: &str = "run `syncnet login`, or use sudo to read the cluster configuration";

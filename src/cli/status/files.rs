@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::health::ServerRow;
+use super::rows::ServerRow;
 use crate::model::{FileHealth, StatusRow, format_bytes};
 use crate::types::FileId;
 

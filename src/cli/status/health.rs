@@ -4,9 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::query::Endpoint;
+pub use super::rows::ServerRow;
+use super::rows::is_unreachable;
 use super::voters::{self, is_voter, role_of};
-use crate::model::{MemberRole, Role, ServerAddress, StatusRow, describe_missing_link};
+use crate::model::{MemberRole, Role, StatusRow, describe_missing_link};
 use crate::types::ServerId;
 
 /// The maximum number of log entries that a server may lag behind the leader and still count as caught up.
@@ -14,51 +15,6 @@ pub const LAG_MAX: u64 = 1000;
 
 const UNTRACKED_ALERTS: &str = "an alert of the last hour did not fit in the list of open alerts: \
     look for it in the rooms, and resolve old alerts or mark them as done";
-
-/// The known state of one server.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ServerRow {
-    /// The server ID, or the queried address if the ID is unknown.
-    pub name: String,
-    /// The `host:port` that the cluster advertises to clients.
-    pub address: String,
-    /// Ring position, if known.
-    pub ring: Option<u16>,
-    /// Heartbeat port, if known.
-    pub heartbeat_port: Option<u16>,
-    /// The server's status; `None` if it did not respond.
-    pub answer: Option<StatusRow>,
-    /// Where the server responded, if that is known.
-    pub reached_at: Option<Endpoint>,
-}
-
-impl ServerRow {
-    /// Creates a row for a known member of the cluster.
-    #[must_use]
-    pub fn known(server: &ServerAddress, response: Option<StatusRow>) -> ServerRow {
-        ServerRow {
-            name: server.id.to_string(),
-            address: server.address.clone(),
-            ring: Some(server.ring),
-            heartbeat_port: Some(server.heartbeat_port),
-            answer: response,
-            reached_at: None,
-        }
-    }
-
-    /// Creates a row for an unresponsive address that is not known to be a member.
-    #[must_use]
-    pub fn unknown(address: &str) -> ServerRow {
-        ServerRow {
-            name: address.to_string(),
-            address: address.to_string(),
-            ring: None,
-            heartbeat_port: None,
-            answer: None,
-            reached_at: None,
-        }
-    }
-}
 
 /// Overall cluster health.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,12 +111,6 @@ pub fn evaluate(rows: &[ServerRow]) -> Verdict {
         return Verdict { health: Health::Healthy, reason: "All servers online with single leader".to_string() };
     }
     Verdict { health, reason: reasons.join("; ") }
-}
-
-/// Returns whether a server did not respond although another server reports that it is running.
-pub(super) fn is_unreachable(rows: &[ServerRow], row: &ServerRow) -> bool {
-    let mut running = rows.iter().filter_map(|row| row.answer.as_ref()).flat_map(|status| &status.health.running);
-    row.answer.is_none() && running.any(|id| id.as_str() == row.name)
 }
 
 fn is_offline(rows: &[ServerRow], id: &str) -> bool {
@@ -293,6 +243,7 @@ fn auth_disagreement(online: &[&StatusRow]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::ServerAddress;
     use crate::types::FeatureLevel;
 
     fn id(n: usize) -> ServerId {

@@ -4,6 +4,7 @@
 mod config_issues;
 pub mod demo;
 mod discovery;
+mod exchange;
 mod failures;
 mod files;
 pub mod health;
@@ -12,5 +13,6 @@ pub mod members;
 pub mod query;
 pub mod ready;
 pub mod report;
+mod rows;
 mod voters;
 mod watchdog;

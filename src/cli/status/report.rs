@@ -4,9 +4,10 @@ use serde::Serialize;
 
 use super::config_issues;
 use super::files::{self, JsonCopies, JsonFiles};
-use super::health::{Health, ServerRow, Verdict, is_unreachable, missing_links, reported_faults};
+use super::health::{Health, ServerRow, Verdict, missing_links, reported_faults};
 use super::homes;
 use super::query::Survey;
+use super::rows::is_unreachable;
 use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;

@@ -1,6 +1,6 @@
 //! Which servers count toward the quorum, according to their status, and how to recover if too few are left. Does no I/O.
 
-use super::health::ServerRow;
+use super::rows::ServerRow;
 use crate::model::{MemberRole, Role, StatusRow};
 use crate::types::ServerId;
 

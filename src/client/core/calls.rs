@@ -3,10 +3,10 @@
 
 use std::fmt;
 
-use super::continuity::HistoryChange;
 use super::files::{FileCall, FileEvent};
 use super::notifications::{NotificationEvent, NotificationQuery};
-use super::subscriptions::ResumePoint;
+use super::resume::{HistoryChange, ResumePoint};
+pub use super::ticket::{DeliveryStatus, Ticket};
 use crate::chat::admission;
 use crate::model::{
     AccountRequest, AccountResponse, ClusterInfo, ErrorCode, Hits, MessagePage, MessageQuery, Name, Operation, Outcome,
@@ -47,10 +47,6 @@ impl fmt::Debug for Options {
             .finish_non_exhaustive()
     }
 }
-
-/// An ID that links a command or query to the events about it. The application assigns tickets and must not reuse them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Ticket(pub u64);
 
 /// Normalizes a user name. An invalid name is left unchanged, for the server to reject.
 #[must_use]
@@ -190,17 +186,6 @@ pub enum Output {
     Disconnect,
     /// Pass this event to the application.
     Event(Event),
-}
-
-/// The status of an operation that was not acknowledged in time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum DeliveryStatus {
-    /// Never sent, because no server is reachable.
-    Unreached,
-    /// Never sent, because the server has no quorum.
-    NoQuorum,
-    /// Sent, but the outcome is unknown.
-    Unknown,
 }
 
 /// An event for the application.

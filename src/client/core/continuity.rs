@@ -8,19 +8,12 @@ use std::collections::BTreeSet;
 
 use super::calls::{Event, Ticket};
 use super::notifications::NotificationEvent;
-use super::subscriptions::{Hold, ResumePoint};
+pub use super::resume::HistoryChange;
+use super::subscriptions::Hold;
 use super::{ClientCore, INTERNAL_TICKET};
 use crate::limits;
 use crate::model::{ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, Outcome, Request};
 use crate::types::{ClientSeq, ClusterId, LogIndex, RoomId, SessionId, Tick};
-
-/// The contents of [`Event::HistoryChanged`].
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub struct HistoryChange {
-    /// The subscriptions that were ended, by their old room ids.
-    pub subscriptions: Vec<(RoomId, ResumePoint)>,
-}
 
 /// What the server of this connection has said about the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

@@ -14,9 +14,11 @@ pub mod proxy_session;
 mod proxy_uploads;
 pub(crate) mod queries;
 mod quorum;
+mod resume;
 pub(crate) mod servers;
 pub(crate) mod session;
 pub mod subscriptions;
+mod ticket;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -26,7 +28,8 @@ use crate::types::{ClientSeq, Lamport, RoomId, Seq, ServerId, SessionId, Span, T
 use crate::util::rng::Rng;
 use calls::{Call, DeliveryStatus, Event, Input, Options, Output, Ticket};
 use continuity::Continuity;
-use files::{TransferError, Transfers};
+use files::TransferError;
+use files::transfers::Transfers;
 use keepalive::{Expectation, Keepalive, Liveness};
 use notifications::NotificationEvent;
 use outbox::Outbox;

@@ -1,6 +1,6 @@
 //! Queries for the open alerts, the inbox and the notification settings: their pages, cursors and watches.
 
-use super::calls::Ticket;
+use super::ticket::Ticket;
 use crate::limits;
 use crate::model::{EventTime, InboxPage, NotificationSettings, OpenAlert, Request, Response, StartAt, Watched};
 use crate::types::RoomId;

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::calls::Event;
+pub use super::resume::ResumePoint;
 use crate::limits;
 use crate::model::{ErrorCode, EventTime, Request, RoomEvent, RoomInfo, StartAt, StopAt};
 use crate::types::{Position, RoomId, Seq, Tick};
@@ -31,16 +32,6 @@ pub(super) enum Hold {
     /// Endless subscriptions that have started. The others may read what a server without a quorum has.
     Cursors,
     All,
-}
-
-/// Where a subscription continues after the history has changed. Positions mean nothing in the new history, but whatever
-/// it adds is later than the last event that the client has seen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct ResumePoint {
-    from: StartAt,
-    seen: Option<EventTime>,
-    until: StopAt,
-    stale: bool,
 }
 
 /// A subscription to one room.

@@ -1,8 +1,10 @@
 //! Tests of the table of keys.
 
+use std::path::Path;
+
 use super::*;
 use crate::config::tests::accepted;
-use crate::config::{PlainFrom, Retention};
+use crate::config::{PlainFrom, Retention, parse};
 use crate::model::AuthMode;
 use crate::types::Span;
 use crate::util::rng::Rng;

@@ -7,7 +7,6 @@
 use std::io::{ErrorKind, Read, Write};
 use std::net::IpAddr;
 
-use super::socket_buffers::ReceiveBuffer;
 use super::stream::DetectingStream;
 use crate::limits;
 use crate::model::Response;
@@ -29,6 +28,17 @@ pub trait EventSource {
     }
     /// Records that `n` of the bytes returned by `pump` were sent. If an event was cut off, returns the rest of it.
     fn taken(&mut self, conn: ConnId, n: usize) -> &[u8];
+}
+
+/// Who controls the size of a socket's receive buffer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReceiveBuffer {
+    /// The kernel. The buffer had the normal size when it was last checked, and there has been no read since.
+    Checked,
+    /// The kernel, which may have enlarged it.
+    Unchecked,
+    /// The server, which cannot be undone.
+    Fixed,
 }
 
 /// The lifecycle state of a connection.

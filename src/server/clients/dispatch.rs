@@ -5,33 +5,14 @@ use mio::net::TcpStream;
 use super::LocalRequest;
 use super::budget::ClientQuota;
 use super::operator;
+use super::outcome::Dispatch;
 use super::proxied::RequestGate;
 use super::rate_limit::{ClientRateLimiter, too_fast, weight, weight_of_text};
 use crate::limits;
 use crate::node::Input;
 use crate::protocol::{self, ClientMessage, ClientProtocol};
 use crate::server::clients::connection::Connection;
-use crate::types::{Now, Tick};
-
-/// The outcome of dispatching a connection's next request.
-pub enum Dispatch {
-    /// The request was consumed. `cost` is charged against the query budget.
-    Consumed { cost: usize },
-    /// The server has to handle the request itself.
-    Local(LocalRequest),
-    /// More input is needed.
-    Incomplete,
-    /// The node cannot accept another command from this client yet.
-    Held,
-    /// The client exceeded its rate limit and must wait until the given time.
-    RateLimited(Tick),
-    /// This iteration's query budget is exhausted.
-    OverBudget,
-    /// Pending responses must be sent first.
-    Backpressure,
-    /// The input violates the protocol.
-    Invalid(String),
-}
+use crate::types::Now;
 
 /// Parses the connection's next request and passes it to the node.
 pub(super) fn dispatch_next(

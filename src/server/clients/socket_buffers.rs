@@ -10,22 +10,11 @@ use std::collections::BTreeMap;
 use mio::net::TcpStream;
 use socket2::SockRef;
 
-use super::connection::Connection;
+use super::connection::{Connection, ReceiveBuffer};
 use crate::limits;
 use crate::model::{FileResponse, Response};
 use crate::types::ConnId;
 use crate::util::ordered_table::OrderedTable;
-
-/// Who controls the size of a socket's receive buffer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ReceiveBuffer {
-    /// The kernel. The buffer had the normal size when it was last checked, and there has been no read since.
-    Checked,
-    /// The kernel, which may have enlarged it.
-    Unchecked,
-    /// The server, which cannot be undone.
-    Fixed,
-}
 
 type Connections = OrderedTable<ConnId, Connection<TcpStream>>;
 

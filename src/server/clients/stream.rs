@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use rustls::ServerConfig;
 
-use super::operator::RecordLayer;
+use super::record_layer::RecordLayer;
 use crate::config::PlainFrom;
 use crate::protocol::wire::operator::PREAMBLE;
 use crate::tls;

@@ -3,10 +3,9 @@
 
 use std::time::Duration;
 
-use super::own::{options, usage};
 use crate::cli::commands::requester::{Failure, Requester};
-use crate::cli::commands::{print_error, rejection_code};
-use crate::client::core::calls::{Event, Query};
+use crate::cli::commands::{EXIT_USAGE, print_error, rejection_code};
+use crate::client::core::calls::{Event, Options, Query};
 use crate::client::invitation::Invitation;
 use crate::client::key::{Key, Replacement};
 use crate::client::settings::{Environment, ExplicitSettings};
@@ -98,4 +97,17 @@ fn send_login(cluster: &mut Requester, target: &Target, request: &AccountRequest
          If you use this file with another cluster, log in there again and revoke the old key"
     ));
     Ok(())
+}
+
+pub(super) fn options(target: &Target) -> Result<Options, Failure> {
+    match target.key().map_err(usage)? {
+        (key, None) => Ok(target.options(key, "syncnet")),
+        (_, Some(problem)) => {
+            Err(usage(format!("{problem}; accounts require a persistent key: set SYNCNET_KEY_FILE to a writable path")))
+        }
+    }
+}
+
+pub(super) fn usage(error: impl ToString) -> Failure {
+    (EXIT_USAGE, error.to_string())
 }

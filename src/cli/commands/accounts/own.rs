@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use super::login::{log_in, target_of_invitation};
+use super::login::{log_in, options, target_of_invitation, usage};
 use super::{account_request, format_response, send_request};
 use crate::cli::args::accounts::AccountCommand;
+use crate::cli::commands::print_error;
 use crate::cli::commands::requester::Failure;
-use crate::cli::commands::{EXIT_USAGE, print_error};
-use crate::client::core::calls::Options;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;
 use crate::model::{AccountRequest, KeySecret};
@@ -52,17 +51,4 @@ pub fn run_own(
         response
     };
     Ok(format_response(&response, &summary, given.json))
-}
-
-pub(super) fn options(target: &Target) -> Result<Options, Failure> {
-    match target.key().map_err(usage)? {
-        (key, None) => Ok(target.options(key, "syncnet")),
-        (_, Some(problem)) => {
-            Err(usage(format!("{problem}; accounts require a persistent key: set SYNCNET_KEY_FILE to a writable path")))
-        }
-    }
-}
-
-pub(super) fn usage(error: impl ToString) -> Failure {
-    (EXIT_USAGE, error.to_string())
 }

@@ -5,7 +5,8 @@ mod output;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use super::query::{Endpoint, QueryError, REQUEST_ID, StatusClient, round_trip, survey};
+use super::exchange::{Endpoint, QueryError, REQUEST_ID, StatusClient, round_trip};
+use super::query::survey;
 use crate::cli::args::member::{MemberCommand, RequestedChange};
 use crate::limits;
 use crate::model::{ChangeError, ErrorCode, MemberChange, MemberList, MemberRole, Request, Response, Role};

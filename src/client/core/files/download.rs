@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 
 use super::{Effect, FileEvent, TransferError};
-use crate::client::core::calls::Ticket;
+use crate::client::core::ticket::Ticket;
 use crate::limits::{self, FILE_PIECE_BYTES};
 use crate::model::{FileRequest, FileResponse};
 use crate::types::FileId;

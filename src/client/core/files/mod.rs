@@ -4,12 +4,10 @@
 //! Exactly one of `Posted`, `Limit`, `Downloaded` and `Failed` ends a transfer, unless the client closes first.
 
 mod download;
-mod transfers;
+pub(super) mod transfers;
 mod upload;
 
-pub(super) use transfers::Transfers;
-
-use super::calls::{DeliveryStatus, Ticket};
+use super::ticket::{DeliveryStatus, Ticket};
 use crate::model::{Attachment, ErrorCode, IdempotencyKey, Notice, Operation, Outcome};
 use crate::types::{Blob, ClientSeq, FileId, RoomId, SessionId, Span};
 

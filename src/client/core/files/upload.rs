@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use super::{Effect, FileEvent, TransferError, Upload};
-use crate::client::core::calls::{DeliveryStatus, Ticket};
+use crate::client::core::ticket::{DeliveryStatus, Ticket};
 use crate::limits;
 use crate::model::{Attachment, ErrorCode, FileRequest, FileResponse, Operation, Outcome};
 use crate::types::{Blob, ClientSeq, FileId, SessionId, Tick};

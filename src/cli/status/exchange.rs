@@ -1,0 +1,251 @@
+//! One blocking request to one server. Each request uses its own connection, which suits occasional polling.
+
+use std::fmt;
+use std::io::{ErrorKind, Read, Write};
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::time::{Duration, Instant};
+
+use crate::limits;
+use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
+use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
+use crate::protocol::wire::frame::{Split, split};
+use crate::tls::trust::{TLS_ERROR_PREFIX, TlsConnector};
+use crate::types::Span;
+
+/// A server's response to a status query.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StatusResponse {
+    /// The server's own status.
+    pub row: StatusRow,
+    /// All servers of the cluster, including this one.
+    pub servers: Vec<ServerAddress>,
+    /// The cluster name.
+    pub cluster: String,
+}
+
+/// Why a query failed. `syncnetctl check` prints these errors for monitoring systems, so their wording must not change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum QueryError {
+    /// The connection failed or was lost.
+    Unreachable(String),
+    /// No response before the deadline.
+    Timeout,
+    /// The remote end is not a SyncNet server.
+    NotOurs(String),
+    /// The server rejected the request.
+    Refused(String),
+}
+
+impl fmt::Display for QueryError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            QueryError::Unreachable(reason) => write!(f, "no connection: {reason}"),
+            QueryError::Timeout => f.write_str("no answer in time"),
+            QueryError::NotOurs(reason) => write!(f, "not a SyncNet server: {reason}"),
+            QueryError::Refused(reason) => write!(f, "refused: {reason}"),
+        }
+    }
+}
+
+impl QueryError {
+    /// Returns whether a server is running at the address, although the query failed.
+    pub(super) fn is_from_a_server(&self) -> bool {
+        matches!(self, QueryError::Refused(_)) || self.cause().starts_with(TLS_ERROR_PREFIX)
+    }
+
+    pub(super) fn is_login_needed(&self) -> bool {
+        *self == QueryError::login_needed()
+    }
+
+    /// Returns the error for [`ErrorCode::LoginNeeded`], whose wording differs between server versions.
+    fn login_needed() -> QueryError {
+        QueryError::Refused(ErrorCode::LoginNeeded.to_string())
+    }
+
+    pub(super) fn cause(&self) -> &str {
+        match self {
+            QueryError::Unreachable(cause) | QueryError::NotOurs(cause) | QueryError::Refused(cause) => cause,
+            QueryError::Timeout => "",
+        }
+    }
+}
+
+impl std::error::Error for QueryError {}
+
+impl From<std::io::Error> for QueryError {
+    fn from(error: std::io::Error) -> QueryError {
+        match error.kind() {
+            ErrorKind::TimedOut | ErrorKind::WouldBlock => QueryError::Timeout,
+            _ => QueryError::Unreachable(error.to_string()),
+        }
+    }
+}
+
+/// Where to connect to a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Endpoint {
+    /// The `host:port`, whose host the server's certificate must be valid for.
+    pub address: String,
+    /// The socket address that selects one server if the host has several. `None` means the first that accepts.
+    pub socket: Option<SocketAddr>,
+}
+
+impl Endpoint {
+    pub(crate) fn named(address: &str) -> Endpoint {
+        Endpoint { address: address.to_string(), socket: None }
+    }
+
+    pub(crate) fn resolve(&self) -> std::io::Result<Vec<SocketAddr>> {
+        self.socket.map_or_else(|| Ok(self.address.to_socket_addrs()?.collect()), |socket| Ok(vec![socket]))
+    }
+}
+
+pub(super) const REQUEST_ID: u64 = 1;
+
+/// Credentials and TLS trust for status queries.
+#[derive(Clone, Debug)]
+pub struct StatusClient {
+    pub trust: TlsConnector,
+    /// Presented to servers that require authentication.
+    pub key: KeySecret,
+}
+
+impl StatusClient {
+    /// Creates an unauthenticated client.
+    #[must_use]
+    pub fn guest(trust: TlsConnector) -> StatusClient {
+        StatusClient { trust, key: KeySecret::default() }
+    }
+}
+
+pub(super) fn query_status_at(
+    at: &Endpoint,
+    timeout: Span,
+    client: &StatusClient,
+) -> Result<StatusResponse, QueryError> {
+    round_trip(at, timeout, client, &Request::Status { id: REQUEST_ID }, |response| match response {
+        Response::Status { id: REQUEST_ID, row, servers, cluster } => Some(StatusResponse { row, servers, cluster }),
+        _ => None,
+    })
+}
+
+/// Sends one request and returns the first response that `pick` accepts.
+pub(super) fn round_trip<T>(
+    endpoint: &Endpoint,
+    timeout: Span,
+    client: &StatusClient,
+    request: &Request,
+    pick: impl Fn(Response) -> Option<T>,
+) -> Result<T, QueryError> {
+    let deadline = Instant::now() + Duration::from_micros(timeout.0);
+    let mut stream = client.trust.connect(connect_to_one(&endpoint.resolve()?, deadline)?, &endpoint.address)?;
+    let mut outgoing = Vec::new();
+    let hello = Request::Hello { agent: format!("syncnetctl {}", env!("CARGO_PKG_VERSION")) };
+    // Send the request right after the hello. There is no need to wait for the server's welcome.
+    encode_request(&hello, &mut outgoing);
+    encode_request(request, &mut outgoing);
+    stream.socket.set_write_timeout(Some(time_left(deadline)?))?;
+    stream.write_all(&outgoing)?;
+
+    let (mut bytes, mut version, mut is_unauthenticated) = (Vec::new(), 1, true);
+    let (mut chunk, mut rejections_to_skip) = ([0; 16 * 1024], 0);
+    loop {
+        let body = match split(&bytes, limits::CLIENT_FRAME_BYTES_MAX) {
+            Split::Complete { body, consumed } => Some((decode_response(version, body), consumed)),
+            Split::Incomplete => None,
+            Split::TooLong(length) => {
+                let hint = if bytes.starts_with(b"HTTP") { "; this is an HTTP port, not a client port" } else { "" };
+                return Err(QueryError::NotOurs(format!("it announced {length} bytes{hint}")));
+            }
+        };
+        if let Some((response, consumed)) = body {
+            bytes.drain(..consumed);
+            match response.map_err(|e| QueryError::NotOurs(e.to_string()))? {
+                ResponseFrame::Welcome(chosen, welcome) => {
+                    version = chosen;
+                    let requires_auth = matches!(request, Request::ChangeMembers { .. })
+                        || matches!(
+                            welcome,
+                            Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. }
+                        );
+                    if requires_auth && is_unauthenticated && !client.key.is_none() {
+                        is_unauthenticated = false;
+                        let mut retry = Vec::new();
+                        encode_request(&Request::Identify { key: client.key }, &mut retry);
+                        encode_request(request, &mut retry);
+                        stream.write_all(&retry)?;
+                        stream.flush()?;
+                        rejections_to_skip = 1;
+                    }
+                }
+                // Ignore the rejection of the request that was sent before authenticating.
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
+                    rejections_to_skip -= 1
+                }
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, code: ErrorCode::LoginNeeded, .. }) => {
+                    return Err(QueryError::login_needed());
+                }
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, text, .. } | Response::Fatal { text }) => {
+                    return Err(QueryError::Refused(text));
+                }
+                // Skip unsolicited messages.
+                ResponseFrame::Answer(answer) => {
+                    if let Some(answer) = pick(answer) {
+                        return Ok(answer);
+                    }
+                }
+                ResponseFrame::Unknown(_) => {}
+            }
+            continue;
+        }
+        stream.socket.set_read_timeout(Some(time_left(deadline)?))?;
+        match stream.read(&mut chunk) {
+            Ok(0) => return Err(QueryError::Unreachable("the server closed the connection".to_string())),
+            Ok(n) => bytes.extend(chunk.iter().take(n)),
+            Err(e) if e.kind() == ErrorKind::Interrupted => {}
+            Err(e) => return Err(e.into()),
+        }
+    }
+}
+
+/// Tries each address in turn. The remaining time is split among them so that one unresponsive address cannot use it
+/// all.
+fn connect_to_one(addresses: &[SocketAddr], deadline: Instant) -> Result<TcpStream, QueryError> {
+    let mut last = QueryError::Unreachable("the name has no address".to_string());
+    for (address, untried) in addresses.iter().zip((1..=addresses.len() as u32).rev()) {
+        match TcpStream::connect_timeout(address, time_left(deadline)? / untried) {
+            Ok(stream) => {
+                stream.set_nodelay(true)?;
+                return Ok(stream);
+            }
+            Err(e) => last = e.into(),
+        }
+    }
+    Err(last)
+}
+
+fn time_left(deadline: Instant) -> Result<Duration, QueryError> {
+    let left = deadline.saturating_duration_since(Instant::now());
+    if left.is_zero() { Err(QueryError::Timeout) } else { Ok(left) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unresponsive_address_leaves_time_for_the_next() {
+        // A listener with a full backlog ignores new connections.
+        let full = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None).unwrap();
+        full.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
+        full.listen(0).unwrap();
+        let silent = full.local_addr().unwrap().as_socket().unwrap();
+        let waiting = std::iter::from_fn(|| TcpStream::connect_timeout(&silent, Duration::from_millis(50)).ok());
+        let _waiting: Vec<TcpStream> = waiting.take(16).collect();
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let addresses = [silent, listener.local_addr().unwrap()];
+        let stream = connect_to_one(&addresses, Instant::now() + Duration::from_millis(500)).unwrap();
+        assert_eq!(stream.peer_addr().unwrap(), addresses[1]);
+    }
+}
