@@ -10,6 +10,7 @@ pub mod link;
 mod local_cluster;
 pub mod members;
 pub mod operator_channel;
+pub(crate) mod reachability;
 mod remembered;
 mod resolver;
 pub mod settings;

@@ -5,9 +5,31 @@ use rustls::{CertificateError, Error, OtherError};
 /// The prefix of every TLS error message. Trying another server of the cluster does not fix such an error.
 pub const TLS_ERROR_PREFIX: &str = "TLS: ";
 
-/// What follows [`TLS_ERROR_PREFIX`] if the server's certificate is outside its validity period.
-pub(crate) const CERTIFICATE_EXPIRED: &str = "the server's certificate has expired";
-pub(crate) const CERTIFICATE_NOT_YET_VALID: &str = "the server's certificate is not valid yet";
+/// The TLS failures that callers distinguish.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TlsFailure {
+    Expired,
+    NotYetValid,
+    Other,
+}
+
+impl TlsFailure {
+    /// Decodes the reason of a failed connection. Returns `None` if TLS is not the cause. The public `Event` and
+    /// `QueryError` carry a reason only as text, so this is the one place that reads it.
+    pub fn of(reason: &str) -> Option<TlsFailure> {
+        let (_, text) = reason.split_once(TLS_ERROR_PREFIX)?;
+        let mut known = [TlsFailure::Expired, TlsFailure::NotYetValid].into_iter();
+        Some(known.find(|failure| text.starts_with(failure.summary())).unwrap_or(TlsFailure::Other))
+    }
+
+    pub fn summary(self) -> &'static str {
+        match self {
+            TlsFailure::Expired => "the server's certificate has expired",
+            TlsFailure::NotYetValid => "the server's certificate is not valid yet",
+            TlsFailure::Other => "the TLS connection failed",
+        }
+    }
+}
 
 /// Describes a TLS error for the user or operator.
 pub(super) fn describe(error: &Error) -> String {

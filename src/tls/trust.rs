@@ -17,7 +17,7 @@ use rustls::{
 
 use super::certificate::has_stable_key;
 pub use super::error::TLS_ERROR_PREFIX;
-pub(crate) use super::error::{CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID};
+pub(crate) use super::error::TlsFailure;
 use super::pin::Pin;
 use super::stream::MaybeTlsStream;
 use super::{pem, provider};
@@ -278,10 +278,10 @@ fn describe_rejection(error: &Error, name: &ServerName<'_>) -> String {
                 .to_string()
         }
         Error::InvalidCertificate(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => {
-            format!("{CERTIFICATE_EXPIRED}, or this machine's clock is wrong")
+            format!("{}, or this machine's clock is wrong", TlsFailure::Expired.summary())
         }
         Error::InvalidCertificate(CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. }) => {
-            format!("{CERTIFICATE_NOT_YET_VALID}, or this machine's clock is wrong")
+            format!("{}, or this machine's clock is wrong", TlsFailure::NotYetValid.summary())
         }
         Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. }) => {
             let names: Vec<String> = presented.iter().map(|name| strip_name_type(name)).collect();

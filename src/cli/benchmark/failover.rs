@@ -13,7 +13,7 @@ use super::gaps::Gaps;
 use super::local_cluster::{LEADER, LocalCluster};
 use super::report::BenchReport;
 use super::schedule::{RateSchedule, SECOND};
-use super::{BenchContext, BenchError, print_error, seconds};
+use super::{BenchContext, BenchError, StepError, print_error, seconds};
 use crate::cli::args::bench::Failover;
 use crate::cli::commands;
 use crate::cli::commands::time::{now_ms, rfc3339};
@@ -82,15 +82,15 @@ impl FailoverWriter {
     }
 
     /// Waits until acknowledgments are arriving again, at least `RECOVERY_TIME` after the time `since`.
-    fn wait_for_acks(&self, since: u64, interrupts: &Receiver<()>) -> Result<(), BenchError> {
+    fn wait_for_acks(&self, since: u64, interrupts: &Receiver<()>) -> Result<(), StepError> {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             if interrupts.recv_timeout(POLL_INTERVAL).is_ok() {
-                return Err(BenchError::interrupted());
+                return Err(StepError::Interrupted);
             }
             let stats = self.stats();
             if let Some(error) = stats.errors.first() {
-                return Err(BenchError::unexpected(error.clone()));
+                return Err(BenchError::unexpected(error.clone()).into());
             }
             let now = self.now();
             if stats.gaps.last().is_some_and(|last| last > since + RECOVERY_TIME && last + MAX_ACK_AGE > now) {
@@ -98,7 +98,7 @@ impl FailoverWriter {
             }
             drop(stats);
             if Instant::now() > deadline {
-                return Err(BenchError::no_response("no acknowledgments received for one minute"));
+                return Err(BenchError::no_response("no acknowledgments received for one minute").into());
             }
         }
     }
@@ -275,7 +275,7 @@ fn run_local(
     for run in 1..=args.runs {
         setup.progress.show(&format!("run {run} of {}", args.runs));
         match fail_leader_once(setup, args, &mut cluster, interrupts) {
-            Err(error) if error == BenchError::interrupted() && !all_stats.is_empty() => break,
+            Err(StepError::Interrupted) if !all_stats.is_empty() => break,
             stats => all_stats.push(stats?),
         }
     }
@@ -300,7 +300,7 @@ fn fail_leader_once(
     args: &Failover,
     cluster: &mut LocalCluster,
     interrupts: &Receiver<()>,
-) -> Result<WriterStats, BenchError> {
+) -> Result<WriterStats, StepError> {
     cluster.wait_until_healthy(interrupts)?;
     let mut servers = cluster.addresses.clone();
     if args.at_leader {

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::Receiver;
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::BenchError;
+use super::{BenchError, StepError};
 use crate::cli::status::demo::daemon_path;
 use crate::cli::status::health::{Health, evaluate};
 use crate::cli::status::query::{StatusClient, survey};
@@ -118,7 +118,7 @@ impl LocalCluster {
     ///
     /// # Errors
     /// Fails on a timeout or an interrupt.
-    pub fn wait_until_healthy(&self, interrupts: &Receiver<()>) -> Result<(), BenchError> {
+    pub fn wait_until_healthy(&self, interrupts: &Receiver<()>) -> Result<(), StepError> {
         let deadline = Instant::now() + STARTUP_TIMEOUT;
         loop {
             let survey = survey(&self.addresses, TIMEOUT, &StatusClient::guest(TlsConnector::off()));
@@ -136,10 +136,11 @@ impl LocalCluster {
                     "the benchmark cluster did not become healthy within one minute: {verdict}; last lines \
                          of server1's log, newest first: {}",
                     end.join(" / ")
-                )));
+                ))
+                .into());
             }
             if interrupts.recv_timeout(Duration::from_millis(50)).is_ok() {
-                return Err(BenchError::interrupted());
+                return Err(StepError::Interrupted);
             }
         }
     }

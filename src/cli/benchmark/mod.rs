@@ -40,6 +40,28 @@ use crate::tls::trust::TlsConnector;
 use crate::types::Span;
 use crate::util::{build, machine};
 
+/// Why a step of the failover benchmark did not finish.
+enum StepError {
+    /// The user pressed Ctrl-C. Completed runs are still reported.
+    Interrupted,
+    Failed(BenchError),
+}
+
+impl From<BenchError> for StepError {
+    fn from(error: BenchError) -> StepError {
+        StepError::Failed(error)
+    }
+}
+
+impl From<StepError> for BenchError {
+    fn from(error: StepError) -> BenchError {
+        match error {
+            StepError::Interrupted => BenchError::interrupted(),
+            StepError::Failed(error) => error,
+        }
+    }
+}
+
 /// An error that ends a run early.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BenchError {

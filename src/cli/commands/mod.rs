@@ -25,7 +25,6 @@ pub mod time;
 pub mod timeline;
 mod transfer;
 
-use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::time::Duration;
 
@@ -35,8 +34,8 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use crate::client::core::calls::{DeliveryStatus, Event};
+use crate::client::reachability::Reachability;
 use crate::model::{ErrorCode, ServerAddress};
-use crate::tls::trust::TLS_ERROR_PREFIX;
 
 /// Exit code: success.
 pub const EXIT_OK: u8 = 0;
@@ -143,13 +142,7 @@ pub struct ConnectionStatus {
     pub connected: bool,
     /// Whether the current server, or the last one while disconnected, reported that it has no quorum.
     pub no_quorum: bool,
-    last_failure: Option<String>,
-    /// The address of the last successful connection, plus every address tried since then.
-    tried: BTreeSet<String>,
-    /// Whether the user has been told that every server is unreachable. Reset on the next successful connection.
-    outage_reported: bool,
-    /// Whether retrying may help. True once any connection has succeeded or has failed for a reason other than TLS.
-    can_retry: bool,
+    servers: Reachability,
 }
 
 impl ConnectionStatus {
@@ -171,7 +164,7 @@ impl ConnectionStatus {
     fn check(&mut self, event: &Event) -> Result<Option<String>, (u8, String)> {
         remembering::observe(event);
         let warning = self.update(event);
-        if self.outage_reported && !self.can_retry { Err(self.failure()) } else { Ok(warning) }
+        if self.servers.is_untrusted() { Err(self.failure()) } else { Ok(warning) }
     }
 
     /// Updates the status from an event. Returns a warning once per outage, after all servers have failed, so that the
@@ -181,20 +174,15 @@ impl ConnectionStatus {
             Event::Connected { address, quorum, .. } => {
                 self.connected = true;
                 self.no_quorum = !quorum;
-                self.tried = BTreeSet::from([address.clone()]);
-                self.last_failure = None;
-                (self.outage_reported, self.can_retry) = (false, true);
+                self.servers.on_connected(address);
             }
             Event::Disconnected { address, reason } => {
                 self.connected = false;
-                self.record_failure(address, reason);
+                self.servers.on_disconnected(address, reason);
             }
             Event::Unreachable { address, reason } => {
                 self.connected = false;
-                self.record_failure(address, reason);
-                // Seeing an address again means that all others have been tried.
-                if !self.tried.insert(address.clone()) && !self.outage_reported {
-                    self.outage_reported = true;
+                if self.servers.on_unreachable(address, reason) {
                     return Some(format!("{}; retrying", self.failure().1));
                 }
             }
@@ -205,20 +193,11 @@ impl ConnectionStatus {
         None
     }
 
-    /// Records a failure. TLS failures take precedence in the report, because other failures may be temporary.
-    fn record_failure(&mut self, address: &str, reason: &str) {
-        let is_tls = |text: &str| text.contains(TLS_ERROR_PREFIX);
-        self.can_retry |= !is_tls(reason);
-        if is_tls(reason) || !self.last_failure.as_deref().is_some_and(is_tls) {
-            self.last_failure = Some(format!("{address}: {reason}"));
-        }
-    }
-
     /// Returns the exit code and error message to use if the command gives up in the current state.
     #[must_use]
     pub fn failure(&self) -> (u8, String) {
-        if !self.connected && (!self.no_quorum || self.outage_reported) {
-            let failure = self.last_failure.as_deref().unwrap_or("no server known");
+        if !self.connected && (!self.no_quorum || self.servers.is_outage()) {
+            let failure = self.servers.main_failure().unwrap_or("no server known");
             (EXIT_UNREACHABLE, format!("no server is reachable (last attempt: {})", render::sanitize(failure)))
         } else {
             (EXIT_NO_QUORUM, "no reachable server has a quorum".to_string())
@@ -353,11 +332,8 @@ mod tests {
 
     #[test]
     fn no_quorum_is_reported_until_every_server_is_unreachable() {
-        let mut status = ConnectionStatus {
-            no_quorum: true,
-            tried: BTreeSet::from(["a:1".to_string()]),
-            ..ConnectionStatus::default()
-        };
+        let mut status = ConnectionStatus { no_quorum: true, ..ConnectionStatus::default() };
+        status.servers.on_connected("a:1");
         for (address, code) in [("b:1", EXIT_NO_QUORUM), ("c:1", EXIT_NO_QUORUM), ("a:1", EXIT_UNREACHABLE)] {
             let (address, reason) = (address.to_string(), "connection refused".to_string());
             let warning = status.update(&Event::Unreachable { address, reason });

@@ -9,7 +9,7 @@ use crate::limits;
 use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::frame::{Split, split};
-use crate::tls::trust::{TLS_ERROR_PREFIX, TlsConnector};
+use crate::tls::trust::{TlsConnector, TlsFailure};
 use crate::types::Span;
 
 /// A server's response to a status query.
@@ -50,16 +50,20 @@ impl fmt::Display for QueryError {
 impl QueryError {
     /// Returns whether a server is running at the address, although the query failed.
     pub(super) fn is_from_a_server(&self) -> bool {
-        matches!(self, QueryError::Refused(_)) || self.cause().starts_with(TLS_ERROR_PREFIX)
+        matches!(self, QueryError::Refused(_)) || self.tls_failure().is_some()
+    }
+
+    pub(super) fn tls_failure(&self) -> Option<TlsFailure> {
+        if let QueryError::Unreachable(reason) = self { TlsFailure::of(reason) } else { None }
     }
 
     pub(super) fn is_login_needed(&self) -> bool {
-        *self == QueryError::login_needed()
+        self.denial() == Some(Denial(ErrorCode::LoginNeeded))
     }
 
-    /// Returns the error for [`ErrorCode::LoginNeeded`], whose wording differs between server versions.
-    fn login_needed() -> QueryError {
-        QueryError::Refused(ErrorCode::LoginNeeded.to_string())
+    /// Reverses the conversion from a [`Denial`], for errors that have passed through a public type.
+    pub(super) fn denial(&self) -> Option<Denial> {
+        Denial::CODES.into_iter().map(Denial).find(|&denial| *self == denial.into())
     }
 
     pub(super) fn cause(&self) -> &str {
@@ -78,6 +82,21 @@ impl From<std::io::Error> for QueryError {
             ErrorKind::TimedOut | ErrorKind::WouldBlock => QueryError::Timeout,
             _ => QueryError::Unreachable(error.to_string()),
         }
+    }
+}
+
+/// A rejection because the caller lacks the permission. No other server would respond differently.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Denial(pub ErrorCode);
+
+impl Denial {
+    const CODES: [ErrorCode; 3] = [ErrorCode::LoginNeeded, ErrorCode::NotPermitted, ErrorCode::Suspended];
+}
+
+/// Uses this program's wording, because that of the servers differs between versions.
+impl From<Denial> for QueryError {
+    fn from(Denial(code): Denial) -> QueryError {
+        QueryError::Refused(code.to_string())
     }
 }
 
@@ -138,6 +157,17 @@ pub(super) fn round_trip<T>(
     request: &Request,
     pick: impl Fn(Response) -> Option<T>,
 ) -> Result<T, QueryError> {
+    Ok(try_round_trip(endpoint, timeout, client, request, pick)??)
+}
+
+/// Like [`round_trip`], but returns a denial separately.
+pub(super) fn try_round_trip<T>(
+    endpoint: &Endpoint,
+    timeout: Span,
+    client: &StatusClient,
+    request: &Request,
+    pick: impl Fn(Response) -> Option<T>,
+) -> Result<Result<T, Denial>, QueryError> {
     let deadline = Instant::now() + Duration::from_micros(timeout.0);
     let mut stream = client.trust.connect(connect_to_one(&endpoint.resolve()?, deadline)?, &endpoint.address)?;
     let mut outgoing = Vec::new();
@@ -183,8 +213,10 @@ pub(super) fn round_trip<T>(
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
                     rejections_to_skip -= 1
                 }
-                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, code: ErrorCode::LoginNeeded, .. }) => {
-                    return Err(QueryError::login_needed());
+                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, code, .. })
+                    if Denial::CODES.contains(&code) =>
+                {
+                    return Ok(Err(Denial(code)));
                 }
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, text, .. } | Response::Fatal { text }) => {
                     return Err(QueryError::Refused(text));
@@ -192,7 +224,7 @@ pub(super) fn round_trip<T>(
                 // Skip unsolicited messages.
                 ResponseFrame::Answer(answer) => {
                     if let Some(answer) = pick(answer) {
-                        return Ok(answer);
+                        return Ok(Ok(answer));
                     }
                 }
                 ResponseFrame::Unknown(_) => {}

@@ -4,7 +4,7 @@
 use super::exchange::QueryError;
 use super::health::{Health, Verdict, evaluate};
 use super::rows::{ServerRow, Survey, is_unreachable};
-use crate::tls::trust::{CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID, TLS_ERROR_PREFIX};
+use crate::tls::trust::TlsFailure;
 
 const LOGIN_ADVICE: &str = "run `syncnet login`, or use sudo to read the cluster configuration";
 
@@ -29,11 +29,10 @@ impl Survey {
 
     /// Describes the addresses at which verification failed because of the certificate's validity period.
     fn invalid_certificate(&self) -> Option<String> {
-        [CERTIFICATE_EXPIRED, CERTIFICATE_NOT_YET_VALID].into_iter().find_map(|problem| {
-            let prefix = format!("{TLS_ERROR_PREFIX}{problem}");
-            let failed = self.failures.iter().filter(|(_, error)| error.cause().starts_with(&prefix));
+        [TlsFailure::Expired, TlsFailure::NotYetValid].into_iter().find_map(|problem| {
+            let failed = self.failures.iter().filter(|(_, error)| error.tls_failure() == Some(problem));
             let addresses: Vec<&str> = failed.map(|(address, _)| address.as_str()).collect();
-            (!addresses.is_empty()).then(|| format!("{problem} ({})", addresses.join(", ")))
+            (!addresses.is_empty()).then(|| format!("{} ({})", problem.summary(), addresses.join(", ")))
         })
     }
 

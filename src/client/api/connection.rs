@@ -1,6 +1,5 @@
 //! Turns the event stream of a [`link::Client`] into blocking calls.
 
-use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError};
@@ -10,8 +9,9 @@ use crate::client::core::calls::{DeliveryStatus, Event, Options, Query};
 use crate::client::core::subscriptions::ResumePoint;
 use crate::client::key;
 use crate::client::link::{self, ClientStopped};
+use crate::client::reachability::Reachability;
 use crate::model::{Operation, Outcome, StartAt, StopAt};
-use crate::tls::trust::{TLS_ERROR_PREFIX, TlsConnector};
+use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
 /// Everything that is needed to open a [`Connection`].
@@ -28,15 +28,13 @@ impl Connector {
         let options = Options { secret: key::session_secret(), ..self.options.clone() };
         let (link, events) = link::Client::start(options, self.trust.clone()).map_err(Error::Io)?;
         link.show_attachments();
-        let untrusted = Some(BTreeSet::new());
         Ok(Connection {
             link,
             events,
             is_connected: false,
             has_session: false,
             has_new_history: false,
-            failure: None,
-            untrusted,
+            servers: Reachability::default(),
         })
     }
 
@@ -54,11 +52,7 @@ pub(super) struct Connection {
     pub has_session: bool,
     /// Set when the history changes, which voids all room ids.
     pub has_new_history: bool,
-    /// Why the last connection attempt failed.
-    failure: Option<String>,
-    /// The addresses of servers that failed TLS verification. Set to `None` once any connection succeeds or fails for
-    /// another reason, because retrying may then help.
-    untrusted: Option<BTreeSet<String>>,
+    servers: Reachability,
 }
 
 impl Connection {
@@ -130,12 +124,23 @@ impl Connection {
             Err(RecvTimeoutError::Disconnected) => return Err(Error::stopped(ClientStopped)),
         };
         match &event {
-            Event::Connected { .. } => (self.is_connected, self.untrusted) = (true, None),
+            Event::Connected { address, .. } => {
+                self.is_connected = true;
+                self.servers.on_connected(address);
+            }
             Event::Opened { .. } => self.has_session = true,
             Event::Expired => self.has_session = false,
             Event::HistoryChanged(_) => self.has_new_history = true,
-            Event::Disconnected { address, reason } | Event::Unreachable { address, reason } => {
-                self.record_failure(address, reason)?;
+            Event::Disconnected { address, reason } => {
+                self.is_connected = false;
+                self.servers.on_disconnected(address, reason);
+            }
+            Event::Unreachable { address, reason } => {
+                self.is_connected = false;
+                self.servers.on_unreachable(address, reason);
+                if self.servers.is_untrusted() {
+                    return Err(self.timeout_error());
+                }
             }
             Event::OpenRefused { code, text }
             | Event::AskRefused { code, text, .. }
@@ -147,23 +152,11 @@ impl Connection {
         Ok(Some(event))
     }
 
-    /// Records a connection failure. Returns an error once every server has failed TLS verification, since retrying
-    /// will not help.
-    fn record_failure(&mut self, address: &str, reason: &str) -> Result<(), Error> {
-        self.is_connected = false;
-        self.failure = Some(format!("{address}: {reason}"));
-        if !reason.contains(TLS_ERROR_PREFIX) {
-            self.untrusted = None;
-        }
-        let has_tried_all = self.untrusted.as_mut().is_some_and(|servers| !servers.insert(address.to_string()));
-        if has_tried_all { Err(self.timeout_error()) } else { Ok(()) }
-    }
-
     pub fn timeout_error(&self) -> Error {
         if self.is_connected {
             return Error::NoQuorum;
         }
-        Error::Unreachable(self.failure.clone().unwrap_or_else(|| "timed out".to_string()))
+        Error::Unreachable(self.servers.last_failure().unwrap_or("timed out").to_string())
     }
 
     /// Closes the session, which immediately frees the user name for other clients.

@@ -5,11 +5,11 @@ mod output;
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-use super::exchange::{Endpoint, QueryError, REQUEST_ID, StatusClient, round_trip};
+use super::exchange::{Denial, Endpoint, REQUEST_ID, StatusClient, try_round_trip};
 use super::query::survey;
 use crate::cli::args::member::{MemberCommand, RequestedChange};
 use crate::limits;
-use crate::model::{ChangeError, ErrorCode, MemberChange, MemberList, MemberRole, Request, Response, Role};
+use crate::model::{ChangeError, MemberChange, MemberList, MemberRole, Request, Response, Role};
 use crate::types::{FeatureLevel, ServerId, Span};
 
 /// Why a member command failed.
@@ -212,14 +212,13 @@ impl ClusterAccess<'_> {
             Some(endpoint) => endpoint,
             None => self.discover()?,
         };
-        match round_trip(&endpoint, self.timeout, self.client, request, pick) {
-            Ok(response) => {
+        match try_round_trip(&endpoint, self.timeout, self.client, request, pick) {
+            Ok(Ok(response)) => {
                 self.endpoints.push_front(endpoint);
                 Ok(response)
             }
-            Err(error) if is_denial(&error) => Err(MemberError::Rejected(format!(
-                "{}; changing the members needs an administrator, or a configuration (--config) with the cluster secret",
-                error.cause()
+            Ok(Err(Denial(code))) => Err(MemberError::Rejected(format!(
+                "{code}; changing the members needs an administrator, or a configuration (--config) with the cluster secret"
             ))),
             Err(error) => Err(MemberError::Unavailable(format!("{}: {error}", endpoint.address))),
         }
@@ -229,7 +228,7 @@ impl ClusterAccess<'_> {
     fn discover(&mut self) -> Result<Endpoint, MemberError> {
         let survey = survey(&self.addresses, self.timeout, self.client);
         if survey.cluster.is_none() {
-            let is_denied = survey.failures.iter().any(|(_, error)| is_denial(error));
+            let is_denied = survey.failures.iter().any(|(_, error)| error.denial().is_some());
             let kind = if is_denied { MemberError::Rejected } else { MemberError::Unavailable };
             return Err(kind(survey.notes().join("; ")));
         }
@@ -243,10 +242,4 @@ impl ClusterAccess<'_> {
             MemberError::Rejected(format!("the servers do not support membership commands: upgrade {old}"))
         })
     }
-}
-
-/// Returns whether the caller lacks the permission, in which case no other server would respond differently.
-fn is_denial(error: &QueryError) -> bool {
-    let denials = [ErrorCode::LoginNeeded, ErrorCode::NotPermitted, ErrorCode::Suspended];
-    denials.iter().any(|code| *error == QueryError::Refused(code.to_string()))
 }
