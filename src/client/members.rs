@@ -9,7 +9,7 @@ use crate::model::{ChangeError, ErrorCode, MemberChange, MemberList, Membership,
 use crate::protocol::wire::peer::VERSIONS;
 use crate::types::LogIndex;
 
-/// Why a server could not join. The messages do not name the member that was contacted.
+/// Why a join or another change of the members failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum JoinError {
@@ -17,6 +17,17 @@ pub enum JoinError {
     Rejected(String),
     /// The request may or may not have taken effect. Repeat it on a new connection.
     Unavailable(String),
+}
+
+impl JoinError {
+    /// Returns the exit code of `syncnetctl member`.
+    #[must_use]
+    pub fn exit_code(&self) -> u8 {
+        match self {
+            JoinError::Rejected(_) => 1,
+            JoinError::Unavailable(_) => 3,
+        }
+    }
 }
 
 impl fmt::Display for JoinError {
@@ -39,7 +50,7 @@ impl From<ChannelError> for JoinError {
 /// a few seconds if the cluster has no leader or is busy with another change.
 ///
 /// # Errors
-/// Fails if the join is rejected, or if it has no result in time.
+/// Fails if the join is rejected, or if it has no result in time. The message does not name the contacted member.
 pub fn join(channel: &mut OperatorChannel, change: MemberChange) -> Result<(LogIndex, Membership), JoinError> {
     let level = match exchange(channel, &Request::Members { id: 1 })? {
         Ok(list) => list.level.0,

@@ -8,35 +8,10 @@ use std::time::{Duration, Instant};
 use super::exchange::{Denial, Endpoint, REQUEST_ID, StatusClient, try_round_trip};
 use super::query::survey;
 use crate::cli::args::member::{MemberCommand, RequestedChange};
+pub use crate::client::members::JoinError as MemberError;
 use crate::limits;
 use crate::model::{ChangeError, MemberChange, MemberList, MemberRole, Request, Response, Role};
 use crate::types::{FeatureLevel, ServerId, Span};
-
-/// Why a member command failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum MemberError {
-    Rejected(String),
-    /// No server or no leader responded. A change may still take effect.
-    Unavailable(String),
-}
-
-impl MemberError {
-    #[must_use]
-    pub fn exit_code(&self) -> u8 {
-        match self {
-            MemberError::Rejected(_) => 1,
-            MemberError::Unavailable(_) => 3,
-        }
-    }
-}
-
-impl std::fmt::Display for MemberError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (MemberError::Rejected(reason) | MemberError::Unavailable(reason)) = self;
-        f.write_str(reason)
-    }
-}
 
 /// Runs a command, and returns its output. While it waits, it passes lines of text to `progress`.
 ///
