@@ -1,35 +1,14 @@
 //! The chat's commands for alerts. They work on the server's list of open alerts, so they do not depend on which rooms
 //! the user has joined or how much history has been shown.
 
+use super::alert_action::{AlertAction, Selector};
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::render;
-use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Query;
 use crate::client::core::notifications::NotificationQuery;
 use crate::model::{AlertState, Amendment, Notice, OpenAlert, Operation};
-use crate::types::{RoomId, Seq};
 
 const OUT_OF_DATE: &str = "no quorum; the list of alerts may be out of date";
-
-/// A `/take`, `/release` or `/done` that is waiting for the list of open alerts.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct AlertAction {
-    amendment: Amendment<'static>,
-    selector: Selector,
-    /// The current room when the command was typed.
-    room: Option<RoomId>,
-    /// The displayed message that the command selected when it was typed. It is the target if no alert is.
-    message: Option<Box<Message>>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Selector {
-    /// An alert of the last list, by its room and first message.
-    Listed((RoomId, Seq)),
-    /// Lowercase words.
-    Words(String),
-    Nothing,
-}
 
 impl ChatModel {
     pub(super) fn list_alerts(&mut self) {
@@ -79,14 +58,15 @@ impl ChatModel {
         } else {
             Selector::Words(argument.to_lowercase())
         };
-        let room = self.current.and_then(|id| self.rooms.get(&id));
+        let room = self.rooms.current_room();
         let mut shown = room.into_iter().flat_map(|room| room.timeline.matching(argument));
         let message = match selector {
             Selector::Listed(_) => None,
             Selector::Words(_) => shown.next(),
             Selector::Nothing => shown.find(|message| message.item.user != self.name),
         };
-        let action = AlertAction { amendment, selector, room: self.current, message: message.cloned().map(Box::new) };
+        let action =
+            AlertAction { amendment, selector, room: self.rooms.current, message: message.cloned().map(Box::new) };
         drop(shown);
         self.query_alerts(PendingRequest::AlertAction(action));
     }
@@ -147,28 +127,6 @@ impl ChatModel {
         };
         let (room, seq) = (message.item.room, message.reminded.unwrap_or(message.item.seq));
         self.submit(PendingRequest::Change, Operation::Amend { room, seq, amendment: action.amendment });
-    }
-}
-
-impl AlertAction {
-    fn selects(&self, alert: &OpenAlert, own_name: &str) -> bool {
-        match &self.selector {
-            Selector::Listed(id) => *id == (alert.room_id, alert.first_seq),
-            Selector::Words(words) => {
-                let text = format!("{} {}: {}", alert.room, alert.title, alert.text).to_lowercase();
-                words.split_whitespace().all(|word| text.contains(word)) || self.selects_message_of(alert)
-            }
-            Selector::Nothing if self.amendment == Amendment::Released => {
-                alert.state == AlertState::Taken && alert.assignee.as_deref() == Some(own_name)
-            }
-            Selector::Nothing => self.selects_message_of(alert),
-        }
-    }
-
-    fn selects_message_of(&self, alert: &OpenAlert) -> bool {
-        self.message.as_ref().is_some_and(|message| {
-            message.item.room == alert.room_id && (message.first == alert.first_seq || message.item.seq == alert.seq)
-        })
     }
 }
 

@@ -58,7 +58,7 @@ impl ChatModel {
             Event::Unknown { ticket } => self.outcome_unknown(ticket),
             Event::Item(item) => self.on_room_event(item),
             Event::Gap { room, seqs: (from, to), .. } if from <= to => {
-                let prefix = self.prefix(room);
+                let prefix = self.rooms.prefix(room);
                 self.note(&format!("{prefix}messages {from} to {to} are no longer retained"));
             }
             Event::SubscribeRefused { room, code: ErrorCode::NoSuchRoom | ErrorCode::NotPermitted, .. } => {
@@ -79,7 +79,7 @@ impl ChatModel {
             Event::Users { ticket, users, more } => self.show_users(ticket, &users, more),
             Event::Found { ticket, hits } => self.show_search_results(ticket, &hits),
             Event::Pong { ticket, span } => {
-                self.requests.remove(&ticket);
+                self.requests.remove(ticket);
                 let from = self.connection.server().map_or_else(String::new, |server| format!(" from {server}"));
                 self.note(&format!("pong{from} in {}.{:03} ms", span.0 / 1000, span.0 % 1000));
             }
@@ -98,7 +98,7 @@ impl ChatModel {
     }
 
     fn outcome_unknown(&mut self, ticket: Ticket) {
-        match self.requests.remove(&ticket) {
+        match self.requests.remove(ticket) {
             Some(PendingRequest::Post { text, .. }) => {
                 self.note(&format!("? this may or may not have been posted: {}", render::excerpt(&text)));
             }
@@ -111,7 +111,7 @@ impl ChatModel {
             Some(PendingRequest::Create(room) | PendingRequest::Join(room)) => self.join(room),
             // Do not fall back to a join here, because a public room may have the same name.
             Some(PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) => {
-                self.current = None;
+                self.rooms.current = None;
                 self.drop_deferred();
             }
             Some(PendingRequest::Reopen(lost)) => self.reopen(lost),
@@ -121,7 +121,7 @@ impl ChatModel {
     }
 
     fn show_topic(&mut self, ticket: Ticket, room: Option<RoomInfo>) {
-        if self.requests.remove(&ticket) == Some(PendingRequest::ShowTopic) {
+        if self.requests.remove(ticket) == Some(PendingRequest::ShowTopic) {
             match room.map(|info| info.topic).filter(|topic| !topic.is_empty()) {
                 Some(topic) => self.note(&format!("topic: {}", render::sanitize(&topic))),
                 None => self.note("the room has no topic"),
@@ -130,7 +130,7 @@ impl ChatModel {
     }
 
     fn show_members(&mut self, ticket: Ticket, users: &[String], away: &[String]) {
-        if let Some(PendingRequest::Who(room)) = self.requests.remove(&ticket) {
+        if let Some(PendingRequest::Who(room)) = self.requests.remove(ticket) {
             let names =
                 |users: &[String]| users.iter().map(|user| self.style.name(user)).collect::<Vec<_>>().join(", ");
             let away = if away.is_empty() { String::new() } else { format!("; away: {}", names(away)) };
@@ -140,7 +140,7 @@ impl ChatModel {
 
     fn show_users(&mut self, ticket: Ticket, users: &[UserInfo], more: bool) {
         if !more {
-            self.requests.remove(&ticket);
+            self.requests.remove(ticket);
         }
         for user in users {
             self.print(format!("  {}{}", self.style.name(&user.name), if user.online { " (online)" } else { "" }));
@@ -148,7 +148,7 @@ impl ChatModel {
     }
 
     fn show_status(&mut self, ticket: Ticket, row: &StatusRow, cluster: &str) {
-        self.requests.remove(&ticket);
+        self.requests.remove(ticket);
         let leader = row.leader.map_or_else(|| "unknown".to_string(), |leader| leader.to_string());
         self.note(&format!(
             "{}: {} ({}), uptime {} s, other clients: {}, messages: {}; leader {leader}, term {}",
@@ -174,11 +174,11 @@ impl ChatModel {
         self.name = name;
         // If a client is silent for a minute, the cluster removes the user from all rooms without telling the client,
         // even though the session survives. Joining is idempotent, so rejoin every room.
-        let joined = self.rooms.iter().filter(|(_, room)| !room.is_direct);
+        let joined = self.rooms.joined.iter().filter(|(_, room)| !room.is_direct);
         let rooms: Vec<(RoomId, String)> = joined.map(|(&id, room)| (id, room.name.clone())).collect();
         for (id, room) in rooms {
             // Skip rooms that the user is in the process of leaving.
-            if !self.requests.values().any(|pending_request| *pending_request == PendingRequest::Leave(id)) {
+            if !self.requests.contains(&PendingRequest::Leave(id)) {
                 self.submit(PendingRequest::Rejoin, Operation::Join { room: room_name(&room) });
             }
         }
@@ -201,7 +201,7 @@ impl ChatModel {
     }
 
     fn on_done(&mut self, ticket: Ticket, outcome: Outcome) {
-        let Some(pending_request) = self.requests.remove(&ticket) else {
+        let Some(pending_request) = self.requests.remove(ticket) else {
             return;
         };
         match (pending_request, outcome) {
@@ -221,7 +221,7 @@ impl ChatModel {
             }
             (PendingRequest::DirectMessage { text, announced, to }, Outcome::Room { room, name, position, .. }) => {
                 self.follow_direct(room, name.to_string(), position, StartAt::Position(position.next()));
-                self.last_sent_room = Some(room);
+                self.rooms.last_sent = Some(room);
                 let operation = Operation::Post { room, text: text.clone().into(), dedup: None };
                 self.submit(PendingRequest::Post { text, announced, to }, operation);
             }
@@ -246,15 +246,15 @@ impl ChatModel {
             }
             (PendingRequest::Leave(room), Outcome::Done | Outcome::Refused(ErrorCode::NotMember)) => {
                 // Stay subscribed to direct messages, because they are shown regardless of the current room.
-                if self.rooms.get(&room).is_some_and(|room| !room.is_direct)
-                    && let Some(left) = self.rooms.remove(&room)
+                if self.rooms.joined.get(&room).is_some_and(|room| !room.is_direct)
+                    && let Some(left) = self.rooms.joined.remove(&room)
                 {
                     self.effects.push_back(Effect::Call(Call::Unsubscribe(room)));
                     self.note(&format!("you have left {}", render::sanitize(&left.name)));
                 }
-                if self.current == Some(room) {
-                    self.current = self.rooms.iter().find(|(_, room)| !room.is_direct).map(|(id, _)| *id);
-                    let now = self.current_name();
+                if self.rooms.current == Some(room) {
+                    self.rooms.current = self.rooms.joined.iter().find(|(_, room)| !room.is_direct).map(|(id, _)| *id);
+                    let now = self.rooms.current_name();
                     self.note(&now.map_or_else(
                         || "you are not in a room; /rooms lists them".to_string(),
                         |name| format!("you are now in {}", render::sanitize(&name)),
@@ -272,7 +272,7 @@ impl ChatModel {
                 self.note(&code.to_string());
                 if matches!(pending_request, PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) {
                     // The user's next line is probably meant to be private, so do not post it to the previous room.
-                    self.current = None;
+                    self.rooms.current = None;
                 }
                 if matches!(
                     pending_request,
@@ -296,22 +296,21 @@ impl ChatModel {
             topic => format!(": {}", render::sanitize(topic)),
         };
         self.note(&format!("you are in {shown}{topic}"));
-        (self.current, self.last_sent_room, self.last_received_room) = (Some(room), None, None);
-        self.has_message_elsewhere = false;
-        if let Some(known) = self.rooms.get_mut(&room) {
+        self.rooms.switch_to(room);
+        if let Some(known) = self.rooms.joined.get_mut(&room) {
             known.name = name;
             // Messages that were displayed while another room was current count as read from now on.
             if known.displayed > Seq(0) {
                 self.effects.push_back(Effect::Call(Call::Seen(room, known.displayed)));
             }
         } else {
-            self.rooms.insert(room, JoinedRoom::new(name, position, false));
+            self.rooms.joined.insert(room, JoinedRoom::new(name, position, false));
             self.follow(room, StartAt::Last(SHOWN_AT_JOIN));
         }
     }
 
     fn on_room_event(&mut self, event: RoomEvent<'static>) {
-        let Some(room) = self.rooms.get_mut(&event.room) else {
+        let Some(room) = self.rooms.joined.get_mut(&event.room) else {
             return;
         };
         let is_renamed = match &event.what {
@@ -335,7 +334,7 @@ impl ChatModel {
         for event in room.backlog.push(event) {
             self.show(&event);
         }
-        if let Some((room, seq)) = marker.filter(|(room, _)| self.current == Some(*room)) {
+        if let Some((room, seq)) = marker.filter(|(room, _)| self.rooms.current == Some(*room)) {
             self.effects.push_back(Effect::Call(Call::Seen(room, seq)));
         }
         if is_renamed {
@@ -345,19 +344,20 @@ impl ChatModel {
     }
 
     fn show(&mut self, event: &RoomEvent<'static>) {
-        let prefix = self.prefix(event.room);
-        let Some(room) = self.rooms.get_mut(&event.room) else { return };
+        let prefix = self.rooms.prefix(event.room);
+        let Some(room) = self.rooms.joined.get_mut(&event.room) else { return };
         let history = event.position <= room.history;
         let message = event.what.is_message();
         if message && Some(event.session) != self.session {
-            self.last_received_room = Some(event.room);
-            self.has_message_elsewhere |= self.current != Some(event.room);
+            self.rooms.last_received = Some(event.room);
+            self.rooms.has_message_elsewhere |= self.rooms.current != Some(event.room);
         }
         let mut target = room.timeline.describe_target(event);
         if let Some(user) = room.timeline.taken_from(event) {
             target += &format!(", taking over from {}", render::sanitize(user));
         }
-        let was_announced = self.inbox.take_announced((event.room, event.seq)) && self.current != Some(event.room);
+        let was_announced =
+            self.inbox.take_announced((event.room, event.seq)) && self.rooms.current != Some(event.room);
         let is_repeat = was_announced || room.timeline.repeats_resolution(event);
         let changed = room.timeline.record(event).map(|changed| {
             let (_, time) = self.clock.clone().format(changed.item.time_ms);
@@ -391,7 +391,7 @@ impl ChatModel {
     /// a read marker. Unread counts are shown only for the first response.
     fn on_own_rooms(&mut self, rooms: &[RoomInfo]) {
         for info in rooms {
-            match self.rooms.get_mut(&info.room) {
+            match self.rooms.joined.get_mut(&info.room) {
                 // A server that lags behind may still have the name from before a rename.
                 Some(known) if info.position < known.renamed => {}
                 Some(known) => known.name.clone_from(&info.name),
@@ -414,29 +414,29 @@ impl ChatModel {
     }
 
     fn show_rooms(&mut self, ticket: Ticket, rooms: &[RoomInfo], more: bool) {
-        if self.requests.get(&ticket) == Some(&PendingRequest::OwnRooms) {
-            self.requests.remove(&ticket);
+        if let Some(PendingRequest::OwnRooms) = self.requests.get_mut(ticket) {
+            self.requests.remove(ticket);
             return self.on_own_rooms(rooms);
         }
-        let Some(PendingRequest::Rooms { first }) = self.requests.get_mut(&ticket) else {
+        let Some(PendingRequest::Rooms { first }) = self.requests.get_mut(ticket) else {
             return;
         };
         let empty = std::mem::take(first) && rooms.is_empty();
         if !more {
-            self.requests.remove(&ticket);
+            self.requests.remove(ticket);
         }
         if empty {
             self.note("there are no rooms");
         }
         for info in rooms {
-            let mark = if self.rooms.contains_key(&info.room) { '*' } else { ' ' };
+            let mark = if self.rooms.joined.contains_key(&info.room) { '*' } else { ' ' };
             self.print(format!("{mark} {}", listing::room_line(info)));
         }
     }
 
     /// Shows search results in chronological order, so that the newest is directly above the prompt.
     fn show_search_results(&mut self, ticket: Ticket, hits: &Hits) {
-        self.requests.remove(&ticket);
+        self.requests.remove(ticket);
         let (mut clock, style) = (self.clock.clone(), self.style);
         let shown = hits.hits.iter().take(SEARCH_RESULTS_MAX).collect::<Vec<_>>();
         for hit in shown.iter().rev() {
@@ -460,7 +460,7 @@ impl ChatModel {
 
     /// Handles being added to a private room or a direct message.
     fn on_invited(&mut self, info: RoomInfo) {
-        if self.rooms.contains_key(&info.room) {
+        if self.rooms.joined.contains_key(&info.room) {
             return;
         }
         let name = render::sanitize(&info.name);
@@ -481,7 +481,7 @@ impl ChatModel {
 
     /// Subscribes to a direct conversation without making it the current room.
     fn follow_direct(&mut self, room: RoomId, name: String, position: Position, from: StartAt) {
-        if let Entry::Vacant(entry) = self.rooms.entry(room) {
+        if let Entry::Vacant(entry) = self.rooms.joined.entry(room) {
             entry.insert(JoinedRoom::new(name, position, true));
             self.follow(room, from);
         }
@@ -490,8 +490,8 @@ impl ChatModel {
     /// Handles losing access to a room. The chat does not switch to another room, because the user's next line may have
     /// been meant for the lost one.
     fn on_room_lost(&mut self, room: RoomId) {
-        let Some(lost) = self.rooms.remove(&room) else { return };
-        self.current = self.current.filter(|current| *current != room);
+        let Some(lost) = self.rooms.joined.remove(&room) else { return };
+        self.rooms.current = self.rooms.current.filter(|current| *current != room);
         self.note(&format!(
             "{} was deleted or you no longer have access; /rooms lists the available rooms",
             render::sanitize(&lost.name)

@@ -61,8 +61,8 @@ impl ChatModel {
     pub(super) fn execute_file_command(&mut self, command: FileCommand) {
         let request = match command {
             FileCommand::Upload { path, text } => {
-                let Some(room) = self.current else { return self.report_no_room(None) };
-                (self.last_sent_room, self.files.is_uploading) = (Some(room), true);
+                let Some(room) = self.rooms.current else { return self.report_no_room(None) };
+                (self.rooms.last_sent, self.files.is_uploading) = (Some(room), true);
                 TransferRequest::Upload { user: self.name.clone(), room, path, text }
             }
             FileCommand::Download { number, directory } => {

@@ -1,8 +1,11 @@
 //! The chat's state for each room that it follows.
 
+use std::collections::BTreeMap;
+
 use crate::cli::commands::backlog::Backlog;
+use crate::cli::commands::render;
 use crate::cli::commands::timeline::Timeline;
-use crate::types::{Position, Seq};
+use crate::types::{Position, RoomId, Seq};
 
 /// A room that the user follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,6 +44,62 @@ impl JoinedRoom {
             received,
             displayed,
             is_direct,
+        }
+    }
+}
+
+/// The rooms that the user follows, and which of them the next line is meant for.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ChatRooms {
+    pub joined: BTreeMap<RoomId, JoinedRoom>,
+    pub current: Option<RoomId>,
+    /// The rooms in which the user last sent and last received a message. Both are reset when the user switches rooms.
+    pub last_sent: Option<RoomId>,
+    pub last_received: Option<RoomId>,
+    /// Whether a message has arrived in another room since the user switched to the current one. If so, `/reply` asks
+    /// for confirmation, because the user may mean that message.
+    pub has_message_elsewhere: bool,
+}
+
+impl ChatRooms {
+    pub fn switch_to(&mut self, room: RoomId) {
+        (self.current, self.last_sent, self.last_received) = (Some(room), None, None);
+        self.has_message_elsewhere = false;
+    }
+
+    /// Removes all rooms, and returns each with whether it was the current one.
+    pub fn take_all(&mut self) -> Vec<(RoomId, JoinedRoom, bool)> {
+        let current = self.current.take();
+        (self.last_sent, self.last_received) = (None, None);
+        std::mem::take(&mut self.joined).into_iter().map(|(id, room)| (id, room, current == Some(id))).collect()
+    }
+
+    pub fn current_room(&self) -> Option<&JoinedRoom> {
+        self.joined.get(&self.current?)
+    }
+
+    /// Returns the name to show for a room, unless it is the current one.
+    pub fn name_if_elsewhere(&self, room: Option<RoomId>) -> Option<String> {
+        let other = room.filter(|_| room != self.current)?;
+        Some(self.joined.get(&other).map_or_else(|| "another room".to_string(), |room| render::sanitize(&room.name)))
+    }
+
+    /// Finds a room by name. Without a name, returns the current room.
+    pub fn named(&self, name: Option<&str>) -> Option<RoomId> {
+        let Some(name) = name else { return self.current };
+        let find = |name: &str| self.joined.iter().find(|(_, room)| room.name.to_lowercase() == name.to_lowercase());
+        find(name).or_else(|| find(name.strip_prefix('#')?)).map(|(&id, _)| id)
+    }
+
+    pub fn current_name(&self) -> Option<String> {
+        Some(self.current_room()?.name.clone())
+    }
+
+    /// Returns a `[room] ` prefix for any room other than the current one.
+    pub fn prefix(&self, room: RoomId) -> String {
+        match self.joined.get(&room).filter(|_| self.current != Some(room)) {
+            Some(other) => format!("[{}] ", render::sanitize(&other.name)),
+            None => String::new(),
         }
     }
 }

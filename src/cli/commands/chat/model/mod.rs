@@ -1,34 +1,37 @@
 //! The chat's state machine, without I/O. It takes typed lines and client events, and returns lines to print and client
 //! calls to make. This file handles the input; the `events` module handles the client events.
 
+mod alert_action;
 mod alerts;
 mod connection;
+mod deferred;
 mod events;
 mod files;
 mod joined;
 mod notifications;
+mod requests;
 mod restore;
 mod threads;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::input::{self, ChatInput, NotificationCommand};
+use super::input::{self, ChatInput};
 use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::render::{self, Style};
 use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{self, search};
 use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
-use crate::limits;
-use crate::model::{Amendment, InboxItem, Operation, RoomChange, RoomRole, StartAt, StopAt};
+use crate::model::{Amendment, Operation, RoomChange, RoomRole, StartAt, StopAt};
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
-use alerts::AlertAction;
 use connection::ChatConnection;
+use deferred::DeferredLines;
 use files::ChatFiles;
 pub(super) use files::TransferRequest;
-use joined::JoinedRoom;
+use joined::{ChatRooms, JoinedRoom};
 use notifications::InboxFollower;
+use requests::{PendingRequest, PendingRequests};
 
 const OUTBOX_FULL: &str = "too many pending messages; try again later";
 
@@ -47,67 +50,6 @@ pub enum Effect {
     Quit(u8),
 }
 
-/// What a pending request is for, which determines how its result is handled.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum PendingRequest {
-    Post {
-        text: String,
-        /// Whether the user was told that the message is pending.
-        announced: bool,
-        /// The recipients of a `/msg`.
-        to: Vec<String>,
-    },
-    Create(String),
-    Join(String),
-    /// Rejoins a room after a reconnect, in case the cluster ended the membership in the meantime.
-    Rejoin,
-    /// Finds a room again by its name after the history has changed.
-    Reopen(restore::LostRoom),
-    Leave(RoomId),
-    Topic,
-    /// Changes a room, a membership or a message. The result appears as a room event.
-    Change,
-    /// Opens a direct conversation in order to post this text to it.
-    DirectMessage {
-        text: String,
-        announced: bool,
-        to: Vec<String>,
-    },
-    /// Opens a direct conversation in order to make it the current room.
-    OpenDirect,
-    /// Creates a private room in order to join it.
-    CreatePrivate(String),
-    OwnRooms,
-    Name(String),
-    Users,
-    Rooms {
-        first: bool,
-    },
-    Who(String),
-    ShowTopic,
-    Search,
-    Ping,
-    Status,
-    Alerts,
-    AlertAction(AlertAction),
-    /// An operation whose success is reported with this text.
-    Confirm(String),
-    /// `/inbox`, with the items received so far.
-    Inbox(Vec<InboxItem>),
-    FollowInbox,
-    /// A command that shows or changes the notification settings of a room.
-    Settings(RoomId, NotificationCommand),
-    Messages(threads::MessageRequest),
-}
-
-impl PendingRequest {
-    /// Returns true for a command that changes something that outlasts this chat, other than by posting a message.
-    fn is_change(&self) -> bool {
-        use PendingRequest::{AlertAction, Change, Confirm, Create, CreatePrivate, Topic};
-        matches!(self, Change | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_))
-    }
-}
-
 /// The state of the interactive chat.
 #[derive(Clone, Debug)]
 pub struct ChatModel {
@@ -118,14 +60,7 @@ pub struct ChatModel {
     clock: LocalClock,
     name: String,
     session: Option<SessionId>,
-    rooms: BTreeMap<RoomId, JoinedRoom>,
-    current: Option<RoomId>,
-    /// The rooms in which the user last sent and last received a message. Both are reset when the user switches rooms.
-    last_sent_room: Option<RoomId>,
-    last_received_room: Option<RoomId>,
-    /// Whether a message has arrived in another room since the user switched to the current one. If so, `/reply` asks
-    /// for confirmation, because the user may mean that message.
-    has_message_elsewhere: bool,
+    rooms: ChatRooms,
     /// Whether the user's most recent line was not sent. If so, `/edit` asks for confirmation, because the user may
     /// mean that line rather than the last posted message.
     has_unsent_line: bool,
@@ -136,10 +71,8 @@ pub struct ChatModel {
     listed_alerts: Vec<(RoomId, Seq)>,
     inbox: InboxFollower,
     files: ChatFiles,
-    requests: BTreeMap<Ticket, PendingRequest>,
-    last_ticket: u64,
-    /// Input lines that depend on the current room and are held back until a room switch completes.
-    deferred: VecDeque<String>,
+    requests: PendingRequests,
+    deferred: DeferredLines,
     connection: ChatConnection,
     effects: VecDeque<Effect>,
 }
@@ -154,19 +87,14 @@ impl ChatModel {
             clock,
             name,
             session: None,
-            rooms: BTreeMap::new(),
-            current: None,
-            last_sent_room: None,
-            last_received_room: None,
-            has_message_elsewhere: false,
+            rooms: ChatRooms::default(),
             has_unsent_line: false,
             read_markers: None,
             listed_alerts: Vec::new(),
             inbox: InboxFollower::default(),
             files: ChatFiles::default(),
-            requests: BTreeMap::new(),
-            last_ticket: 0,
-            deferred: VecDeque::new(),
+            requests: PendingRequests::default(),
+            deferred: DeferredLines::default(),
             connection: ChatConnection::new(),
             effects: VecDeque::new(),
         };
@@ -189,7 +117,7 @@ impl ChatModel {
     /// Returns the exit code for quitting while messages are still pending.
     #[must_use]
     pub fn abort_code(&self) -> u8 {
-        if self.session.is_some() && self.pending_posts() > 0 {
+        if self.session.is_some() && self.requests.posts() > 0 {
             commands::EXIT_UNKNOWN
         } else if self.connection.server().is_some() || !self.connection.has_quorum() {
             commands::EXIT_NO_QUORUM
@@ -201,22 +129,12 @@ impl ChatModel {
     /// Counts unacknowledged messages, including those that are waiting for a room switch or for their conversation.
     #[must_use]
     pub fn pending(&self) -> usize {
-        let is_message = |line: &&String| match input::parse(line) {
-            ChatInput::Tell(_, text) => !text.is_empty(),
-            input => matches!(input, ChatInput::Text(_) | ChatInput::Me(_)),
-        };
-        let direct = self.requests.values().filter(|request| matches!(request, PendingRequest::DirectMessage { .. }));
-        self.pending_posts() + direct.count() + self.deferred.iter().filter(is_message).count()
+        self.requests.messages() + self.deferred.messages()
     }
 
     /// Counts unacknowledged commands that change something, such as `/take`.
     pub(crate) fn pending_changes(&self) -> usize {
-        self.requests.values().filter(|request| request.is_change()).count()
-    }
-
-    fn pending_posts(&self) -> usize {
-        let is_post = |pending_request: &&PendingRequest| matches!(pending_request, PendingRequest::Post { .. });
-        self.requests.values().filter(is_post).count()
+        self.requests.changes()
     }
 
     /// Handles a line of input.
@@ -252,14 +170,14 @@ impl ChatModel {
                 self.submit(PendingRequest::Create(room), operation);
             }
             ChatInput::Join(room) => self.join(room),
-            ChatInput::Leave(room) => match self.room_named(room.as_deref()) {
+            ChatInput::Leave(room) => match self.rooms.named(room.as_deref()) {
                 Some(room) => self.submit(PendingRequest::Leave(room), Operation::Leave { room }),
                 None => self.report_no_room(room.as_deref()),
             },
             ChatInput::Rooms => self.query(PendingRequest::Rooms { first: true }, Query::Rooms),
-            ChatInput::Who(room) => match self.room_named(room.as_deref()) {
+            ChatInput::Who(room) => match self.rooms.named(room.as_deref()) {
                 Some(id) => {
-                    let name = self.rooms.get(&id).map(|room| room.name.clone());
+                    let name = self.rooms.joined.get(&id).map(|room| room.name.clone());
                     self.query(PendingRequest::Who(name.unwrap_or_default()), Query::Who { room: id });
                 }
                 None => self.report_no_room(room.as_deref()),
@@ -282,11 +200,11 @@ impl ChatModel {
             ChatInput::SinceTime(text) => self.since_time(&text),
             ChatInput::Reply(text) => self.reply(&text, was_deferred),
             ChatInput::Search(text) => self.search(&text),
-            ChatInput::Topic(Some(text)) => match self.current {
+            ChatInput::Topic(Some(text)) => match self.rooms.current {
                 Some(room) => self.submit(PendingRequest::Topic, Operation::Topic { room, text: text.into() }),
                 None => self.report_no_room(None),
             },
-            ChatInput::Topic(None) => match self.current_name() {
+            ChatInput::Topic(None) => match self.rooms.current_name() {
                 Some(name) => self.query(PendingRequest::ShowTopic, Query::Lookup { name, fresh: false }),
                 None => self.report_no_room(None),
             },
@@ -317,7 +235,7 @@ impl ChatModel {
     /// Handles an operation that was rejected because the outbox is full.
     pub fn outbox_full(&mut self, ticket: Ticket) {
         if let Some(PendingRequest::Post { text, .. } | PendingRequest::DirectMessage { text, .. }) =
-            self.requests.remove(&ticket)
+            self.requests.remove(ticket)
         {
             self.report_unsent(&text, OUTBOX_FULL);
         } else {
@@ -330,16 +248,7 @@ impl ChatModel {
 
     /// Tells the user that messages are still waiting to be acknowledged. Each message triggers this only once.
     pub fn report_slow(&mut self) {
-        let mut new = false;
-        for pending_request in self.requests.values_mut() {
-            if let PendingRequest::Post { announced, .. } | PendingRequest::DirectMessage { announced, .. } =
-                pending_request
-            {
-                new |= !*announced;
-                *announced = true;
-            }
-        }
-        if new {
+        if self.requests.announce_messages() {
             self.report_pending();
         }
     }
@@ -356,59 +265,36 @@ impl ChatModel {
 
     /// Returns true while a room switch is in progress.
     fn is_switching(&self) -> bool {
-        self.requests.values().any(|pending_request| match pending_request {
-            PendingRequest::Create(_)
-            | PendingRequest::Join(_)
-            | PendingRequest::OpenDirect
-            | PendingRequest::CreatePrivate(_) => true,
-            PendingRequest::Leave(room) => self.current == Some(*room),
-            PendingRequest::Reopen(lost) => lost.was_current,
-            _ => false,
-        })
+        self.requests.switches_from(self.rooms.current)
     }
 
     /// Defers a line until the room switch completes, so that it does not go to the previous room.
     fn defer(&mut self, line: &str) {
-        if self.deferred.len() == limits::CLIENT_HELD_TEXTS_MAX {
+        if !self.deferred.push(line) {
             return self.report_unsent(line, OUTBOX_FULL);
         }
-        self.deferred.push_back(line.to_string());
         self.report_pending();
     }
 
     /// Returns true if input is waiting for a room switch, or for a query that precedes its operation.
     #[must_use]
     pub fn has_deferred(&self) -> bool {
-        let is_waiting = |request| {
-            matches!(
-                request,
-                &PendingRequest::DirectMessage { .. }
-                    | &PendingRequest::AlertAction(_)
-                    | &PendingRequest::Settings(..)
-                    | &PendingRequest::Messages(_)
-            )
-        };
-        !self.deferred.is_empty() || self.requests.values().any(is_waiting)
+        !self.deferred.is_empty() || self.requests.precedes_operation()
     }
 
     /// Executes deferred lines in order, stopping if one of them starts another room switch.
     fn run_deferred(&mut self) {
         while !self.is_switching()
-            && let Some(line) = self.deferred.pop_front()
+            && let Some(input) = self.deferred.pop()
         {
-            self.execute(input::parse(&line), true);
+            self.execute(input, true);
         }
     }
 
     /// Discards the lines that were waiting for a room switch that failed, up to the next line that switches rooms.
     /// Direct messages among them are still sent, because they do not depend on the current room.
     fn drop_deferred(&mut self) {
-        let switches_room = |line: &String| match input::parse(line) {
-            ChatInput::Tell(_, text) => text.is_empty(),
-            input => matches!(input, ChatInput::Create(_) | ChatInput::Private(_) | ChatInput::Join(_)),
-        };
-        let next = self.deferred.iter().position(switches_room).unwrap_or(self.deferred.len());
-        for line in self.deferred.drain(..next).collect::<Vec<_>>() {
+        for line in self.deferred.take_until_switch() {
             if let input @ ChatInput::Tell(..) = input::parse(&line) {
                 self.execute(input, true);
                 continue;
@@ -420,10 +306,10 @@ impl ChatModel {
     }
 
     fn post(&mut self, text: String, parent: Option<Seq>, was_deferred: bool) {
-        let Some(room) = self.current else {
+        let Some(room) = self.rooms.current else {
             return self.report_no_room(None);
         };
-        (self.last_sent_room, self.has_unsent_line) = (Some(room), false);
+        (self.rooms.last_sent, self.has_unsent_line) = (Some(room), false);
         let request = PendingRequest::Post { text: text.clone(), announced: was_deferred, to: Vec::new() };
         self.submit_message(request, Operation::post_or_reply(room, text.into(), parent));
     }
@@ -441,7 +327,7 @@ impl ChatModel {
     }
 
     fn history(&mut self, count: u32) {
-        let Some(room) = self.current else {
+        let Some(room) = self.rooms.current else {
             return self.report_no_room(None);
         };
         self.replay(room, StartAt::Last(count));
@@ -449,7 +335,7 @@ impl ChatModel {
 
     /// Shows part of a room's history again.
     fn replay(&mut self, room: RoomId, from: StartAt) {
-        if let Some(joined) = self.rooms.get_mut(&room) {
+        if let Some(joined) = self.rooms.joined.get_mut(&room) {
             joined.history = joined.seen;
             joined.backlog = Backlog::new(joined.seen);
         }
@@ -477,19 +363,19 @@ impl ChatModel {
     }
 
     fn set_role(&mut self, user: &str, role: Option<RoomRole>) {
-        let Some(room) = self.current else { return self.report_no_room(None) };
+        let Some(room) = self.rooms.current else { return self.report_no_room(None) };
         self.submit(PendingRequest::Change, Operation::Place { room, person: user_name(user), standing: role });
     }
 
     fn change_room(&mut self, change: RoomChange) {
-        let Some(room) = self.current else { return self.report_no_room(None) };
+        let Some(room) = self.rooms.current else { return self.report_no_room(None) };
         self.submit(PendingRequest::Change, Operation::Change { room, change });
     }
 
     /// Deletes the current room. This is irreversible, so the user must confirm it by naming the room.
     fn delete_room(&mut self, name: &str) {
-        match self.current_name() {
-            Some(_) if self.room_named(Some(name)) == self.current => self.change_room(RoomChange::Deleted),
+        match self.rooms.current_name() {
+            Some(_) if self.rooms.named(Some(name)) == self.rooms.current => self.change_room(RoomChange::Deleted),
             Some(current) => {
                 let current = render::sanitize(&current);
                 self.note(&format!("you are in {current}; type /delete {current} to delete it and all its messages"));
@@ -507,15 +393,13 @@ impl ChatModel {
             _ => Some(false),
         };
         if is_own == Some(true) {
-            if self.requests.values().any(|pending_request| {
-                matches!(pending_request, PendingRequest::Post { .. } | PendingRequest::DirectMessage { .. })
-            }) {
+            if self.requests.messages() > 0 {
                 return self.note("your last message is still pending; try again once it is sent");
             }
             if self.files.is_uploading {
                 return self.note("your last message is still being uploaded; wait, or type /cancel");
             }
-            if self.is_elsewhere(self.last_sent_room) {
+            if self.is_elsewhere(self.rooms.last_sent) {
                 return;
             }
             if matches!(amendment, Amendment::Text(_)) && std::mem::take(&mut self.has_unsent_line) {
@@ -546,9 +430,7 @@ impl ChatModel {
     /// Returns true and warns the user if `last`, the room of the last message, is not the current room. This prevents
     /// text meant for a direct conversation from being posted to the current room.
     fn is_elsewhere(&mut self, last: Option<RoomId>) -> bool {
-        let Some(other) = last.filter(|_| last != self.current) else { return false };
-        let name =
-            self.rooms.get(&other).map_or_else(|| "another room".to_string(), |room| render::sanitize(&room.name));
+        let Some(name) = self.rooms.name_if_elsewhere(last) else { return false };
         self.note(&format!(
             "✗ the last message is in {name}; switch to the intended room with /msg NAME or /join ROOM"
         ));
@@ -559,7 +441,7 @@ impl ChatModel {
     /// nothing matches. `is_own` restricts the search to the user's own messages (`true`) or to those of other users
     /// (`false`).
     fn find_target(&mut self, words: &str, is_own: Option<bool>) -> Option<(Message, usize)> {
-        let Some(room) = self.current.and_then(|id| self.rooms.get(&id)) else {
+        let Some(room) = self.rooms.current_room() else {
             self.report_no_room(None);
             return None;
         };
@@ -579,7 +461,7 @@ impl ChatModel {
     /// Shows the messages posted within the duration `ago` or, if it is `None`, the messages that were unread at
     /// startup.
     fn since(&mut self, ago: Option<Span>) {
-        let Some(room) = self.current else { return self.report_no_room(None) };
+        let Some(room) = self.rooms.current else { return self.report_no_room(None) };
         match (ago, self.read_markers.as_ref().and_then(|markers| markers.get(&room))) {
             (Some(ago), _) => self.replay(room, StartAt::Ago(ago.as_ms())),
             (None, Some(seq)) => self.replay(room, StartAt::AfterSeq(*seq)),
@@ -588,7 +470,7 @@ impl ChatModel {
     }
 
     fn since_time(&mut self, text: &str) {
-        match (self.current, self.clock.parse_option(text, jiff::Timestamp::now(), None)) {
+        match (self.rooms.current, self.clock.parse_option(text, jiff::Timestamp::now(), None)) {
             (None, _) => self.report_no_room(None),
             (Some(room), Ok(time_ms)) => self.replay(room, StartAt::Time(time_ms)),
             (_, Err(text)) => self.note(&render::sanitize(&text)),
@@ -603,20 +485,14 @@ impl ChatModel {
     }
 
     fn where_am_i(&mut self) {
-        let room = self.current_name().unwrap_or_else(|| "no room".to_string());
+        let room = self.rooms.current_name().unwrap_or_else(|| "no room".to_string());
         let text = format!("you are {} in {room}, {}", self.name, self.connection.describe());
         self.note(&render::sanitize(&text));
-        if self.rooms.len() > 1 {
-            let names: Vec<&str> = self.rooms.values().map(|room| room.name.as_str()).collect();
+        if self.rooms.joined.len() > 1 {
+            let names: Vec<&str> = self.rooms.joined.values().map(|room| room.name.as_str()).collect();
             let text = render::sanitize(&format!("your rooms: {}", names.join(", ")));
             self.note(&text);
         }
-    }
-
-    fn room_named(&self, name: Option<&str>) -> Option<RoomId> {
-        let Some(name) = name else { return self.current };
-        let find = |name: &str| self.rooms.iter().find(|(_, room)| room.name.to_lowercase() == name.to_lowercase());
-        find(name).or_else(|| find(name.strip_prefix('#')?)).map(|(&id, _)| id)
     }
 
     fn report_no_room(&mut self, name: Option<&str>) {
@@ -627,41 +503,22 @@ impl ChatModel {
         self.note(&text);
     }
 
-    fn current_name(&self) -> Option<String> {
-        Some(self.rooms.get(&self.current?)?.name.clone())
-    }
-
-    /// Returns a `[room] ` prefix for any room other than the current one.
-    fn prefix(&self, room: RoomId) -> String {
-        match self.rooms.get(&room).filter(|_| self.current != Some(room)) {
-            Some(other) => format!("[{}] ", render::sanitize(&other.name)),
-            None => String::new(),
-        }
-    }
-
     fn submit(&mut self, pending_request: PendingRequest, operation: Operation<'static>) {
         if pending_request.is_change() && self.must_queue() {
             self.note("… the command is queued, and has not taken effect yet");
         }
-        let ticket = self.track(pending_request);
+        let ticket = self.requests.track(pending_request);
         let deadline = None;
         self.effects.push_back(Effect::Call(Call::Submit { ticket, act: operation, deadline }));
     }
 
     fn query(&mut self, pending_request: PendingRequest, query: Query) {
         let is_background = matches!(pending_request, PendingRequest::OwnRooms | PendingRequest::FollowInbox);
-        let ticket = self.track(pending_request);
+        let ticket = self.requests.track(pending_request);
         self.effects.push_back(Effect::Call(Call::Ask { ticket, question: query }));
         if self.connection.server().is_none() && !is_background {
             self.note("not connected; the request will be sent after reconnecting");
         }
-    }
-
-    fn track(&mut self, pending_request: PendingRequest) -> Ticket {
-        self.last_ticket += 1;
-        let ticket = Ticket(self.last_ticket);
-        self.requests.insert(ticket, pending_request);
-        ticket
     }
 
     /// Tells the user that `text` was not sent. Only an excerpt is shown so that the reason stays visible. The full

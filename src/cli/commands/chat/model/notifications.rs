@@ -37,7 +37,7 @@ impl InboxFollower {
 
 impl ChatModel {
     pub(super) fn execute_notification_command(&mut self, command: NotificationCommand) {
-        match (command, self.current) {
+        match (command, self.rooms.current) {
             (NotificationCommand::Alerts, _) => self.list_alerts(),
             (NotificationCommand::Inbox, _) => {
                 let query = NotificationQuery::Inbox { from: StartAt::Last(INBOX_SHOWN), watch: false };
@@ -56,7 +56,7 @@ impl ChatModel {
     /// Starts following the inbox, unless the chat already does.
     pub(super) fn follow_inbox(&mut self) {
         self.inbox.awaits_upgrade = false;
-        if !self.requests.values().any(|request| *request == PendingRequest::FollowInbox) {
+        if !self.requests.contains(&PendingRequest::FollowInbox) {
             let from = self.inbox.cursor.map_or(StartAt::Last(0), StartAt::After);
             let query = NotificationQuery::Inbox { from, watch: true };
             self.query(PendingRequest::FollowInbox, Query::Notifications(query));
@@ -65,24 +65,24 @@ impl ChatModel {
 
     pub(super) fn on_notification_event(&mut self, event: NotificationEvent) {
         match event {
-            NotificationEvent::Alerts { ticket, alerts, fresh } => match self.requests.remove(&ticket) {
+            NotificationEvent::Alerts { ticket, alerts, fresh } => match self.requests.remove(ticket) {
                 Some(PendingRequest::AlertAction(action)) => self.finish_alert_action(action, alerts, fresh),
                 _ => self.show_alerts(alerts, fresh),
             },
             NotificationEvent::Inbox { ticket, page } => self.on_inbox_page(ticket, page),
             NotificationEvent::Settings { ticket, settings } => {
-                if let Some(PendingRequest::Settings(room, command)) = self.requests.remove(&ticket) {
+                if let Some(PendingRequest::Settings(room, command)) = self.requests.remove(ticket) {
                     self.on_settings(room, command, &settings);
                 }
             }
             NotificationEvent::Unreached { room, users } => {
-                self.note(&format!("{}{}", self.prefix(room), commands::unreached_warning(&users)));
+                self.note(&format!("{}{}", self.rooms.prefix(room), commands::unreached_warning(&users)));
             }
         }
     }
 
     pub(super) fn on_query_rejected(&mut self, ticket: Ticket, code: ErrorCode, text: &str) {
-        match (self.requests.remove(&ticket), code) {
+        match (self.requests.remove(ticket), code) {
             // These are background queries, so their failure is not shown.
             (Some(PendingRequest::OwnRooms), _) => {}
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
@@ -96,7 +96,7 @@ impl ChatModel {
     }
 
     fn on_inbox_page(&mut self, ticket: Ticket, page: InboxPage) {
-        match self.requests.get_mut(&ticket) {
+        match self.requests.get_mut(ticket) {
             Some(PendingRequest::FollowInbox) => {
                 self.inbox.cursor = Some(page.cursor);
                 page.items.iter().for_each(|item| self.announce(item));
@@ -105,7 +105,7 @@ impl ChatModel {
                 items.extend(page.items);
                 if !page.more {
                     let items = std::mem::take(items);
-                    self.requests.remove(&ticket);
+                    self.requests.remove(ticket);
                     self.show_inbox(&items, page.fresh);
                 }
             }
@@ -115,7 +115,7 @@ impl ChatModel {
 
     /// Shows a new inbox item, unless it reaches the user through a subscription or as an invitation.
     fn announce(&mut self, item: &InboxItem) {
-        if self.rooms.contains_key(&item.room_id) || item.reason == InboxReason::Invitation {
+        if self.rooms.joined.contains_key(&item.room_id) || item.reason == InboxReason::Invitation {
             return;
         }
         if self.inbox.announced.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
@@ -123,7 +123,7 @@ impl ChatModel {
         }
         self.inbox.announced.push_back((item.room_id, item.seq));
         // `/reply` must not answer in the current room if the user means this message.
-        self.has_message_elsewhere = true;
+        self.rooms.has_message_elsewhere = true;
         let (day, time) = self.clock.format(item.time);
         if let Some(day) = day {
             self.print(self.style.dim(&day));
@@ -149,7 +149,7 @@ impl ChatModel {
     }
 
     fn on_settings(&mut self, room: RoomId, command: NotificationCommand, settings: &NotificationSettings) {
-        let Some(joined) = self.rooms.get(&room) else { return self.report_no_room(None) };
+        let Some(joined) = self.rooms.joined.get(&room) else { return self.report_no_room(None) };
         let name = render::sanitize(&joined.name);
         let default = if joined.is_direct { NotificationLevel::All } else { NotificationLevel::Mentions };
         let describe = |level: Option<NotificationLevel>| {

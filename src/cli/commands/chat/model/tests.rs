@@ -4,6 +4,7 @@ mod alerts;
 
 use super::*;
 use crate::client::core::calls::Event;
+use crate::limits;
 use crate::model::{ErrorCode, EventKind, Outcome, RoomEvent, RoomInfo};
 use crate::types::{ClientSeq, Lamport, Position, Seq, ServerId};
 
@@ -155,7 +156,7 @@ fn a_lagging_server_does_not_undo_a_rename() {
         let Some(&Call::Ask { ticket, .. }) = chat.calls.last() else { panic!("{:?}", chat.calls) };
         let info = RoomInfo { room: ROOM, name: listed.into(), position: Position(position), ..RoomInfo::default() };
         chat.event(Event::Rooms { ticket, rooms: vec![info], more: false });
-        assert_eq!(chat.model.current_name().as_deref(), Some(expected));
+        assert_eq!(chat.model.rooms.current_name().as_deref(), Some(expected));
     }
 }
 
@@ -373,7 +374,7 @@ fn reopening_the_session_rejoins_all_rooms_silently() {
         assert_eq!(names, ["lobby", "ops"]);
         chat.done(rejoins[0].0, in_room());
         chat.done(rejoins[1].0, in_room_of(RoomId(2), "ops"));
-        assert_eq!(chat.model.current, Some(ROOM));
+        assert_eq!(chat.model.rooms.current, Some(ROOM));
         assert_eq!(chat.lines.len(), lines, "nothing has changed for the user");
     }
 }

@@ -1,31 +1,13 @@
 //! The chat's commands for replies, threads and pins.
 
 use super::super::input::MessageCommand;
+use super::requests::{MessageRequest, Purpose};
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{listing, render};
 use crate::client::core::calls::{Query, Ticket};
 use crate::model::{Amendment, MessagePage, MessageQuery, Operation, Selection};
 use crate::types::{RoomId, Seq};
-
-/// A query for selected messages, with the pages received so far.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct MessageRequest {
-    room: RoomId,
-    purpose: Purpose,
-    received: MessagePage,
-}
-
-/// A change to the pins also starts with a query. An older server can reject that, but would close the connection each
-/// time that it receives an operation that it does not know.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Purpose {
-    /// Shows the messages, or this note if there are none.
-    Show(&'static str),
-    Pin(Seq),
-    /// Unpins the pinned message that contains these words.
-    Unpin(String),
-}
 
 /// Returns the message that a reply refers to. Threads are flat, so that of a reply is its own parent.
 fn thread_of(message: &Message) -> Seq {
@@ -58,10 +40,10 @@ impl ChatModel {
 
     /// Replies to the last message from another user.
     pub(super) fn reply(&mut self, text: &str, was_deferred: bool) {
-        if self.is_elsewhere(self.last_received_room) {
+        if self.is_elsewhere(self.rooms.last_received) {
             return;
         }
-        if let (true, Some(name)) = (std::mem::take(&mut self.has_message_elsewhere), self.current_name()) {
+        if let (true, Some(name)) = (std::mem::take(&mut self.rooms.has_message_elsewhere), self.rooms.current_name()) {
             let name = render::sanitize(&name);
             return self
                 .note(&format!("✗ not sent: another room has new messages; repeat the command to reply in {name}"));
@@ -73,7 +55,7 @@ impl ChatModel {
 
     /// Posts a reply. It mentions the author of the message, who is otherwise not notified.
     fn post_reply(&mut self, message: &Message, text: &str, was_deferred: bool) {
-        let is_direct = self.rooms.get(&message.item.room).is_some_and(|room| room.is_direct);
+        let is_direct = self.rooms.joined.get(&message.item.room).is_some_and(|room| room.is_direct);
         let needs_mention = !is_direct && message.item.user != self.name;
         let text = if needs_mention { format!("@{} {text}", message.item.user) } else { text.to_string() };
         self.note(&format!("replying to \"{}\"", render::excerpt(&message.text())));
@@ -81,15 +63,15 @@ impl ChatModel {
     }
 
     fn select(&mut self, selection: Selection, purpose: Purpose) {
-        let Some(room) = self.current else { return self.report_no_room(None) };
+        let Some(room) = self.rooms.current else { return self.report_no_room(None) };
         let request = MessageRequest { room, purpose, received: MessagePage { fresh: true, ..MessagePage::default() } };
         self.query(PendingRequest::Messages(request), Query::Messages(MessageQuery::new(room, selection)));
     }
 
     pub(super) fn on_message_page(&mut self, ticket: Ticket, page: MessagePage) {
-        let Some(PendingRequest::Messages(mut request)) = self.requests.remove(&ticket) else { return };
+        let Some(PendingRequest::Messages(mut request)) = self.requests.remove(ticket) else { return };
         if listing::append(&mut request.received, page) {
-            self.requests.insert(ticket, PendingRequest::Messages(request));
+            self.requests.put_back(ticket, PendingRequest::Messages(request));
             return;
         }
         let MessageRequest { room, purpose, received } = request;

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::client::core::notifications::NotificationEvent;
-use crate::model::{InboxPage, InboxReason, Notice, Privacy, RoomInfo};
+use crate::model::{InboxItem, InboxPage, InboxReason, Notice, Privacy, RoomInfo};
 
 impl Harness {
     fn last_query(&self) -> Ticket {

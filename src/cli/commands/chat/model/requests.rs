@@ -1,0 +1,190 @@
+//! The chat's requests that have no result yet.
+
+use std::collections::BTreeMap;
+
+use super::alert_action::AlertAction;
+use crate::cli::commands::chat::input::NotificationCommand;
+use crate::client::core::calls::Ticket;
+use crate::client::core::subscriptions::ResumePoint;
+use crate::model::{InboxItem, MessagePage};
+use crate::types::{RoomId, Seq};
+
+/// What a pending request is for, which determines how its result is handled.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum PendingRequest {
+    Post {
+        text: String,
+        /// Whether the user was told that the message is pending.
+        announced: bool,
+        /// The recipients of a `/msg`.
+        to: Vec<String>,
+    },
+    Create(String),
+    Join(String),
+    /// Rejoins a room after a reconnect, in case the cluster ended the membership in the meantime.
+    Rejoin,
+    /// Finds a room again by its name after the history has changed.
+    Reopen(LostRoom),
+    Leave(RoomId),
+    Topic,
+    /// Changes a room, a membership or a message. The result appears as a room event.
+    Change,
+    /// Opens a direct conversation in order to post this text to it.
+    DirectMessage {
+        text: String,
+        announced: bool,
+        to: Vec<String>,
+    },
+    /// Opens a direct conversation in order to make it the current room.
+    OpenDirect,
+    /// Creates a private room in order to join it.
+    CreatePrivate(String),
+    OwnRooms,
+    Name(String),
+    Users,
+    Rooms {
+        first: bool,
+    },
+    Who(String),
+    ShowTopic,
+    Search,
+    Ping,
+    Status,
+    Alerts,
+    AlertAction(AlertAction),
+    /// An operation whose success is reported with this text.
+    Confirm(String),
+    /// `/inbox`, with the items received so far.
+    Inbox(Vec<InboxItem>),
+    FollowInbox,
+    /// A command that shows or changes the notification settings of a room.
+    Settings(RoomId, NotificationCommand),
+    Messages(MessageRequest),
+}
+
+impl PendingRequest {
+    /// Returns true for a command that changes something that outlasts this chat, other than by posting a message.
+    pub fn is_change(&self) -> bool {
+        use PendingRequest::{AlertAction, Change, Confirm, Create, CreatePrivate, Topic};
+        matches!(self, Change | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_))
+    }
+}
+
+/// A query for selected messages, with the pages received so far.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct MessageRequest {
+    pub room: RoomId,
+    pub purpose: Purpose,
+    pub received: MessagePage,
+}
+
+/// A change to the pins also starts with a query. An older server can reject that, but would close the connection each
+/// time that it receives an operation that it does not know.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// Shows the messages, or this note if there are none.
+    Show(&'static str),
+    Pin(Seq),
+    /// Unpins the pinned message that contains these words.
+    Unpin(String),
+}
+
+/// A room that the user had joined in the previous history.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct LostRoom {
+    pub name: String,
+    /// `None` if its subscription had not reached the client yet.
+    pub point: Option<ResumePoint>,
+    pub was_current: bool,
+}
+
+/// The pending requests by ticket.
+#[derive(Clone, Debug, Default)]
+pub(super) struct PendingRequests {
+    table: BTreeMap<Ticket, PendingRequest>,
+    last_ticket: u64,
+}
+
+impl PendingRequests {
+    /// Adds a request under a new ticket.
+    pub fn track(&mut self, request: PendingRequest) -> Ticket {
+        self.last_ticket += 1;
+        let ticket = Ticket(self.last_ticket);
+        self.table.insert(ticket, request);
+        ticket
+    }
+
+    /// Adds a removed request again, because more of its result will follow.
+    pub fn put_back(&mut self, ticket: Ticket, request: PendingRequest) {
+        self.table.insert(ticket, request);
+    }
+
+    pub fn get_mut(&mut self, ticket: Ticket) -> Option<&mut PendingRequest> {
+        self.table.get_mut(&ticket)
+    }
+
+    pub fn remove(&mut self, ticket: Ticket) -> Option<PendingRequest> {
+        self.table.remove(&ticket)
+    }
+
+    pub fn contains(&self, request: &PendingRequest) -> bool {
+        self.table.values().any(|other| other == request)
+    }
+
+    /// Counts the messages, including those that wait for their conversation.
+    pub fn messages(&self) -> usize {
+        self.count(|request| matches!(request, PendingRequest::Post { .. } | PendingRequest::DirectMessage { .. }))
+    }
+
+    /// Counts the messages that have been submitted.
+    pub fn posts(&self) -> usize {
+        self.count(|request| matches!(request, PendingRequest::Post { .. }))
+    }
+
+    pub fn changes(&self) -> usize {
+        self.count(PendingRequest::is_change)
+    }
+
+    /// Returns whether a request is the first step of an operation that is not submitted yet.
+    pub fn precedes_operation(&self) -> bool {
+        use PendingRequest::{AlertAction, DirectMessage, Messages, Settings};
+        self.table
+            .values()
+            .any(|request| matches!(request, DirectMessage { .. } | AlertAction(_) | Settings(..) | Messages(_)))
+    }
+
+    /// Returns whether a request will replace `current` as the current room.
+    pub fn switches_from(&self, current: Option<RoomId>) -> bool {
+        self.table.values().any(|request| match request {
+            PendingRequest::Create(_)
+            | PendingRequest::Join(_)
+            | PendingRequest::OpenDirect
+            | PendingRequest::CreatePrivate(_) => true,
+            PendingRequest::Leave(room) => current == Some(*room),
+            PendingRequest::Reopen(lost) => lost.was_current,
+            _ => false,
+        })
+    }
+
+    /// Marks all messages as reported to be pending. Returns false if they already were.
+    pub fn announce_messages(&mut self) -> bool {
+        let mut new = false;
+        for request in self.table.values_mut() {
+            if let PendingRequest::Post { announced, .. } | PendingRequest::DirectMessage { announced, .. } = request {
+                new |= !*announced;
+                *announced = true;
+            }
+        }
+        new
+    }
+
+    /// Forgets the requests whose results would be applied to whichever room has their room id in a changed history.
+    pub fn forget_room_ids(&mut self) {
+        use PendingRequest::{AlertAction, Leave, Rejoin, Settings};
+        self.table.retain(|_, request| !matches!(request, Rejoin | Leave(_) | Settings(..) | AlertAction(_)));
+    }
+
+    fn count(&self, select: fn(&PendingRequest) -> bool) -> usize {
+        self.table.values().filter(|request| select(request)).count()
+    }
+}
