@@ -19,7 +19,6 @@ use super::membership::MembershipRecorder;
 use super::peers::Peers;
 use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
-use super::proxy_sessions::ProxySessions;
 use super::signals::{SignalAction, Signals};
 use super::startup::http_access;
 use super::timers::Timers;
@@ -29,7 +28,7 @@ use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
 use super::workers::secrets::{ReloadedSecrets, SecretReloader};
 use super::workers::storage::{StorageResult, StorageWorkers};
-use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey, metrics};
+use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey, metrics, proxy_sessions};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::limits;
 use crate::model::{AuthMode, Response};
@@ -101,7 +100,7 @@ pub struct Server {
     listeners: Listeners,
     local_clients: LocalClients,
     clients: Clients,
-    proxy_sessions: ProxySessions,
+    proxy_sessions: ProxyPool,
     /// The HTTP access settings.
     access: Arc<http::HttpAccess>,
     peers: Peers,
@@ -187,7 +186,7 @@ impl Server {
             listeners: parts.listeners,
             local_clients: parts.local_clients,
             clients: parts.clients,
-            proxy_sessions: ProxySessions::new(parts.proxy_sessions),
+            proxy_sessions: parts.proxy_sessions,
             access: parts.access,
             peers: parts.peers,
             datagrams: parts.datagrams,
@@ -555,14 +554,16 @@ impl Server {
     fn run_local_requests(&mut self) -> bool {
         for (requester, local_request) in std::mem::take(&mut self.clients.errands) {
             match local_request {
-                LocalRequest::Post(message) => self.proxy_sessions.post(self.now.tick, requester, *message, &self.node),
+                LocalRequest::Post(message) => {
+                    proxy_sessions::post(&mut self.proxy_sessions, self.now.tick, requester, *message, &self.node)
+                }
                 LocalRequest::Metrics => {
                     let page = metrics::render(self.now, &self.node, &self.disk, &self.loop_stats, &self.clients);
                     self.clients.send_metrics(requester, &page);
                 }
             }
         }
-        self.proxy_sessions.run(self.now, &mut self.node, &mut self.clients, &mut self.ids)
+        proxy_sessions::run(&mut self.proxy_sessions, self.now, &mut self.node, &mut self.clients, &mut self.ids)
     }
 
     fn apply_effect(&mut self, effect: Effect) -> Result<(), ServerError> {
