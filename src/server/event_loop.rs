@@ -10,19 +10,16 @@ use std::time::Duration;
 
 use mio::{Events, Poll, Token};
 
+use super::acceptor::Acceptor;
 use super::clients::{Clients, LocalRequest, SendBudget};
 use super::clock::Clock;
-use super::listener::{Accepted, Listeners};
-use super::local_clients::LocalClients;
+use super::http_settings::HttpSettings;
 use super::loop_stats::LoopStats;
 use super::membership::MembershipRecorder;
-use super::peers::Peers;
-use super::peers::addresses::AddressBook;
-use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
+use super::peer_network::PeerNetwork;
+use super::shutdown::ShutdownStage;
 use super::signals::{SignalAction, Signals};
-use super::startup::http_access;
 use super::timers::Timers;
-use super::warnings::WarningLimiter;
 use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
@@ -31,12 +28,12 @@ use super::workers::storage::{StorageResult, StorageWorkers};
 use super::{ConnIdAllocator, ListenerKind, LoopContext, ServerError, TimerKey, metrics, proxy_sessions};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::limits;
-use crate::model::{AuthMode, Response};
+use crate::model::Response;
 use crate::node::{Effect, Input, Node};
-use crate::protocol::{ClientProtocol, http, native};
+use crate::protocol::http;
 use crate::storage::log::data_directory::DataDir;
 use crate::storage::log::data_loss::DataLoss;
-use crate::types::{AppendId, ConnId, LogLevel, Now, Tick, Usage};
+use crate::types::{ConnId, LogLevel, Now, Tick, Usage};
 use crate::util::machine;
 
 /// The poll token of the native client listener. Connections get tokens above [`LAST_FIXED_TOKEN`].
@@ -62,21 +59,6 @@ const SETTLE_ROUNDS: usize = 4;
 /// How long to wait for the worker threads at shutdown.
 const WORKER_STOP_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// The progress of a graceful shutdown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ShutdownStage {
-    /// No shutdown has been requested.
-    Running,
-    /// The node is transferring leadership.
-    TransferringLeadership,
-    /// The node has stopped. The server is persisting appends up to the given id and sending pending output.
-    Flushing(AppendId),
-    /// Like `Flushing`, but no longer waiting for blocked clients.
-    FlushingUnblocked(AppendId),
-    /// The shutdown deadline has passed.
-    TimedOut,
-}
-
 /// Why the event loop exited without an error.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ExitReason {
@@ -97,27 +79,20 @@ pub struct Server {
     disk: StorageWorkers,
     hashing: HashWorker,
     files: FileWorker,
-    listeners: Listeners,
-    local_clients: LocalClients,
+    acceptor: Acceptor,
     clients: Clients,
     proxy_sessions: ProxyPool,
-    /// The HTTP access settings.
-    access: Arc<http::HttpAccess>,
-    peers: Peers,
-    datagrams: HeartbeatSocket,
+    http: HttpSettings,
+    network: PeerNetwork,
     signals: Signals,
     secrets: SecretReloader,
     logging: Logging,
-    addresses: AddressBook,
     membership: MembershipRecorder,
     /// Holds the data directory lock while the server runs.
     data: DataDir,
     scratch: Vec<u8>,
     loop_stats: LoopStats,
     stage: ShutdownStage,
-    /// The authentication mode that was last applied to the HTTP connections.
-    http_auth: AuthMode,
-    warnings: WarningLimiter,
     /// Whether storage results may be left over for the next iteration.
     has_storage_results: bool,
     /// The reason why the data directory must be quarantined. `None` unless the node has reported one.
@@ -138,18 +113,14 @@ pub(super) struct ServerParts {
     pub(super) disk: StorageWorkers,
     pub(super) hashing: HashWorker,
     pub(super) files: FileWorker,
-    pub(super) listeners: Listeners,
-    pub(super) local_clients: LocalClients,
+    pub(super) acceptor: Acceptor,
     pub(super) clients: Clients,
     pub(super) proxy_sessions: ProxyPool,
-    /// The HTTP access settings.
-    pub(super) access: Arc<http::HttpAccess>,
-    pub(super) peers: Peers,
-    pub(super) datagrams: HeartbeatSocket,
+    pub(super) http: HttpSettings,
+    pub(super) network: PeerNetwork,
     pub(super) signals: Signals,
     pub(super) secrets: SecretReloader,
     pub(super) logging: Logging,
-    pub(super) addresses: AddressBook,
     pub(super) membership: MembershipRecorder,
     pub(super) data: DataDir,
 }
@@ -174,7 +145,6 @@ impl Server {
     pub(super) fn new(parts: ServerParts) -> Server {
         Server {
             now: parts.clock.now(),
-            http_auth: parts.node.auth(),
             poll: parts.poll,
             clock: parts.clock,
             timers: Timers::default(),
@@ -183,23 +153,19 @@ impl Server {
             disk: parts.disk,
             hashing: parts.hashing,
             files: parts.files,
-            listeners: parts.listeners,
-            local_clients: parts.local_clients,
+            acceptor: parts.acceptor,
             clients: parts.clients,
             proxy_sessions: parts.proxy_sessions,
-            access: parts.access,
-            peers: parts.peers,
-            datagrams: parts.datagrams,
+            http: parts.http,
+            network: parts.network,
             signals: parts.signals,
             secrets: parts.secrets,
             logging: parts.logging,
-            addresses: parts.addresses,
             membership: parts.membership,
             data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
             loop_stats: LoopStats::new(),
             stage: ShutdownStage::Running,
-            warnings: WarningLimiter::default(),
             has_storage_results: false,
             quarantine_reason: None,
         }
@@ -234,7 +200,7 @@ impl Server {
         self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
         // The node first reports the members, if they differ from the file.
         self.settle()?;
-        self.peers.dial_all(context!(self));
+        self.network.links.dial_all(context!(self));
         while self.run_iteration(&mut events)? {}
         Ok(())
     }
@@ -256,17 +222,18 @@ impl Server {
             self.node.step(self.now, Input::Timer);
         }
         self.sync_http_auth();
-        self.accept();
+        self.acceptor.accept(&mut self.network.links, &mut self.clients, &self.http, &self.node, context!(self));
         if !self.disk.is_behind() {
             let sender = self.node.sender();
             self.clients.read(&mut self.node, &mut self.scratch, context!(self, sender));
         }
-        self.peers.read_files(&mut self.scratch, context!(self));
-        self.forward_peer_inputs();
+        self.network.links.read_files(&mut self.scratch, context!(self));
+        self.network.forward_inputs(&mut self.node, self.now);
         self.settle()?;
-        self.peers.files.flush(context!(self));
+        self.network.links.files.flush(context!(self));
         self.membership.observe(&self.node);
-        Ok(keep_running && self.quarantine_reason.is_none() && !self.is_done())
+        let is_done = || self.stage.is_done(&self.clients, &self.network.links, &self.disk);
+        Ok(keep_running && self.quarantine_reason.is_none() && !is_done())
     }
 
     /// Returns the latest time at which the next iteration must start.
@@ -275,12 +242,11 @@ impl Server {
     }
 
     fn is_busy(&self) -> bool {
-        self.peers.is_busy()
-            || self.peers.files.is_busy()
+        self.network.is_busy()
+            || self.network.links.files.is_busy()
             || self.has_storage_results
             || self.clients.has_unsent()
-            || self.datagrams.ready
-            || self.listeners.is_waiting()
+            || self.acceptor.is_busy()
             || (!self.disk.is_behind() && self.clients.has_unread(&self.node))
     }
 
@@ -306,12 +272,10 @@ impl Server {
         self.now = self.clock.now();
         for event in events.iter() {
             match event.token() {
-                CLIENT_LISTENER => {
-                    self.listeners.get(ListenerKind::Client).map_or((), |listener| listener.ready = true)
-                }
-                HTTP_LISTENER => self.listeners.get(ListenerKind::Web).map_or((), |listener| listener.ready = true),
-                PEER_LISTENER => self.listeners.peer.ready = true,
-                DATAGRAMS => self.datagrams.ready = true,
+                CLIENT_LISTENER => self.acceptor.set_ready(ListenerKind::Client),
+                HTTP_LISTENER => self.acceptor.set_ready(ListenerKind::Web),
+                PEER_LISTENER => self.acceptor.set_ready(ListenerKind::Peer),
+                DATAGRAMS => self.network.datagrams.ready = true,
                 SIGNALS => self.signals.set_ready(),
                 // Worker results are checked in every iteration anyway.
                 WAKER => {}
@@ -321,7 +285,7 @@ impl Server {
                     let readable = event.is_readable() || event.is_read_closed() || event.is_error();
                     let writable = event.is_writable() || event.is_error();
                     if !self.clients.ready(id, readable, writable) {
-                        self.peers.ready(id, readable, writable);
+                        self.network.links.ready(id, readable, writable);
                     }
                 }
             }
@@ -341,7 +305,7 @@ impl Server {
         for _ in 0..limits::CATCH_UP_ROUNDS {
             self.poll_events(events, Some(Duration::ZERO))?;
             self.collect_worker_results()?;
-            if events.is_empty() && !self.peers.is_busy() && !self.datagrams.ready {
+            if events.is_empty() && !self.network.is_busy() {
                 return Ok(());
             }
             self.read_peers();
@@ -349,94 +313,20 @@ impl Server {
         Ok(())
     }
 
-    /// Reads datagrams and peer links and passes the results to the node.
     fn read_peers(&mut self) {
-        for received in self.datagrams.read(&self.node.sender(), self.now.tick) {
-            let server = match received {
-                ReceivedDatagram::Datagram(server, directory, datagram) => {
-                    self.node.step(self.now, Input::Datagram(server, directory, datagram));
-                    server
-                }
-                ReceivedDatagram::Unknown(server) => server,
-            };
-            self.peers.on_datagram(server, context!(self));
-        }
-        self.peers.read(&mut self.scratch, context!(self));
-        self.forward_peer_inputs();
-    }
-
-    fn forward_peer_inputs(&mut self) -> bool {
-        let mut forwarded = false;
-        while let Some(input) = self.peers.take_input() {
-            forwarded = true;
-            match input {
-                Input::LinkUp { server, directory, boot, .. } => {
-                    self.datagrams.confirm_boot(server, directory, boot);
-                    self.addresses.set_linked(server, true);
-                }
-                Input::LinkDown { server } => {
-                    self.datagrams.on_link_down(server);
-                    self.addresses.set_linked(server, false);
-                }
-                _ => {}
-            }
-            self.node.step(self.now, input);
-        }
-        forwarded
-    }
-
-    /// Accepts a bounded number of pending connections from each listener.
-    fn accept(&mut self) {
-        for (kind, budget) in [
-            (ListenerKind::Peer, limits::PEER_ACCEPTS_PER_ITERATION),
-            (ListenerKind::Client, limits::ACCEPTS_PER_ITERATION),
-            (ListenerKind::Web, limits::ACCEPTS_PER_ITERATION),
-        ] {
-            for _ in 0..budget {
-                let Some(listener) = self.listeners.get(kind).filter(|listener| listener.is_waiting()) else {
-                    break;
-                };
-                match listener.accept() {
-                    Accepted::None => break,
-                    Accepted::One(stream, address) => {
-                        let from = self.local_clients.identify(address, stream.local_addr().ok());
-                        match kind {
-                            ListenerKind::Peer => self.peers.accept(stream, address, context!(self)),
-                            ListenerKind::Client => {
-                                let native = ClientProtocol::Native(native::NativeProtocol::default());
-                                let sender = self.node.sender();
-                                self.clients.accept(stream, from, native, &self.node, context!(self, sender));
-                            }
-                            ListenerKind::Web => {
-                                let access = Arc::clone(&self.access);
-                                let mut web = http::HttpProtocol::new(access, (from.0.ip(), from.1), self.node.auth());
-                                web.set_socket_address(address.ip());
-                                let (web, sender) = (ClientProtocol::Web(web.into()), self.node.sender());
-                                self.clients.accept(stream, from, web, &self.node, context!(self, sender));
-                            }
-                        }
-                    }
-                    Accepted::Exhausted(error) => {
-                        listener.resting = true;
-                        self.warnings
-                            .warn(self.now.tick, &format!("temporarily unable to accept connections: {error}"));
-                        self.timers.set(TimerKey::Accept(kind), self.now.tick.after(limits::ACCEPT_RETRY_DELAY));
-                    }
-                }
-            }
-        }
+        let sender = self.node.sender();
+        self.network.read(&mut self.node, &mut self.scratch, context!(self, sender));
     }
 
     /// Reconfigures the HTTP connections if the node's effective authentication mode has changed.
     fn sync_http_auth(&mut self) {
-        if self.http_auth != self.node.auth() {
+        if self.http.applied_auth() != self.node.auth() {
             self.reconfigure_http();
         }
     }
 
     fn reconfigure_http(&mut self) {
-        self.http_auth = self.node.auth();
-        self.clients.reconfigure_http(&self.access, self.http_auth, context!(self));
+        self.http.apply(self.node.auth(), &mut self.clients, context!(self));
     }
 
     fn collect_worker_results(&mut self) -> Result<(), ServerError> {
@@ -462,37 +352,29 @@ impl Server {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
         if let Some((certificate, client_tls)) = self.clients.certificates.take_status() {
-            self.access = Arc::new(http::HttpAccess { client_tls, ..(*self.access).clone() });
+            self.http.set_client_tls(client_tls);
             self.reconfigure_http();
             self.node.set_certificate(certificate);
         }
         while let Some(reloaded) = self.secrets.next_reload() {
             let file = reloaded.map(|(file, local_clients)| {
-                self.local_clients = local_clients;
+                self.acceptor.set_local_clients(local_clients);
                 self.apply_secrets(ReloadedSecrets { secrets: file.secrets.clone(), tokens: file.http.tokens.clone() });
                 Arc::new(file)
             });
             self.node.step(self.now, Input::Reload(file));
         }
-        if self.addresses.collect_lookups() {
-            self.update_addresses();
-        }
+        self.network.collect_lookups(context!(self));
         Ok(())
     }
 
     /// Applies reloaded secrets and tokens. Peer links stay up, but streams that depend on a removed token are closed.
     fn apply_secrets(&mut self, ReloadedSecrets { secrets, tokens }: ReloadedSecrets) {
         log::info!("reloaded {} cluster secret(s) and {} token(s)", secrets.len(), tokens.len());
-        self.access = Arc::new(http::HttpAccess { tokens: http::Tokens(tokens), ..(*self.access).clone() });
+        self.http.set_tokens(http::Tokens(tokens));
         self.reconfigure_http();
-        self.datagrams.set_secrets(secrets.clone());
-        self.peers.set_secrets(secrets.clone());
+        self.network.set_secrets(&secrets);
         self.node.step(self.now, Input::Secrets(secrets));
-    }
-
-    fn update_addresses(&mut self) {
-        self.datagrams.set_servers(&self.addresses.heartbeat_targets());
-        self.peers.set_servers(self.addresses.peers(), context!(self));
     }
 
     fn on_timer(&mut self, timer: TimerKey) {
@@ -502,26 +384,19 @@ impl Server {
                 let sender = self.node.sender();
                 self.clients.remove(id, &mut self.node, context!(self, sender));
             }
-            TimerKey::Shake(id) => self.peers.handshake_timeout(id, context!(self)),
-            TimerKey::Silence(id) => self.peers.check_idle(id, context!(self)),
-            TimerKey::Dial(server) => self.peers.dial(server, context!(self)),
-            TimerKey::FileLink(server) => self.peers.files.on_timer(server, context!(self)),
+            TimerKey::Shake(id) => self.network.links.handshake_timeout(id, context!(self)),
+            TimerKey::Silence(id) => self.network.links.check_idle(id, context!(self)),
+            TimerKey::Dial(server) => self.network.links.dial(server, context!(self)),
+            TimerKey::FileLink(server) => self.network.links.files.on_timer(server, context!(self)),
             TimerKey::RateLimit => self.clients.resume_throttled(),
             TimerKey::Keepalive => {
                 self.clients.keepalive(self.now);
                 self.clients.close_banned(&self.node, context!(self));
                 self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
             }
-            TimerKey::Accept(listener) => self.listeners.get(listener).map_or((), |listener| listener.resting = false),
-            TimerKey::AbandonClients => {
-                if let ShutdownStage::Flushing(last) = self.stage {
-                    self.stage = ShutdownStage::FlushingUnblocked(last);
-                }
-            }
-            TimerKey::Stop => {
-                log::warn!("graceful shutdown timed out; exiting with work pending");
-                self.stage = ShutdownStage::TimedOut;
-            }
+            TimerKey::Accept(kind) => self.acceptor.resume(kind),
+            TimerKey::AbandonClients => self.stage.abandon_clients(),
+            TimerKey::Stop => self.stage.time_out(),
         }
     }
 
@@ -538,10 +413,10 @@ impl Server {
             self.clients.wake_subscribers(&self.node);
             self.disk.submit_queued();
             self.files.submit_waiting();
-            self.peers.flush(context!(self));
+            self.network.links.flush(context!(self));
             let sender = self.node.sender();
             self.clients.flush(&mut self.node, &mut budget, context!(self, sender));
-            idle &= !self.forward_peer_inputs() && !self.run_local_requests();
+            idle &= !self.network.forward_inputs(&mut self.node, self.now) && !self.run_local_requests();
             if idle {
                 break;
             }
@@ -571,8 +446,8 @@ impl Server {
             Effect::Append(append) => self.disk.append(append, self.now.tick),
             Effect::Index(events) => self.disk.index(events),
             Effect::Read(request) => self.disk.read(request),
-            Effect::Peer(server, message) => self.peers.send(server, &message, context!(self)),
-            Effect::Datagram(datagram) => self.datagrams.send(datagram, self.node.sender(), self.now.tick),
+            Effect::Peer(server, message) => self.network.links.send(server, &message, context!(self)),
+            Effect::Datagram(datagram) => self.network.datagrams.send(datagram, self.node.sender(), self.now.tick),
             Effect::Reply(conn, response) => {
                 if let Some(response) = self.proxy_sessions.on_response(self.now.tick, conn, response) {
                     self.clients.reply_from_node(conn, &response, &self.node);
@@ -594,13 +469,7 @@ impl Server {
                 };
                 log::log!(level, "{}", event.text);
             }
-            Effect::Stopped => {
-                log::debug!("node stopped; flushing pending output");
-                // Wait only for the appends requested so far. The other servers are still running, so new appends keep
-                // arriving.
-                self.stage = ShutdownStage::Flushing(self.disk.last_sync_requested());
-                self.timers.set(TimerKey::AbandonClients, self.now.tick.after(limits::STOP_DRAIN_TIMEOUT));
-            }
+            Effect::Stopped => self.stage.on_node_stopped(self.disk.last_sync_requested(), context!(self)),
             Effect::Seed(rooms) => self.disk.seed(rooms),
             Effect::Trim(index) => self.disk.trim(index),
             Effect::Keep(job) => self.disk.maintain(job),
@@ -624,15 +493,10 @@ impl Server {
 
     /// Applies a change of the effective configuration.
     fn on_config(&mut self, config: &crate::config::Config) {
-        if let Err(error) = self.addresses.set_members(&config.servers) {
-            log::error!("cannot spawn resolver thread: {error}; members with new host names are not dialed");
-        }
-        self.update_addresses();
-        let (tokens, client_tls) = (self.access.tokens.clone(), self.access.client_tls.clone());
-        self.access =
-            Arc::new(http::HttpAccess { tokens, client_tls, ..http_access(config, self.addresses.unadvertised()) });
+        self.network.set_members(&config.servers, context!(self));
+        self.http.set_config(config, self.network.unadvertised());
         self.clients.reconfigure(config);
-        self.peers.set_timing(config.timing);
+        self.network.links.set_timing(config.timing);
         self.reconfigure_http();
     }
 
@@ -658,26 +522,9 @@ impl Server {
 
     /// Starts a graceful shutdown: stops accepting clients, transfers leadership, then flushes appends and output.
     fn stop(&mut self) {
-        log::info!("stopping");
-        let _ = sd_notify::notify(&[sd_notify::NotifyState::Stopping]);
+        self.stage.start(context!(self));
         // With the listeners closed, clients fail over to other servers immediately.
-        self.listeners.close_to_clients();
-        self.stage = ShutdownStage::TransferringLeadership;
-        self.timers.set(TimerKey::Stop, self.now.tick.after(limits::STOP_TIMEOUT));
+        self.acceptor.close_to_clients();
         self.node.step(self.now, Input::Stop);
-    }
-
-    /// Returns whether shutdown is complete: everything pending is persisted and sent, or the deadline has passed.
-    fn is_done(&self) -> bool {
-        match self.stage {
-            ShutdownStage::Running | ShutdownStage::TransferringLeadership => false,
-            ShutdownStage::Flushing(last) => self.is_flushed(last, true),
-            ShutdownStage::FlushingUnblocked(last) => self.is_flushed(last, false),
-            ShutdownStage::TimedOut => true,
-        }
-    }
-
-    fn is_flushed(&self, last: AppendId, wait_for_blocked: bool) -> bool {
-        self.clients.is_flushed(wait_for_blocked) && self.peers.is_flushed() && self.disk.is_durable(last)
     }
 }

@@ -10,10 +10,12 @@
 //! the work done outside the loop in [`workers`]. The supporting modules are [`listener`], [`timers`], [`ready_list`],
 //! [`buffer`], [`signals`] and [`clock`].
 
+mod acceptor;
 pub mod buffer;
 pub mod clients;
 pub mod clock;
 pub mod event_loop;
+mod http_settings;
 mod joining;
 pub mod listener;
 mod local_clients;
@@ -22,9 +24,11 @@ mod loopback;
 pub mod membership;
 mod metrics;
 mod open_data;
+mod peer_network;
 pub mod peers;
 mod proxy_sessions;
 pub mod ready_list;
+mod shutdown;
 pub mod signals;
 pub mod startup;
 pub mod timers;
@@ -93,6 +97,10 @@ impl fmt::Display for ServerError {
 }
 
 impl std::error::Error for ServerError {}
+
+fn system_error<E: fmt::Display>(what: &'static str) -> impl FnOnce(E) -> ServerError {
+    move |error| ServerError::Failed(format!("{what}: {error}"))
+}
 
 /// Identifies one of the server's listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

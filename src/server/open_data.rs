@@ -3,10 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use super::ServerError;
 use super::membership::has_other_voters;
 use super::signals::Signals;
-use super::startup::system_error;
+use super::{ServerError, system_error};
 use crate::config::Config;
 use crate::consensus::members::decode_membership;
 use crate::limits;

@@ -2,7 +2,6 @@
 //! happens here, before the event loop runs, and each error is classified by its cause.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs};
 use std::path::Path;
@@ -11,18 +10,20 @@ use std::time::Duration;
 
 use mio::{Poll, Waker};
 
-use super::ServerError;
+use super::acceptor::Acceptor;
 use super::clients::Clients;
 use super::clock::Clock;
 use super::event_loop::{
     CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER,
 };
+use super::http_settings::HttpSettings;
 use super::joining::{Admission, Joining};
 use super::listener::{Listener, Listeners, connections_max};
 use super::local_clients::LocalClients;
 use super::loopback::add_loopback;
 use super::membership::MembershipRecorder;
 use super::open_data::{DataLocation, log_recovery, logged_membership, open_data_when_space_allows};
+use super::peer_network::PeerNetwork;
 use super::peers::Peers;
 use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{DatagramRoute, HeartbeatSocket, reachable};
@@ -34,17 +35,16 @@ use super::workers::logging::Logging;
 use super::workers::resolve::{resolve, resolve_all, resolve_within};
 use super::workers::secrets::SecretReloader;
 use super::workers::storage::StorageWorkers;
+use super::{ServerError, system_error};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::config::{Config, JoinOptions, ServerConfig};
 use crate::limits;
 use crate::node::{Node, Setup};
-use crate::protocol::http;
 use crate::storage::files::FileStore;
 use crate::storage::log::data_loss::DataLoss;
 use crate::storage::log::disk::RealDisk;
 use crate::storage::log::threads::spawn;
 use crate::storage::maintenance::thread as keeper_thread;
-use crate::tls::trust::TlsMode;
 use crate::types::{LogIndex, ServerId};
 
 impl Server {
@@ -145,6 +145,7 @@ impl Server {
         let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, addresses.peers());
         log_addresses(&config, own, &listeners)?;
         log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
+        let http = HttpSettings::new(&config, addresses.unadvertised(), node.auth());
         Ok(Some(Server::new(ServerParts {
             poll,
             clock,
@@ -152,17 +153,14 @@ impl Server {
             disk: StorageWorkers::new(workers, maintenance),
             hashing,
             files,
-            listeners,
-            local_clients: LocalClients::load(&config.local),
+            acceptor: Acceptor::new(listeners, LocalClients::load(&config.local)),
             clients: Clients::new(clients_max, config.chat.messages_per_second, certificates),
             proxy_sessions: proxy_sessions(seed)?,
-            access: Arc::new(http_access(&config, addresses.unadvertised())),
-            peers,
-            datagrams,
+            http,
+            network: PeerNetwork::new(peers, datagrams, addresses),
             signals,
             secrets,
             logging,
-            addresses,
             membership,
             data: dir,
         })))
@@ -238,35 +236,6 @@ fn log_addresses(config: &Config, own: &ServerConfig, listeners: &Listeners) -> 
         log::info!("public URL: {url}");
     }
     Ok(())
-}
-
-/// Returns the HTTP settings of a configuration. The names and origins of the `unadvertised` servers are allowed too.
-pub(super) fn http_access<'a>(
-    config: &'a Config,
-    unadvertised: impl Iterator<Item = &'a ServerConfig> + Clone,
-) -> http::HttpAccess {
-    let servers = || config.servers.iter();
-    let allowed = servers().chain(unadvertised);
-    let hosts = allowed.clone().flat_map(|server| server.public.hosts().chain([&*server.host]));
-    let origins = allowed.flat_map(|it| [it.public_http_address(), it.http_port.map(|port| it.address(port))]);
-    let origins: Vec<_> = origins.flatten().collect();
-    let public: Vec<_> = servers().filter_map(|server| Some((server.id, server.public_http_address()?))).collect();
-    let names = http::AllowedHosts::new(
-        hosts.chain(config.http.names.iter().map(String::as_str)),
-        origins.iter().map(String::as_str),
-    );
-    http::HttpAccess {
-        names: names.with_public_url(config.http.public_url.as_ref()),
-        tokens: http::Tokens(config.http.tokens.clone()),
-        message_bytes_max: config.chat.message_size_max,
-        servers: public,
-        has_remote_page: config.http.remote_page,
-        trust: config.http.trust.clone(),
-        public_url: config.http.public_url.clone(),
-        client_addresses: servers().map(ServerConfig::public_client_address).collect(),
-        // The event loop sets it whenever a certificate is loaded.
-        client_tls: TlsMode::Off,
-    }
 }
 
 /// Creates the proxy sessions that post on behalf of HTTP clients.
@@ -436,8 +405,4 @@ fn datagram_error(route: &DatagramRoute, error: &io::Error) -> ServerError {
                  to an address of this machine, or remove heartbeat.multicast to use unicast"
         )),
     }
-}
-
-pub(super) fn system_error<E: Display>(what: &'static str) -> impl FnOnce(E) -> ServerError {
-    move |error| ServerError::Failed(format!("{what}: {error}"))
 }
