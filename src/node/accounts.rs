@@ -16,7 +16,7 @@ use super::feature_levels::ACCOUNTS_LEVEL;
 use crate::chat::Requester;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
-use crate::chat::command::{AccountCommand, Actor, Change, Command, KeyId, PasswordHash};
+use crate::chat::command::{AccountCommand, Actor, Change, Command, PasswordHash};
 use crate::limits;
 use crate::model::{
     AccountChange, AccountRequest, AccountResponse, AdminRequest, ErrorCode, Name, Response, SecretString,
@@ -72,8 +72,8 @@ impl AccountCaller {
 pub(super) struct DeferredRequest {
     requester: AccountCaller,
     request: AccountRequest,
-    /// The sender's credential: see [`Node::credential_of`].
-    sender: (Option<KeyId>, bool),
+    /// The identity of the connection when the request arrived.
+    sender: Option<Caller>,
 }
 
 /// An account change that was proposed but is not applied yet.
@@ -148,17 +148,19 @@ impl Node {
             let text = self.upgrade_needed_message(level);
             return self.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
         }
-        let sender @ (key, is_operator) = self.credential_of(conn);
+        let sender = self.credential_of(conn);
         let ticket = match once {
             0 => self.pending_auth.rng.draw(),
-            _ => tickets::ticket(once, key, is_operator, &request),
+            _ => tickets::ticket(once, sender, &request),
         };
         let requester = AccountCaller { conn, id, origin: self.origin_of(conn), ticket };
-        // Check sizes first, so that a deferred request holds little memory.
+        // Check sizes first, so that a deferred request holds little memory. An oversized name matches nothing, so
+        // its request need not wait.
+        let validity = handlers::validate_request(&request);
         let checked = match &request {
-            AccountRequest::Login { .. } | AccountRequest::Register { .. } => handlers::validate_request(&request),
+            AccountRequest::Login { .. } | AccountRequest::Register { .. } => validity,
             AccountRequest::Administer(AdminRequest::Add { .. }) if !self.has_unknown_key(conn) => {
-                self.authorize(conn, Permission::Administer).and(handlers::validate_request(&request))
+                self.authorize(conn, Permission::Administer).and(validity)
             }
             AccountRequest::RemoveKey { .. }
             | AccountRequest::Rooms(_)
@@ -167,9 +169,9 @@ impl Node {
                 | AdminRequest::Uninvite { .. }
                 | AdminRequest::Settings { .. }
                 | AdminRequest::Configure { .. },
-            ) if handlers::is_deferrable(&request) => Ok(()),
+            ) if validity.is_ok() => Ok(()),
             // The key may come from a login at another server, which this server has not applied yet.
-            _ if self.has_unknown_key(conn) && handlers::is_deferrable(&request) => Ok(()),
+            _ if self.has_unknown_key(conn) && validity.is_ok() => Ok(()),
             _ => return self.handle_account_request(requester, request),
         };
         match checked {
@@ -178,9 +180,12 @@ impl Node {
         }
     }
 
-    /// Returns the connection's key, and whether it authenticates as the operator.
-    fn credential_of(&self, conn: ConnId) -> (Option<KeyId>, bool) {
-        (self.key_of(conn), self.principal_of(conn) == Principal::Operator)
+    /// Returns the identity of a connection, regardless of how it has authenticated.
+    fn credential_of(&self, conn: ConnId) -> Option<Caller> {
+        match self.principal_of(conn) {
+            Principal::Operator => Some(Caller::Operator),
+            _ => self.key_of(conn).map(Caller::Key),
+        }
     }
 
     /// Continues a deferred request. `fresh` is false if there was no quorum.

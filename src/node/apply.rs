@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use super::events::command_of;
 use super::fanout::Channel;
 use super::{Effect, Iteration, LogLevel, Node, PendingRead};
 use crate::chat::command::{Change, Command, LeaderCommand, Stamp};
@@ -290,9 +291,7 @@ impl Node {
                     OperationStatus::Gap { expected }
                         if command.head().is_some_and(|head| self.connections.is_ahead(conn, head, expected)) =>
                     {
-                        self.connections.forget_session(conn);
-                        self.send_acks(conn);
-                        self.reject_session(conn, ErrorCode::NoSuchSession);
+                        self.end_session(conn);
                     }
                     OperationStatus::Gap { .. } => {
                         self.connections.schedule_resend(conn, self.now.tick.after(super::connections::RESEND_DELAY))
@@ -356,7 +355,7 @@ impl Node {
             let rooms =
                 self.account_on(conn).filter(|_| accepts_notifications).and_then(|account| invitations.get(&account));
             for &room in rooms.into_iter().flatten() {
-                if let Ok(Some(room)) = self.room_for(conn, room) {
+                if let Some(room) = self.readable_room(conn, room) {
                     let room = Some(self.room_info(conn, room));
                     self.reply(conn, Response::Room { id: 0, room, fresh: true });
                 }
@@ -383,18 +382,12 @@ impl Node {
         if found.first().is_some_and(|event| event.entry.index <= self.state.trimmed()) {
             return self.read_events(token, channel, from);
         }
-        let decoded: Vec<_> = found
+        let decoded: Vec<_> = found.iter().map_while(command_of).collect();
+        let events: Vec<RoomEvent<'_>> = found
             .iter()
-            .map_while(|event| {
-                let mut commands = entry::parse_commands(&event.entry.payload).ok()?;
-                let (stamp, command) = commands.nth(usize::from(event.part.0))?.ok()?;
-                Some((event.position, event.seq, stamp, command))
-            })
-            .collect();
-        let events: Vec<RoomEvent<'_>> = decoded
-            .iter()
-            .map_while(|(position, seq, stamp, command)| {
-                let event = self.event_of(command, stamp, (channel.0, *position, *seq))?;
+            .zip(&decoded)
+            .map_while(|(found, (stamp, command))| {
+                let event = self.event_of(command, stamp, (channel.0, found.position, found.seq))?;
                 Some(if self.state.is_redacted(command, &event) { event.redacted() } else { event })
             })
             .collect();

@@ -1,9 +1,8 @@
 //! Determines the effective `auth` mode. This is the stricter of the replicated value and this server's file. While the
 //! cluster follows its files, those of the other members count too.
 
-use std::collections::BTreeMap;
-
 use super::feature_levels::ACCOUNTS_LEVEL;
+use super::peers::forget_removed;
 use super::{Effect, LogLevel, Node};
 use crate::config::{ServerConfig, Setting};
 use crate::model::AuthMode;
@@ -13,9 +12,6 @@ use crate::types::{LogIndex, ServerId};
 /// What this server knows about the `auth` settings in the cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AuthPolicy {
-    /// The last setting that each peer reported. It is kept when the link goes down, so that an outage never relaxes
-    /// the mode.
-    peers: BTreeMap<ServerId, AuthMode>,
     /// The effective mode that open connections were last checked against; `None` before the first check.
     enforced: Option<AuthMode>,
     /// The cluster's mode as known at startup. It applies until this server serves clients and has reached the index.
@@ -33,7 +29,7 @@ impl Node {
         // yet.
         let predates_accounts = self.state.level() < ACCOUNTS_LEVEL
             && self.apply_progress.is_caught_up()
-            && self.peer_levels.values().any(|level| *level < ACCOUNTS_LEVEL);
+            && self.peers.levels.values().any(|level| *level < ACCOUNTS_LEVEL);
         if predates_accounts {
             AuthMode::Open
         } else {
@@ -55,13 +51,13 @@ impl Node {
 
     fn auth_at_startup(&self) -> AuthMode {
         // A server with an empty or old data directory may not have reached the entry that restricts access.
-        let of_peers = (!self.apply_progress.is_caught_up()).then(|| self.settings.logged_auth_of_peers()).flatten();
+        let of_peers = (!self.apply_progress.is_caught_up()).then(|| self.peers.logged_auth()).flatten();
         self.auth_before_catch_up().max(of_peers.unwrap_or_default())
     }
 
     fn strictest_configured(&self) -> AuthMode {
         let own = self.file.chat.auth;
-        let stricter = self.access.mode.peers.iter().filter(|(id, auth)| **auth > own && self.file_counts(**id));
+        let stricter = self.peers.auth.iter().filter(|(id, auth)| **auth > own && self.file_counts(**id));
         stricter.map(|(_, auth)| *auth).fold(own, AuthMode::max)
     }
 
@@ -77,7 +73,7 @@ impl Node {
         if self.state.recorded().get(Setting::Auth(logged)).is_some() {
             return logged;
         }
-        let is_known = |server: &ServerConfig| server.id == self.me || self.access.mode.peers.contains_key(&server.id);
+        let is_known = |server: &ServerConfig| server.id == self.me || self.peers.auth.contains_key(&server.id);
         let may_relax = self.follows_files() && self.config.servers.iter().all(is_known);
         if may_relax { self.strictest_configured() } else { self.strictest_configured().max(logged) }
     }
@@ -87,14 +83,14 @@ impl Node {
         if version >= ANNOUNCES_AUTH {
             self.effects.push_back(Effect::Peer(server, PeerMessage::ConfiguredAuth(self.file.chat.auth)));
         } else {
-            self.access.mode.peers.remove(&server);
+            self.peers.auth.remove(&server);
         }
     }
 
     pub(super) fn record_peer_auth(&mut self, server: ServerId, auth: AuthMode) {
-        let (own, config, cluster) = (self.file.chat.auth, &self.config, &self.cluster);
-        self.access.mode.peers.retain(|id, _| config.server(*id).is_some() || cluster.links().any(|link| link == *id));
-        let is_news = self.access.mode.peers.insert(server, auth) != Some(auth);
+        let own = self.file.chat.auth;
+        forget_removed(&mut self.peers.auth, &self.config, &self.cluster);
+        let is_news = self.peers.auth.insert(server, auth) != Some(auth);
         if is_news && auth != own && self.file_counts(server) && self.cluster.membership_at_join().is_none() {
             let (theirs, own) = (auth.name(), own.name());
             let text = format!(

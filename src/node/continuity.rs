@@ -142,9 +142,7 @@ impl Node {
                 )
             }
             // A hidden room takes the same path as a missing one, so that neither the result nor its timing reveals it.
-            room => {
-                (self.authorize_any_read(conn).is_ok(), self.room_for(conn, room).ok().flatten().map(|it| it.position))
-            }
+            room => (self.authorize_any_read(conn).is_ok(), self.readable_room(conn, room).map(|it| it.position)),
         };
         let is_future = mark.fingerprint.lamport > self.state.clock().lamport;
         let result = match fresh {
@@ -185,7 +183,7 @@ impl Node {
         for (_, conn) in waiting.collect::<Vec<_>>() {
             let Some((id, mark)) = self.continuity.checks.remove(&conn) else { continue };
             // The room may have been deleted or hidden during the read.
-            let may_read = mark.room == EventMark::LOG || matches!(self.room_for(conn, mark.room), Ok(Some(_)));
+            let may_read = mark.room == EventMark::LOG || self.readable_room(conn, mark.room).is_some();
             let result = match stored.filter(|_| may_read) {
                 None => HistoryCheck::Unknown,
                 Some(time) if time == Some(mark.fingerprint) => HistoryCheck::Intact,
@@ -197,7 +195,7 @@ impl Node {
 
     /// Returns whether a subscription starts after an event that the room does not have on this server.
     pub(super) fn is_beyond_end(&self, conn: ConnId, room: RoomId, from: StartAt) -> bool {
-        self.room_for(conn, room).ok().flatten().is_some_and(|room| match from {
+        self.readable_room(conn, room).is_some_and(|room| match from {
             StartAt::Position(at) => at > room.position.next(),
             StartAt::AfterSeq(after) => after > room.seq,
             StartAt::Last(_) | StartAt::After(_) | StartAt::Time(_) | StartAt::Ago(_) => false,

@@ -105,7 +105,7 @@ impl Node {
         else {
             return 0;
         };
-        if matches!(self.room_for(conn, *room), Ok(Some(_))) { self.extra_cost(operation) as u64 } else { 0 }
+        if self.readable_room(conn, *room).is_some() { self.extra_cost(operation) as u64 } else { 0 }
     }
 
     /// Returns the cost of a request, counted in queries, for the per-iteration query budget.

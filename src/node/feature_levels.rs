@@ -16,7 +16,7 @@ impl Node {
     /// server started.
     fn server_levels(&self) -> impl Iterator<Item = (ServerId, Option<FeatureLevel>)> + '_ {
         let level = |server: ServerId| {
-            if server == self.me { Some(SUPPORTED_LEVEL) } else { self.peer_levels.get(&server).copied() }
+            if server == self.me { Some(SUPPORTED_LEVEL) } else { self.peers.levels.get(&server).copied() }
         };
         self.config.servers.iter().map(move |server| (server.id, level(server.id)))
     }

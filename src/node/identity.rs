@@ -148,13 +148,21 @@ impl Node {
     }
 
     pub(super) fn authorize(&self, conn: ConnId, permission: Permission<'_>) -> Result<(), ErrorCode> {
+        self.authorizer(conn)(permission)
+    }
+
+    /// Returns the permission check of a connection, whose identity is looked up only once.
+    fn authorizer(&self, conn: ConnId) -> impl Fn(Permission<'_>) -> Result<(), ErrorCode> {
         let principal = self.principal_of(conn);
-        authorize(self.auth_on(conn, principal), principal, permission)?;
-        // The operator key is a bearer token, which may have been sent in plaintext.
-        if permission == Permission::CopyData && self.caller_of(conn) != Some(Caller::OperatorChannel) {
-            return Err(ErrorCode::NotPermitted);
+        let auth = self.auth_on(conn, principal);
+        move |permission| {
+            authorize(auth, principal, permission)?;
+            // The operator key is a bearer token, which may have been sent in plaintext.
+            if permission == Permission::CopyData && self.caller_of(conn) != Some(Caller::OperatorChannel) {
+                return Err(ErrorCode::NotPermitted);
+            }
+            Ok(())
         }
-        Ok(())
     }
 
     /// Returns a room if the connection may read it. Returns `None` if the room does not exist or is hidden from the
@@ -188,17 +196,21 @@ impl Node {
         }
     }
 
-    /// Returns the rooms that a connection may read, in ascending order.
-    pub(super) fn readable_rooms(&self, conn: ConnId) -> Vec<RoomId> {
+    /// Like [`Node::room_for`], for callers that treat a forbidden room like a missing one.
+    pub(super) fn readable_room(&self, conn: ConnId, room: RoomId) -> Option<&Room> {
+        self.room_for(conn, room).ok().flatten()
+    }
+
+    /// Returns the rooms with an id above `after` that a connection may read, in ascending order.
+    pub(super) fn readable_rooms(&self, conn: ConnId, after: RoomId) -> impl Iterator<Item = &Room> {
         let is_readable = self.read_filter(conn);
-        self.state.rooms().after(RoomId(0)).filter(|room| is_readable(room)).map(|room| room.id).collect()
+        self.state.rooms().after(after).filter(move |room| is_readable(room))
     }
 
     /// Returns a function that tells whether the connection may read a room, for requests that check many rooms.
     pub(super) fn read_filter(&self, conn: ConnId) -> impl Fn(&Room) -> bool {
-        let principal = self.principal_of(conn);
-        let auth = self.auth_on(conn, principal);
-        move |room| authorize(auth, principal, Permission::Read(room.into())).is_ok()
+        let authorize = self.authorizer(conn);
+        move |room| authorize(Permission::Read(room.into())).is_ok()
     }
 
     /// Checks that the connection is allowed to read at least some rooms.
@@ -241,13 +253,13 @@ impl Node {
         if !rooms.is_empty() {
             self.watch_key(conn);
         }
-        if let Some(room) = rooms.into_iter().find(|room| !matches!(self.room_for(conn, *room), Ok(Some(_)))) {
+        if let Some(room) = rooms.into_iter().find(|room| self.readable_room(conn, *room).is_none()) {
             self.recheck_subscriber(conn, room);
         }
     }
 
     pub(super) fn recheck_subscriber(&mut self, conn: ConnId, room: RoomId) {
-        if !matches!(self.room_for(conn, room), Ok(Some(_))) {
+        if self.readable_room(conn, room).is_none() {
             self.fanout.forget(conn);
             self.close_with_error(conn, "the read permissions of this connection have changed");
         }
@@ -270,9 +282,7 @@ impl Node {
             }
             let bound = self.connections.get(conn).and_then(|connection| connection.bound);
             if bound.is_some_and(|bound| self.state.session(bound.session).is_none()) {
-                self.connections.forget_session(conn);
-                self.send_acks(conn);
-                self.reject_session(conn, ErrorCode::NoSuchSession);
+                self.end_session(conn);
             }
         }
     }

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use super::events::command_of;
 use super::{Effect, Node, PendingRead};
 use crate::chat::admission::shorten;
 use crate::chat::inbox::Reference;
@@ -12,7 +13,6 @@ use crate::limits;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
-use crate::protocol::wire::entry;
 use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest};
 use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
 
@@ -161,9 +161,7 @@ impl Node {
         self.watchers.reads.in_flight -= 1;
         if let Some(found) = found {
             let found = found.first().filter(|event| event.position == key.1);
-            let command = found.and_then(|event| {
-                entry::parse_commands(&event.entry.payload).ok()?.nth(usize::from(event.part.0))?.ok()
-            });
+            let command = found.and_then(command_of);
             let event =
                 command.as_ref().and_then(|(stamp, command)| self.event_of(command, stamp, (key.0, key.1, found?.seq)));
             self.watchers.reads.cache(key, event.as_ref());

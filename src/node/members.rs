@@ -264,12 +264,6 @@ impl Node {
         self.fail_forwarded_changes(|leader| leader == server);
     }
 
-    /// Forgets the feature level of servers that are neither members nor connected.
-    pub(super) fn forget_removed_servers(&mut self) {
-        let is_known = |id: ServerId| self.config.server(id).is_some() || self.cluster.links().any(|link| link == id);
-        self.peer_levels.retain(|id, _| is_known(*id));
-    }
-
     /// Ends the requests that were passed to a former leader, which may never respond.
     pub(super) fn on_member_leader_changed(&mut self) {
         self.finish_proposed_change();

@@ -36,6 +36,7 @@ mod confusables;
 mod connections;
 mod continuity;
 mod effective_config;
+mod events;
 mod fairness;
 pub mod fanout;
 mod feature_levels;
@@ -50,6 +51,7 @@ mod maintenance;
 mod members;
 mod mentions;
 mod metrics;
+mod peers;
 mod presence;
 mod proposer;
 mod queries;
@@ -158,8 +160,7 @@ pub struct Node {
     effects: VecDeque<Effect>,
     /// Whether anything has changed since effects were last gathered.
     dirty: bool,
-    /// The feature level that each other server supported when it was last connected.
-    peer_levels: BTreeMap<ServerId, FeatureLevel>,
+    peers: peers::Announcements,
     /// The leader and quorum status last announced to clients. At startup, a quorum is assumed until the actual status
     /// is known.
     announced: (Option<ServerId>, bool),
@@ -243,7 +244,7 @@ impl Node {
             commit_due: None,
             effects: VecDeque::new(),
             dirty: true,
-            peer_levels: BTreeMap::new(),
+            peers: peers::Announcements::default(),
             announced: (None, true),
             unavailable_since: Some(now.tick),
             touch_at,
@@ -282,7 +283,7 @@ impl Node {
             Input::Client(conn, request) => self.handle_request(conn, request),
             Input::ClientGone(conn) => self.on_client_disconnected(conn),
             Input::LinkUp { server, directory, boot, version } => {
-                self.peer_levels.insert(server, FeatureLevel(version));
+                self.peers.levels.insert(server, FeatureLevel(version));
                 self.cluster.link_up(now, server, directory, boot);
                 self.send_full_presence(server);
                 self.on_member_link_changed(server);
@@ -299,7 +300,7 @@ impl Node {
                 self.on_member_link_changed(server);
                 self.on_home_link_changed(server);
                 self.cluster.link_down(now, server);
-                self.forget_removed_servers();
+                peers::forget_removed(&mut self.peers.levels, &self.config, &self.cluster);
             }
             Input::Heard(server) => self.cluster.link_activity(now, server),
             Input::Peer(from, message) => self.on_peer_message(from, message),
@@ -562,7 +563,7 @@ impl Node {
             ClusterOutput::Renounce(text) => self.effects.push_back(Effect::Renounce(text)),
             ClusterOutput::ServersChanged => {
                 self.refresh_config();
-                self.forget_removed_servers();
+                peers::forget_removed(&mut self.peers.levels, &self.config, &self.cluster);
             }
             ClusterOutput::Removed(text) => self.effects.push_back(Effect::Removed(text)),
             ClusterOutput::Misconfigured(text) => self.effects.push_back(Effect::Misconfigured(text)),

@@ -87,7 +87,7 @@ impl Node {
 
     /// Returns whether that server's binary supports presence.
     fn supports_presence(&self, server: ServerId) -> bool {
-        self.peer_levels.get(&server).is_some_and(|level| *level >= ACCOUNTS_LEVEL)
+        self.peers.levels.get(&server).is_some_and(|level| *level >= ACCOUNTS_LEVEL)
     }
 
     /// Sends the names of all local users over a new link.

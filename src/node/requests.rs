@@ -171,8 +171,7 @@ impl Node {
         if let Err(code) = self.authorize_any_read(conn) {
             return self.reject(conn, id, code);
         }
-        let is_readable = self.read_filter(conn);
-        let rooms = self.state.rooms_after(after).filter(move |room| is_readable(room));
+        let rooms = self.readable_rooms(conn, after);
         let mut rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE + 1).map(|room| self.room_info(conn, room)).collect();
         let more = rooms.len() > ROOMS_PER_PAGE;
         rooms.truncate(ROOMS_PER_PAGE);
@@ -181,7 +180,7 @@ impl Node {
 
     fn list_own_rooms(&mut self, conn: ConnId, id: u64) {
         let rooms = self.account_on(conn).into_iter().flat_map(|account| self.state.rooms_of(account));
-        let rooms = rooms.filter(|room| self.authorize(conn, Permission::Read((*room).into())).is_ok());
+        let rooms = rooms.filter(|room| self.readable_room(conn, room.id).is_some());
         let rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE).map(|room| self.room_info(conn, room)).collect();
         self.reply(conn, Response::Rooms { id, rooms, more: false });
     }
@@ -431,10 +430,15 @@ impl Node {
             self.connections.restart(self.now.tick, conn, from);
             self.reply(conn, Response::Resend { from });
         } else {
-            self.connections.forget_session(conn);
-            self.send_acks(conn);
-            self.reject_session(conn, ErrorCode::NoSuchSession);
+            self.end_session(conn);
         }
+    }
+
+    /// Tells a client that its session no longer exists, after the acknowledgements that it is still owed.
+    pub(super) fn end_session(&mut self, conn: ConnId) {
+        self.connections.forget_session(conn);
+        self.send_acks(conn);
+        self.reject_session(conn, ErrorCode::NoSuchSession);
     }
 
     /// Sends the acknowledgements collected for a connection, split to fit into frames.

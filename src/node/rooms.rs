@@ -50,7 +50,7 @@ impl Node {
     /// Records a read marker. Markers are proposed to the log in batches.
     pub(super) fn record_read_marker(&mut self, conn: ConnId, room: RoomId, seq: Seq) {
         let Some(account_id) = self.account_on(conn) else { return };
-        if !matches!(self.room_for(conn, room), Ok(Some(_))) || self.read_markers.len() >= limits::READ_MARKERS_MAX {
+        if self.readable_room(conn, room).is_none() || self.read_markers.len() >= limits::READ_MARKERS_MAX {
             return;
         }
         let marker = self.read_markers.entry((account_id, room)).or_default();

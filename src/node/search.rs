@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::events::encoded_len;
 use super::fairness::{User, has_share};
 use super::queries::FreshQuery;
 use super::{Effect, Node, PendingRead};
@@ -9,7 +10,6 @@ use crate::chat::Room;
 use crate::chat::admission::fold_room;
 use crate::limits::{SEARCH_HITS, SEARCH_RESPONSE_BYTES, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
 use crate::model::{ErrorCode, EventKind, Hit, Hits, Privacy, Response, Search};
-use crate::protocol::wire::entry;
 use crate::protocol::wire::search::PreparedQuery;
 use crate::storage::log::{FoundEvent, ReadRequest};
 use crate::types::{ConnId, Lamport, LogIndex, RoomId};
@@ -77,7 +77,7 @@ impl Node {
             Ok(room) => {
                 let mut query = PreparedQuery::new(search, room, before);
                 if room.is_none() && !self.state.accounts().is_unused() {
-                    query.restrict_to(self.readable_rooms(conn));
+                    query.restrict_to(self.readable_rooms(conn, RoomId(0)).map(|room| room.id).collect());
                 }
                 let query = Arc::new(query);
                 self.searches.insert(conn, ActiveSearch { id, user, query, hits: Vec::new(), bytes: 0 });
@@ -124,17 +124,10 @@ impl Node {
 
     /// Returns a hit if the client may read it and the message was not deleted, edited or trimmed.
     fn hit(&self, conn: ConnId, query: &PreparedQuery, room: RoomId, found: &FoundEvent) -> Option<Hit> {
-        let room = self.room_for(conn, room).ok()??;
-        let mut commands = entry::parse_commands(&found.entry.payload).ok()?;
-        let (stamp, command) = commands.nth(usize::from(found.part.0))?.ok()?;
-        let mut event = self.event_of(&command, &stamp, (room.id, found.position, found.seq))?;
-        let is_shown = found.entry.index > self.state.trimmed()
-            && !self.state.is_redacted(&command, &event)
-            && (!self.state.is_outdated(&event) || reduce_to_file(query, &mut event.what));
-        is_shown.then(|| Hit {
-            room: self.state.room_name(self.account_on(conn), room).to_string(),
-            item: event.into_owned(),
-        })
+        let room = self.readable_room(conn, room)?;
+        let mut event = self.visible_event(room.id, found)?;
+        let is_shown = !self.state.is_outdated(&event) || reduce_to_file(query, &mut event.what);
+        is_shown.then(|| Hit { room: self.state.room_name(self.account_on(conn), room).to_string(), item: event })
     }
 
     /// Rejects a search as busy because the log is unreadable. The client will retry.
@@ -151,17 +144,4 @@ fn reduce_to_file(query: &PreparedQuery, kind: &mut EventKind<'_>) -> bool {
     let EventKind::File(message) = kind else { return false };
     message.notice.text = "".into();
     query.has_words([&message.attachment.name])
-}
-
-/// Returns the size of an event's texts in a response.
-pub(super) fn encoded_len(kind: &EventKind<'_>) -> usize {
-    match kind {
-        EventKind::Notice(notice) => notice.len(),
-        // It is sent in its text form, followed by the attachment and the URL.
-        EventKind::File(message) => {
-            let attachment = &message.attachment;
-            message.text_form().len() + attachment.name.len() + attachment.media_type.len() + message.url.len()
-        }
-        _ => kind.text().map_or(0, str::len),
-    }
 }

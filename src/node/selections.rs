@@ -6,15 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::events::encoded_len;
 use super::fairness::{User, has_share};
-use super::search::encoded_len;
 use super::{Effect, Node, PendingRead};
 use crate::chat::admission::shorten;
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, EventKind, MessagePage, MessageQuery, Response, RoomEvent, Selection};
 use crate::protocol::wire::entry;
 use crate::protocol::wire::search::PreparedQuery;
-use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest, ReadResponse};
+use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
 use crate::types::{ConnId, FeatureLevel, LogIndex, Position, RoomId, Seq};
 
 /// The requests in progress, at most one per connection. Each has one log read in flight.
@@ -180,15 +180,6 @@ impl Node {
             _ => return self.reject(conn, active.id, ErrorCode::Busy),
         };
         if active.advance(events) { self.locate_next(conn, active) } else { self.send_selection(conn, active) }
-    }
-
-    /// Builds an event unless it was deleted or has expired.
-    fn visible_event(&self, room: RoomId, found: &FoundEvent) -> Option<RoomEvent<'static>> {
-        let (stamp, command) =
-            entry::parse_commands(&found.entry.payload).ok()?.nth(usize::from(found.part.0))?.ok()?;
-        let event = self.event_of(&command, &stamp, (room, found.position, found.seq))?;
-        let is_visible = found.entry.index > self.state.trimmed() && !self.state.is_redacted(&command, &event);
-        is_visible.then(|| event.into_owned())
     }
 
     fn send_selection(

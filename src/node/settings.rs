@@ -7,12 +7,12 @@
 mod issues;
 mod requests;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::peers::forget_removed;
 use super::{Effect, LogLevel, Node};
 use crate::config::{Config, Setting, SettingSet};
-use crate::model::{AuthMode, ConfigIssue, ConfigIssueKind, Response};
+use crate::model::{ConfigIssue, ConfigIssueKind, Response};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::{ANNOUNCES_AUTH, ANNOUNCES_SETTINGS, AnnouncedSettings, PeerMessage};
 use crate::types::{LogIndex, ServerId};
@@ -24,8 +24,6 @@ pub(super) struct SettingsMonitor {
     reloaded: Option<Arc<Config>>,
     /// Whether the last reload was rejected.
     is_file_invalid: bool,
-    /// What each peer last announced. It is kept while a member's link is down.
-    peers: BTreeMap<ServerId, AnnouncedSettings>,
     /// What this server last announced.
     announced: AnnouncedSettings,
     issues: Vec<ConfigIssue>,
@@ -42,11 +40,6 @@ impl SettingsMonitor {
 
     pub fn invalidate(&mut self) {
         self.is_current = false;
-    }
-
-    /// Returns the strictest mode that any peer has found in the log.
-    pub fn logged_auth_of_peers(&self) -> Option<AuthMode> {
-        self.peers.values().filter_map(|peer| peer.logged_auth).max()
     }
 }
 
@@ -104,7 +97,7 @@ impl Node {
 
     /// Sends a message to the connected servers that support this version of the peer protocol.
     fn broadcast(&mut self, version: u16, message: &PeerMessage) {
-        let supports = |server: &ServerId| self.peer_levels.get(server).is_some_and(|level| level.0 >= version);
+        let supports = |server: &ServerId| self.peers.levels.get(server).is_some_and(|level| level.0 >= version);
         self.effects.extend(self.cluster.links().filter(supports).map(|server| Effect::Peer(server, message.clone())));
     }
 
@@ -136,7 +129,7 @@ impl Node {
     pub(super) fn announce_settings(&mut self, server: ServerId, version: u16) {
         if version >= ANNOUNCES_SETTINGS {
             self.effects.push_back(Effect::Peer(server, PeerMessage::Settings(self.settings_to_announce().into())));
-        } else if self.settings.peers.remove(&server).is_some() {
+        } else if self.peers.settings.remove(&server).is_some() {
             self.settings.invalidate();
         }
     }
@@ -150,9 +143,8 @@ impl Node {
     }
 
     pub(super) fn record_peer_settings(&mut self, server: ServerId, settings: AnnouncedSettings) {
-        let (config, cluster) = (&self.config, &self.cluster);
-        self.settings.peers.retain(|id, _| config.server(*id).is_some() || cluster.links().any(|link| link == *id));
-        self.settings.peers.insert(server, settings);
+        forget_removed(&mut self.peers.settings, &self.config, &self.cluster);
+        self.peers.settings.insert(server, settings);
         self.settings.invalidate();
     }
 
@@ -181,7 +173,7 @@ impl Node {
     /// Returns the announced settings of this server and of the other members, in the order of their ids.
     fn settings_of_members(&self) -> Vec<(ServerId, AnnouncedSettings)> {
         let of =
-            |id| if id == self.me { Some(self.settings_to_announce()) } else { self.settings.peers.get(&id).cloned() };
+            |id| if id == self.me { Some(self.settings_to_announce()) } else { self.peers.settings.get(&id).cloned() };
         self.config.servers.iter().filter_map(|server| Some((server.id, of(server.id)?))).collect()
     }
 }

@@ -86,7 +86,7 @@ impl Node {
                     let mut info = key_info(id, key, own);
                     // Show a room's current name only if the caller may read that room.
                     for (name, pin) in info.reach.rooms.iter_mut().zip(accounts.pins(id)) {
-                        if let Some(Ok(Some(room))) = pin.map(|room| self.room_for(conn, room)) {
+                        if let Some(room) = pin.and_then(|room| self.readable_room(conn, room)) {
                             *name = room.name.folded.clone();
                         }
                     }
@@ -363,29 +363,21 @@ impl Node {
 
 /// Validates the format and size of a request before it is deferred.
 pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode> {
-    match request {
+    let bytes = match request {
         AccountRequest::Login { name, password, key } => {
             admission::fold_user(name).and(check_password(password)).map_err(|_| ErrorCode::WrongPassword)?;
-            new_key(key.clone()).map(drop)
+            return new_key(key.clone()).map(drop);
         }
         AccountRequest::Register { invitation, .. } if invitation.0.len() > limits::PASSWORD_BYTES.1 => {
-            Err(ErrorCode::BadInvitation)
+            return Err(ErrorCode::BadInvitation);
         }
         AccountRequest::Register { name, password, key, .. } => {
-            admission::fold_user(name).and(check_password(password)).and(new_key(key.clone())).map(drop)
+            return admission::fold_user(name).and(check_password(password)).and(new_key(key.clone())).map(drop);
         }
         AccountRequest::Administer(AdminRequest::Add { name, password, .. }) => {
             admission::fold_user(name)?;
-            if password.0.is_empty() { Ok(()) } else { check_password(password) }
+            return if password.0.is_empty() { Ok(()) } else { check_password(password) };
         }
-        _ => Ok(()),
-    }
-}
-
-/// Returns whether a request is small enough to defer. An oversized request cannot match anything, so it does not need
-/// to wait.
-pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
-    let bytes = match request {
         AccountRequest::RemoveKey { name, which } => name.len().max(which.len()),
         AccountRequest::Administer(AdminRequest::Uninvite { which }) => which.len(),
         AccountRequest::Administer(AdminRequest::Settings { key }) => key.len(),
@@ -406,14 +398,9 @@ pub(super) fn is_deferrable(request: &AccountRequest) -> bool {
         | AccountRequest::Administer(
             AdminRequest::Invitations | AdminRequest::Ban { .. } | AdminRequest::Bans | AdminRequest::Unban { .. },
         ) => 0,
-        AccountRequest::AddKey(key) => return new_key(key.clone()).is_ok(),
-        AccountRequest::Login { .. }
-        | AccountRequest::Register { .. }
-        | AccountRequest::Administer(AdminRequest::Add { .. }) => {
-            return validate_request(request).is_ok();
-        }
+        AccountRequest::AddKey(key) => return new_key(key.clone()).map(drop),
     };
-    bytes <= limits::PASSWORD_BYTES.1
+    if bytes <= limits::PASSWORD_BYTES.1 { Ok(()) } else { Err(ErrorCode::TextTooLong) }
 }
 
 fn check_password(password: &SecretString) -> Result<(), ErrorCode> {

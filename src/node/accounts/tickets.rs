@@ -4,23 +4,26 @@ use sha2::{Digest, Sha256};
 
 use crate::chat::command::KeyId;
 use crate::model::{AccountChange, AccountRequest, AdminRequest, RoomRequest};
+use crate::node::connections::Caller;
 use crate::protocol::wire::auth;
 
 /// Hashes a client's retry key together with the principal, the operation and its target, so that an unrelated request
 /// cannot be mistaken for a retry. Passwords are left out because tickets are stored in the log.
-pub(super) fn ticket(retry_key: u64, key: Option<KeyId>, is_operator: bool, request: &AccountRequest) -> u64 {
-    let principal = match request {
+pub(super) fn ticket(retry_key: u64, sender: Option<Caller>, request: &AccountRequest) -> u64 {
+    let (key, is_operator) = match (request, sender) {
         // These requests authenticate the connection, so its principal may differ on a retry. Use the key in the
         // request instead.
-        AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } => {
-            (Some(auth::key_id(&key.secret.0)), false)
+        (AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. }, _) => {
+            (auth::key_id(&key.secret.0), false)
         }
-        _ => (key, is_operator),
+        (_, Some(Caller::Key(key))) => (key, false),
+        (_, Some(Caller::Operator | Caller::OperatorChannel)) => (KeyId::default(), true),
+        (_, None) => (KeyId::default(), false),
     };
     let hash = Sha256::new()
         .chain_update(retry_key.to_le_bytes())
-        .chain_update(principal.0.unwrap_or_default().0)
-        .chain_update([u8::from(principal.1)])
+        .chain_update(key.0)
+        .chain_update([u8::from(is_operator)])
         .chain_update(operation(request))
         .finalize();
     u64::from_le_bytes(std::array::from_fn(|n| hash[n]))

@@ -5,7 +5,7 @@
 //! - `transfers`: incomplete copies, which a client or other servers fill.
 //! - `pieces`: reading a piece from this server's disk or from another server.
 //! - `inventory`: comparing the disk with the table. `scrub`: finding corruption.
-//! - `leader`: what the leader decides. `messages`: what a server adds to events and outcomes.
+//! - `leader`: what the leader decides. `messages`: what a server adds to outcomes.
 //! - `health`, `metrics`: what operators see.
 
 mod downloads;

@@ -266,7 +266,7 @@ fn a_removed_voter_is_dropped_and_remembered() {
         assert_eq!(servers.audit_log(2).len(), 2);
         let history = servers.node(2).cluster_history(0);
         assert!(history.changes.iter().all(|change| change.server != id(removed)), "{history:?}");
-        assert!(!servers.node(2).peer_levels.contains_key(&id(removed)));
+        assert!(!servers.node(2).peers.levels.contains_key(&id(removed)));
     }
 }
 

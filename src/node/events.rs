@@ -1,0 +1,53 @@
+//! Builds the room events that this server sends, from applied commands or from what the log reader has found.
+
+use super::Node;
+use crate::chat::EventLocation;
+use crate::chat::command::{Command, Stamp};
+use crate::model::{EventKind, RoomEvent};
+use crate::protocol::wire::entry;
+use crate::storage::log::FoundEvent;
+use crate::types::RoomId;
+
+/// Decodes the command that has produced an event.
+pub(super) fn command_of(found: &FoundEvent) -> Option<(Stamp, Command<'_>)> {
+    entry::parse_commands(&found.entry.payload).ok()?.nth(usize::from(found.part.0))?.ok()
+}
+
+impl Node {
+    /// Builds a command's event as this server sends it, which includes the URL of a file.
+    pub(super) fn event_of<'a>(
+        &self,
+        command: &'a Command<'_>,
+        stamp: &Stamp,
+        location: EventLocation,
+    ) -> Option<RoomEvent<'a>> {
+        let mut event = command.event(stamp, location)?;
+        if let EventKind::File(message) = &mut event.what
+            && let Some(base) = self.config.web_url(self.me)
+        {
+            message.url = format!("{}{}", base.trim_end_matches('/'), message.attachment.path());
+        }
+        Some(event)
+    }
+
+    /// Builds an event unless it was deleted or has expired.
+    pub(super) fn visible_event(&self, room: RoomId, found: &FoundEvent) -> Option<RoomEvent<'static>> {
+        let (stamp, command) = command_of(found)?;
+        let event = self.event_of(&command, &stamp, (room, found.position, found.seq))?;
+        let is_visible = found.entry.index > self.state.trimmed() && !self.state.is_redacted(&command, &event);
+        is_visible.then(|| event.into_owned())
+    }
+}
+
+/// Returns the size of an event's texts in a response.
+pub(super) fn encoded_len(kind: &EventKind<'_>) -> usize {
+    match kind {
+        EventKind::Notice(notice) => notice.len(),
+        // It is sent in its text form, followed by the attachment and the URL.
+        EventKind::File(message) => {
+            let attachment = &message.attachment;
+            message.text_form().len() + attachment.name.len() + attachment.media_type.len() + message.url.len()
+        }
+        _ => kind.text().map_or(0, str::len),
+    }
+}

@@ -1,0 +1,32 @@
+//! What the other servers have announced over their links.
+
+use std::collections::BTreeMap;
+
+use crate::config::Config;
+use crate::consensus::Cluster;
+use crate::model::AuthMode;
+use crate::protocol::wire::peer::AnnouncedSettings;
+use crate::types::{FeatureLevel, ServerId};
+
+/// The last announcements of each peer. They are kept while a member's link is down, so that an outage never relaxes
+/// the `auth` mode.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Announcements {
+    /// The highest feature level that each peer supports.
+    pub levels: BTreeMap<ServerId, FeatureLevel>,
+    /// The `auth` mode in each peer's file.
+    pub auth: BTreeMap<ServerId, AuthMode>,
+    pub settings: BTreeMap<ServerId, AnnouncedSettings>,
+}
+
+impl Announcements {
+    /// Returns the strictest mode that any peer has found in the log.
+    pub fn logged_auth(&self) -> Option<AuthMode> {
+        self.settings.values().filter_map(|peer| peer.logged_auth).max()
+    }
+}
+
+/// Removes the entries of servers that are neither members nor connected.
+pub(super) fn forget_removed<T>(table: &mut BTreeMap<ServerId, T>, config: &Config, cluster: &Cluster) {
+    table.retain(|id, _| config.server(*id).is_some() || cluster.links().any(|link| link == *id));
+}
