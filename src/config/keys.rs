@@ -28,6 +28,13 @@ const CLUSTER_WIDE: [fn(&Config) -> Setting; 17] = [
     |config| Setting::ElectionTimeout(config.timing.election_timeout),
 ];
 
+impl SettingSet {
+    /// Returns whether every cluster-wide setting has a value.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.iter().count() == CLUSTER_WIDE.len()
+    }
+}
+
 /// A key that each server takes from its own file.
 struct LocalKey {
     name: &'static str,

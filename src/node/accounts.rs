@@ -10,42 +10,28 @@ mod tickets;
 
 use std::collections::BTreeMap;
 
-use super::Node;
+use super::HashResult;
 use super::connections::Caller;
+use super::context::Context;
 use super::feature_levels::ACCOUNTS_LEVEL;
+use super::homes::abort_message;
+use super::view::View;
 use crate::chat::Requester;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
-use crate::chat::command::{AccountCommand, Actor, Change, Command, PasswordHash};
+use crate::chat::command::{AccountCommand, Actor, Change};
 use crate::limits;
 use crate::model::{
     AccountChange, AccountRequest, AccountResponse, AdminRequest, ErrorCode, Name, Response, SecretString,
 };
 use crate::types::{ConnId, FeatureLevel, Origin, Span, Tick};
 use crate::util::rng::Rng;
+use handlers::check_invitation;
 use passwords::{AfterHash, HashJobs};
 use rate_limits::{Budget, RateLimits};
 
 /// How long to wait for a change to be applied before proposing it again.
 const RETRY_INTERVAL: Span = Span::from_ms(1_000);
-
-/// A job for the hashing thread: verify a password, hash a new one, or both. Each step takes the same time regardless
-/// of its result.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct HashJob {
-    /// A password to verify, and the stored hash. If there is no stored hash, the password is checked against a dummy
-    /// hash that never matches.
-    pub check: Option<(SecretString, Option<PasswordHash>)>,
-    /// A new password to hash.
-    pub make: Option<SecretString>,
-}
-
-/// The result of a [`HashJob`].
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct HashResult {
-    pub is_right: bool,
-    pub made: Option<PasswordHash>,
-}
 
 /// The client that is waiting for a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -78,32 +64,53 @@ pub(super) struct DeferredRequest {
 
 /// An account change that was proposed but is not applied yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct PendingChange {
+pub(super) struct PendingChange {
     requester: AccountCaller,
     command: AccountCommand<'static>,
     retry_at: Tick,
     expires_at: Tick,
 }
 
+impl PendingChange {
+    /// Returns the connection that a successful login or registration authenticates, and its new identity.
+    pub fn login(&self) -> Option<(ConnId, Caller)> {
+        let (Change::AddKey { key, .. } | Change::Register { key: Some(key), .. }) = &self.command.change else {
+            return None;
+        };
+        self.command.by.is_anonymous().then_some((self.requester.conn, Caller::Key(key.id)))
+    }
+
+    pub fn respond(self, cx: &mut Context<'_>, result: Result<(), ErrorCode>) {
+        let AccountCaller { conn, id, .. } = self.requester;
+        match result {
+            Ok(()) => cx.reply(conn, Response::Account { id, told: AccountResponse::Done }),
+            Err(code) => reject_change(cx, self.requester, code),
+        }
+    }
+}
+
 /// The account requests in progress, and their rate limits.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct PendingAuth {
+pub(super) struct AccountService {
     rng: Rng,
     hash_jobs: HashJobs,
     /// Keyed by a server-assigned number, because several requests may wait for the same ticket.
     pending_changes: BTreeMap<u64, PendingChange>,
     last_change: u64,
+    /// The commands that the node has yet to route. It takes them after each call that can add one.
+    proposals: Vec<AccountCommand<'static>>,
     limits: RateLimits,
 }
 
-impl PendingAuth {
-    pub fn new(seed: u64) -> PendingAuth {
+impl AccountService {
+    pub fn new(seed: u64) -> AccountService {
         let (hashing, pending, last_change) = Default::default();
-        PendingAuth {
+        AccountService {
             rng: Rng::new(seed ^ 0xACC0),
             hash_jobs: hashing,
             pending_changes: pending,
             last_change,
+            proposals: Vec::new(),
             limits: RateLimits::new(),
         }
     }
@@ -120,47 +127,65 @@ impl PendingAuth {
         self.pending_changes.values().map(|pending| pending.retry_at.min(pending.expires_at)).min()
     }
 
+    pub fn take_proposals(&mut self) -> Vec<AccountCommand<'static>> {
+        std::mem::take(&mut self.proposals)
+    }
+
+    /// Removes and returns the requests that were waiting for a change that has now been applied.
+    pub fn take_applied(&mut self, ticket: u64) -> Vec<PendingChange> {
+        let applied = self.pending_changes.extract_if(.., |_, pending| pending.command.ticket == ticket);
+        applied.map(|(_, pending)| pending).collect()
+    }
+
     /// Drops the pending changes of a closed connection. The connection's hash jobs stay in the queue until they
     /// finish.
     pub fn forget(&mut self, conn: ConnId) {
         self.pending_changes.retain(|_, pending| pending.requester.conn != conn);
     }
-}
 
-impl Node {
-    pub(super) fn receive_account_request(&mut self, conn: ConnId, id: u64, once: u64, request: AccountRequest) {
+    /// Handles a request, or returns it if it has to wait for an up-to-date state.
+    pub fn receive(
+        &mut self,
+        cx: &mut Context<'_>,
+        conn: ConnId,
+        id: u64,
+        once: u64,
+        request: AccountRequest,
+    ) -> Option<DeferredRequest> {
         let level = match request {
             AccountRequest::Administer(AdminRequest::Change {
                 change: AccountChange::PasswordAndRevoke(_), ..
-            }) if self.authorize(conn, Permission::Administer).is_ok() => FeatureLevel::HARDENED,
+            }) if cx.authorize(conn, Permission::Administer).is_ok() => FeatureLevel::HARDENED,
             AccountRequest::Administer(AdminRequest::Configure { .. })
-                if self.authorize(conn, Permission::Administer).is_ok() =>
+                if cx.authorize(conn, Permission::Administer).is_ok() =>
             {
                 FeatureLevel::SETTINGS
             }
             _ => ACCOUNTS_LEVEL,
         };
-        if self.state.level() < level {
+        if cx.state.level() < level {
             // While the cluster forms, the levels of the other servers are unknown, not low.
-            if !self.is_serving() || self.servers_below(level).is_empty() {
-                return self.reject(conn, id, ErrorCode::Busy);
+            if !cx.is_serving() || cx.servers_below(level).is_empty() {
+                cx.reject(conn, id, ErrorCode::Busy);
+            } else {
+                let text = cx.upgrade_needed_message(level);
+                cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
             }
-            let text = self.upgrade_needed_message(level);
-            return self.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
+            return None;
         }
-        let sender = self.credential_of(conn);
+        let sender = credential_of(cx, conn);
         let ticket = match once {
-            0 => self.pending_auth.rng.draw(),
+            0 => self.rng.draw(),
             _ => tickets::ticket(once, sender, &request),
         };
-        let requester = AccountCaller { conn, id, origin: self.origin_of(conn), ticket };
+        let requester = AccountCaller { conn, id, origin: cx.origin_of(conn), ticket };
         // Check sizes first, so that a deferred request holds little memory. An oversized name matches nothing, so
         // its request need not wait.
         let validity = handlers::validate_request(&request);
         let checked = match &request {
             AccountRequest::Login { .. } | AccountRequest::Register { .. } => validity,
-            AccountRequest::Administer(AdminRequest::Add { .. }) if !self.has_unknown_key(conn) => {
-                self.authorize(conn, Permission::Administer).and(validity)
+            AccountRequest::Administer(AdminRequest::Add { .. }) if !has_unknown_key(cx, conn) => {
+                cx.authorize(conn, Permission::Administer).and(validity)
             }
             AccountRequest::RemoveKey { .. }
             | AccountRequest::Rooms(_)
@@ -171,107 +196,94 @@ impl Node {
                 | AdminRequest::Configure { .. },
             ) if validity.is_ok() => Ok(()),
             // The key may come from a login at another server, which this server has not applied yet.
-            _ if self.has_unknown_key(conn) && validity.is_ok() => Ok(()),
-            _ => return self.handle_account_request(requester, request),
+            _ if has_unknown_key(cx, conn) && validity.is_ok() => Ok(()),
+            _ => {
+                self.handle(cx, requester, request);
+                return None;
+            }
         };
         match checked {
-            Ok(()) => self.start_account_query(conn, DeferredRequest { requester, request, sender }),
-            Err(code) => self.reject(conn, id, code),
+            Ok(()) => return Some(DeferredRequest { requester, request, sender }),
+            Err(code) => cx.reject(conn, id, code),
         }
-    }
-
-    /// Returns the identity of a connection, regardless of how it has authenticated.
-    fn credential_of(&self, conn: ConnId) -> Option<Caller> {
-        match self.principal_of(conn) {
-            Principal::Operator => Some(Caller::Operator),
-            _ => self.key_of(conn).map(Caller::Key),
-        }
+        None
     }
 
     /// Continues a deferred request. `fresh` is false if there was no quorum.
-    pub(super) fn resume_account_request(
+    pub fn resume(
         &mut self,
+        cx: &mut Context<'_>,
         DeferredRequest { requester, request, sender }: DeferredRequest,
         fresh: bool,
     ) {
         // Revoke a key even if the up-to-date read failed. Otherwise the holder of a leaked token could delay its
         // revocation by using up the account's share of read slots.
-        let is_urgent = matches!(request, AccountRequest::RemoveKey { .. }) && self.is_serving();
+        let is_urgent = matches!(request, AccountRequest::RemoveKey { .. }) && cx.is_serving();
         // The connection may have switched identity while the request was waiting. The request must not run with the
         // permissions of the new identity.
-        let is_same_sender = sender == self.credential_of(requester.conn)
+        let is_same_sender = sender == credential_of(cx, requester.conn)
             || matches!(request, AccountRequest::Login { .. } | AccountRequest::Register { .. });
         if (fresh || is_urgent) && is_same_sender {
-            self.handle_account_request(requester, request)
+            self.handle(cx, requester, request)
         } else {
-            self.reject(requester.conn, requester.id, ErrorCode::Busy)
+            cx.reject(requester.conn, requester.id, ErrorCode::Busy)
         }
     }
 
-    fn handle_account_request(&mut self, requester: AccountCaller, request: AccountRequest) {
+    fn handle(&mut self, cx: &mut Context<'_>, requester: AccountCaller, request: AccountRequest) {
         // The password is not part of the ticket, so a request that checks a password is never answered from a stored
         // result.
         let checks_password =
             matches!(request, AccountRequest::Login { .. } | AccountRequest::Administer(AdminRequest::Add { .. }));
-        let response = match self.state.accounts().outcome_of(requester.ticket).filter(|_| !checks_password) {
+        let response = match cx.state.accounts().outcome_of(requester.ticket).filter(|_| !checks_password) {
             Some(outcome) => outcome.map(|()| Some(AccountResponse::Done)),
-            None => self.dispatch_account_request(requester, request),
+            None => self.dispatch(cx, requester, request),
         };
         match response {
-            Ok(Some(told)) => self.reply(requester.conn, Response::Account { id: requester.id, told }),
+            Ok(Some(told)) => cx.reply(requester.conn, Response::Account { id: requester.id, told }),
             Ok(None) => {}
             // The key may have been issued while this server was without a quorum.
-            Err(ErrorCode::LoginNeeded) if !self.is_serving() && self.has_unknown_key(requester.conn) => {
-                self.reject(requester.conn, requester.id, ErrorCode::Busy)
+            Err(ErrorCode::LoginNeeded) if !cx.is_serving() && has_unknown_key(cx, requester.conn) => {
+                cx.reject(requester.conn, requester.id, ErrorCode::Busy)
             }
-            Err(code) => self.reject_change(requester, code),
+            Err(code) => reject_change(cx, requester, code),
         }
     }
 
-    fn reject_change(&mut self, AccountCaller { conn, id, ticket, .. }: AccountCaller, code: ErrorCode) {
-        let text = self.abort_message(Requester::Ticket(ticket)).unwrap_or_else(|| code.to_string());
-        self.reply(conn, Response::Refused { id, code, text });
-    }
-
-    /// Returns whether the connection has a key that this server knows neither as valid nor as an invalid token.
-    fn has_unknown_key(&self, conn: ConnId) -> bool {
-        let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
-        self.principal_of(conn) == Principal::Guest && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
-    }
-
-    fn count_attempt(&mut self, requester: AccountCaller, name: Option<&Name>) -> Result<(), ErrorCode> {
-        self.pending_auth.limits.attempt(self.now.tick, self.config.servers.len(), name, requester.origin)
+    fn count_attempt(&mut self, view: &View, requester: AccountCaller, name: Option<&Name>) -> Result<(), ErrorCode> {
+        self.limits.attempt(view.now.tick, view.config.servers.len(), name, requester.origin)
     }
 
     /// Checks the password of the named account, hashes a new password, or both.
     fn start_hash_job(
         &mut self,
+        cx: &mut Context<'_>,
         requester: AccountCaller,
         check: Option<(&Name, SecretString)>,
         new_password: Option<SecretString>,
         next: AfterHash,
     ) -> Result<(), ErrorCode> {
-        let check = check.map(|(name, password)| (password, self.state.accounts().named(&name.folded)));
-        let job = self.pending_auth.hash_jobs.start(requester, check, new_password, next)?;
-        self.effects.push_back(job);
+        let check = check.map(|(name, password)| (password, cx.state.accounts().named(&name.folded)));
+        let job = self.hash_jobs.start(requester, check, new_password, next)?;
+        cx.output.emit(job);
         Ok(())
     }
 
-    pub(super) fn on_hash_result(&mut self, job: u64, hash_result: HashResult) {
-        let Some((requester, verified, next)) = self.pending_auth.hash_jobs.finish(job, &hash_result) else { return };
+    pub fn on_hash_result(&mut self, cx: &mut Context<'_>, job: u64, hash_result: HashResult) {
+        let Some((requester, verified, next)) = self.hash_jobs.finish(job, &hash_result) else { return };
         if let Some(verified) = &verified {
-            self.pending_auth.limits.reset(verified, requester.origin);
+            self.limits.reset(verified, requester.origin);
         }
         let result = match (next, verified) {
             (AfterHash::LogIn(key), Some(verified)) => {
-                self.send_change(requester, verified.log_in(requester.ticket, key))
+                self.send_change(cx, requester, verified.log_in(requester.ticket, key))
             }
             (AfterHash::LogIn(_), None) => Err(ErrorCode::WrongPassword),
             (AfterHash::Acknowledge, Some(_)) => {
-                return self.reply(requester.conn, Response::Account { id: requester.id, told: AccountResponse::Done });
+                return cx.reply(requester.conn, Response::Account { id: requester.id, told: AccountResponse::Done });
             }
             (AfterHash::Acknowledge, None) => {
-                self.record_rejection(super::CredentialKind::Password, Some(requester.origin));
+                cx.output.record_rejection(cx.now.tick, super::CredentialKind::Password, Some(requester.origin));
                 Err(ErrorCode::NameOwned)
             }
             (AfterHash::Propose(_), _) if !hash_result.is_right => Err(ErrorCode::WrongPassword),
@@ -287,40 +299,46 @@ impl Node {
                 let checked = match &command.change {
                     // The invitation may have been revoked while the password was hashed. A retry may have used it up.
                     Change::Register { invitation: invitation @ Some(_), key: Some(key), .. }
-                        if self.state.accounts().key(&key.id).is_none() =>
+                        if cx.state.accounts().key(&key.id).is_none() =>
                     {
-                        self.check_invitation(*invitation)
+                        check_invitation(cx, *invitation)
                     }
                     _ => Ok(None),
                 };
-                checked.and_then(|_| self.send_change(requester, command))
+                checked.and_then(|_| self.send_change(cx, requester, command))
             }
         };
-        if result == Err(ErrorCode::WrongPassword) && self.connections.get(requester.conn).is_none() {
+        if result == Err(ErrorCode::WrongPassword) && cx.connections.get(requester.conn).is_none() {
             // The client has already disconnected. Log its address anyway, so that it cannot hide failed attempts by
             // disconnecting early.
-            self.record_rejection(super::CredentialKind::Password, Some(requester.origin));
+            cx.output.record_rejection(cx.now.tick, super::CredentialKind::Password, Some(requester.origin));
         } else if let Err(code) = result {
-            self.reject(requester.conn, requester.id, code);
+            cx.reject(requester.conn, requester.id, code);
         }
     }
 
     fn propose_change(
         &mut self,
+        view: &View,
         requester: AccountCaller,
         by: Actor,
         author: &str,
         name: &str,
         change: Change,
     ) -> Result<(), ErrorCode> {
-        self.send_change(requester, requester.command(by, author, name, change))
+        self.send_change(view, requester, requester.command(by, author, name, change))
     }
 
-    fn send_change(&mut self, requester: AccountCaller, command: AccountCommand<'static>) -> Result<(), ErrorCode> {
-        if self.pending_auth.pending_changes.len() >= limits::ACCOUNT_CHANGES_MAX {
+    fn send_change(
+        &mut self,
+        view: &View,
+        requester: AccountCaller,
+        command: AccountCommand<'static>,
+    ) -> Result<(), ErrorCode> {
+        if self.pending_changes.len() >= limits::ACCOUNT_CHANGES_MAX {
             return Err(ErrorCode::Busy);
         }
-        let (now, accounts) = (self.now.tick, self.state.accounts());
+        let (now, accounts) = (view.now.tick, view.state.accounts());
         let budget = match (command.by, &command.change) {
             (Actor::Operator, _) => None,
             (Actor::Key(key), _) => {
@@ -334,64 +352,51 @@ impl Node {
             }
         };
         if let Some(budget) = budget {
-            self.pending_auth.limits.change(now, self.config.servers.len(), budget)?;
+            self.limits.change(now, view.config.servers.len(), budget)?;
         }
-        self.push_change(command.clone());
+        self.proposals.push(command.clone());
         let (retry_at, expires_at) = (now.after(RETRY_INTERVAL), now.after(limits::PROXY_TIMEOUT));
-        self.pending_auth.last_change += 1;
-        self.pending_auth
-            .pending_changes
-            .insert(self.pending_auth.last_change, PendingChange { requester, command, retry_at, expires_at });
+        self.last_change += 1;
+        self.pending_changes.insert(self.last_change, PendingChange { requester, command, retry_at, expires_at });
         Ok(())
     }
 
-    fn push_change(&mut self, command: AccountCommand<'_>) {
-        match command.change {
-            Change::Room(room, action) => self.coordinate_change((room, action), command),
-            _ => self.push_command(&Command::Account(command.into())),
-        }
-    }
-
-    /// Responds to the requests that were waiting for a change that has now been applied.
-    pub(super) fn on_change_applied(&mut self, ticket: u64, result: Result<(), ErrorCode>) {
-        let waiting: Vec<_> =
-            self.pending_auth.pending_changes.extract_if(.., |_, pending| pending.command.ticket == ticket).collect();
-        for (_, PendingChange { requester: requester @ AccountCaller { conn, id, .. }, command, .. }) in waiting {
-            match result {
-                Ok(()) => {
-                    // A successful login or registration also authenticates this connection as the account.
-                    if let (true, Change::AddKey { key, .. } | Change::Register { key: Some(key), .. }) =
-                        (command.by.is_anonymous(), &command.change)
-                    {
-                        self.set_caller(conn, Caller::Key(key.id));
-                    }
-                    self.reply(conn, Response::Account { id, told: AccountResponse::Done });
-                }
-                Err(code) => self.reject_change(requester, code),
-            }
-        }
-    }
-
     /// Retries pending changes whose proposal may have been lost, and fails changes that have timed out.
-    pub(super) fn retry_account_changes(&mut self) {
-        let now = self.now.tick;
-        let due = self
-            .pending_auth
-            .pending_changes
-            .iter()
-            .filter(|(_, pending)| pending.retry_at <= now || pending.expires_at <= now);
+    pub fn retry_changes(&mut self, cx: &mut Context<'_>) {
+        let now = cx.now.tick;
+        let due =
+            self.pending_changes.iter().filter(|(_, pending)| pending.retry_at <= now || pending.expires_at <= now);
         for number in due.map(|(number, _)| *number).collect::<Vec<_>>() {
-            let Some(pending) = self.pending_auth.pending_changes.get_mut(&number) else { continue };
+            let Some(pending) = self.pending_changes.get_mut(&number) else { continue };
             if pending.expires_at <= now {
                 let AccountCaller { conn, id, .. } = pending.requester;
-                self.pending_auth.pending_changes.remove(&number);
+                self.pending_changes.remove(&number);
                 let text = "no quorum: the change may or may not have been applied; retry the request".to_string();
-                self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
+                cx.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
                 continue;
             }
             pending.retry_at = now.after(RETRY_INTERVAL);
             let command = pending.command.clone();
-            self.push_change(command);
+            self.proposals.push(command);
         }
     }
+}
+
+/// Returns the identity of a connection, regardless of how it has authenticated.
+fn credential_of(view: &View, conn: ConnId) -> Option<Caller> {
+    match view.principal_of(conn) {
+        Principal::Operator => Some(Caller::Operator),
+        _ => view.key_of(conn).map(Caller::Key),
+    }
+}
+
+fn reject_change(cx: &mut Context<'_>, AccountCaller { conn, id, ticket, .. }: AccountCaller, code: ErrorCode) {
+    let text = abort_message(cx, Requester::Ticket(ticket)).unwrap_or_else(|| code.to_string());
+    cx.reply(conn, Response::Refused { id, code, text });
+}
+
+/// Returns whether the connection has a key that this server knows neither as valid nor as an invalid token.
+fn has_unknown_key(view: &View, conn: ConnId) -> bool {
+    let is_invalid_token = |key| view.state.accounts().is_revoked_or_expired_token(&key, view.now.wall_ms);
+    view.principal_of(conn) == Principal::Guest && view.key_of(conn).is_some_and(|key| !is_invalid_token(key))
 }

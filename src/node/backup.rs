@@ -3,9 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use super::maintenance::ChunkRecipient;
-use super::queries::FreshQuery;
-use super::{Effect, Node, PendingRead};
+use super::Effect;
+use super::context::Context;
+use super::fresh_query::FreshQuery;
+use super::maintenance::{ChunkRecipient, MaintenanceState};
+use super::output::PendingRead;
+use super::view::View;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};
 use crate::consensus::message::{CheckpointId, Entry};
@@ -90,67 +93,51 @@ impl Backups {
             (Stage::Idle, now.after(limits::BACKUP_READ_PAUSE), checkpoint);
         Some(id)
     }
-}
 
-impl Node {
-    pub(super) fn handle_backup_request(&mut self, conn: ConnId, id: u64, request: BackupRequest) {
-        if let Err(code) = self.authorize(conn, Permission::CopyData) {
-            return self.reject(conn, id, code);
+    /// Handles a request.
+    /// Returns the query to start if the request has to wait for an up-to-date state.
+    pub fn handle_request(
+        &mut self,
+        cx: &mut Context<'_>,
+        conn: ConnId,
+        id: u64,
+        request: BackupRequest,
+    ) -> Option<FreshQuery> {
+        if let Err(code) = cx.authorize(conn, Permission::CopyData) {
+            cx.reject(conn, id, code);
+            return None;
         }
         // Later entries may not be committed.
-        let applied = self.state.applied();
-        let piece = match request {
-            BackupRequest::Head => return self.start_fresh_query(conn, FreshQuery::BackupHead { id }),
+        let applied = cx.state.applied();
+        let result = match request {
+            BackupRequest::Head => return Some(FreshQuery::BackupHead { id }),
             BackupRequest::Files { offset } => {
-                return match self.list_files_for_backup(conn, offset) {
-                    Ok(page) => self.reply(conn, Response::Backup { id, response: page.into() }),
-                    Err(text) => self.reject_backup(conn, id, &text),
-                };
+                let page = self.list_files(cx, conn, offset);
+                page.map(|page| cx.reply(conn, Response::Backup { id, response: page.into() }))
             }
-            BackupRequest::Record { index } if index <= applied => return self.record_backup(conn, id, index),
-            BackupRequest::Entries { from, to } if from <= to && to <= applied => Piece::Entries { from, to },
-            BackupRequest::Checkpoint { offset } => Piece::Checkpoint { offset },
+            BackupRequest::Record { index } if index <= applied => {
+                record_backup(cx, conn, id, index);
+                Ok(())
+            }
+            BackupRequest::Entries { from, to } if from <= to && to <= applied => {
+                self.enqueue(conn, id, Piece::Entries { from, to })
+            }
+            BackupRequest::Checkpoint { offset } => self.enqueue(conn, id, Piece::Checkpoint { offset }),
             BackupRequest::Record { .. } | BackupRequest::Entries { .. } => {
-                return self.reject_backup(conn, id, "this server has not applied these entries");
+                Err("this server has not applied these entries".to_owned())
             }
         };
-        if let Err(text) = self.backups.enqueue(conn, id, piece) {
-            self.reject_backup(conn, id, &text);
+        if let Err(text) = result {
+            reject_backup(cx, conn, id, &text);
         }
-    }
-
-    pub(super) fn send_backup_head(&mut self, conn: ConnId, id: u64, fresh: bool) {
-        let head = match self.backup_head() {
-            _ if !fresh => {
-                return self.reject_backup(conn, id, "no quorum, so this server may lack the latest entries");
-            }
-            Ok(head) => head,
-            Err(text) => return self.reject_backup(conn, id, text),
-        };
-        let (first, recorded) = (self.first_offered_entry(), self.state.last_backup().index);
-        self.reply(conn, Response::Backup { id, response: BackupResponse::Head { head, first, recorded }.into() });
-    }
-
-    fn backup_head(&self) -> Result<BackupHead, &'static str> {
-        let index = self.state.applied();
-        let chain = self.cluster.chain_at(index).filter(|_| self.halted.is_none());
-        let chain = chain.ok_or("this server is catching up or has stopped applying entries")?;
-        Ok(BackupHead {
-            cluster: self.cluster.sender().cluster,
-            index,
-            chain,
-            digest: self.state.digest(),
-            time_ms: self.now.wall_ms.max(self.state.clock().time_ms),
-            messages: self.state.messages(),
-            trimmed: self.state.trimmed(),
-        })
+        None
     }
 
     /// Returns a page of the posted files. The first page fixes their ids, so that a backup knows exactly which files
     /// its last entry needs, even if some are deleted meanwhile.
-    fn list_files_for_backup(&mut self, conn: ConnId, offset: u64) -> Result<BackupResponse, String> {
-        let (head, table) = (self.backup_head(), self.state.files());
-        let listing = &mut self.backups.slot(conn)?.listing;
+    fn list_files(&mut self, view: &View, conn: ConnId, offset: u64) -> Result<BackupResponse, String> {
+        let (head, table) = (backup_head(view), view.state.files());
+        let listing = &mut self.slot(conn)?.listing;
         if offset == 0 {
             *listing = Some((head?, table.posted().map(|(file, _)| file).collect()));
         }
@@ -160,55 +147,85 @@ impl Node {
         Ok(BackupResponse::Files { head: *head, files, total: ids.len() as u64 })
     }
 
-    fn record_backup(&mut self, conn: ConnId, id: u64, index: LogIndex) {
-        if self.state.level() < FeatureLevel::BACKUPS {
-            let text = self.upgrade_needed_message(FeatureLevel::BACKUPS);
-            return self.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
-        }
-        if index > self.state.last_backup().index {
-            self.push_command(&Command::Server(ServerCommand::BackedUp { index }));
-        }
-        self.reply(conn, Response::Backup { id, response: BackupResponse::Proposed.into() });
-    }
-
     /// Issues the reads whose pause has ended.
-    pub(super) fn issue_backup_reads(&mut self) {
-        while let Some((conn, piece, checkpoint)) = self.backups.start_read(self.now.tick) {
+    pub fn issue_reads(&mut self, cx: &mut Context<'_>, maintenance: &mut MaintenanceState) {
+        while let Some((conn, piece, checkpoint)) = self.start_read(cx.now.tick) {
             match piece {
                 Piece::Entries { from, to } => {
-                    let token = self.register_read(PendingRead::Backup(conn));
+                    let token = cx.output.register_read(PendingRead::Backup(conn));
                     let (group, bytes_max) = (GroupId::ROOT, limits::BACKUP_READ_BYTES_MAX);
-                    self.effects.push_back(Effect::Read(ReadRequest::Entries { token, group, from, to, bytes_max }));
+                    cx.output.emit(Effect::Read(ReadRequest::Entries { token, group, from, to, bytes_max }));
                 }
-                Piece::Checkpoint { offset } => {
-                    self.read_checkpoint_chunk(ChunkRecipient::Backup(conn), checkpoint.filter(|_| offset > 0), offset)
-                }
+                Piece::Checkpoint { offset } => maintenance.read_checkpoint_chunk(
+                    cx,
+                    ChunkRecipient::Backup(conn),
+                    checkpoint.filter(|_| offset > 0),
+                    offset,
+                ),
             }
         }
     }
 
     /// Sends the result of a log read. There are no entries if they were trimmed or are unreadable.
-    pub(super) fn on_backup_entries(&mut self, conn: ConnId, entries: &[Entry]) {
-        let Some(id) = self.backups.finish_read(self.now.tick, conn, None) else { return };
+    pub fn on_entries(&mut self, cx: &mut Context<'_>, conn: ConnId, entries: &[Entry]) {
+        let Some(id) = self.finish_read(cx.now.tick, conn, None) else { return };
         if entries.is_empty() {
-            return self.reject_backup(conn, id, "this server has trimmed these entries or cannot read them");
+            return reject_backup(cx, conn, id, "this server has trimmed these entries or cannot read them");
         }
         let mut encoded = Vec::with_capacity(limits::CLIENT_FRAME_BYTES_MAX);
         entries.iter().for_each(|entry| encode_entry(entry, &mut encoded));
-        self.reply(conn, Response::Backup { id, response: BackupResponse::Entries(Blob::new(&encoded)).into() });
+        cx.reply(conn, Response::Backup { id, response: BackupResponse::Entries(Blob::new(&encoded)).into() });
     }
 
-    pub(super) fn on_backup_chunk(&mut self, conn: ConnId, piece: Option<(CheckpointId, u64, Blob)>) {
+    pub fn on_chunk(&mut self, cx: &mut Context<'_>, conn: ConnId, piece: Option<(CheckpointId, u64, Blob)>) {
         let selected = piece.as_ref().map(|(checkpoint, ..)| *checkpoint);
-        let Some(id) = self.backups.finish_read(self.now.tick, conn, selected) else { return };
+        let Some(id) = self.finish_read(cx.now.tick, conn, selected) else { return };
         let Some((CheckpointId { bytes: size, .. }, _, chunk)) = piece else {
-            return self.reject_backup(conn, id, "this server has removed the checkpoint or cannot read it");
+            return reject_backup(cx, conn, id, "this server has removed the checkpoint or cannot read it");
         };
-        self.reply(conn, Response::Backup { id, response: BackupResponse::Checkpoint { chunk, size }.into() });
+        cx.reply(conn, Response::Backup { id, response: BackupResponse::Checkpoint { chunk, size }.into() });
     }
+}
 
-    /// Rejects a request that may succeed later or at another server.
-    fn reject_backup(&mut self, conn: ConnId, id: u64, text: &str) {
-        self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text: text.to_owned() });
+pub(super) fn send_backup_head(cx: &mut Context<'_>, conn: ConnId, id: u64, fresh: bool) {
+    let head = match backup_head(cx) {
+        _ if !fresh => {
+            return reject_backup(cx, conn, id, "no quorum, so this server may lack the latest entries");
+        }
+        Ok(head) => head,
+        Err(text) => return reject_backup(cx, conn, id, text),
+    };
+    let (first, recorded) = (cx.first_offered_entry(), cx.state.last_backup().index);
+    cx.reply(conn, Response::Backup { id, response: BackupResponse::Head { head, first, recorded }.into() });
+}
+
+fn backup_head(view: &View) -> Result<BackupHead, &'static str> {
+    let index = view.state.applied();
+    let chain = view.cluster.chain_at(index).filter(|_| view.halted.is_none());
+    let chain = chain.ok_or("this server is catching up or has stopped applying entries")?;
+    Ok(BackupHead {
+        cluster: view.cluster.sender().cluster,
+        index,
+        chain,
+        digest: view.state.digest(),
+        time_ms: view.now.wall_ms.max(view.state.clock().time_ms),
+        messages: view.state.messages(),
+        trimmed: view.state.trimmed(),
+    })
+}
+
+fn record_backup(cx: &mut Context<'_>, conn: ConnId, id: u64, index: LogIndex) {
+    if cx.state.level() < FeatureLevel::BACKUPS {
+        let text = cx.upgrade_needed_message(FeatureLevel::BACKUPS);
+        return cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
     }
+    if index > cx.state.last_backup().index {
+        cx.output.push_command(&Command::Server(ServerCommand::BackedUp { index }));
+    }
+    cx.reply(conn, Response::Backup { id, response: BackupResponse::Proposed.into() });
+}
+
+/// Rejects a request that may succeed later or at another server.
+fn reject_backup(cx: &mut Context<'_>, conn: ConnId, id: u64, text: &str) {
+    cx.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text: text.to_owned() });
 }

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::homes::Lane;
+use super::lane::Lane;
 use super::rate_limiter::RateLimiter;
 use crate::chat::command::{KeyId, OpenCommand, SecretHash};
 use crate::limits;

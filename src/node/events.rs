@@ -1,6 +1,6 @@
 //! Builds the room events that this server sends, from applied commands or from what the log reader has found.
 
-use super::Node;
+use super::view::View;
 use crate::chat::EventLocation;
 use crate::chat::command::{Command, Stamp};
 use crate::model::{EventKind, RoomEvent};
@@ -13,30 +13,28 @@ pub(super) fn command_of(found: &FoundEvent) -> Option<(Stamp, Command<'_>)> {
     entry::parse_commands(&found.entry.payload).ok()?.nth(usize::from(found.part.0))?.ok()
 }
 
-impl Node {
-    /// Builds a command's event as this server sends it, which includes the URL of a file.
-    pub(super) fn event_of<'a>(
-        &self,
-        command: &'a Command<'_>,
-        stamp: &Stamp,
-        location: EventLocation,
-    ) -> Option<RoomEvent<'a>> {
-        let mut event = command.event(stamp, location)?;
-        if let EventKind::File(message) = &mut event.what
-            && let Some(base) = self.config.web_url(self.me)
-        {
-            message.url = format!("{}{}", base.trim_end_matches('/'), message.attachment.path());
-        }
-        Some(event)
+/// Builds a command's event as this server sends it, which includes the URL of a file.
+pub(super) fn event_of<'a>(
+    view: &View,
+    command: &'a Command<'_>,
+    stamp: &Stamp,
+    location: EventLocation,
+) -> Option<RoomEvent<'a>> {
+    let mut event = command.event(stamp, location)?;
+    if let EventKind::File(message) = &mut event.what
+        && let Some(base) = view.config.web_url(view.me)
+    {
+        message.url = format!("{}{}", base.trim_end_matches('/'), message.attachment.path());
     }
+    Some(event)
+}
 
-    /// Builds an event unless it was deleted or has expired.
-    pub(super) fn visible_event(&self, room: RoomId, found: &FoundEvent) -> Option<RoomEvent<'static>> {
-        let (stamp, command) = command_of(found)?;
-        let event = self.event_of(&command, &stamp, (room, found.position, found.seq))?;
-        let is_visible = found.entry.index > self.state.trimmed() && !self.state.is_redacted(&command, &event);
-        is_visible.then(|| event.into_owned())
-    }
+/// Builds an event unless it was deleted or has expired.
+pub(super) fn visible_event(view: &View, room: RoomId, found: &FoundEvent) -> Option<RoomEvent<'static>> {
+    let (stamp, command) = command_of(found)?;
+    let event = event_of(view, &command, &stamp, (room, found.position, found.seq))?;
+    let is_visible = found.entry.index > view.state.trimmed() && !view.state.is_redacted(&command, &event);
+    is_visible.then(|| event.into_owned())
 }
 
 /// Returns the size of an event's texts in a response.

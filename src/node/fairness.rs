@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Node;
+use super::view::View;
 use crate::chat::RoomAction;
 use crate::chat::command::{Change, Command};
 use crate::limits;
@@ -54,91 +54,87 @@ impl ReadSlots {
     }
 }
 
-impl Node {
-    pub(super) fn user_of(&self, conn: ConnId) -> User {
-        self.account_on(conn).map_or_else(|| User::Network(self.origin_of(conn)), User::Account)
-    }
+pub(super) fn user_of(view: &View, conn: ConnId) -> User {
+    view.account_on(conn).map_or_else(|| User::Network(view.origin_of(conn)), User::Account)
+}
 
-    /// Estimates what applying a command costs beyond an ordinary message.
-    pub(super) fn command_cost(&self, command: &Command<'_>) -> usize {
-        match command {
-            Command::Act(operation) => self.extra_cost(&operation.act),
-            Command::Mentioning(mentioning) => {
-                self.extra_cost(&mentioning.0.act) + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
-            }
-            Command::Account(command) if let Change::Room(room, RoomAction::Delete) = command.change => {
-                self.extra_cost(&Operation::Change { room, change: RoomChange::Deleted })
-            }
-            _ => 0,
+/// Estimates what applying a command costs beyond an ordinary message.
+pub(super) fn command_cost(view: &View, command: &Command<'_>) -> usize {
+    match command {
+        Command::Act(operation) => extra_cost(view, &operation.act),
+        Command::Mentioning(mentioning) => {
+            extra_cost(view, &mentioning.0.act) + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
         }
-    }
-
-    /// Estimates the part of an operation's cost that grows with the size of the state. The unit is the cost of
-    /// applying one message.
-    fn extra_cost(&self, operation: &Operation<'_>) -> usize {
-        match operation {
-            Operation::Report { report, .. } => {
-                return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
-            }
-            Operation::SetEscalation { .. } => return self.state.alerts().open_count() * limits::MESSAGES_PER_MEMBER,
-            _ => {}
+        Command::Account(command) if let Change::Room(room, RoomAction::Delete) = command.change => {
+            extra_cost(view, &Operation::Change { room, change: RoomChange::Deleted })
         }
-        let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
-        let Some(room) = self.state.room(*room) else { return 0 };
-        let members = room.group.as_deref().map_or(0, |group| group.size());
-        // Removing users from a room scans all sessions.
-        let sessions = if room.members() == 0 { 0 } else { self.state.session_count() };
-        let (updated, scanned) = match operation {
-            Operation::Change { change: RoomChange::Name(_), .. } => (members, 0),
-            Operation::Change { change: RoomChange::Deleted, .. } => (members, sessions),
-            Operation::Place { standing: None | Some(RoomRole::Banned), .. } => (0, members + sessions),
-            _ => (0, members),
-        };
-        updated * limits::MESSAGES_PER_MEMBER + scanned / limits::SCANNED_PER_MESSAGE
+        _ => 0,
     }
+}
 
-    /// Returns the extra cost to charge to the rate limit. It is zero if the sender cannot read the room, because the
-    /// resulting delay would reveal that the room exists.
-    pub(crate) fn extra_weight(&self, conn: ConnId, operation: &Operation<'_>) -> u64 {
-        let (Operation::Place { room, .. } | Operation::Change { room, .. } | Operation::SetEscalation { room, .. }) =
-            operation
-        else {
-            return 0;
-        };
-        if self.readable_room(conn, *room).is_some() { self.extra_cost(operation) as u64 } else { 0 }
+/// Estimates the part of an operation's cost that grows with the size of the state. The unit is the cost of
+/// applying one message.
+fn extra_cost(view: &View, operation: &Operation<'_>) -> usize {
+    match operation {
+        Operation::Report { report, .. } => {
+            return if let Report::Alerts(group) = &**report { group.members.len() } else { 0 };
+        }
+        Operation::SetEscalation { .. } => return view.state.alerts().open_count() * limits::MESSAGES_PER_MEMBER,
+        _ => {}
     }
+    let (Operation::Place { room, .. } | Operation::Change { room, .. }) = operation else { return 0 };
+    let Some(room) = view.state.room(*room) else { return 0 };
+    let members = room.group.as_deref().map_or(0, |group| group.size());
+    // Removing users from a room scans all sessions.
+    let sessions = if room.members() == 0 { 0 } else { view.state.session_count() };
+    let (updated, scanned) = match operation {
+        Operation::Change { change: RoomChange::Name(_), .. } => (members, 0),
+        Operation::Change { change: RoomChange::Deleted, .. } => (members, sessions),
+        Operation::Place { standing: None | Some(RoomRole::Banned), .. } => (0, members + sessions),
+        _ => (0, members),
+    };
+    updated * limits::MESSAGES_PER_MEMBER + scanned / limits::SCANNED_PER_MESSAGE
+}
 
-    /// Returns the cost of a request, counted in queries, for the per-iteration query budget.
-    pub(crate) fn query_cost(&self, request: &Request) -> usize {
-        match request {
-            Request::Who { .. } | Request::Users { .. } | Request::Messages { .. } => limits::WHO_QUERY_COST,
-            // These can scan thousands of entries that the caller may not read.
-            Request::Alerts { .. } | Request::Inbox { .. } | Request::NotificationSettings { .. } => {
-                limits::WHO_QUERY_COST
-            }
-            // In the worst case, these requests scan every room to fill one page.
-            Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + self.state.room_count() / limits::ROOMS_PER_QUERY,
-            Request::Account { ask, .. } => match **ask {
-                AccountRequest::Administer(
-                    AdminRequest::Accounts { .. }
-                    | AdminRequest::Invitations
-                    | AdminRequest::Bans
-                    | AdminRequest::Settings { .. }
-                    | AdminRequest::Configure { .. },
-                ) => limits::WHO_QUERY_COST,
-                AccountRequest::Rooms(_) => limits::WHO_QUERY_COST + self.state.room_count() / limits::ROOMS_PER_QUERY,
-                _ => 1,
-            },
-            Request::File { request, .. } => {
-                let bytes = match request {
-                    FileRequest::Write { bytes, .. } => bytes.len(),
-                    // Any read verifies a whole piece.
-                    FileRequest::Read { .. } => limits::FILE_PIECE_BYTES as usize,
-                    FileRequest::Finish { .. } | FileRequest::Info { .. } => 0,
-                };
-                1 + bytes / limits::FILE_BYTES_PER_QUERY
-            }
+/// Returns the extra cost to charge to the rate limit. It is zero if the sender cannot read the room, because the
+/// resulting delay would reveal that the room exists.
+pub(super) fn extra_weight(view: &View, conn: ConnId, operation: &Operation<'_>) -> u64 {
+    let (Operation::Place { room, .. } | Operation::Change { room, .. } | Operation::SetEscalation { room, .. }) =
+        operation
+    else {
+        return 0;
+    };
+    if view.readable_room(conn, *room).is_some() { extra_cost(view, operation) as u64 } else { 0 }
+}
+
+/// Returns the cost of a request, counted in queries, for the per-iteration query budget.
+pub(super) fn query_cost(view: &View, request: &Request) -> usize {
+    match request {
+        Request::Who { .. } | Request::Users { .. } | Request::Messages { .. } => limits::WHO_QUERY_COST,
+        // These can scan thousands of entries that the caller may not read.
+        Request::Alerts { .. } | Request::Inbox { .. } | Request::NotificationSettings { .. } => limits::WHO_QUERY_COST,
+        // In the worst case, these requests scan every room to fill one page.
+        Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + view.state.room_count() / limits::ROOMS_PER_QUERY,
+        Request::Account { ask, .. } => match **ask {
+            AccountRequest::Administer(
+                AdminRequest::Accounts { .. }
+                | AdminRequest::Invitations
+                | AdminRequest::Bans
+                | AdminRequest::Settings { .. }
+                | AdminRequest::Configure { .. },
+            ) => limits::WHO_QUERY_COST,
+            AccountRequest::Rooms(_) => limits::WHO_QUERY_COST + view.state.room_count() / limits::ROOMS_PER_QUERY,
             _ => 1,
+        },
+        Request::File { request, .. } => {
+            let bytes = match request {
+                FileRequest::Write { bytes, .. } => bytes.len(),
+                // Any read verifies a whole piece.
+                FileRequest::Read { .. } => limits::FILE_PIECE_BYTES as usize,
+                FileRequest::Finish { .. } | FileRequest::Info { .. } => 0,
+            };
+            1 + bytes / limits::FILE_BYTES_PER_QUERY
         }
+        _ => 1,
     }
 }

@@ -12,7 +12,6 @@
 
 mod block;
 mod cursor;
-mod delivery;
 mod stream;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -435,7 +434,7 @@ impl Fanout {
     }
 
     /// Like [`Fanout::offered`], but also returns the room's id and the name that its events were encoded with.
-    fn offered_with_room(&self) -> Option<(&[u8], (RoomId, &str))> {
+    pub(super) fn offered_with_room(&self) -> Option<(&[u8], (RoomId, &str))> {
         let offer = self.offer.as_ref()?;
         let stream = self.streams.get(&offer.channel)?;
         let bytes = match offer.source {

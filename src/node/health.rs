@@ -3,7 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use super::{LogLevel, Node};
+use super::LogLevel;
+use super::context::Context;
+use super::files::FileService;
+use super::homes::home_status;
+use super::settings::SettingsMonitor;
+use super::view::View;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{CertificateStatus, CertificateValidity, ServerHealth, describe_missing_link};
@@ -27,67 +32,72 @@ struct MissingLink {
     is_confirmed: bool,
 }
 
-impl Node {
+impl HealthMonitor {
     /// Sets the certificate that is presented to new clients. Its validity is reevaluated whenever it is reported.
-    pub(crate) fn set_certificate(&mut self, certificate: CertificateStatus) {
-        self.health.certificate = Some(certificate);
+    pub fn set_certificate(&mut self, certificate: CertificateStatus) {
+        self.certificate = Some(certificate);
     }
 
     /// Records that this node replaces one whose data files were deleted or replaced while it ran.
-    pub(crate) fn record_data_loss(&mut self) {
-        self.health.data_lost_ms = Some(self.now.wall_ms);
-        self.health.is_recovering = true;
+    pub fn record_data_loss(&mut self, view: &View) {
+        self.data_lost_ms = Some(view.now.wall_ms);
+        self.is_recovering = true;
     }
 
-    pub(super) fn update_health(&mut self) {
-        let now = self.now.tick;
-        self.health.is_recovering =
-            self.health.is_recovering && (!self.cluster.formed() || self.cluster.is_repairing());
-        if now < self.health.next_scan {
+    pub fn update(&mut self, cx: &mut Context<'_>) {
+        let now = cx.now.tick;
+        self.is_recovering = self.is_recovering && (!cx.cluster.formed() || cx.cluster.is_repairing());
+        if now < self.next_scan {
             return;
         }
-        self.health.next_scan = now.after(limits::LINK_SCAN_INTERVAL);
-        let before = std::mem::take(&mut self.health.links);
-        for pair in self.cluster.missing_links() {
+        self.next_scan = now.after(limits::LINK_SCAN_INTERVAL);
+        let before = std::mem::take(&mut self.links);
+        for pair in cx.cluster.missing_links() {
             let mut link = before.get(&pair).copied().unwrap_or(MissingLink { since: now, is_confirmed: false });
-            let due = link.since.after(self.config.timing.failure_timeout).after(limits::MISSING_LINK_GRACE);
+            let due = link.since.after(cx.config.timing.failure_timeout).after(limits::MISSING_LINK_GRACE);
             if !link.is_confirmed && now >= due {
                 link.is_confirmed = true;
                 let advice = "although both are running: check the firewall and the cluster secret";
-                self.log_event(LogLevel::Warn, format!("{}, {advice}", describe_missing_link(&pair)));
+                cx.output.log_event(LogLevel::Warn, format!("{}, {advice}", describe_missing_link(&pair)));
             }
-            self.health.links.insert(pair, link);
+            self.links.insert(pair, link);
         }
     }
 
-    pub(super) fn server_health(&self) -> ServerHealth {
-        let now = (self.now.wall_ms / 1000) as i64;
-        let confirmed = self.health.links.iter().filter(|(_, link)| link.is_confirmed);
+    pub fn server_health(&self, view: &View, settings: &SettingsMonitor, files: &FileService) -> ServerHealth {
+        let now = (view.now.wall_ms / 1000) as i64;
+        let confirmed = self.links.iter().filter(|(_, link)| link.is_confirmed);
         ServerHealth {
-            running: self.cluster.running_peers(),
+            running: view.cluster.running_peers(),
             missing_links: confirmed.map(|(&pair, _)| pair).collect(),
-            certificate: self.health.certificate.clone().map(|certificate| CertificateStatus {
+            certificate: self.certificate.clone().map(|certificate| CertificateStatus {
                 validity: CertificateValidity::at(certificate.period, now),
                 ..certificate
             }),
-            has_lost_data: self.health.is_recovering,
-            membership: self.membership_status(),
-            config: self.settings.issues().to_vec(),
-            files: self.file_health(),
-            homes: self.home_status(),
+            has_lost_data: self.is_recovering,
+            membership: view.membership_status(),
+            config: settings.issues().to_vec(),
+            files: files.status(view),
+            homes: home_status(view),
         }
     }
 
-    pub(super) fn write_health_metrics(&self, metrics: &mut MetricsPage) {
-        let health = self.server_health();
-        let ids = || self.config.servers.iter().map(|server| server.id);
+    pub fn write_metrics(
+        &self,
+        view: &View,
+        settings: &SettingsMonitor,
+        files: &FileService,
+        metrics: &mut MetricsPage,
+    ) {
+        let health = self.server_health(view, settings, files);
+        let ids = || view.config.servers.iter().map(|server| server.id);
         let pairs = ids().flat_map(|one| ids().filter(move |other| one < *other).map(move |other| (one, other)));
         let links =
             pairs.map(|pair| (format!("{},{}", pair.0, pair.1), u8::from(health.missing_links.contains(&pair))));
         let help = "1 if both servers are running but have no link, as far as this server knows.";
         metrics.labeled("gauge", "syncnet_link_missing", help, "servers", links);
         let help = "When this process last found its data files deleted or replaced, as a Unix time, or 0.";
-        metrics.gauge("syncnet_data_lost_timestamp_seconds", help, self.health.data_lost_ms.unwrap_or(0) / 1000);
+        metrics.gauge("syncnet_data_lost_timestamp_seconds", help, self.data_lost_ms.unwrap_or(0) / 1000);
         let Some(certificate) = health.certificate else { return };
         let help = "When the TLS certificate in use expires, as a Unix time.";
         metrics.gauge("syncnet_certificate_expiry_timestamp_seconds", help, certificate.period.1);

@@ -5,8 +5,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::events::command_of;
-use super::{Effect, Node, PendingRead};
+use super::Effect;
+use super::alerts::reject_notification_query;
+use super::context::Context;
+use super::events::{command_of, event_of};
+use super::output::{EventKey, PendingRead};
+use super::view::View;
+use super::watchers::Watchers;
 use crate::chat::admission::shorten;
 use crate::chat::inbox::Reference;
 use crate::limits;
@@ -14,10 +19,7 @@ use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
 use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest};
-use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
-
-/// The room and position of an event.
-pub(super) type EventKey = (RoomId, Position);
+use crate::types::{AccountId, ConnId, Lamport, Seq};
 
 /// A request that is being answered.
 #[derive(Clone, Copy, Debug)]
@@ -31,7 +33,7 @@ struct InboxRequest {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct InboxReads {
+pub(super) struct Inboxes {
     /// The events, each as a notice or file message with a shortened text. `None` if retention has removed it.
     cached: BTreeMap<EventKey, Option<RoomEvent<'static>>>,
     /// The keys of `cached`, oldest first.
@@ -42,7 +44,7 @@ pub(super) struct InboxReads {
     in_flight: usize,
 }
 
-impl InboxReads {
+impl Inboxes {
     pub fn forget(&mut self, conn: ConnId) {
         if self.waiting.remove(&conn).is_some() {
             self.queue.retain(|other| *other != conn);
@@ -71,57 +73,66 @@ impl InboxReads {
             self.cached.remove(&oldest);
         }
     }
-}
 
-impl Node {
-    pub(super) fn read_inbox(&mut self, conn: ConnId, id: u64, from: StartAt, (watch, fresh): (bool, bool)) {
-        if self.reject_notification_query(conn, id) {
+    pub fn start(
+        &mut self,
+        cx: &mut Context<'_>,
+        watchers: &mut Watchers,
+        conn: ConnId,
+        id: u64,
+        from: StartAt,
+        (watch, fresh): (bool, bool),
+    ) {
+        if reject_notification_query(cx, conn, id) {
             return;
         }
-        let Some(account) = self.account_on(conn) else { return self.reject(conn, id, ErrorCode::LoginNeeded) };
+        let Some(account) = cx.account_on(conn) else { return cx.reject(conn, id, ErrorCode::LoginNeeded) };
         // A server that lags behind would start too early and repeat old items as new ones.
-        let is_relative = matches!(from, StartAt::Last(_)) && !fresh && !self.is_quorum_lost();
-        if is_relative || self.watchers.reads.waiting.contains_key(&conn) {
-            return self.reject(conn, id, ErrorCode::Busy);
+        let is_relative = matches!(from, StartAt::Last(_)) && !fresh && !cx.is_quorum_lost();
+        if is_relative || self.waiting.contains_key(&conn) {
+            return cx.reject(conn, id, ErrorCode::Busy);
         }
-        let latest = self.state.clock().lamport;
+        let latest = cx.state.clock().lamport;
         let after = match from {
             // The cursor is from another cluster.
             StartAt::After(after) if fresh && after > latest => Lamport(0),
             StartAt::After(after) => after,
             StartAt::Last(0) => latest,
             StartAt::Last(count) => {
-                let last = self.state.select_inbox(
-                    account,
-                    (Lamport(0)..=latest, true),
-                    count as usize,
-                    self.read_filter(conn),
-                );
+                let last =
+                    cx.state.select_inbox(account, (Lamport(0)..=latest, true), count as usize, cx.read_filter(conn));
                 // If the scan ended early, start at the beginning rather than skip items.
                 last.items
                     .last()
                     .filter(|_| last.items.len() == count as usize)
                     .map_or(Lamport(0), |(id, _)| id.previous())
             }
-            StartAt::Time(time_ms) => self.state.inbox_cursor_at(account, time_ms),
-            StartAt::Ago(ms) => self.state.inbox_cursor_at(account, self.now.wall_ms.saturating_sub(ms)),
+            StartAt::Time(time_ms) => cx.state.inbox_cursor_at(account, time_ms),
+            StartAt::Ago(ms) => cx.state.inbox_cursor_at(account, cx.now.wall_ms.saturating_sub(ms)),
             StartAt::Position(_) | StartAt::AfterSeq(_) => Lamport(0),
         };
-        self.continue_inbox(conn, InboxRequest { id, after, watch, fresh, reads: 0 }, false);
+        self.resume(cx, watchers, conn, InboxRequest { id, after, watch, fresh, reads: 0 }, false);
     }
 
     /// Responds to a request, or makes it wait for the first text that it lacks.
-    fn continue_inbox(&mut self, conn: ConnId, request: InboxRequest, may_read: bool) {
+    fn resume(
+        &mut self,
+        cx: &mut Context<'_>,
+        watchers: &mut Watchers,
+        conn: ConnId,
+        request: InboxRequest,
+        may_read: bool,
+    ) {
         // If the account was suspended during a log read, an empty page would move the cursor past its items.
-        if let Err(code) = self.authorize_any_read(conn) {
-            return self.reject(conn, request.id, code);
+        if let Err(code) = cx.authorize_any_read(conn) {
+            return cx.reject(conn, request.id, code);
         }
-        let Some(account) = self.account_on(conn) else { return self.reject(conn, request.id, ErrorCode::LoginNeeded) };
-        let latest = self.state.clock().lamport;
+        let Some(account) = cx.account_on(conn) else { return cx.reject(conn, request.id, ErrorCode::LoginNeeded) };
+        let latest = cx.state.clock().lamport;
         let range = (request.after.next()..=latest, false);
-        let selection = self.state.select_inbox(account, range, limits::INBOX_ITEMS_PER_PAGE, self.read_filter(conn));
-        let cached = &self.watchers.reads.cached;
-        let events = selection.items.iter().map(|(_, item)| self.state.current_event(item));
+        let selection = cx.state.select_inbox(account, range, limits::INBOX_ITEMS_PER_PAGE, cx.read_filter(conn));
+        let cached = &self.cached;
+        let events = selection.items.iter().map(|(_, item)| cx.state.current_event(item));
         let missing = events.enumerate().find(|(_, key)| !cached.contains_key(key));
         let (count, stopped_at) = match missing {
             None => (selection.items.len(), selection.stopped_at),
@@ -129,107 +140,109 @@ impl Node {
             Some((at, _)) if at > 0 && request.reads >= limits::INBOX_ITEMS_PER_PAGE => {
                 (at, Some(selection.items[at - 1].0))
             }
-            Some((_, key)) => return self.wait_for_event(conn, request, Some(key).filter(|_| may_read)),
+            Some((_, key)) => return self.wait_for_event(cx, conn, request, Some(key).filter(|_| may_read)),
         };
         let items = selection.items[..count].iter().filter_map(|(id, item)| {
-            self.inbox_item(account, (*id, item), cached.get(&self.state.current_event(item))?.as_ref()?)
+            inbox_item(cx, account, (*id, item), cached.get(&cx.state.current_event(item))?.as_ref()?)
         });
         let cursor = stopped_at.unwrap_or(latest.max(request.after));
         let page = InboxPage { items: items.collect(), cursor, more: stopped_at.is_some(), fresh: request.fresh };
         if request.watch && !page.more {
-            self.watch(conn, Watched::Inbox);
+            watchers.watch(cx, conn, Watched::Inbox);
         }
-        self.reply(conn, Response::Inbox { id: request.id, page });
+        cx.reply(conn, Response::Inbox { id: request.id, page });
     }
 
     /// Makes a request wait for a read of the given event or, without one, for its turn to read.
-    fn wait_for_event(&mut self, conn: ConnId, mut request: InboxRequest, event: Option<EventKey>) {
+    fn wait_for_event(
+        &mut self,
+        cx: &mut Context<'_>,
+        conn: ConnId,
+        mut request: InboxRequest,
+        event: Option<EventKey>,
+    ) {
         if let Some(key @ (room, position)) = event {
-            self.watchers.reads.in_flight += 1;
+            self.in_flight += 1;
             request.reads += 1;
-            let (token, from) = (self.register_read(PendingRead::Inbox(conn, key)), ReadFrom::Position(position));
-            self.effects.push_back(Effect::Read(ReadRequest::Items { token, room, from, bytes_max: 1 }));
+            let (token, from) = (cx.output.register_read(PendingRead::Inbox(conn, key)), ReadFrom::Position(position));
+            cx.output.emit(Effect::Read(ReadRequest::Items { token, room, from, bytes_max: 1 }));
         } else {
-            self.watchers.reads.queue.push_back(conn);
+            self.queue.push_back(conn);
         }
-        self.watchers.reads.waiting.insert(conn, request);
+        self.waiting.insert(conn, request);
     }
 
     /// Handles the result of a log read. `found` is empty if retention has removed the event, and `None` if
     /// it is unreadable.
-    pub(super) fn on_inbox_read(&mut self, conn: ConnId, key: EventKey, found: Option<&[FoundEvent]>) {
-        self.watchers.reads.in_flight -= 1;
+    pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, key: EventKey, found: Option<&[FoundEvent]>) {
+        self.in_flight -= 1;
         if let Some(found) = found {
             let found = found.first().filter(|event| event.position == key.1);
             let command = found.and_then(command_of);
             let event =
-                command.as_ref().and_then(|(stamp, command)| self.event_of(command, stamp, (key.0, key.1, found?.seq)));
-            self.watchers.reads.cache(key, event.as_ref());
-            self.watchers.reads.queue.push_back(conn);
-        } else if let Some(request) = self.watchers.reads.waiting.remove(&conn) {
-            self.reject(conn, request.id, ErrorCode::Busy);
+                command.as_ref().and_then(|(stamp, command)| event_of(cx, command, stamp, (key.0, key.1, found?.seq)));
+            self.cache(key, event.as_ref());
+            self.queue.push_back(conn);
+        } else if let Some(request) = self.waiting.remove(&conn) {
+            cx.reject(conn, request.id, ErrorCode::Busy);
         }
     }
 
     /// Continues a batch of the waiting requests. Returns whether more of them can continue. Call it
     /// only after the log reader has been told about this iteration's events.
-    pub(super) fn continue_inboxes(&mut self) -> bool {
+    pub fn advance(&mut self, cx: &mut Context<'_>, watchers: &mut Watchers) -> bool {
         for _ in 0..limits::INBOX_READS_MAX {
-            let reads = &mut self.watchers.reads;
-            let Some(conn) = reads.queue.pop_front_if(|_| reads.in_flight < limits::INBOX_READS_MAX) else {
+            let Some(conn) = self.queue.pop_front_if(|_| self.in_flight < limits::INBOX_READS_MAX) else {
                 return false;
             };
-            if let Some(request) = reads.waiting.remove(&conn) {
-                self.continue_inbox(conn, request, true);
+            if let Some(request) = self.waiting.remove(&conn) {
+                self.resume(cx, watchers, conn, request, true);
             }
         }
         true
     }
+}
 
-    fn inbox_item(
-        &self,
-        account: AccountId,
-        (id, item): (Lamport, &Reference),
-        event: &RoomEvent<'static>,
-    ) -> Option<InboxItem> {
-        let (notice, file) = match &event.what {
-            EventKind::File(message) => {
-                let notice = message.text_form();
-                let text = shorten(&notice.text, limits::INBOX_TEXT_BYTES_MAX).into();
-                (Notice { text, ..notice }, Some(message.clone()))
-            }
-            other => (other.notice()?.by_ref(), None),
-        };
-        // The state does not list every old version of a deleted message.
-        if self.state.is_deleted_version(event) {
-            return None;
+fn inbox_item(
+    view: &View,
+    account: AccountId,
+    (id, item): (Lamport, &Reference),
+    event: &RoomEvent<'static>,
+) -> Option<InboxItem> {
+    let (notice, file) = match &event.what {
+        EventKind::File(message) => {
+            let notice = message.text_form();
+            let text = shorten(&notice.text, limits::INBOX_TEXT_BYTES_MAX).into();
+            (Notice { text, ..notice }, Some(message.clone()))
         }
-        let room = self.state.room_name(Some(account), self.state.room(item.room)?).to_string();
-        let marker = self.state.read_markers().of(account, item.room);
-        let text = if item.reason == InboxReason::Invitation {
-            format!("invited you to {room}")
-        } else {
-            notice.text.to_string()
-        };
-        Some(InboxItem {
-            id,
-            reason: item.reason,
-            room,
-            room_id: item.room,
-            seq: item.seq,
-            position: item.position,
-            time: item.time_ms,
-            user: event.user.to_string(),
-            title: notice.title.to_string(),
-            text,
-            link: notice.link.to_string(),
-            priority: match item.reason {
-                InboxReason::Escalation => 5,
-                InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => notice.priority.max(4),
-                InboxReason::Invitation | InboxReason::Message => notice.priority,
-            },
-            unread: marker.is_none_or(|marker| marker < item.seq && item.seq > Seq(0)),
-            file,
-        })
+        other => (other.notice()?.by_ref(), None),
+    };
+    // The state does not list every old version of a deleted message.
+    if view.state.is_deleted_version(event) {
+        return None;
     }
+    let room = view.state.room_name(Some(account), view.state.room(item.room)?).to_string();
+    let marker = view.state.read_markers().of(account, item.room);
+    let text =
+        if item.reason == InboxReason::Invitation { format!("invited you to {room}") } else { notice.text.to_string() };
+    Some(InboxItem {
+        id,
+        reason: item.reason,
+        room,
+        room_id: item.room,
+        seq: item.seq,
+        position: item.position,
+        time: item.time_ms,
+        user: event.user.to_string(),
+        title: notice.title.to_string(),
+        text,
+        link: notice.link.to_string(),
+        priority: match item.reason {
+            InboxReason::Escalation => 5,
+            InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => notice.priority.max(4),
+            InboxReason::Invitation | InboxReason::Message => notice.priority,
+        },
+        unread: marker.is_none_or(|marker| marker < item.seq && item.seq > Seq(0)),
+        file,
+    })
 }

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::accounts::{HashJob, HashResult};
 use crate::chat::State;
+use crate::chat::command::PasswordHash;
 use crate::config::{Config, Secret};
 use crate::consensus::message::{Datagram, Recovered};
-use crate::model::{Request, Response};
+use crate::model::{Request, Response, SecretString};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::storage::files::{FileJob, FileReport};
@@ -147,4 +147,22 @@ pub struct LogEvent {
     pub level: LogLevel,
     /// The message.
     pub text: String,
+}
+
+/// A job for the hashing thread: verify a password, hash a new one, or both. Each step takes the same time regardless
+/// of its result.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct HashJob {
+    /// A password to verify, and the stored hash. If there is no stored hash, the password is checked against a dummy
+    /// hash that never matches.
+    pub check: Option<(SecretString, Option<PasswordHash>)>,
+    /// A new password to hash.
+    pub make: Option<SecretString>,
+}
+
+/// The result of a [`HashJob`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct HashResult {
+    pub is_right: bool,
+    pub made: Option<PasswordHash>,
 }

@@ -6,56 +6,70 @@
 //! or read a clock, and it derives all randomness from its seed. This module may depend on `consensus`, `chat`,
 //! `protocol::wire` and the data types of `storage::log`.
 //!
+//! A feature is a type with private state, such as `files::FileService`. The node routes inputs to it with a
+//! `context::Context`, through which it reads the `view` and adds to the `output`.
+//!
 //! Suggested reading order:
 //!
-//! - `interface`: inputs and effects.
+//! - `interface`, `driver`: inputs and effects, and the other calls of the event loop.
 //! - This file: one iteration.
-//! - `connections`: per-client state.
-//! - `requests`, `commands`: client requests.
-//! - `identity`: authentication and authorization.
-//! - `accounts`, `rooms`, `search`, `alerts`, `inbox`, `members`: requests on these topics.
-//! - `continuity`: what clients learn about new servers and a restored history.
+//! - `view`, `output`, `context`: what features share. `view` has authentication and authorization.
+//! - `connections`, `sessions`: per-client state.
+//! - `requests`, `queries`, `commands`: client requests.
+//! - `proposer`: what the leader adds.
 //! - `apply`: from a committed entry to acknowledgements and room events.
+//! - [`fanout`]: delivery to subscribers.
 //! - `maintenance`: checkpoints and corruption.
+//!
+//! The features:
+//!
+//! - `accounts`, `rooms`, `search`, `selections`, `alerts`, `inbox`, `members`: requests on these topics.
+//! - `continuity`: what clients learn about new servers and a restored history.
 //! - `backup`: copying the log to a client.
 //! - `files`: uploads, downloads and the copies of files.
 //! - `homes`: ordering by the home of a room, and two-phase commit.
 //! - `history`, `health`: cluster history, and problems to report to operators.
 //! - `presence`: who is connected.
-//! - `proposer`: what the leader adds.
-//! - [`fanout`]: delivery to subscribers.
 
 mod accounts;
 mod alerts;
+mod appender;
 mod apply;
+mod apply_progress;
 mod auth_mode;
 mod availability;
 mod backup;
+mod command_metadata;
 mod commands;
 mod confusables;
 mod connections;
+mod context;
 mod continuity;
-mod effective_config;
+mod counters;
+mod driver;
 mod events;
 mod fairness;
 pub mod fanout;
 mod feature_levels;
 mod files;
+mod fresh_query;
 mod health;
 mod history;
 mod homes;
-mod identity;
 mod inbox;
 mod interface;
+mod lane;
 mod maintenance;
 mod members;
 mod mentions;
 mod metrics;
+mod output;
 mod peers;
 mod presence;
 mod proposer;
 mod queries;
 pub mod rate_limiter;
+mod read_markers;
 mod rejections;
 mod requests;
 mod revocation;
@@ -63,130 +77,68 @@ mod rooms;
 mod search;
 mod secret_proofs;
 mod selections;
+mod sessions;
 mod settings;
+mod stream_keys;
+mod view;
 mod watchers;
 
 pub use crate::types::LogLevel;
-pub use accounts::{HashJob, HashResult};
-pub use identity::BANNED_MESSAGE;
-pub use interface::{Effect, Input, LogEvent, Setup};
+pub use interface::{Effect, HashJob, HashResult, Input, LogEvent, Setup};
 pub(crate) use rejections::CredentialKind;
+pub use revocation::BANNED_MESSAGE;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::chat::State;
-use crate::config::Config;
-use crate::consensus::message::{Datagram, Record, SenderIdentity};
-use crate::consensus::{Cluster, ClusterOutput, ReadPurpose, ReplicaIdentity, ReplicaRole};
+use crate::consensus::message::{Datagram, Record};
+use crate::consensus::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
 use crate::limits;
-use crate::model::{Ack, Membership, Response, SequencedOperation};
+use crate::model::{Ack, ErrorCode, Membership, Response, SequencedOperation, StopAt};
 use crate::protocol::wire::peer::PeerMessage;
-use crate::storage::log::{Append, EventRef, ReadFrom, ReadRequest, ReadResponse};
-use crate::storage::maintenance::RetentionStatus;
-use crate::types::{
-    AccountId, AppendId, BlobBuilder, ConnId, FeatureLevel, GroupId, LogIndex, Now, RoomId, Seq, ServerId, Span, Tick,
-};
+use crate::storage::log::{EventRef, ReadRequest, ReadResponse};
+use crate::types::{ConnId, FeatureLevel, GroupId, LogIndex, Now, ServerId, Tick};
+use context::context;
+use files::propose_file_decision;
+use output::{Output, PendingRead};
+use view::{APPLY_STALL_TIMEOUT, View};
 
 released_paths!(node);
-
-/// A new commit index is normally written together with log records. If no records arrive within this delay, it is
-/// written on its own.
-const COMMIT_WRITE_DELAY: Span = Span::from_ms(30);
-/// A server stops serving clients if it has committed entries to apply but makes no progress for this long, for example
-/// because its disk hangs.
-const APPLY_STALL_TIMEOUT: Span = Span::from_ms(500);
-
-/// The purpose of a pending log read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum PendingRead {
-    /// Entries for another server, either to replicate them or to repair that server's unreadable copy.
-    Follower(ServerId, ReadPurpose, LogIndex),
-    /// Committed entries to apply after a restart.
-    Apply,
-    /// Room events for subscribers. The first field is the fan-out's token for the read.
-    Items(u64, fanout::Channel, ReadFrom),
-    /// A search by the client of this connection.
-    Search(ConnId),
-    /// A step of a request for selected messages, by the client of this connection.
-    Selection(ConnId),
-    /// The event of an inbox item, for the client of this connection.
-    Inbox(ConnId, inbox::EventKey),
-    /// An event whose fingerprint clients have asked about.
-    Check(inbox::EventKey),
-    /// Entries for the backup that the client of this connection makes.
-    Backup(ConnId),
-}
 
 /// One server of the cluster, without its sockets, files and clocks.
 #[derive(Clone, Debug)]
 pub struct Node {
-    /// The configuration as loaded.
-    file: Arc<Config>,
-    /// The effective configuration.
-    config: Arc<Config>,
-    me: ServerId,
-    started: Tick,
-    now: Now,
-    cluster: Cluster,
-    state: State,
-    connections: connections::Connections,
-    fanout: fanout::Fanout,
-    proposer: proposer::Proposer,
-    maintenance: maintenance::MaintenanceState,
-    backups: backup::Backups,
-    /// The retained log range and checkpoints.
-    holdings: RetentionStatus,
-    apply_progress: apply::ApplyProgress,
-    queries: queries::PendingQueries,
-    searches: BTreeMap<ConnId, search::ActiveSearch>,
-    selections: selections::Selections,
-    pending_auth: accounts::PendingAuth,
-    confusables: confusables::Confusables,
-    /// Commands from this server's clients to send to the leader in this iteration.
-    commands: BlobBuilder,
-    /// The metadata that the leader needs to stamp each command in `commands`, in the same order.
-    facts: Vec<proposer::CommandMetadata>,
-    acks: BTreeMap<ConnId, Vec<Ack>>,
-    pending_reads: BTreeMap<u64, PendingRead>,
-    last_read_token: u64,
-    appended: AppendId,
-    persisted: AppendId,
-    commit_logged: LogIndex,
-    /// The number of room events not yet reported to the log writer.
-    unreported_events: usize,
-    /// When to write the commit index even if there are no records.
-    commit_due: Option<Tick>,
-    effects: VecDeque<Effect>,
+    view: View,
+    output: Output,
     /// Whether anything has changed since effects were last gathered.
     dirty: bool,
-    peers: peers::Announcements,
+    stopped: bool,
     /// The leader and quorum status last announced to clients. At startup, a quorum is assumed until the actual status
     /// is known.
     announced: (Option<ServerId>, bool),
-    /// The time at which this server became unable to serve clients, or `None` if it is serving.
-    unavailable_since: Option<Tick>,
     touch_at: Tick,
-    /// Read markers from this server's clients that are not applied yet.
-    read_markers: BTreeMap<(AccountId, RoomId), Seq>,
-    read_markers_due: Option<Tick>,
-    /// The reason why this server has stopped applying entries, if it has. For example, it may be unable to decode an
-    /// entry.
-    halted: Option<String>,
-    stopping: bool,
-    stopped: bool,
+    acks: BTreeMap<ConnId, Vec<Ack>>,
     partial_event: Vec<u8>,
-    counters: metrics::NodeCounters,
-    history: history::HistoryRecorder,
+    accounts: accounts::AccountService,
+    appender: appender::Appender,
+    backups: backup::Backups,
+    continuity: continuity::Continuity,
+    failed_proofs: secret_proofs::FailedProofs,
+    fanout: fanout::Fanout,
+    files: files::FileService,
     health: health::HealthMonitor,
+    history: history::HistoryRecorder,
+    homes: homes::HomeService,
+    inboxes: inbox::Inboxes,
+    maintenance: maintenance::MaintenanceState,
     members: members::MemberRequests,
     presence: presence::Presence,
+    queries: queries::PendingQueries,
+    read_markers: read_markers::PendingMarkers,
+    searches: search::Searches,
+    selections: selections::Selections,
     settings: settings::SettingsMonitor,
-    access: identity::AccessControl,
     watchers: watchers::Watchers,
-    continuity: continuity::Continuity,
-    files: files::FileService,
-    homes: homes::HomeService,
 }
 
 impl Node {
@@ -213,60 +165,35 @@ impl Node {
         let identity = ReplicaIdentity { server: me, directory, boot, replaced };
         let mut cluster = Cluster::start(Arc::clone(&config), identity, recovered, joined, now, seed)?;
         cluster.applied(state.applied());
-        let contact = availability::QuorumContact::new(cluster.commit());
         let mut node = Node {
-            file: Arc::clone(&config),
-            config,
-            me,
-            started: now.tick,
-            now,
-            cluster,
-            confusables: confusables::Confusables::of(&state),
-            state,
-            connections: connections::Connections::default(),
-            fanout: fanout::Fanout::default(),
-            proposer: proposer::Proposer::default(),
-            maintenance: maintenance::MaintenanceState::default(),
-            backups: backup::Backups::default(),
-            holdings: RetentionStatus::default(),
-            apply_progress: apply::ApplyProgress::default(),
-            queries: queries::PendingQueries::default(),
-            pending_auth: accounts::PendingAuth::new(seed),
-            commands: BlobBuilder::default(),
-            facts: Vec::new(),
-            acks: BTreeMap::new(),
-            pending_reads: BTreeMap::new(),
-            last_read_token: 0,
-            appended: AppendId(0),
-            persisted: AppendId(0),
-            commit_logged: LogIndex(0),
-            unreported_events: 0,
-            commit_due: None,
-            effects: VecDeque::new(),
+            view: View::new(config, me, now, cluster, state),
+            output: Output::default(),
             dirty: true,
-            peers: peers::Announcements::default(),
-            announced: (None, true),
-            unavailable_since: Some(now.tick),
-            touch_at,
-            searches: BTreeMap::new(),
-            selections: BTreeMap::new(),
-            read_markers: BTreeMap::new(),
-            read_markers_due: None,
-            halted: None,
-            stopping: false,
             stopped: false,
+            announced: (None, true),
+            touch_at,
+            acks: BTreeMap::new(),
             partial_event: Vec::new(),
-            counters: metrics::NodeCounters::default(),
-            history: history::HistoryRecorder::default(),
+            accounts: accounts::AccountService::new(seed),
+            appender: appender::Appender::default(),
+            backups: backup::Backups::default(),
+            continuity: continuity::Continuity::default(),
+            failed_proofs: secret_proofs::FailedProofs::default(),
+            fanout: fanout::Fanout::default(),
+            files: files::FileService::new(now.tick, seed),
             health: health::HealthMonitor::default(),
+            history: history::HistoryRecorder::default(),
+            homes: homes::HomeService::default(),
+            inboxes: inbox::Inboxes::default(),
+            maintenance: maintenance::MaintenanceState::default(),
             members: members::MemberRequests::default(),
             presence: presence::Presence::default(),
+            queries: queries::PendingQueries::default(),
+            read_markers: read_markers::PendingMarkers::default(),
+            searches: search::Searches::default(),
+            selections: selections::Selections::default(),
             settings: settings::SettingsMonitor::default(),
-            access: identity::AccessControl { contact, ..Default::default() },
             watchers: watchers::Watchers::default(),
-            continuity: continuity::Continuity::default(),
-            files: files::FileService::new(now.tick, seed),
-            homes: homes::HomeService::default(),
         };
         node.refresh_config();
         Ok(node)
@@ -274,7 +201,7 @@ impl Node {
 
     /// Handles one input.
     pub fn step(&mut self, now: Now, input: Input) {
-        self.now = now;
+        self.view.now = now;
         self.dirty = true;
         match input {
             Input::ClientCame(conn, codec, origin) => self.on_client_connected(conn, Some(codec), origin),
@@ -283,191 +210,164 @@ impl Node {
             Input::Client(conn, request) => self.handle_request(conn, request),
             Input::ClientGone(conn) => self.on_client_disconnected(conn),
             Input::LinkUp { server, directory, boot, version } => {
-                self.peers.levels.insert(server, FeatureLevel(version));
-                self.cluster.link_up(now, server, directory, boot);
-                self.send_full_presence(server);
-                self.on_member_link_changed(server);
-                self.on_home_link_changed(server);
+                self.view.peers.levels.insert(server, FeatureLevel(version));
+                self.view.cluster.link_up(now, server, directory, boot);
+                self.presence.send_all(context!(self), server);
+                self.members.on_link_changed(context!(self), server);
+                self.homes.on_link_changed(context!(self), server);
                 self.announce_auth(server, version);
                 self.announce_settings(server, version);
                 if self.announced.0 == Some(server) {
                     // Commands forwarded over the old link may have been lost.
-                    self.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
+                    self.view.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
                 }
             }
             Input::LinkDown { server } => {
-                self.forget_presence(server);
-                self.on_member_link_changed(server);
-                self.on_home_link_changed(server);
-                self.cluster.link_down(now, server);
-                peers::forget_removed(&mut self.peers.levels, &self.config, &self.cluster);
+                self.presence.forget(server);
+                self.members.on_link_changed(context!(self), server);
+                self.homes.on_link_changed(context!(self), server);
+                self.view.cluster.link_down(now, server);
+                peers::forget_removed(&mut self.view.peers.levels, &self.view.config, &self.view.cluster);
             }
-            Input::Heard(server) => self.cluster.link_activity(now, server),
+            Input::Heard(server) => self.view.cluster.link_activity(now, server),
             Input::Peer(from, message) => self.on_peer_message(from, message),
-            Input::Datagram(from, directory, datagram) => self.cluster.datagram(now, from, directory, datagram),
+            Input::Datagram(from, directory, datagram) => self.view.cluster.datagram(now, from, directory, datagram),
             Input::Persisted(id) => {
-                self.persisted = self.persisted.max(id);
+                self.appender.on_persisted(id);
                 self.history.on_write_persisted(now.tick, id);
-                self.cluster.persisted(now, id);
+                self.view.cluster.persisted(now, id);
             }
             Input::Read(response) => self.on_read_result(response),
             Input::Kept(kept) => self.on_maintenance_report(kept),
-            Input::File(report) => self.on_file_report(report),
-            Input::Hashed(ticket, hashed) => self.on_hash_result(ticket, hashed),
+            Input::File(report) => self.files.on_report(context!(self), report),
+            Input::Hashed(ticket, hashed) => {
+                self.accounts.on_hash_result(context!(self), ticket, hashed);
+                self.route_account_changes();
+            }
             Input::Secrets(secrets) => self.replace_secrets(secrets),
             Input::Reload(file) => self.reload(file),
             Input::Timer => self.on_timer(),
             Input::Stop => {
-                self.stopping = true;
-                self.cluster.stop(now);
+                self.view.stopping = true;
+                self.view.cluster.stop(now);
             }
         }
     }
 
     /// Handles an operation from a client. `bytes` is the operation in its log encoding.
     pub fn submit_operation(&mut self, now: Now, conn: ConnId, operation: SequencedOperation<'_>, bytes: &[u8]) {
-        self.now = now;
+        self.view.now = now;
         self.dirty = true;
         self.handle_operation(conn, operation, bytes);
     }
 
     /// Returns the next effect. Drain all effects before the next step.
     pub fn poll(&mut self) -> Option<Effect> {
-        if self.effects.is_empty() && self.dirty {
+        if !self.output.has_effects() && self.dirty {
             self.dirty = false;
             self.run_iteration();
         }
-        self.effects.pop_front()
+        self.output.next_effect()
     }
 
     /// Returns the latest time at which [`Input::Timer`] must be delivered.
     #[must_use]
     pub fn deadline(&self) -> Option<Tick> {
-        if self.dirty || !self.effects.is_empty() || self.apply_progress.has_more() {
-            return Some(self.now.tick);
+        if self.dirty || self.output.has_effects() || self.view.apply_progress.has_more() {
+            return Some(self.view.now.tick);
         }
         let notice =
-            self.unavailable_since.filter(|_| self.announced.1).map(|since| since.after(limits::NO_QUORUM_NOTICE));
+            self.view.unavailable_since.filter(|_| self.announced.1).map(|since| since.after(limits::NO_QUORUM_NOTICE));
         let stuck = self
+            .view
             .apply_progress
             .stuck_since()
-            .filter(|_| self.unavailable_since.is_none())
+            .filter(|_| self.view.unavailable_since.is_none())
             .map(|since| since.after(APPLY_STALL_TIMEOUT));
-        let proposer_deadline =
-            self.proposer.deadline(&self.config, &self.state, &self.holdings).filter(|_| self.cluster.can_propose());
-        let touch = (self.connections.sessions().next().is_some()).then_some(self.touch_at);
+        let proposer_deadline = self
+            .output
+            .proposer
+            .deadline(&self.view.config, &self.view.state, &self.view.holdings)
+            .filter(|_| self.view.cluster.can_propose());
+        let touch = (self.view.connections.sessions().next().is_some()).then_some(self.touch_at);
         let all = [
-            self.cluster.deadline(),
-            self.connections.deadline(),
+            self.view.cluster.deadline(),
+            self.view.connections.deadline(),
             proposer_deadline,
             stuck,
             self.maintenance.deadline(),
             self.backups.deadline(),
-            self.files_deadline(),
-            self.homes_deadline(),
+            self.files.deadline(&self.view),
+            self.homes.deadline(&self.view),
             self.queries.deadline(),
             self.continuity.deadline(),
-            self.pending_auth.deadline(),
+            self.accounts.deadline(),
             notice,
             touch,
-            self.read_markers_due,
-            self.presence_due(),
-            self.access.streams.deadline(self.now),
+            self.read_markers.deadline(),
+            self.presence.deadline(&self.view),
+            self.output.streams.deadline(self.view.now),
         ];
         all.into_iter().flatten().min()
     }
 
-    /// Returns the next complete encoded events for a connection. The caller sends as much as it can, and then calls
-    /// [`Node::consume_delivery`]. If this returns `None`, wait for [`Effect::Deliver`] before calling it again.
-    pub fn next_delivery(&mut self, conn: ConnId) -> Option<&[u8]> {
-        self.fanout.offer(conn);
-        // This may have queued a log read.
-        self.dirty |= self.fanout.has_work();
-        self.fanout.offered()
-    }
-
-    /// Records that the connection consumed `n` bytes of what [`Node::next_delivery`] returned. Returns the remainder
-    /// of a partly consumed event, which the connection must send before anything else.
-    pub fn consume_delivery(&mut self, conn: ConnId, n: usize) -> &[u8] {
-        self.partial_event.clear();
-        self.fanout.consume(conn, n, &mut self.partial_event);
-        // A subscription may have ended.
-        self.dirty |= self.fanout.has_work();
-        &self.partial_event
-    }
-
-    /// Returns whether the connection's next request can be accepted now. If not, check again in the next iteration.
-    #[must_use]
-    pub fn accepts_commands(&self, conn: ConnId, max_pending: usize) -> bool {
-        let is_leader = self.cluster.role() == ReplicaRole::Leader;
-        self.connections.has_capacity(conn, max_pending)
-            && (!is_leader || self.proposer.has_capacity(limits::HELD_BYTES_MAX / 2))
-    }
-
-    /// Returns this server's identity for datagrams and handshakes.
-    #[must_use]
-    pub fn sender(&self) -> SenderIdentity {
-        self.cluster.sender()
-    }
-
-    /// Returns the replicated state.
-    #[must_use]
-    pub fn state(&self) -> &State {
-        &self.state
-    }
-
-    /// Returns the consensus state, including the replicated log.
-    #[must_use]
-    pub fn cluster(&self) -> &Cluster {
-        &self.cluster
-    }
-
     fn on_peer_message(&mut self, from: ServerId, message: PeerMessage) {
-        let now = self.now;
+        let now = self.view.now;
         match message {
             PeerMessage::Cluster(message) => {
-                self.apply_progress.on_cluster_message(&message);
-                self.cluster.message(now, from, message);
+                self.view.apply_progress.on_cluster_message(&message);
+                self.view.cluster.message(now, from, message);
             }
             PeerMessage::Forward { group, term, commands } => {
-                self.cluster.link_activity(now, from);
-                if group == GroupId::ROOT && self.accepts_forwarded(term, &commands) {
-                    self.cluster.forwarded(now, from);
-                    let level = self.state.level();
-                    commands.into_iter().for_each(|command| self.proposer.enqueue_forwarded(from, command, level));
+                self.view.cluster.link_activity(now, from);
+                if group == GroupId::ROOT && self.output.proposer.accepts_forwarded(&self.view.cluster, term, &commands)
+                {
+                    self.view.cluster.forwarded(now, from);
+                    let level = self.view.state.level();
+                    commands
+                        .into_iter()
+                        .for_each(|command| self.output.proposer.enqueue_forwarded(from, command, level));
                 } else {
-                    let rejection = PeerMessage::ForwardRefused { group, term: self.cluster.term() };
-                    self.effects.push_back(Effect::Peer(from, rejection));
+                    let rejection = PeerMessage::ForwardRefused { group, term: self.view.cluster.term() };
+                    self.output.emit(Effect::Peer(from, rejection));
                 }
             }
             PeerMessage::ForwardRefused { .. } => {
-                self.cluster.link_activity(now, from);
-                self.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
+                self.view.cluster.link_activity(now, from);
+                self.view.connections.schedule_resend_all(now.tick.after(connections::RESEND_DELAY));
             }
             PeerMessage::ChangeMembers { token, base, change, author } => {
-                self.on_member_change((from, token), base, &change, &author)
+                self.members.on_change(context!(self), &mut self.files, (from, token), base, &change, &author)
             }
-            PeerMessage::MembersChanged { token, result } => self.on_member_change_result(from, token, result),
-            PeerMessage::Heartbeat(heartbeat) => self.cluster.link_heartbeat(now, from, heartbeat),
-            PeerMessage::Presence { is_all, here, gone } => self.on_presence(from, is_all, here, &gone),
-            PeerMessage::File(message) => self.on_file_message(from, message),
-            PeerMessage::Home(message) => self.on_home_message(from, message),
+            PeerMessage::MembersChanged { token, result } => {
+                self.members.on_change_result(context!(self), from, token, result)
+            }
+            PeerMessage::Heartbeat(heartbeat) => self.view.cluster.link_heartbeat(now, from, heartbeat),
+            PeerMessage::Presence { is_all, here, gone } => self.presence.on_message(from, is_all, here, &gone),
+            PeerMessage::File(message) => self.files.on_message(context!(self), from, message),
+            PeerMessage::Home(message) => {
+                self.view.cluster.link_activity(now, from);
+                self.homes.on_message(context!(self), from, message);
+            }
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
         }
     }
 
     fn on_timer(&mut self) {
-        let now = self.now;
-        self.cluster.timer(now);
+        let now = self.view.now;
+        self.view.cluster.timer(now);
         self.retry_queries();
-        self.retry_held_subscriptions();
-        self.retry_account_changes();
-        self.retry_failed_reads();
+        for ((conn, room), (id, from)) in self.continuity.take_due_subscriptions(now.tick) {
+            self.handle_subscribe(conn, id, room, from, StopAt::Forever);
+        }
+        self.accounts.retry_changes(context!(self));
+        self.route_account_changes();
+        self.maintenance.retry_failed_reads(context!(self));
         self.retry_due();
-        self.propose_read_markers();
+        self.read_markers.propose(context!(self));
         if now.tick >= self.touch_at {
-            self.touch_at = now.tick.after(self.config.chat.touch_interval);
+            self.touch_at = now.tick.after(self.view.config.chat.touch_interval);
             self.touch();
         }
     }
@@ -478,14 +378,14 @@ impl Node {
         let mut records = Vec::new();
         let mut iteration = Iteration::default();
         loop {
-            self.advance_homes();
-            self.route_commands();
-            let mut quiet = !self.run_proposer();
-            quiet &= !self.advance_membership();
-            quiet &= !self.admit_with_files();
-            quiet &= !self.propose_file_decision();
-            quiet &= !self.propose_home_setup();
-            while let Some(output) = self.cluster.poll() {
+            self.homes.advance(context!(self));
+            self.output.route_commands(&self.view);
+            let mut quiet = !self.output.proposer.propose_pending(&mut self.view);
+            quiet &= !self.members.advance(context!(self), &mut self.files);
+            quiet &= !self.files.admit_directory(context!(self));
+            quiet &= !propose_file_decision(context!(self));
+            quiet &= !self.homes.propose_setup(context!(self));
+            while let Some(output) = self.view.cluster.poll() {
                 quiet = false;
                 self.on_cluster_output(output, &mut records, &mut iteration);
             }
@@ -496,42 +396,35 @@ impl Node {
             }
         }
         self.enforce_access();
-        self.update_metrics();
-        self.update_history();
-        self.update_health();
-        self.update_settings();
-        self.send_presence_changes();
+        self.output.counters.update(self.view.now.tick, &self.view.cluster);
+        self.history.update(context!(self));
+        self.health.update(context!(self));
+        self.settings.update(context!(self));
+        self.presence.send_changes(context!(self));
         self.announce_leader();
-        self.notify_watchers();
-        self.unreported_events += iteration.refs.len();
-        self.append(records);
+        self.watchers.notify(context!(self));
+        self.append(records, iteration.refs.len());
         if !iteration.refs.is_empty() {
-            self.effects.push_back(Effect::Index(std::mem::take(&mut iteration.refs)));
+            self.output.emit(Effect::Index(std::mem::take(&mut iteration.refs)));
         }
         // Some queries read the log, whose reader must know this iteration's events first.
         self.complete_ready_queries();
         self.issue_maintenance_jobs();
-        self.issue_backup_reads();
-        self.effects.append(&mut iteration.deferred);
-        self.advance_continuity();
-        self.advance_files();
-        let has_waiting_inboxes = self.continue_inboxes();
+        self.backups.issue_reads(context!(self), &mut self.maintenance);
+        self.output.emit_all(iteration.deferred);
+        self.continuity.advance(context!(self));
+        self.files.advance(context!(self));
+        let has_waiting_inboxes = self.inboxes.advance(context!(self), &mut self.watchers);
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);
         }
         self.deliver();
         // Handling a response may have queued another command.
-        self.dirty = !self.commands.is_empty() || has_waiting_inboxes || self.members.has_work();
-        if self.stopping && !self.stopped && self.cluster.stopped(self.now) {
+        self.dirty = self.output.has_commands() || has_waiting_inboxes || self.members.has_work();
+        if self.view.stopping && !self.stopped && self.view.cluster.stopped(self.view.now) {
             self.stopped = true;
-            self.effects.push_back(Effect::Stopped);
+            self.output.emit(Effect::Stopped);
         }
-    }
-
-    fn run_proposer(&mut self) -> bool {
-        let agreed = (self.common_level(), self.auth_to_replicate(), self.unrecorded_settings());
-        let (config, cluster) = (&self.config, &mut self.cluster);
-        self.proposer.propose_pending(self.now, config, cluster, &self.state, &self.holdings, agreed)
     }
 
     fn on_cluster_output(&mut self, output: ClusterOutput, records: &mut Vec<Record>, iteration: &mut Iteration) {
@@ -542,114 +435,86 @@ impl Node {
             ClusterOutput::Datagram(datagram) => {
                 if let Datagram::Heartbeat(heartbeat) = &datagram {
                     let heartbeat_for = |server| Effect::Peer(server, PeerMessage::Heartbeat(heartbeat.clone()));
-                    iteration.deferred.extend(self.cluster.links().map(heartbeat_for));
+                    iteration.deferred.extend(self.view.cluster.links().map(heartbeat_for));
                 }
                 iteration.deferred.push_back(Effect::Datagram(datagram));
             }
             ClusterOutput::Record(record) => records.push(record),
             ClusterOutput::ReadEntries { follower, purpose, from, to, bytes_max } => {
-                let token = self.register_read(PendingRead::Follower(follower, purpose, from));
+                let token = self.output.register_read(PendingRead::Follower(follower, purpose, from));
                 let group = GroupId::ROOT;
                 let request = ReadRequest::Entries { token, group, from, to, bytes_max };
                 iteration.deferred.push_back(Effect::Read(request));
             }
             ClusterOutput::ReadDone { token, index } => self.on_read_index(token, index),
             ClusterOutput::LeaderChanged => self.leader_changed(),
-            ClusterOutput::Event { level, text } => self.effects.push_back(Effect::Event(LogEvent { level, text })),
-            ClusterOutput::ReadCheckpoint { follower, id, offset } => {
-                self.read_checkpoint_chunk(maintenance::ChunkRecipient::Follower(follower), id, offset)
-            }
+            ClusterOutput::Event { level, text } => self.output.emit(Effect::Event(LogEvent { level, text })),
+            ClusterOutput::ReadCheckpoint { follower, id, offset } => self.maintenance.read_checkpoint_chunk(
+                context!(self),
+                maintenance::ChunkRecipient::Follower(follower),
+                id,
+                offset,
+            ),
             ClusterOutput::StoreCheckpoint { id, offset, bytes } => self.store_checkpoint_chunk(id, offset, bytes),
-            ClusterOutput::Renounce(text) => self.effects.push_back(Effect::Renounce(text)),
+            ClusterOutput::Renounce(text) => self.output.emit(Effect::Renounce(text)),
             ClusterOutput::ServersChanged => {
                 self.refresh_config();
-                peers::forget_removed(&mut self.peers.levels, &self.config, &self.cluster);
+                peers::forget_removed(&mut self.view.peers.levels, &self.view.config, &self.view.cluster);
             }
-            ClusterOutput::Removed(text) => self.effects.push_back(Effect::Removed(text)),
-            ClusterOutput::Misconfigured(text) => self.effects.push_back(Effect::Misconfigured(text)),
+            ClusterOutput::Removed(text) => self.output.emit(Effect::Removed(text)),
+            ClusterOutput::Misconfigured(text) => self.output.emit(Effect::Misconfigured(text)),
         }
     }
 
-    fn append(&mut self, records: Vec<Record>) {
-        let commit = self.cluster.commit();
-        if records.is_empty() {
-            // The commit index is normally written with records. It is written alone only after a delay, so that a
-            // single message does not wake the writer twice.
-            if commit == self.commit_logged {
-                return;
-            }
-            let due = *self.commit_due.get_or_insert(self.now.tick.after(COMMIT_WRITE_DELAY));
-            if self.now.tick < due {
-                return;
-            }
-            // Wait while an earlier append is in flight. Otherwise commit-only appends would pile up if the disk hangs.
-            if self.persisted < self.appended {
-                self.commit_due = Some(self.now.tick.after(COMMIT_WRITE_DELAY));
-                return;
-            }
+    fn append(&mut self, records: Vec<Record>, events: usize) {
+        let now = self.view.now.tick;
+        let Some(append) = self.appender.next(now, self.view.cluster.commit(), records, events) else { return };
+        self.view.cluster.appended(append.id);
+        if append.sync {
+            self.history.on_write_started(now, append.id);
         }
-        self.commit_due = None;
-        self.commit_logged = commit;
-        self.appended = self.appended.next();
-        let sync = !records.is_empty();
-        let append = Append {
-            id: self.appended,
-            records,
-            commits: vec![(GroupId::ROOT, commit)],
-            sync,
-            items: std::mem::take(&mut self.unreported_events),
-        };
-        self.cluster.appended(self.appended);
-        if sync {
-            self.history.on_write_started(self.now.tick, self.appended);
-        }
-        self.effects.push_back(Effect::Append(append));
+        self.output.emit(Effect::Append(append));
     }
 
-    fn register_read(&mut self, read: PendingRead) -> u64 {
-        self.last_read_token += 1;
-        self.pending_reads.insert(self.last_read_token, read);
-        self.last_read_token
+    fn reply(&mut self, conn: ConnId, response: Response) {
+        context!(self).reply(conn, response);
+    }
+
+    fn reject(&mut self, conn: ConnId, id: u64, code: ErrorCode) {
+        context!(self).reject(conn, id, code);
     }
 
     fn on_read_result(&mut self, response: ReadResponse) {
-        let Some(read) = self.pending_reads.remove(&response.token()) else {
+        let Some(read) = self.output.finish_read(response.token()) else {
             return;
         };
         match (read, response) {
             (read, ReadResponse::Damaged { holes, what, .. }) => self.on_read_failed(read, &holes, what),
             (PendingRead::Follower(follower, purpose, _), ReadResponse::Entries { from, entries, .. }) => {
-                self.cluster.entries_read(self.now, follower, purpose, from, entries);
+                self.view.cluster.entries_read(self.view.now, follower, purpose, from, entries);
             }
             (PendingRead::Apply, ReadResponse::Entries { entries, .. }) => {
-                self.apply_progress.on_entries_read(self.now.tick, entries)
+                self.view.apply_progress.on_entries_read(self.view.now.tick, entries)
             }
             (PendingRead::Items(token, channel, from), ReadResponse::Items { start, before, items, .. }) => {
                 self.on_events_read((token, channel, from), (start, before), &items)
             }
             (PendingRead::Backup(conn), ReadResponse::Entries { entries, .. }) => {
-                self.on_backup_entries(conn, &entries)
+                self.backups.on_entries(context!(self), conn, &entries)
             }
             (PendingRead::Search(conn), ReadResponse::Found { found, next, .. }) => {
-                self.on_search_results(conn, &found, next)
+                self.searches.on_results(context!(self), conn, &found, next)
             }
-            (PendingRead::Inbox(conn, key), ReadResponse::Items { start, items, .. }) => {
-                self.on_inbox_read(conn, key, Some(&items[..]).filter(|items| start > key.1 || !items.is_empty()))
-            }
-            (PendingRead::Selection(conn), response) => self.on_selection_read(conn, Some(response)),
-            (PendingRead::Check(key), response) => self.on_check_read(key, Some(&response)),
+            (PendingRead::Inbox(conn, key), ReadResponse::Items { start, items, .. }) => self.inboxes.on_read(
+                context!(self),
+                conn,
+                key,
+                Some(&items[..]).filter(|items| start > key.1 || !items.is_empty()),
+            ),
+            (PendingRead::Selection(conn), response) => self.selections.on_read(context!(self), conn, Some(response)),
+            (PendingRead::Check(key), response) => self.continuity.on_check_read(context!(self), key, Some(&response)),
             (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }
-    }
-
-    fn log_event(&mut self, level: LogLevel, text: String) {
-        self.effects.push_back(Effect::Event(LogEvent { level, text }));
-    }
-
-    fn reply(&mut self, conn: ConnId, response: Response) {
-        self.counters.count_response(&response, self.is_native(conn));
-        self.track_rejection(conn, &response);
-        self.effects.push_back(Effect::Reply(conn, response));
     }
 
     /// Emits the fan-out's effects: log reads, ended subscriptions, and connections with something to send.
@@ -662,33 +527,21 @@ impl Node {
         }
         let ready = self.fanout.drain_ready();
         if !ready.is_empty() {
-            self.effects.push_back(Effect::Deliver(ready));
+            self.output.emit(Effect::Deliver(ready));
         }
     }
 
     fn leader_changed(&mut self) {
-        self.counters.leader_changes += 1;
-        self.on_member_leader_changed();
-        if self.cluster.role() != ReplicaRole::Leader {
-            self.proposer.close();
+        self.output.counters.leader_changes += 1;
+        self.members.on_leader_changed(context!(self));
+        if self.view.cluster.role() != ReplicaRole::Leader {
+            self.output.proposer.close();
         }
-        if self.cluster.leader().is_some() {
+        if self.view.cluster.leader().is_some() {
             // Commands may have been lost if they were sent to the previous leader, or dropped while there was no
             // leader.
-            self.notify_submitters();
+            self.homes.notify_submitters(context!(self));
             self.request_resend_from_all();
-        }
-    }
-
-    fn request_resend_from_all(&mut self) {
-        self.connections.schedule_resend_all(self.now.tick);
-        self.retry_due();
-    }
-
-    /// Sends resend requests to the clients whose deadline has passed.
-    fn retry_due(&mut self) {
-        while let Some(conn) = self.connections.pop_due(self.now.tick) {
-            self.request_resend(conn);
         }
     }
 }

@@ -5,15 +5,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::Effect;
+use super::context::Context;
 use super::feature_levels::ACCOUNTS_LEVEL;
-use super::{Effect, Node};
+use super::view::View;
 use crate::chat::Room;
 use crate::chat::authorization::Permission;
 use crate::limits;
-use crate::model::{Privacy, Response, UserInfo};
+use crate::model::{Name, Privacy, Response, UserInfo};
 use crate::protocol::Codec;
 use crate::protocol::wire::peer::PeerMessage;
-use crate::types::{ConnId, ServerId, SessionId, Tick};
+use crate::types::{ConnId, RoomId, ServerId, SessionId, Tick};
 use crate::util::ordered_table::OrderedTable;
 
 /// A set of case-folded usernames.
@@ -53,55 +55,40 @@ impl Presence {
         }
         [before, name]
     }
-}
 
-impl Node {
     /// Returns when the next presence update must be sent.
-    pub(super) fn presence_due(&self) -> Option<Tick> {
-        (!self.connections.presence_changes.is_empty()).then_some(self.presence.next_update)
+    pub fn deadline(&self, view: &View) -> Option<Tick> {
+        (!view.connections.presence_changes.is_empty()).then_some(self.next_update)
     }
 
-    pub(super) fn send_presence_changes(&mut self) {
-        let now = self.now.tick;
-        if self.presence_due().is_none_or(|at| now < at) {
+    pub fn send_changes(&mut self, cx: &mut Context<'_>) {
+        let now = cx.now.tick;
+        if self.deadline(cx).is_none_or(|at| now < at) {
             return;
         }
-        self.presence.next_update = now.after(limits::PRESENCE_BATCH_DELAY);
+        self.next_update = now.after(limits::PRESENCE_BATCH_DELAY);
         let mut changed = Names::new();
-        for session in std::mem::take(&mut self.connections.presence_changes) {
-            let name = self.local_session_name(session);
-            changed.extend(self.presence.count(session, name).into_iter().flatten());
+        for session in cx.take_presence_changes() {
+            let name = local_session_name(cx, session);
+            changed.extend(self.count(session, name).into_iter().flatten());
         }
-        let (here, gone): (Vec<_>, Vec<_>) =
-            changed.into_iter().partition(|name| self.presence.local_counts.contains_key(name));
+        let (here, gone): (Vec<_>, Vec<_>) = changed.into_iter().partition(|name| self.local_counts.contains_key(name));
         let message = PeerMessage::Presence { is_all: false, here, gone };
-        let links: Vec<ServerId> = self.cluster.links().filter(|server| self.supports_presence(*server)).collect();
-        self.effects.extend(links.into_iter().map(|server| Effect::Peer(server, message.clone())));
-    }
-
-    /// Returns the name of a session if it is connected to this server.
-    fn local_session_name(&self, session: SessionId) -> Option<Arc<str>> {
-        self.connections.conn_of_session(session)?;
-        self.state.session(session).map(|session| Arc::clone(&session.name.folded))
-    }
-
-    /// Returns whether that server's binary supports presence.
-    fn supports_presence(&self, server: ServerId) -> bool {
-        self.peers.levels.get(&server).is_some_and(|level| *level >= ACCOUNTS_LEVEL)
+        let links: Vec<ServerId> = cx.cluster.links().filter(|server| supports_presence(cx, *server)).collect();
+        cx.output.emit_all(links.into_iter().map(|server| Effect::Peer(server, message.clone())));
     }
 
     /// Sends the names of all local users over a new link.
-    pub(super) fn send_full_presence(&mut self, server: ServerId) {
-        self.presence.remote.remove(&server);
-        if self.supports_presence(server) {
-            let here = self.presence.local_counts.keys().cloned().collect();
-            self.effects
-                .push_back(Effect::Peer(server, PeerMessage::Presence { is_all: true, here, gone: Vec::new() }));
+    pub fn send_all(&mut self, cx: &mut Context<'_>, server: ServerId) {
+        self.remote.remove(&server);
+        if supports_presence(cx, server) {
+            let here = self.local_counts.keys().cloned().collect();
+            cx.output.emit(Effect::Peer(server, PeerMessage::Presence { is_all: true, here, gone: Vec::new() }));
         }
     }
 
-    pub(super) fn on_presence(&mut self, from: ServerId, is_all: bool, here: Vec<Arc<str>>, gone: &[Arc<str>]) {
-        let names = self.presence.remote.entry(from).or_default();
+    pub fn on_message(&mut self, from: ServerId, is_all: bool, here: Vec<Arc<str>>, gone: &[Arc<str>]) {
+        let names = self.remote.entry(from).or_default();
         if is_all {
             names.clear();
         }
@@ -115,18 +102,26 @@ impl Node {
         }
     }
 
-    pub(super) fn forget_presence(&mut self, server: ServerId) {
-        self.presence.remote.remove(&server);
+    pub fn forget(&mut self, server: ServerId) {
+        self.remote.remove(&server);
+    }
+
+    pub fn list_room_users(&mut self, cx: &mut Context<'_>, conn: ConnId, id: u64, room: RoomId) {
+        let (users, away) = match cx.room_for(conn, room) {
+            Ok(found) => found.map(|room| self.members_by_presence(cx, conn, room)).unwrap_or_default(),
+            Err(code) => return cx.reject(conn, id, code),
+        };
+        cx.reply(conn, Response::Who { id, users, away });
     }
 
     /// Returns a room's members as two lists: online and offline.
-    pub(super) fn members_by_presence(&self, conn: ConnId, room: &Room) -> (Vec<String>, Vec<String>) {
+    fn members_by_presence(&self, view: &View, conn: ConnId, room: &Room) -> (Vec<String>, Vec<String>) {
         // Protocol version 1 has a single list of everyone who has joined.
-        if self.connections.get(conn).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
-            return (self.state.users_in(room.id), Vec::new());
+        if view.connections.get(conn).is_some_and(|connection| connection.codec == Some(Codec::Native(1))) {
+            return (view.state.users_in(room.id), Vec::new());
         }
-        let ((mut here, mut away), is_connected) = (self.online_members(room), self.connection_check());
-        for name in self.absent_members(room) {
+        let ((mut here, mut away), is_connected) = (self.online_members(view, room), self.connection_check(view));
+        for name in absent_members(view, room) {
             // Clients follow a direct message without joining it.
             if room.privacy() == Privacy::Direct && is_connected(&name.folded) { &mut here } else { &mut away }
                 .push(name.shown.to_string());
@@ -135,10 +130,11 @@ impl Node {
     }
 
     /// Returns the users who have joined a room as two lists: online and offline.
-    pub(super) fn online_members(&self, room: &Room) -> (Vec<String>, Vec<String>) {
+    pub fn online_members(&self, view: &View, room: &Room) -> (Vec<String>, Vec<String>) {
         // Servers of earlier releases do not report presence.
-        let is_complete = self.cluster.peer_statuses().all(|peer| !peer.is_here || self.supports_presence(peer.server));
-        let (is_connected, mut here, mut away) = (self.connection_check(), Vec::new(), Vec::new());
+        let is_complete =
+            view.cluster.peer_statuses().all(|peer| !peer.is_here || supports_presence(view, peer.server));
+        let (is_connected, mut here, mut away) = (self.connection_check(view), Vec::new(), Vec::new());
         for (folded, shown) in room.user_names().take(limits::WHO_USERS_MAX) {
             if !is_complete || is_connected(folded) { &mut here } else { &mut away }.push(shown.to_string());
         }
@@ -146,43 +142,60 @@ impl Node {
     }
 
     /// Returns a function that says whether a case-folded name has a session at this server or a reachable one.
-    fn connection_check(&self) -> impl Fn(&str) -> bool {
+    fn connection_check(&self, view: &View) -> impl Fn(&str) -> bool {
         let uncounted: Names =
-            self.connections.presence_changes.iter().filter_map(|session| self.local_session_name(*session)).collect();
-        let alive = self.cluster.peer_statuses().filter(|peer| peer.is_here);
-        let others: Vec<&Names> = alive.filter_map(|peer| self.presence.remote.get(&peer.server)).collect();
+            view.connections.presence_changes.iter().filter_map(|session| local_session_name(view, *session)).collect();
+        let alive = view.cluster.peer_statuses().filter(|peer| peer.is_here);
+        let others: Vec<&Names> = alive.filter_map(|peer| self.remote.get(&peer.server)).collect();
         move |folded: &str| {
-            self.presence.local_counts.contains_key(folded)
+            self.local_counts.contains_key(folded)
                 || uncounted.contains(folded)
                 || others.iter().any(|names| names.contains(folded))
         }
     }
 
     /// Sends one page of the user directory. Only users who are logged in may read it.
-    pub(super) fn list_users(&mut self, conn: ConnId, id: u64, after: &str) {
-        if self.reject_if_stale(conn, id) {
-            return;
-        }
-        if let Err(code) = self.authorize(conn, Permission::ManageOwnAccount) {
-            return self.reject(conn, id, code);
+    pub fn list_users(&mut self, cx: &mut Context<'_>, conn: ConnId, id: u64, after: &str) {
+        if let Err(code) = cx.authorize(conn, Permission::ManageOwnAccount) {
+            return cx.reject(conn, id, code);
         }
         let mut users: Vec<UserInfo> = {
-            let is_connected = self.connection_check();
-            let names = self.state.accounts().after(after).filter(|it| !it.is_suspended).map(|it| &it.name);
+            let is_connected = self.connection_check(cx);
+            let names = cx.state.accounts().after(after).filter(|it| !it.is_suspended).map(|it| &it.name);
             let users = names.map(|name| UserInfo { name: name.shown.to_string(), online: is_connected(&name.folded) });
             users.take(limits::ACCOUNTS_PER_PAGE + 1).collect()
         };
         let more = users.len() > limits::ACCOUNTS_PER_PAGE;
         users.truncate(limits::ACCOUNTS_PER_PAGE);
-        self.reply(conn, Response::Users { id, users, more });
+        cx.reply(conn, Response::Users { id, users, more });
     }
 
     /// Returns the names of the users connected to the given server, as far as this server knows.
-    #[must_use]
-    pub fn present(&self, at: ServerId) -> Vec<Arc<str>> {
-        if at == self.me {
-            return self.presence.local_counts.keys().cloned().collect();
+    pub fn present(&self, view: &View, at: ServerId) -> Vec<Arc<str>> {
+        if at == view.me {
+            return self.local_counts.keys().cloned().collect();
         }
-        self.presence.remote.get(&at).into_iter().flatten().cloned().collect()
+        self.remote.get(&at).into_iter().flatten().cloned().collect()
     }
+}
+
+/// Returns the name of a session if it is connected to this server.
+fn local_session_name(view: &View, session: SessionId) -> Option<Arc<str>> {
+    view.connections.conn_of_session(session)?;
+    view.state.session(session).map(|session| Arc::clone(&session.name.folded))
+}
+
+/// Returns whether that server's binary supports presence.
+fn supports_presence(view: &View, server: ServerId) -> bool {
+    view.peers.levels.get(&server).is_some_and(|level| *level >= ACCOUNTS_LEVEL)
+}
+
+/// Returns the members of a private room who have not joined it with any session.
+fn absent_members<'a>(view: &'a View, room: &Room) -> Vec<&'a Name> {
+    let joined: BTreeSet<&str> = room.users().collect();
+    let names = room
+        .private_members()
+        .filter_map(|account_id| view.state.accounts().get(account_id))
+        .map(|account| &account.name);
+    names.filter(|name| !joined.contains(&*name.shown)).take(limits::WHO_USERS_MAX).collect()
 }

@@ -4,21 +4,19 @@
 //! increases. On other servers the queue is empty.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
 
+use super::command_metadata::CommandMetadata;
 use super::feature_levels::ACCOUNTS_LEVEL;
+use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
-use crate::chat::{LeaderHomeCommand, ServerHomeCommand, State};
-use crate::config::{Config, Retention, SettingSet};
-use crate::consensus::Cluster;
+use crate::chat::{LeaderHomeCommand, State};
+use crate::config::{Config, Retention};
 use crate::consensus::message::EntryKind;
+use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
-use crate::model::{AuthMode, Operation, SequencedOperation};
 use crate::protocol::wire::{command, entry};
 use crate::storage::maintenance::{RetainedCheckpoint, RetentionStatus};
-use crate::types::{
-    Blob, BlobBuilder, ClientSeq, FeatureLevel, Lamport, LogIndex, Now, ServerId, SessionId, Span, Tick,
-};
+use crate::types::{Blob, BlobBuilder, FeatureLevel, Lamport, LogIndex, Now, ServerId, Span, Term, Tick};
 
 /// The maximum number of name releases and session expiries proposed at once.
 const DUE_MAX: usize = 256;
@@ -41,74 +39,6 @@ pub(super) struct Proposer {
 struct OpenEntry {
     commands: usize,
     bytes: usize,
-}
-
-/// The metadata needed to stamp a command, or several that must stay together in one entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct CommandMetadata {
-    /// The command's session and sequence number, if it belongs to a session.
-    number: Option<(SessionId, ClientSeq)>,
-    /// The highest Lamport time that the client had seen when it sent the command.
-    seen: Lamport,
-    /// Whether the command can share a log entry with other commands.
-    is_batchable: bool,
-    creates_room: bool,
-    /// The number of commands.
-    count: u8,
-}
-
-impl CommandMetadata {
-    pub fn of(command: &Command<'_>) -> CommandMetadata {
-        let head = command.head();
-        let creates_room = matches!(
-            command,
-            Command::Act(SequencedOperation { act: Operation::Create { .. } | Operation::Gather { .. }, .. })
-        );
-        // A new room, session or transaction takes its id from the entry's index, so its command needs its own entry.
-        let (seen, is_batchable) = match command {
-            Command::Open(open) => (open.lamport, false),
-            Command::Account(_) | Command::Server(ServerCommand::Homes(ServerHomeCommand::Prepare(_))) => {
-                (Lamport(0), false)
-            }
-            // These can be expensive, and apply can only pause between entries.
-            Command::Act(operation)
-                if matches!(
-                    operation.act,
-                    Operation::Place { .. } | Operation::Change { .. } | Operation::SetEscalation { .. }
-                ) =>
-            {
-                (operation.head.lamport, false)
-            }
-            Command::Act(operation) => (operation.head.lamport, !creates_room),
-            Command::Server(_) | Command::Leader(_) | Command::Mentioning(_) => {
-                (head.map_or(Lamport(0), |head| head.lamport), true)
-            }
-        };
-        CommandMetadata {
-            number: head.map(|head| (head.session, head.seq)),
-            seen,
-            is_batchable,
-            creates_room,
-            count: 1,
-        }
-    }
-
-    /// Returns whether the command was already applied, and can be skipped. The server that the client is connected to
-    /// finds the outcome in its own state.
-    pub fn is_applied(self, state: &State) -> bool {
-        self.number.is_some_and(|(session, seq)| state.session(session).is_some_and(|session| seq <= session.last))
-    }
-
-    /// Returns the metadata of this command with the header of a home's batch before it.
-    pub fn with_header(self) -> CommandMetadata {
-        CommandMetadata { number: None, count: self.count + 1, ..self }
-    }
-
-    /// Returns the metadata of these commands with one more, or `None` if they cannot share an entry.
-    pub fn followed_by(self, next: CommandMetadata) -> Option<CommandMetadata> {
-        let fits = self.is_batchable && next.is_batchable && usize::from(self.count) < limits::ENTRY_COMMANDS_MAX;
-        fits.then(|| CommandMetadata { seen: self.seen.max(next.seen), count: self.count + 1, ..self })
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -164,23 +94,21 @@ impl Proposer {
         self.enqueue_from(from, command, metadata, level);
     }
 
+    /// Returns whether this server is the leader of `term` and has capacity for commands from another server.
+    pub fn accepts_forwarded(&self, cluster: &Cluster, term: Term, commands: &[Blob]) -> bool {
+        let bytes = commands.iter().map(|command| command.len()).sum();
+        cluster.role() == ReplicaRole::Leader && term == cluster.term() && self.has_capacity(bytes)
+    }
+
     /// Drops the queue after losing leadership. Clients will resend.
     pub fn close(&mut self) {
         *self = Proposer::default();
     }
 
-    /// Proposes as many commands as possible, batched into entries. `supported` is the feature level that all servers
-    /// support, `auth` is the mode to replicate, and `unrecorded` has the settings to record. Returns whether anything
+    /// Proposes as many commands as possible, batched into entries, and then the leader's own. Returns whether anything
     /// was proposed.
-    pub fn propose_pending(
-        &mut self,
-        now: Now,
-        config: &Arc<Config>,
-        cluster: &mut Cluster,
-        state: &State,
-        holdings: &RetentionStatus,
-        (supported, auth, unrecorded): (FeatureLevel, AuthMode, SettingSet),
-    ) -> bool {
+    pub fn propose_pending(&mut self, view: &mut View) -> bool {
+        let (now, config, cluster, state) = (view.now, &view.config, &mut view.cluster, &view.state);
         let start = cluster.term_start();
         if start == LogIndex(0) || state.applied() < start {
             self.stamper = None;
@@ -223,25 +151,8 @@ impl Proposer {
         }
         if cluster.can_propose() && state.applied() >= stamper.proposed {
             stamper.advance_age(now.tick);
-            let settings = settings(config);
-            let mut due = state.due(stamper.stamp.age_ms, DUE_MAX);
-            if state.settings() != settings {
-                due.push(Command::Leader(LeaderCommand::Settings(settings)));
-            }
-            if let Some(index) = trim_due(config.log.retention, holdings, stamper.stamp.age_ms, state) {
-                due.push(Command::Leader(LeaderCommand::Trim { index }));
-            }
-            if state.level() >= ACCOUNTS_LEVEL && state.auth() != auth {
-                due.push(Command::Leader(LeaderCommand::Admit { auth }));
-            }
-            if state.level() >= FeatureLevel::SETTINGS && !unrecorded.is_empty() {
-                due.push(Command::Leader(LeaderCommand::RecordSettings(unrecorded)));
-            }
-            if supported > state.level() {
-                due.push(Command::Leader(LeaderCommand::Raise { level: supported }));
-            }
-            for command in due {
-                stamper.propose(now, cluster, &command);
+            for command in due_commands(view, stamper.stamp.age_ms) {
+                stamper.propose(now, &mut view.cluster, &command);
                 proposed_any = true;
             }
         }
@@ -315,6 +226,30 @@ impl Stamper {
         let lamport = before.lamport.next();
         self.stamp == Stamp { lamport, ..before }
     }
+}
+
+/// Returns the leader-only commands that are due at this log age.
+fn due_commands(view: &View, age_ms: u64) -> Vec<Command<'static>> {
+    let View { config, state, holdings, .. } = view;
+    let (supported, auth, unrecorded) = (view.common_level(), view.auth_to_replicate(), view.unrecorded_settings());
+    let settings = settings(config);
+    let mut due = state.due(age_ms, DUE_MAX);
+    if state.settings() != settings {
+        due.push(Command::Leader(LeaderCommand::Settings(settings)));
+    }
+    if let Some(index) = trim_due(config.log.retention, holdings, age_ms, state) {
+        due.push(Command::Leader(LeaderCommand::Trim { index }));
+    }
+    if state.level() >= ACCOUNTS_LEVEL && state.auth() != auth {
+        due.push(Command::Leader(LeaderCommand::Admit { auth }));
+    }
+    if state.level() >= FeatureLevel::SETTINGS && !unrecorded.is_empty() {
+        due.push(Command::Leader(LeaderCommand::RecordSettings(unrecorded)));
+    }
+    if supported > state.level() {
+        due.push(Command::Leader(LeaderCommand::Raise { level: supported }));
+    }
+    due
 }
 
 /// Returns the maximum total size of the commands in one entry. It is capped at an eighth of a segment, which matters

@@ -5,91 +5,21 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Node;
-use super::accounts::DeferredRequest;
+use super::alerts::{list_alerts, send_notification_settings};
+use super::backup::send_backup_head;
 use super::connections::Caller;
-use super::fairness::ReadSlots;
+use super::context::context;
+use super::continuity::is_beyond_end;
+use super::fairness::{ReadSlots, user_of};
+use super::fresh_query::{FreshQuery, QUERY_RETRY_INTERVAL};
+use super::rooms::room_info;
 use crate::chat::admission;
 use crate::chat::authorization::AUDIT_ROOM;
-use crate::chat::command::{KeyId, OpenCommand};
 use crate::limits;
-use crate::model::{
-    ErrorCode, EventMark, FileRequest, MemberChange, MessageQuery, Name, Response, Search, StartAt, StopAt,
-};
+use crate::model::{ErrorCode, Name, Response, StartAt, StopAt};
 use crate::protocol::Codec;
 use crate::storage::log::ReadFrom;
-use crate::types::{ConnId, Lamport, LogIndex, RoomId, Seq, SessionId, Span, Tick};
-
-/// How long to wait before retrying a query for which no leader could be confirmed.
-pub(super) const QUERY_RETRY_INTERVAL: Span = Span::from_ms(250);
-
-/// A query whose response must reflect everything that was committed when it arrived.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum FreshQuery {
-    Lookup {
-        id: u64,
-        /// The case-folded room name.
-        name: Arc<str>,
-    },
-    Subscribe {
-        id: u64,
-        room: RoomId,
-        from: StartAt,
-        ends: bool,
-    },
-    CheckHistory {
-        id: u64,
-        mark: EventMark,
-    },
-    Attach {
-        session: SessionId,
-        secret: [u8; 16],
-    },
-    /// A request to open a session that the local state does not authorize. The state may be stale, so the request is
-    /// checked again.
-    Open(Box<OpenCommand>),
-    Identify(KeyId),
-    BackupHead {
-        id: u64,
-    },
-    File {
-        id: u64,
-        request: FileRequest,
-    },
-    Account(Box<DeferredRequest>),
-    ChangeMembers {
-        id: u64,
-        base: LogIndex,
-        change: Box<MemberChange>,
-    },
-    Alerts {
-        id: u64,
-        after: (RoomId, Seq),
-        watch: bool,
-    },
-    Inbox {
-        id: u64,
-        from: StartAt,
-        watch: bool,
-    },
-    NotificationSettings {
-        id: u64,
-        room: Option<RoomId>,
-    },
-    Search {
-        id: u64,
-        search: Box<Search>,
-        before: Option<Lamport>,
-    },
-    Messages {
-        id: u64,
-        query: MessageQuery,
-    },
-    Users {
-        id: u64,
-        /// A case-folded name.
-        after: Arc<str>,
-    },
-}
+use crate::types::{ConnId, Lamport, LogIndex, RoomId, Seq, SessionId, Tick};
 
 /// The queries that are waiting for a read index to be confirmed or applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -140,13 +70,13 @@ impl Node {
         let is_audit_log = name == AUDIT_ROOM;
         // Validate the name first, so that a waiting query never stores an oversized name.
         let folded = if is_audit_log { Ok(Name::from(AUDIT_ROOM)) } else { admission::fold_room(name) };
-        if let Err(code) = self.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
+        if let Err(code) = self.view.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
             return self.reject(conn, id, code);
         }
         // An HTTP stream counts as open from this point, even if its room does not exist yet, so revoking its key must
         // close it.
-        if fresh && self.is_http(conn) {
-            self.watch_key(conn);
+        if fresh && self.view.is_http(conn) {
+            context!(self).watch_key(conn);
         }
         match folded {
             Ok(Name { folded: name, .. }) if fresh => self.start_fresh_query(conn, FreshQuery::Lookup { id, name }),
@@ -159,12 +89,13 @@ impl Node {
         let ends = until != StopAt::Forever;
         self.queries.forget_subscribe(conn, room);
         self.continuity.forget_subscribe(conn, room);
-        if let Err(code) = self.authorize_any_read(conn) {
+        if let Err(code) = self.view.authorize_any_read(conn) {
             return self.reject(conn, id, code);
         }
         // A lagging server may not know the newest rooms and events, so catch up before reporting one as missing. Do the
         // same for a hidden private room, because a faster response would reveal that it exists.
-        let is_missing = matches!(self.room_for(conn, room), Ok(None)) || self.is_beyond_end(conn, room, from);
+        let is_missing =
+            matches!(self.view.room_for(conn, room), Ok(None)) || is_beyond_end(&self.view, conn, room, from);
         if until == StopAt::Now || (!ends && is_missing) {
             self.start_fresh_query(conn, FreshQuery::Subscribe { id, room, from, ends });
         } else {
@@ -172,18 +103,13 @@ impl Node {
         }
     }
 
-    /// Resumes an account request once this server has applied everything that is committed.
-    pub(super) fn start_account_query(&mut self, conn: ConnId, request: DeferredRequest) {
-        self.start_fresh_query(conn, FreshQuery::Account(Box::new(request)));
-    }
-
     pub(super) fn start_fresh_query(&mut self, conn: ConnId, query: FreshQuery) {
-        let user = self.user_of(conn);
+        let user = user_of(&self.view, conn);
         // If the quorum has been missing for a long time, waiting would only delay the response.
-        if self.is_quorum_lost() || !self.queries.slots.admits(user) {
+        if self.view.is_quorum_lost() || !self.queries.slots.admits(user) {
             return self.complete_query(conn, query, false);
         }
-        match self.cluster.read(self.now) {
+        match self.view.cluster.read(self.view.now) {
             Some(token) => {
                 self.queries.slots.acquire(token, user);
                 self.queries.unconfirmed.insert(token, (conn, query));
@@ -194,12 +120,12 @@ impl Node {
 
     /// Retries the attach requests that could not be decided, for connections that are still open.
     pub(super) fn retry_queries(&mut self) {
-        if self.queries.retry_at.is_none_or(|at| self.now.tick < at) {
+        if self.queries.retry_at.is_none_or(|at| self.view.now.tick < at) {
             return;
         }
         self.queries.retry_at = None;
         for (conn, (session, secret)) in std::mem::take(&mut self.queries.attach_retries) {
-            if self.connections.get(conn).is_some() {
+            if self.view.connections.get(conn).is_some() {
                 self.start_fresh_query(conn, FreshQuery::Attach { session, secret });
             }
         }
@@ -222,11 +148,11 @@ impl Node {
 
     /// Completes the queries whose read index is applied, or all of them if the quorum is lost.
     pub(super) fn complete_ready_queries(&mut self) {
-        let lost = self.is_quorum_lost();
+        let lost = self.view.is_quorum_lost();
         while let Some(first) = self.queries.confirmed.first_entry()
-            && (lost || first.key().0 <= self.state.applied())
+            && (lost || first.key().0 <= self.view.state.applied())
         {
-            let fresh = first.key().0 <= self.state.applied();
+            let fresh = first.key().0 <= self.view.state.applied();
             let ((_, token), (conn, query)) = first.remove_entry();
             self.queries.slots.release(token);
             self.complete_query(conn, query, fresh);
@@ -234,50 +160,64 @@ impl Node {
     }
 
     fn complete_query(&mut self, conn: ConnId, query: FreshQuery, fresh: bool) {
-        if self.connections.get(conn).is_none() {
+        if self.view.connections.get(conn).is_none() {
+            return;
+        }
+        if query.read_id().is_some_and(|id| self.reject_if_stale(conn, id)) {
             return;
         }
         match query {
-            FreshQuery::Lookup { id, .. } if self.reject_if_stale(conn, id) => {}
-            FreshQuery::Lookup { id, name } => match self.room_named_for(conn, &name) {
+            FreshQuery::Lookup { id, name } => match self.view.room_named_for(conn, &name) {
                 Ok(found) => {
-                    let room = found.map(|room| self.room_info(conn, room));
+                    let room = found.map(|room| room_info(&self.view, conn, room));
                     self.reply(conn, Response::Room { id, room, fresh });
                 }
                 Err(code) => self.reject(conn, id, code),
             },
             FreshQuery::Subscribe { id, room, from, ends }
-                if (fresh || !ends) && self.is_beyond_end(conn, room, from) =>
+                if (fresh || !ends) && is_beyond_end(&self.view, conn, room, from) =>
             {
                 match fresh {
                     true => self.reject(conn, id, ErrorCode::HistoryChanged),
-                    false => self.hold_subscription(conn, id, room, from),
+                    false if self.reject_if_stale(conn, id) => {}
+                    false => self.continuity.hold_subscription(context!(self), conn, id, room, from),
                 }
             }
-            FreshQuery::CheckHistory { id, mark } => self.check_history(conn, id, mark, Some(fresh)),
+            FreshQuery::CheckHistory { id, mark } => {
+                self.continuity.check_history(context!(self), conn, id, mark, Some(fresh));
+            }
             FreshQuery::Subscribe { id, room, from, ends } => self.subscribe(conn, id, room, from, ends, fresh),
-            FreshQuery::Open(open) => match self.authorize_session(conn, &open.key) {
+            FreshQuery::Open(open) => match self.view.authorize_session(conn, &open.key) {
                 Ok(()) => self.open_session(conn, *open),
                 Err(_) if !fresh => self.reject_session(conn, ErrorCode::Busy),
                 Err(code) => self.reject_session(conn, code),
             },
-            FreshQuery::Account(deferred) => self.resume_account_request(*deferred, fresh),
-            FreshQuery::ChangeMembers { id, base, change } => {
-                self.forward_member_change((conn, id), base, change, fresh)
+            FreshQuery::Account(deferred) => {
+                self.accounts.resume(context!(self), *deferred, fresh);
+                self.route_account_changes();
             }
-            FreshQuery::Alerts { id, after, watch } => self.list_alerts(conn, id, after, (watch, fresh)),
-            FreshQuery::Inbox { id, from, watch } => self.read_inbox(conn, id, from, (watch, fresh)),
-            FreshQuery::NotificationSettings { id, room } => self.send_notification_settings(conn, id, room),
-            FreshQuery::Search { id, search, before } => self.search(conn, id, &search, before),
-            FreshQuery::Messages { id, query } => self.select_messages(conn, id, query, fresh),
-            FreshQuery::Users { id, after } => self.list_users(conn, id, &after),
-            FreshQuery::File { id, request } => self.handle_file_request(conn, id, request, Some(fresh)),
-            FreshQuery::BackupHead { id } => self.send_backup_head(conn, id, fresh),
+            FreshQuery::ChangeMembers { id, base, change } => {
+                self.members.forward(context!(self), (conn, id), base, change, fresh)
+            }
+            FreshQuery::Alerts { id, after, watch } => {
+                list_alerts(context!(self), &mut self.watchers, conn, id, after, (watch, fresh))
+            }
+            FreshQuery::Inbox { id, from, watch } => {
+                self.inboxes.start(context!(self), &mut self.watchers, conn, id, from, (watch, fresh))
+            }
+            FreshQuery::NotificationSettings { id, room } => send_notification_settings(context!(self), conn, id, room),
+            FreshQuery::Search { id, search, before } => self.searches.start(context!(self), conn, id, &search, before),
+            FreshQuery::Messages { id, query } => self.selections.start(context!(self), conn, id, query, fresh),
+            FreshQuery::Users { id, after } => self.presence.list_users(context!(self), conn, id, &after),
+            FreshQuery::File { id, request } => {
+                self.files.handle_request(context!(self), conn, id, request, Some(fresh));
+            }
+            FreshQuery::BackupHead { id } => send_backup_head(context!(self), conn, id, fresh),
             FreshQuery::Identify(key) => {
                 let is_http_codec = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));
-                let codec = self.connections.get(conn).map(|connection| connection.codec);
+                let codec = self.view.connections.get(conn).map(|connection| connection.codec);
                 // The HTTP API has not authenticated this client in any other way.
-                if codec.is_some_and(is_http_codec) && self.state.accounts().key(&key).is_none() {
+                if codec.is_some_and(is_http_codec) && self.view.state.accounts().key(&key).is_none() {
                     return self.reject(conn, 0, if fresh { ErrorCode::LoginNeeded } else { ErrorCode::Busy });
                 }
                 self.set_caller(conn, Caller::Key(key));
@@ -291,7 +231,7 @@ impl Node {
                     // This server cannot tell whether the session exists, so retry later. If there is no quorum, the
                     // client has already been notified and tries other servers in the meantime.
                     self.queries.attach_retries.insert(conn, (session, secret));
-                    self.queries.retry_at.get_or_insert(self.now.tick.after(QUERY_RETRY_INTERVAL));
+                    self.queries.retry_at.get_or_insert(self.view.now.tick.after(QUERY_RETRY_INTERVAL));
                 }
             }
         }
@@ -301,7 +241,7 @@ impl Node {
         if self.reject_if_stale(conn, id) {
             return;
         }
-        let known = match self.room_for(conn, room) {
+        let known = match self.view.room_for(conn, room) {
             Ok(found) => found.map(|room| (room.position, room.seq, Arc::clone(&room.name.shown))),
             Err(code) => return self.reject(conn, id, code),
         };
@@ -310,18 +250,18 @@ impl Node {
         if self.fanout.subscriptions_except(conn, room) >= limits::SUBSCRIPTIONS_PER_CONNECTION_MAX {
             return self.reject(conn, id, ErrorCode::Busy);
         }
-        let Some(codec) = self.connections.get(conn).and_then(|connection| connection.codec) else { return };
+        let Some(codec) = self.view.connections.get(conn).and_then(|connection| connection.codec) else { return };
         let from = match from {
             StartAt::Position(at) => ReadFrom::Position(at),
             StartAt::AfterSeq(after) => ReadFrom::AfterSeq(after.min(seq)),
             StartAt::After(lamport) => ReadFrom::Since(lamport, 0),
             StartAt::Time(time_ms) => ReadFrom::Since(Lamport(0), time_ms),
-            StartAt::Ago(ms) => ReadFrom::Since(Lamport(0), self.now.wall_ms.saturating_sub(ms)),
+            StartAt::Ago(ms) => ReadFrom::Since(Lamport(0), self.view.now.wall_ms.saturating_sub(ms)),
             StartAt::Last(0) => ReadFrom::Position(position.next()),
             StartAt::Last(count) => ReadFrom::AfterSeq(Seq(seq.0.saturating_sub(u64::from(count)))),
         };
         let end = ends.then_some(position);
-        self.watch_key(conn);
+        context!(self).watch_key(conn);
         self.fanout.subscribe(conn, (room, codec), from, end, (name, position));
     }
 }

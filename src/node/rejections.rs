@@ -4,11 +4,10 @@
 //! password typed into the wrong field.
 
 use super::rate_limiter::RateLimiter;
-use super::{LogLevel, Node};
+use super::view::View;
 use crate::limits;
 use crate::metrics::MetricsPage;
 use crate::model::{AuthMode, ErrorCode, Response};
-use crate::protocol::Codec;
 use crate::protocol::http::RejectedRequest;
 use crate::types::{ConnId, Network, Origin, Span, Tick};
 
@@ -66,66 +65,49 @@ impl<K: Ord> LogLimiter<K> {
 }
 
 impl Rejections {
+    /// Counts a rejected credential. Returns the line to log, unless the rate limit is exceeded.
+    pub fn record_credential(&mut self, now: Tick, kind: CredentialKind, origin: Option<Origin>) -> Option<String> {
+        self.counts[kind as usize] += 1;
+        let suppressed = self.credential_lines.admit(now, (kind, origin))?;
+        let (kind, source) = (LABELS[kind as usize], origin.map_or("disconnected".to_string(), source));
+        Some(format!("credential rejected: kind={kind} source={source} suppressed={suppressed}"))
+    }
+
+    /// Returns the line to log for a rejected request, unless the rate limit is exceeded.
+    pub fn record_request(&mut self, now: Tick, rejected: &RejectedRequest) -> Option<String> {
+        let (reason, origin) = (rejected.reason(), rejected.origin);
+        let suppressed = self.request_lines.admit(now, (reason.to_string(), origin))?;
+        let (source, details) = (source(origin), rejected.details());
+        Some(format!("request rejected: reason={reason} source={source} suppressed={suppressed} {details}"))
+    }
+
     pub fn write_metrics(&self, page: &mut MetricsPage) {
         let counts = LABELS.into_iter().zip(self.counts);
         page.labeled("counter", "syncnet_credentials_rejected_total", "Rejected credentials.", "kind", counts);
     }
 }
 
-impl Node {
-    /// Records a credential rejection if the response reports one.
-    pub(super) fn track_rejection(&mut self, conn: ConnId, response: &Response) {
-        let (Response::Refused { code, .. } | Response::OpenRefused { code, .. }) = response else { return };
-        let kind = match code {
-            ErrorCode::WrongPassword => CredentialKind::Password,
-            ErrorCode::BadInvitation => CredentialKind::Invitation,
-            ErrorCode::WrongSecret => CredentialKind::SessionSecret,
-            ErrorCode::LoginNeeded if matches!(response, Response::OpenRefused { .. }) || self.has_bad_key(conn) => {
-                CredentialKind::Token
-            }
-            _ => return,
-        };
-        self.record_rejection(kind, self.connections.get(conn).map(|connection| connection.origin));
-    }
+/// Returns the kind of credential that a response rejects, if any.
+pub(super) fn rejected_credential(view: &View, conn: ConnId, response: &Response) -> Option<CredentialKind> {
+    let (Response::Refused { code, .. } | Response::OpenRefused { code, .. }) = response else { return None };
+    let kind = match code {
+        ErrorCode::WrongPassword => CredentialKind::Password,
+        ErrorCode::BadInvitation => CredentialKind::Invitation,
+        ErrorCode::WrongSecret => CredentialKind::SessionSecret,
+        ErrorCode::LoginNeeded if matches!(response, Response::OpenRefused { .. }) || has_bad_key(view, conn) => {
+            CredentialKind::Token
+        }
+        _ => return None,
+    };
+    Some(kind)
+}
 
-    fn has_bad_key(&self, conn: ConnId) -> bool {
-        // On an open cluster, a client with an unknown key is an ordinary guest, except over HTTP.
-        let is_guest = |key| {
-            self.auth() == AuthMode::Open && !self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms)
-        };
-        self.is_http(conn) || self.key_of(conn).is_some_and(|key| !self.is_valid_key(&key) && !is_guest(key))
-    }
-
-    /// Counts a rejection, and logs it unless the rate limit is exceeded. `origin` is `None` if the client has
-    /// disconnected.
-    pub(crate) fn record_rejection(&mut self, kind: CredentialKind, origin: Option<Origin>) {
-        let rejections = &mut self.access.rejections;
-        rejections.counts[kind as usize] += 1;
-        let Some(suppressed) = rejections.credential_lines.admit(self.now.tick, (kind, origin)) else { return };
-        let (kind, source) = (LABELS[kind as usize], origin.map_or("disconnected".to_string(), source));
-        self.log_event(
-            LogLevel::Warn,
-            format!("credential rejected: kind={kind} source={source} suppressed={suppressed}"),
-        );
-    }
-
-    /// Counts a rejected HTTP or WebSocket request, and logs it unless the rate limit is exceeded.
-    pub(crate) fn record_rejected_request(&mut self, now: Tick, rejected: &RejectedRequest) {
-        let (reason, origin) = (rejected.reason(), rejected.origin);
-        self.counters.count_rejection(reason);
-        let Some(suppressed) = self.access.rejections.request_lines.admit(now, (reason.to_string(), origin)) else {
-            return;
-        };
-        let (source, details) = (source(origin), rejected.details());
-        self.log_event(
-            LogLevel::Info,
-            format!("request rejected: reason={reason} source={source} suppressed={suppressed} {details}"),
-        );
-    }
-
-    pub(super) fn is_native(&self, conn: ConnId) -> bool {
-        self.connections.get(conn).is_some_and(|connection| matches!(connection.codec, Some(Codec::Native(_))))
-    }
+fn has_bad_key(view: &View, conn: ConnId) -> bool {
+    // On an open cluster, a client with an unknown key is an ordinary guest, except over HTTP.
+    let is_guest = |key| {
+        view.auth() == AuthMode::Open && !view.state.accounts().is_revoked_or_expired_token(&key, view.now.wall_ms)
+    };
+    view.is_http(conn) || view.key_of(conn).is_some_and(|key| !view.is_valid_key(&key) && !is_guest(key))
 }
 
 fn source(origin: Origin) -> String {

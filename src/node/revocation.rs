@@ -1,91 +1,116 @@
-//! Ends streams when the credential that opened them is revoked or expires.
-//!
-//! Checking permissions is not enough for this: an invalid key counts as a guest, and guests may read public rooms.
+//! Rechecks the open connections when a credential, a permission or the `auth` mode has changed.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Node;
+use super::connections::Caller;
+use super::context::context;
 use crate::chat::accounts::Principal;
-use crate::chat::command::KeyId;
+use crate::chat::authorization::Permission;
 use crate::config::Secret;
-use crate::types::{ConnId, Now, Span, Tick};
+use crate::types::{ConnId, RoomId};
 
-/// The account keys that streams depend on.
-#[derive(Clone, Debug, Default)]
-pub(super) struct StreamKeys {
-    /// The keys of each connection. A connection has several only if it changed its identity between subscriptions.
-    by_connection: BTreeMap<ConnId, Vec<KeyId>>,
-    /// The earliest expiry of any of the keys, in Unix milliseconds.
-    next_expiry_ms: Option<u64>,
-}
-
-impl StreamKeys {
-    pub fn forget(&mut self, conn: ConnId) {
-        self.by_connection.remove(&conn);
-    }
-
-    pub fn deadline(&self, now: Now) -> Option<Tick> {
-        // The expiry is chosen by a client, so cap the wait to avoid an overflow when it is converted to microseconds.
-        let wait_ms = self.next_expiry_ms?.saturating_sub(now.wall_ms).min(u32::MAX.into());
-        Some(now.tick.after(Span::from_ms(wait_ms)))
-    }
-
-    pub fn is_due(&self, now: Now) -> bool {
-        self.next_expiry_ms.is_some_and(|expiry_ms| expiry_ms <= now.wall_ms)
-    }
-}
+pub const BANNED_MESSAGE: &str = "connections from your network are banned; contact a cluster administrator";
 
 impl Node {
-    /// Returns whether the key belongs to an account and has not expired.
-    pub(super) fn is_valid_key(&self, key: &KeyId) -> bool {
-        matches!(self.state.accounts().principal(key, self.now.wall_ms), Principal::Account(..))
+    /// Enforces access changes that no request triggered, such as a key expiring, on open connections. Runs before
+    /// anything is delivered.
+    pub(super) fn enforce_access(&mut self) {
+        self.enforce_auth();
+        self.track_quorum_contact();
+        if self.output.streams.is_due(self.view.now) {
+            self.end_revoked_streams();
+        }
     }
 
-    fn expiry_ms(&self, key: &KeyId) -> Option<u64> {
-        self.state.accounts().key(key).map(|key| key.expires_ms).filter(|expiry_ms| *expiry_ms != 0)
+    /// Handles a change of the `auth` mode. Disconnects clients that are no longer allowed to view cluster information,
+    /// so that they reconnect and present a key if they have one.
+    pub(super) fn recheck_auth_mode(&mut self) {
+        for conn in self.view.connections.ids() {
+            if self.view.authorize(conn, Permission::ViewCluster).is_err() {
+                self.close_with_error(conn, "authentication is now required; log in to continue");
+            }
+        }
+        self.recheck_connections();
     }
 
-    /// Watches the connection's current account key, if it has one, so that the connection is closed when the key is
-    /// revoked or expires.
-    pub(super) fn watch_key(&mut self, conn: ConnId) {
-        let Some(key) = self.key_of(conn).filter(|key| self.is_valid_key(key)) else { return };
-        let expiry_ms = self.expiry_ms(&key);
-        let streams = &mut self.access.streams;
-        streams.next_expiry_ms = streams.next_expiry_ms.into_iter().chain(expiry_ms).min();
-        let keys = streams.by_connection.entry(conn).or_insert_with(|| vec![key]);
-        if !keys.contains(&key) {
-            keys.push(key);
+    /// Closes connections that subscribe to a room they may no longer read. Their clients learn the reason when they
+    /// reconnect.
+    fn recheck_subscribers(&mut self) {
+        for (conn, room) in self.fanout.subscriptions() {
+            self.recheck_subscriber(conn, room);
+        }
+    }
+
+    /// Changes the identity that a connection authenticates as.
+    pub(super) fn set_caller(&mut self, conn: ConnId, caller: Caller) {
+        self.view.connections.identify(conn, caller);
+        self.recheck_identity(conn);
+    }
+
+    /// Rechecks a connection's subscriptions after its identity has changed, and ties them to its new key.
+    pub(super) fn recheck_identity(&mut self, conn: ConnId) {
+        let rooms = self.fanout.rooms_of(conn);
+        if !rooms.is_empty() {
+            context!(self).watch_key(conn);
+        }
+        if let Some(room) = rooms.into_iter().find(|room| self.view.readable_room(conn, *room).is_none()) {
+            self.recheck_subscriber(conn, room);
+        }
+    }
+
+    pub(super) fn recheck_subscriber(&mut self, conn: ConnId, room: RoomId) {
+        if self.view.readable_room(conn, room).is_none() {
+            self.fanout.forget(conn);
+            self.close_with_error(conn, "the read permissions of this connection have changed");
+        }
+    }
+
+    /// Rechecks all connections: ends streams that lost access, closes connections from banned networks, and notifies
+    /// clients whose session was ended.
+    pub(super) fn recheck_connections(&mut self) {
+        self.watchers.invalidate();
+        self.end_revoked_streams();
+        // A guest may have logged in since it subscribed.
+        for (conn, _) in self.fanout.subscriptions() {
+            context!(self).watch_key(conn);
+        }
+        self.recheck_subscribers();
+        for conn in self.view.connections.ids() {
+            if self.view.is_banned(self.view.origin_of(conn)) {
+                self.close_with_error(conn, BANNED_MESSAGE);
+                continue;
+            }
+            let bound = self.view.connections.get(conn).and_then(|connection| connection.bound);
+            if bound.is_some_and(|bound| self.view.state.session(bound.session).is_none()) {
+                self.end_session(conn);
+            }
         }
     }
 
     pub(super) fn end_revoked_streams(&mut self) {
-        let watched = self.access.streams.by_connection.iter();
-        let revoked = watched.filter(|(_, keys)| !keys.iter().all(|key| self.is_valid_key(key)));
-        for conn in revoked.map(|(conn, _)| *conn).collect::<Vec<_>>() {
+        for conn in self.output.streams.take_revoked(&self.view) {
             self.end_streams(conn, "the key or token of this connection was revoked or has expired");
         }
-        let keys = self.access.streams.by_connection.values().flatten();
-        self.access.streams.next_expiry_ms = keys.filter_map(|key| self.expiry_ms(key)).min();
     }
 
     /// Stops delivery to a connection immediately, and closes it.
     pub(super) fn end_streams(&mut self, conn: ConnId, reason: &str) {
-        self.access.streams.forget(conn);
+        self.output.streams.forget(conn);
         self.fanout.forget(conn);
         self.close_with_error(conn, reason);
     }
 
     /// Installs reloaded cluster secrets. If that invalidates an operator key, operators must authenticate again.
     pub(super) fn replace_secrets(&mut self, secrets: Vec<Secret>) {
-        let old = std::mem::replace(&mut Arc::make_mut(&mut self.file).secrets, secrets);
+        let old = std::mem::replace(&mut Arc::make_mut(&mut self.view.file).secrets, secrets);
         self.refresh_config();
-        let new = &self.config.secrets;
+        let new = &self.view.config.secrets;
         if old.is_empty() == new.is_empty() && old.iter().all(|secret| new.contains(secret)) {
             return;
         }
-        for conn in self.connections.ids() {
-            if self.principal_of(conn) == Principal::Operator {
+        for conn in self.view.connections.ids() {
+            if self.view.principal_of(conn) == Principal::Operator {
                 self.end_streams(conn, "the cluster secret has changed: reconnect to authenticate again");
             }
         }

@@ -1,84 +1,57 @@
-//! Room information for clients, and read markers.
+//! Describes and lists rooms for clients.
 
-use std::collections::BTreeSet;
-
-use super::Node;
+use super::context::Context;
+use super::view::View;
 use crate::chat::Room;
-use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
-use crate::model::{Name, Privacy, RoomInfo};
+use crate::model::{Privacy, Response, RoomInfo};
 use crate::types::{ConnId, RoomId, Seq};
 
-impl Node {
-    /// Returns a room's information as the connection's user sees it.
-    pub(super) fn room_info(&self, conn: ConnId, room: &Room) -> RoomInfo {
-        let (markers, group) = (self.state.read_markers(), room.group.as_deref());
-        let is_private = room.privacy() != Privacy::Everybody;
-        let account_id = self.account_on(conn);
-        let unread = account_id.map_or((0, 0), |account_id| {
-            // A public room has unread messages only for users who have read it before.
-            let seen = markers.of(account_id, room.id).or(is_private.then_some(Seq(0))).unwrap_or(room.seq);
-            let marker = markers.of(account_id, room.id).unwrap_or_default();
-            let mentions = markers.mentions(account_id, room.id)
-                + self.state.inbox().mentions_of_everyone(account_id, room.id, marker);
-            (room.seq.0 - seen.0, mentions as u64)
-        });
-        RoomInfo {
-            room: room.id,
-            name: self.state.room_name(account_id, room).to_string(),
-            topic: room.topic.to_string(),
-            members: room.members() as u32,
-            position: room.position,
-            seq: room.seq,
-            privacy: room.privacy(),
-            is_archived: group.is_some_and(|group| group.is_archived),
-            standing: account_id.zip(group).and_then(|(account_id, group)| group.role(account_id)),
-            unread,
-        }
-    }
+/// The maximum number of rooms per response. Even with the longest names and topics, a page fills only half a frame.
+pub(super) const ROOMS_PER_PAGE: usize =
+    limits::CLIENT_FRAME_BYTES_MAX / 2 / (limits::TOPIC_BYTES_MAX + limits::DIRECT_NAME_BYTES_MAX + 64);
 
-    /// Returns the members of a private room who have not joined it with any session.
-    pub(super) fn absent_members(&self, room: &Room) -> Vec<&Name> {
-        let joined: BTreeSet<&str> = room.users().collect();
-        let names = room
-            .private_members()
-            .filter_map(|account_id| self.state.accounts().get(account_id))
-            .map(|account| &account.name);
-        names.filter(|name| !joined.contains(&*name.shown)).take(limits::WHO_USERS_MAX).collect()
+pub(super) fn list_rooms(cx: &mut Context<'_>, conn: ConnId, id: u64, after: RoomId) {
+    if let Err(code) = cx.authorize_any_read(conn) {
+        return cx.reject(conn, id, code);
     }
+    let rooms = cx.readable_rooms(conn, after);
+    let mut rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE + 1).map(|room| room_info(cx, conn, room)).collect();
+    let more = rooms.len() > ROOMS_PER_PAGE;
+    rooms.truncate(ROOMS_PER_PAGE);
+    cx.reply(conn, Response::Rooms { id, rooms, more });
+}
 
-    /// Records a read marker. Markers are proposed to the log in batches.
-    pub(super) fn record_read_marker(&mut self, conn: ConnId, room: RoomId, seq: Seq) {
-        let Some(account_id) = self.account_on(conn) else { return };
-        if self.readable_room(conn, room).is_none() || self.read_markers.len() >= limits::READ_MARKERS_MAX {
-            return;
-        }
-        let marker = self.read_markers.entry((account_id, room)).or_default();
-        *marker = (*marker).max(seq);
-        self.read_markers_due.get_or_insert(self.now.tick.after(limits::READ_MARKERS_INTERVAL));
-    }
+pub(super) fn list_own_rooms(cx: &mut Context<'_>, conn: ConnId, id: u64) {
+    let rooms = cx.account_on(conn).into_iter().flat_map(|account| cx.state.rooms_of(account));
+    let rooms = rooms.filter(|room| cx.readable_room(conn, room.id).is_some());
+    let rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE).map(|room| room_info(cx, conn, room)).collect();
+    cx.reply(conn, Response::Rooms { id, rooms, more: false });
+}
 
-    /// Proposes the pending read markers. They are proposed again at intervals until they are applied.
-    pub(super) fn propose_read_markers(&mut self) {
-        if self.read_markers_due.is_none_or(|at| self.now.tick < at) {
-            return;
-        }
-        let state = &self.state;
-        // Clamp markers to the room's last message.
-        self.read_markers.retain(|(account_id, room), seq| {
-            *seq = (*seq).min(state.room(*room).map_or(Seq(0), |room| room.seq));
-            // Drop markers that the state machine would ignore. Otherwise they would be proposed forever.
-            let is_storable =
-                state.accounts().get(*account_id).is_some() && state.read_markers().has_share(*account_id, *room);
-            // A marker at 0 makes the first messages of an empty room count as unread.
-            is_storable && state.room(*room).is_some() && state.read_markers().of(*account_id, *room) < Some(*seq)
-        });
-        let markers: Vec<_> =
-            self.read_markers.iter().map(|((account_id, room), seq)| (*account_id, *room, *seq)).collect();
-        for markers in markers.chunks(limits::READ_MARKERS_PER_COMMAND) {
-            self.push_command(&Command::Server(ServerCommand::Seen { marks: markers.to_vec() }));
-        }
-        self.read_markers_due =
-            (!self.read_markers.is_empty()).then(|| self.now.tick.after(limits::READ_MARKERS_INTERVAL));
+/// Returns a room's information as the connection's user sees it.
+pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
+    let (markers, group) = (view.state.read_markers(), room.group.as_deref());
+    let is_private = room.privacy() != Privacy::Everybody;
+    let account_id = view.account_on(conn);
+    let unread = account_id.map_or((0, 0), |account_id| {
+        // A public room has unread messages only for users who have read it before.
+        let seen = markers.of(account_id, room.id).or(is_private.then_some(Seq(0))).unwrap_or(room.seq);
+        let marker = markers.of(account_id, room.id).unwrap_or_default();
+        let mentions = markers.mentions(account_id, room.id)
+            + view.state.inbox().mentions_of_everyone(account_id, room.id, marker);
+        (room.seq.0 - seen.0, mentions as u64)
+    });
+    RoomInfo {
+        room: room.id,
+        name: view.state.room_name(account_id, room).to_string(),
+        topic: room.topic.to_string(),
+        members: room.members() as u32,
+        position: room.position,
+        seq: room.seq,
+        privacy: room.privacy(),
+        is_archived: group.is_some_and(|group| group.is_archived),
+        standing: account_id.zip(group).and_then(|(account_id, group)| group.role(account_id)),
+        unread,
     }
 }

@@ -22,25 +22,25 @@ impl Default for FailedProofs {
 impl Node {
     /// Returns the cluster's name and its current secrets.
     pub(crate) fn cluster_credentials(&self) -> (&str, &[Secret]) {
-        (&self.config.name, &self.config.secrets)
+        (&self.view.config.name, &self.view.config.secrets)
     }
 
     /// Returns whether a network is within the limit for failed proofs.
     pub(crate) fn may_prove_secret(&self, now: Tick, origin: Origin) -> bool {
-        self.access.failed_proofs.0.wait(now, &origin).is_none()
+        self.failed_proofs.0.wait(now, &origin).is_none()
     }
 
     /// Counts a failed proof like a wrong password. Each server enforces its share of the cluster-wide limit.
     pub(crate) fn record_wrong_secret(&mut self, now: Now, origin: Origin) {
-        self.now = now;
-        let cost = limits::LOGIN_ATTEMPT_COST.times(self.config.servers.len() as u64);
-        self.access.failed_proofs.0.spend(now.tick, origin, cost);
-        self.record_rejection(CredentialKind::ClusterSecret, Some(origin));
+        self.view.now = now;
+        let cost = limits::LOGIN_ATTEMPT_COST.times(self.view.config.servers.len() as u64);
+        self.failed_proofs.0.spend(now.tick, origin, cost);
+        self.output.record_rejection(self.view.now.tick, CredentialKind::ClusterSecret, Some(origin));
     }
 
     /// Makes a connection the operator, and welcomes it again as after `Identify`.
     pub(super) fn on_secret_proved(&mut self, conn: ConnId) {
-        if !self.config.secrets.is_empty() {
+        if !self.view.config.secrets.is_empty() {
             self.set_caller(conn, Caller::OperatorChannel);
         }
         self.welcome(conn);

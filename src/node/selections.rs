@@ -6,9 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::events::encoded_len;
-use super::fairness::{User, has_share};
-use super::{Effect, Node, PendingRead};
+use super::Effect;
+use super::context::Context;
+use super::events::{encoded_len, visible_event};
+use super::fairness::{User, has_share, user_of};
+use super::output::PendingRead;
+use super::view::View;
 use crate::chat::admission::shorten;
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, EventKind, MessagePage, MessageQuery, Response, RoomEvent, Selection};
@@ -18,10 +21,13 @@ use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
 use crate::types::{ConnId, FeatureLevel, LogIndex, Position, RoomId, Seq};
 
 /// The requests in progress, at most one per connection. Each has one log read in flight.
-pub(super) type Selections = BTreeMap<ConnId, ActiveSelection>;
+#[derive(Clone, Debug, Default)]
+pub(super) struct Selections {
+    active: BTreeMap<ConnId, ActiveSelection>,
+}
 
 #[derive(Clone, Debug)]
-pub(super) struct ActiveSelection {
+struct ActiveSelection {
     id: u64,
     user: User,
     room: RoomId,
@@ -69,103 +75,98 @@ impl ActiveSelection {
     }
 }
 
-impl Node {
-    pub(super) fn select_messages(&mut self, conn: ConnId, id: u64, query: MessageQuery, fresh: bool) {
-        if self.reject_if_stale(conn, id) {
-            return;
-        }
+impl Selections {
+    pub fn start(&mut self, cx: &mut Context<'_>, conn: ConnId, id: u64, query: MessageQuery, fresh: bool) {
         let MessageQuery { room, selection, after } = query;
-        let last = match self.last_readable_message(conn, room) {
+        let last = match last_readable_message(cx, conn, room) {
             Ok(last) => last,
-            Err(code) => return self.reject(conn, id, code),
+            Err(code) => return cx.reject(conn, id, code),
         };
-        if selection == Selection::Pinned && self.state.level() < FeatureLevel::PINS {
-            let text = self.upgrade_needed_message(FeatureLevel::PINS);
-            return self.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
+        if selection == Selection::Pinned && cx.state.level() < FeatureLevel::PINS {
+            let text = cx.upgrade_needed_message(FeatureLevel::PINS);
+            return cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
         }
-        let user = self.user_of(conn);
-        let own = self.selections.values().filter(|active| active.user == user).count();
-        if self.selections.contains_key(&conn) || !has_share(own, self.selections.len(), limits::MESSAGE_QUERIES_MAX) {
-            return self.reject(conn, id, ErrorCode::Busy);
+        let user = user_of(cx, conn);
+        let own = self.active.values().filter(|active| active.user == user).count();
+        if self.active.contains_key(&conn) || !has_share(own, self.active.len(), limits::MESSAGE_QUERIES_MAX) {
+            return cx.reject(conn, id, ErrorCode::Busy);
         }
         let (wanted, page) = (BTreeSet::new(), MessagePage { fresh, ..MessagePage::default() });
         let (progress, step) = ((0, after), Step::Locate);
         let mut active = ActiveSelection { id, user, room, after, wanted, progress, step, page, bytes: 0 };
         // An outdated version alone could show an alert as resolved that is firing again.
-        let latest_version = |seq| self.state.versions_of(room, seq).pop_last();
+        let latest_version = |seq| cx.state.versions_of(room, seq).pop_last();
         match selection {
-            Selection::Pinned => active.want(self.state.pinned(room).filter_map(latest_version)),
+            Selection::Pinned => active.want(cx.state.pinned(room).filter_map(latest_version)),
             Selection::Numbers(numbers) => active.want(numbers.into_iter().filter(|seq| *seq <= last)),
             Selection::Thread(parent) if parent > last => {}
             Selection::Thread(parent) => {
                 active.want(latest_version(parent).into_iter().chain([parent]));
-                let versions = Vec::from_iter(self.state.versions_of(room, parent));
+                let versions = Vec::from_iter(cx.state.versions_of(room, parent));
                 active.after = versions.first().map_or(after, |first| after.max(*first));
                 if active.after < last {
                     let from = ReadFrom::AfterSeq(active.after);
-                    return self.read_for_selection(conn, active, from, Step::ThreadStart(versions));
+                    return self.read(cx, conn, active, from, Step::ThreadStart(versions));
                 }
             }
         }
-        self.locate_next(conn, active);
+        self.locate_next(cx, conn, active);
     }
 
-    fn last_readable_message(&self, conn: ConnId, room: RoomId) -> Result<Seq, ErrorCode> {
-        Ok(self.room_for(conn, room)?.ok_or(ErrorCode::NoSuchRoom)?.seq)
+    fn search_replies(
+        &mut self,
+        cx: &mut Context<'_>,
+        conn: ConnId,
+        active: ActiveSelection,
+        query: Arc<PreparedQuery>,
+        end: LogIndex,
+    ) {
+        let token = cx.output.register_read(PendingRead::Selection(conn));
+        cx.output.emit(Effect::Read(ReadRequest::Search { token, sought: Arc::clone(&query), end }));
+        self.active.insert(conn, ActiveSelection { step: Step::Replies(query), ..active });
     }
 
-    fn search_replies(&mut self, conn: ConnId, active: ActiveSelection, query: Arc<PreparedQuery>, end: LogIndex) {
-        let token = self.register_read(PendingRead::Selection(conn));
-        self.effects.push_back(Effect::Read(ReadRequest::Search { token, sought: Arc::clone(&query), end }));
-        self.selections.insert(conn, ActiveSelection { step: Step::Replies(query), ..active });
-    }
-
-    fn locate_next(&mut self, conn: ConnId, active: ActiveSelection) {
+    fn locate_next(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSelection) {
         match active.wanted.first() {
-            Some(&seq) => self.read_for_selection(conn, active, ReadFrom::AfterSeq(seq), Step::Locate),
-            None => self.send_selection(conn, active),
+            Some(&seq) => self.read(cx, conn, active, ReadFrom::AfterSeq(seq), Step::Locate),
+            None => send_selection(cx, conn, active),
         }
     }
 
-    fn read_for_selection(&mut self, conn: ConnId, active: ActiveSelection, from: ReadFrom, step: Step) {
-        let token = self.register_read(PendingRead::Selection(conn));
-        self.effects.push_back(Effect::Read(ReadRequest::Items { token, room: active.room, from, bytes_max: 1 }));
-        self.selections.insert(conn, ActiveSelection { step, ..active });
+    fn read(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSelection, from: ReadFrom, step: Step) {
+        let token = cx.output.register_read(PendingRead::Selection(conn));
+        cx.output.emit(Effect::Read(ReadRequest::Items { token, room: active.room, from, bytes_max: 1 }));
+        self.active.insert(conn, ActiveSelection { step, ..active });
     }
 
     /// Handles the result of a log read, which is `None` if the log is unreadable.
-    pub(super) fn on_selection_read(&mut self, conn: ConnId, response: Option<ReadResponse>) {
-        let Some(mut active) = self.selections.remove(&conn).filter(|_| self.connections.get(conn).is_some()) else {
+    pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, response: Option<ReadResponse>) {
+        let Some(mut active) = self.active.remove(&conn).filter(|_| cx.connections.get(conn).is_some()) else {
             return;
         };
         let events = match (std::mem::replace(&mut active.step, Step::Locate), response) {
             (Step::ThreadStart(parents), Some(ReadResponse::Items { items, .. })) => {
                 let start = items.first().and_then(|first| entry::timestamps(&first.entry.payload, first.part));
                 let query = PreparedQuery::replies(active.room, parents, start.map_or(0, |(_, time_ms)| time_ms));
-                return self.search_replies(conn, active, query.into(), self.state.applied().next());
+                return self.search_replies(cx, conn, active, query.into(), cx.state.applied().next());
             }
             (Step::Replies(query), Some(ReadResponse::Found { found, next, .. })) => {
                 active.want(found.iter().map(|(_, reply)| reply.seq));
                 return match next {
-                    Some(end) => self.search_replies(conn, active, query, end),
-                    None => self.locate_next(conn, active),
+                    Some(end) => self.search_replies(cx, conn, active, query, end),
+                    None => self.locate_next(cx, conn, active),
                 };
             }
             (Step::Locate, Some(ReadResponse::Items { start, .. })) => {
                 let at = Position(start.0.saturating_sub(1));
-                return self.read_for_selection(conn, active, ReadFrom::Position(at), Step::Message(at));
+                return self.read(cx, conn, active, ReadFrom::Position(at), Step::Message(at));
             }
             (Step::Message(at), Some(ReadResponse::Items { start, items, .. })) if start > at || !items.is_empty() => {
                 let found = items.first().filter(|found| active.wanted.first() == Some(&found.seq));
-                let message = found.and_then(|found| self.visible_event(active.room, found));
-                match (message.as_ref().and_then(|message| self.state.latest_edit(active.room, message.seq)), message) {
+                let message = found.and_then(|found| visible_event(cx, active.room, found));
+                match (message.as_ref().and_then(|message| cx.state.latest_edit(active.room, message.seq)), message) {
                     (Some(at), Some(message)) => {
-                        return self.read_for_selection(
-                            conn,
-                            active,
-                            ReadFrom::Position(at),
-                            Step::Edit(at, message.into()),
-                        );
+                        return self.read(cx, conn, active, ReadFrom::Position(at), Step::Edit(at, message.into()));
                     }
                     (_, message) => Vec::from_iter(message),
                 }
@@ -174,26 +175,30 @@ impl Node {
                 if start > at || !items.is_empty() =>
             {
                 let edit = items.first().filter(|found| found.position == at);
-                edit.and_then(|edit| self.visible_event(active.room, edit))
+                edit.and_then(|edit| visible_event(cx, active.room, edit))
                     .map_or(Vec::new(), |edit| edited(*message, edit))
             }
-            _ => return self.reject(conn, active.id, ErrorCode::Busy),
+            _ => return cx.reject(conn, active.id, ErrorCode::Busy),
         };
-        if active.advance(events) { self.locate_next(conn, active) } else { self.send_selection(conn, active) }
+        if active.advance(events) { self.locate_next(cx, conn, active) } else { send_selection(cx, conn, active) }
     }
+}
 
-    fn send_selection(
-        &mut self,
-        conn: ConnId,
-        ActiveSelection { id, room, wanted, progress, mut page, .. }: ActiveSelection,
-    ) {
-        if let Err(code) = self.last_readable_message(conn, room) {
-            return self.reject(conn, id, code);
-        }
-        page.events.retain(|event| !self.state.is_deleted(room, event.subject()));
-        page.more = (!wanted.is_empty()).then_some(progress.1);
-        self.reply(conn, Response::Messages { id, page });
+fn last_readable_message(view: &View, conn: ConnId, room: RoomId) -> Result<Seq, ErrorCode> {
+    Ok(view.room_for(conn, room)?.ok_or(ErrorCode::NoSuchRoom)?.seq)
+}
+
+fn send_selection(
+    cx: &mut Context<'_>,
+    conn: ConnId,
+    ActiveSelection { id, room, wanted, progress, mut page, .. }: ActiveSelection,
+) {
+    if let Err(code) = last_readable_message(cx, conn, room) {
+        return cx.reject(conn, id, code);
     }
+    page.events.retain(|event| !cx.state.is_deleted(room, event.subject()));
+    page.more = (!wanted.is_empty()).then_some(progress.1);
+    cx.reply(conn, Response::Messages { id, page });
 }
 
 /// Returns a message without its outdated text, followed by its edit.

@@ -7,9 +7,13 @@
 mod issues;
 mod requests;
 
+pub(super) use requests::{check_setting, describe_settings};
+
 use std::sync::Arc;
 
+use super::context::{Context, context};
 use super::peers::forget_removed;
+use super::view::View;
 use super::{Effect, LogLevel, Node};
 use crate::config::{Config, Setting, SettingSet};
 use crate::model::{ConfigIssue, ConfigIssueKind, Response};
@@ -41,35 +45,47 @@ impl SettingsMonitor {
     pub fn invalidate(&mut self) {
         self.is_current = false;
     }
+
+    /// Announces this server's settings and logs new issues, if anything has changed. Does nothing while this server
+    /// catches up, because it then passes through settings that are out of date.
+    pub fn update(&mut self, cx: &mut Context<'_>) {
+        let is_catching_up = !cx.apply_progress.is_caught_up()
+            && (cx.cluster.leader().is_some() || cx.state.applied() < cx.cluster.commit());
+        if self.is_current || is_catching_up {
+            return;
+        }
+        self.is_current = true;
+        let announced = settings_to_announce(cx);
+        if announced != self.announced {
+            broadcast(cx, ANNOUNCES_SETTINGS, &PeerMessage::Settings(announced.clone().into()));
+            self.announced = announced;
+        }
+        let issues = self.find_config_issues(cx);
+        let known = std::mem::replace(&mut self.issues, issues.clone());
+        for issue in issues.into_iter().filter(|issue| !known.contains(issue)) {
+            let level = if issue.kind == ConfigIssueKind::Note { LogLevel::Info } else { LogLevel::Warn };
+            cx.output.log_event(level, issue.text);
+        }
+    }
 }
 
 impl Node {
-    fn has_dynamic_membership(&self) -> bool {
-        self.cluster.membership().is_some_and(|(_, membership)| membership.is_dynamic())
-    }
-
-    /// Returns whether the files, rather than the log, determine the cluster-wide settings.
-    pub(super) fn follows_files(&self) -> bool {
-        self.state.recorded().is_empty() && !self.has_dynamic_membership()
-    }
-
-    /// Returns the values that this server must record as the leader. Until there are none, no newcomer may get a vote:
-    /// if it were elected, it would record the values of its own file.
-    pub(super) fn unrecorded_settings(&self) -> SettingSet {
-        if self.follows_files() {
-            return SettingSet::default();
+    /// Recomputes the effective configuration, and announces it if it has changed.
+    pub(super) fn refresh_config(&mut self) {
+        let mut config =
+            Config { servers: self.view.cluster.servers(), ..self.view.file.with_recorded(self.view.state.recorded()) };
+        config.set_default_plain(config.chat.auth.max(self.view.auth_before_catch_up()));
+        self.settings.invalidate();
+        if config != *self.view.config {
+            let old = std::mem::replace(&mut self.view.config, Arc::new(config));
+            self.output.emit(Effect::Config(Arc::clone(&self.view.config)));
+            self.on_config_changed(&old);
         }
-        let missing = self.config.settings().filter(|setting| self.state.recorded().get(*setting).is_none());
-        let in_force = |setting| match setting {
-            Setting::Auth(_) => Setting::Auth(self.auth_to_replicate()),
-            other => other,
-        };
-        missing.map(in_force).collect()
     }
 
     /// Recomputes the effective configuration if the log has changed what it depends on.
     pub(super) fn follow_recorded_settings(&mut self) {
-        let (recorded, index) = (self.state.recorded(), self.cluster.membership().map(|(index, _)| index));
+        let (recorded, index) = (self.view.state.recorded(), self.view.cluster.membership().map(|(index, _)| index));
         if self.settings.followed.0 != *recorded || self.settings.followed.1 != index {
             self.settings.followed = (recorded.clone(), index);
             self.refresh_config();
@@ -81,43 +97,38 @@ impl Node {
         self.settings.invalidate();
         self.settings.is_file_invalid = new.is_none();
         let Some(new) = new else { return };
-        let file = self.file.reloaded(&new);
-        let settings = file.settings().zip(self.file.settings()).filter(|(new, old)| new != old);
-        let changed: Vec<_> = settings.map(|(new, _)| new.key()).chain(self.file.changed_local_keys(&file)).collect();
+        let file = self.view.file.reloaded(&new);
+        let settings = file.settings().zip(self.view.file.settings()).filter(|(new, old)| new != old);
+        let changed: Vec<_> =
+            settings.map(|(new, _)| new.key()).chain(self.view.file.changed_local_keys(&file)).collect();
         if !changed.is_empty() {
-            self.log_event(LogLevel::Info, format!("reloaded the configuration file: {}", changed.join(", ")));
+            self.output.log_event(LogLevel::Info, format!("reloaded the configuration file: {}", changed.join(", ")));
         }
-        if file.chat.auth != self.file.chat.auth {
-            self.broadcast(ANNOUNCES_AUTH, &PeerMessage::ConfiguredAuth(file.chat.auth));
+        if file.chat.auth != self.view.file.chat.auth {
+            broadcast(context!(self), ANNOUNCES_AUTH, &PeerMessage::ConfiguredAuth(file.chat.auth));
         }
-        self.file = Arc::new(file);
+        self.view.file = Arc::new(file);
         self.settings.reloaded = Some(new);
         self.refresh_config();
     }
 
-    /// Sends a message to the connected servers that support this version of the peer protocol.
-    fn broadcast(&mut self, version: u16, message: &PeerMessage) {
-        let supports = |server: &ServerId| self.peers.levels.get(server).is_some_and(|level| level.0 >= version);
-        self.effects.extend(self.cluster.links().filter(supports).map(|server| Effect::Peer(server, message.clone())));
-    }
-
     /// Passes a change of the effective configuration on to consensus, the clients and the server log.
     pub(super) fn on_config_changed(&mut self, old: &Config) {
-        let config = Arc::clone(&self.config);
-        self.cluster.reconfigure(&config);
+        let config = Arc::clone(&self.view.config);
+        self.view.cluster.reconfigure(&config);
         for (new, old) in config.settings().zip(old.settings()).filter(|(new, old)| new != old) {
             // Changes of the mode are logged when they are enforced.
             if !matches!(new, Setting::Auth(_)) {
-                self.log_event(LogLevel::Info, format!("{} is now {new} instead of {old}", new.key()));
+                self.output.log_event(LogLevel::Info, format!("{} is now {new} instead of {old}", new.key()));
             }
         }
         let known_warnings = old.warnings();
         for warning in config.warnings().into_iter().filter(|warning| !known_warnings.contains(warning)) {
-            self.log_event(LogLevel::Warn, warning);
+            self.output.log_event(LogLevel::Warn, warning);
         }
         if config.chat.message_size_max != old.chat.message_size_max {
-            for conn in self.connections.ids() {
-                let codec = self.connections.get(conn).and_then(|connection| connection.codec);
+            for conn in self.view.connections.ids() {
+                let codec = self.view.connections.get(conn).and_then(|connection| connection.codec);
                 if matches!(codec, Some(Codec::Native(2..) | Codec::WebUi)) {
                     self.reply(conn, Response::MessageLimit { bytes: config.chat.message_size_max as u32 });
                 }
@@ -128,52 +139,36 @@ impl Node {
     /// Sends this server's settings over a new link, if the peer's protocol version supports that message.
     pub(super) fn announce_settings(&mut self, server: ServerId, version: u16) {
         if version >= ANNOUNCES_SETTINGS {
-            self.effects.push_back(Effect::Peer(server, PeerMessage::Settings(self.settings_to_announce().into())));
-        } else if self.peers.settings.remove(&server).is_some() {
+            self.output.emit(Effect::Peer(server, PeerMessage::Settings(settings_to_announce(&self.view).into())));
+        } else if self.view.peers.settings.remove(&server).is_some() {
             self.settings.invalidate();
         }
     }
 
-    fn settings_to_announce(&self) -> AnnouncedSettings {
-        AnnouncedSettings {
-            file: self.file.settings().collect(),
-            written: self.file.written_settings().collect(),
-            logged_auth: (!self.follows_files()).then(|| self.state.auth()),
-        }
-    }
-
     pub(super) fn record_peer_settings(&mut self, server: ServerId, settings: AnnouncedSettings) {
-        forget_removed(&mut self.peers.settings, &self.config, &self.cluster);
-        self.peers.settings.insert(server, settings);
+        forget_removed(&mut self.view.peers.settings, &self.view.config, &self.view.cluster);
+        self.view.peers.settings.insert(server, settings);
         self.settings.invalidate();
     }
+}
 
-    /// Announces this server's settings and logs new issues, if anything has changed. Does nothing while this server
-    /// catches up, because it then passes through settings that are out of date.
-    pub(super) fn update_settings(&mut self) {
-        let is_catching_up = !self.apply_progress.is_caught_up()
-            && (self.cluster.leader().is_some() || self.state.applied() < self.cluster.commit());
-        if self.settings.is_current || is_catching_up {
-            return;
-        }
-        self.settings.is_current = true;
-        let announced = self.settings_to_announce();
-        if announced != self.settings.announced {
-            self.broadcast(ANNOUNCES_SETTINGS, &PeerMessage::Settings(announced.clone().into()));
-            self.settings.announced = announced;
-        }
-        let issues = self.find_config_issues();
-        let known = std::mem::replace(&mut self.settings.issues, issues.clone());
-        for issue in issues.into_iter().filter(|issue| !known.contains(issue)) {
-            let level = if issue.kind == ConfigIssueKind::Note { LogLevel::Info } else { LogLevel::Warn };
-            self.log_event(level, issue.text);
-        }
-    }
+/// Sends a message to the connected servers that support this version of the peer protocol.
+fn broadcast(cx: &mut Context<'_>, version: u16, message: &PeerMessage) {
+    let supports = |server: &ServerId| cx.peers.levels.get(server).is_some_and(|level| level.0 >= version);
+    let servers: Vec<_> = cx.cluster.links().filter(supports).collect();
+    cx.output.emit_all(servers.into_iter().map(|server| Effect::Peer(server, message.clone())));
+}
 
-    /// Returns the announced settings of this server and of the other members, in the order of their ids.
-    fn settings_of_members(&self) -> Vec<(ServerId, AnnouncedSettings)> {
-        let of =
-            |id| if id == self.me { Some(self.settings_to_announce()) } else { self.peers.settings.get(&id).cloned() };
-        self.config.servers.iter().filter_map(|server| Some((server.id, of(server.id)?))).collect()
+fn settings_to_announce(view: &View) -> AnnouncedSettings {
+    AnnouncedSettings {
+        file: view.file.settings().collect(),
+        written: view.file.written_settings().collect(),
+        logged_auth: (!view.follows_files()).then(|| view.state.auth()),
     }
+}
+
+/// Returns the announced settings of this server and of the other members, in the order of their ids.
+fn settings_of_members(view: &View) -> Vec<(ServerId, AnnouncedSettings)> {
+    let of = |id| if id == view.me { Some(settings_to_announce(view)) } else { view.peers.settings.get(&id).cloned() };
+    view.config.servers.iter().filter_map(|server| Some((server.id, of(server.id)?))).collect()
 }

@@ -13,7 +13,7 @@ mod access;
 use super::*;
 use crate::chat::State;
 use crate::chat::command::{Command, LeaderCommand};
-use crate::config::{ChatConfig, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing};
+use crate::config::{ChatConfig, Config, Election, LeaderMode, LogConfig, Retention, Routing, ServerConfig, Timing};
 use crate::consensus::message::Recovered;
 use crate::model::{
     AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, Request, SequencedOperation, StartAt, StopAt,
@@ -22,8 +22,11 @@ use crate::protocol::Codec;
 use crate::protocol::native::decode_response;
 use crate::protocol::wire::frame::{Split, split};
 use crate::protocol::wire::{command, entry};
-use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetainedCheckpoint};
-use crate::types::{Boot, ClientSeq, DirectoryId, Lamport, Origin, Position, RingPosition, RoomId, Seq, SessionId};
+use crate::storage::log::ReadFrom;
+use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetainedCheckpoint, RetentionStatus};
+use crate::types::{
+    AccountId, Boot, ClientSeq, DirectoryId, Lamport, Origin, Position, RingPosition, RoomId, Seq, SessionId, Span,
+};
 
 const ANN: ConnId = ConnId(1);
 

@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Node;
+use super::context::Context;
+use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, Stamp};
 use crate::chat::inbox::Audience;
 use crate::chat::{EventLocation, Room};
@@ -64,7 +65,6 @@ impl WatchList {
 pub(super) struct Watchers {
     alerts: WatchList,
     inbox: WatchList,
-    pub reads: super::inbox::InboxReads,
 }
 
 impl Watchers {
@@ -78,7 +78,6 @@ impl Watchers {
     pub fn forget(&mut self, conn: ConnId) {
         self.alerts.remove(conn);
         self.inbox.remove(conn);
-        self.reads.forget(conn);
     }
 
     /// Makes all watchers ask again, because permissions or the whole state have changed.
@@ -86,50 +85,52 @@ impl Watchers {
         self.alerts.is_all_changed = true;
         self.inbox.is_all_changed = true;
     }
-}
 
-impl Node {
-    pub(super) fn watch(&mut self, conn: ConnId, watched: Watched) {
-        let account = self.account_on(conn);
-        self.watchers.list(watched).add(conn, account);
-        self.watch_key(conn);
+    pub fn watch(&mut self, cx: &mut Context<'_>, conn: ConnId, watched: Watched) {
+        let account = cx.account_on(conn);
+        self.list(watched).add(conn, account);
+        cx.watch_key(conn);
     }
 
-    /// Records what an applied event has changed for the watchers.
-    pub(super) fn record_change(&mut self, command: &Command<'_>, stamp: &Stamp, location: EventLocation) {
+    /// Records what an applied event has changed for the watchers. Returns whether it has entered an inbox, so
+    /// that a watcher may be about to ask for its text.
+    pub fn record_change(
+        &mut self,
+        view: &View,
+        command: &Command<'_>,
+        stamp: &Stamp,
+        location: EventLocation,
+    ) -> bool {
         let room = location.0;
-        if !self.watchers.alerts.is_empty() && may_change_alerts(command) {
-            self.watchers.alerts.changed_rooms.insert(room);
+        if !self.alerts.is_empty() && may_change_alerts(command) {
+            self.alerts.changed_rooms.insert(room);
         }
-        if self.watchers.inbox.is_empty() {
-            return;
+        if self.inbox.is_empty() {
+            return false;
         }
         let seq = if let Some(Operation::Amend { seq, .. }) = command.operation().map(|operation| &operation.act) {
             *seq
         } else {
             location.2
         };
-        let (inbox, mut is_added) = (&mut self.watchers.inbox, false);
-        for audience in self.state.inbox().added_by(stamp.lamport, room, seq) {
+        let (inbox, mut is_added) = (&mut self.inbox, false);
+        for audience in view.state.inbox().added_by(stamp.lamport, room, seq) {
             is_added = true;
             match audience {
                 Audience::Account(account) => drop(inbox.changed_accounts.insert(account)),
                 Audience::Readers => drop(inbox.changed_rooms.insert(room)),
                 Audience::Followers => {
-                    inbox.changed_accounts.extend(self.state.notification_settings().followers(room))
+                    inbox.changed_accounts.extend(view.state.notification_settings().followers(room))
                 }
             }
         }
-        if is_added {
-            let event = self.event_of(command, stamp, location);
-            self.watchers.reads.cache((room, location.1), event.as_ref());
-        }
+        is_added
     }
 
-    pub(super) fn notify_watchers(&mut self) {
+    pub fn notify(&mut self, cx: &mut Context<'_>) {
         for watched in [Watched::Alerts, Watched::Inbox] {
-            for conn in self.watchers.list(watched).take_affected(|room| self.state.room(room)) {
-                self.reply(conn, Response::Changed(watched));
+            for conn in self.list(watched).take_affected(|room| cx.state.room(room)) {
+                cx.reply(conn, Response::Changed(watched));
             }
         }
     }

@@ -1,8 +1,7 @@
 //! Handlers for account requests. Each either responds immediately or proposes a change to the log.
 
-use super::super::Node;
-use super::AccountCaller;
 use super::passwords::AfterHash;
+use super::{AccountCaller, AccountService};
 use crate::chat::accounts::{Account, AccountKey, Principal};
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
@@ -13,23 +12,27 @@ use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
     ErrorCode, InvitationInfo, KeyInfo, KeySpec, Response, RoomRequest, SecretString,
 };
+use crate::node::context::Context;
+use crate::node::settings::{check_setting, describe_settings};
+use crate::node::view::View;
 use crate::protocol::wire::auth;
 use crate::types::{AccountId, ConnId, FeatureLevel, Origin};
 
-impl Node {
+impl AccountService {
     /// Handles an account request. Returns the response, or `None` if it will be sent later.
-    pub(super) fn dispatch_account_request(
+    pub(super) fn dispatch(
         &mut self,
+        cx: &mut Context<'_>,
         requester: AccountCaller,
         request: AccountRequest,
     ) -> Result<Option<AccountResponse>, ErrorCode> {
         let conn = requester.conn;
-        let accounts = self.state.accounts();
+        let accounts = cx.state.accounts();
         match request {
             AccountRequest::Whoami => {
-                self.authorize(conn, Permission::ViewCluster)?;
-                let info = match self.principal_of(conn) {
-                    Principal::Account(account, _) => self.account_info(account),
+                cx.authorize(conn, Permission::ViewCluster)?;
+                let info = match cx.principal_of(conn) {
+                    Principal::Account(account, _) => account_info(cx, account),
                     Principal::Operator => AccountInfo { rank: AccountRole::Administrator, ..AccountInfo::default() },
                     Principal::Guest | Principal::Proxy => return Err(ErrorCode::LoginNeeded),
                 };
@@ -37,56 +40,56 @@ impl Node {
             }
             AccountRequest::Login { name, password, key } => {
                 let name = admission::fold_user(&name)?;
-                self.count_attempt(requester, Some(&name))?;
-                self.start_hash_job(requester, Some((&name, password)), None, AfterHash::LogIn(new_key(key)?))?;
+                self.count_attempt(cx, requester, Some(&name))?;
+                self.start_hash_job(cx, requester, Some((&name, password)), None, AfterHash::LogIn(new_key(key)?))?;
             }
             AccountRequest::Register { name, password, key, invitation } => {
-                self.register(requester, &name, password, key, &invitation)?;
+                self.register(cx, requester, &name, password, key, &invitation)?;
             }
             AccountRequest::Logout => {
-                let (by, _) = self.author(conn);
-                let (account, name) = self.own_account(conn)?;
+                let (by, _) = author(cx, conn);
+                let (account, name) = own_account(cx, conn)?;
                 let Actor::Key(key) = by else { return Err(ErrorCode::LoginNeeded) };
-                let change = if self.state.is_hardened() {
+                let change = if cx.state.is_hardened() {
                     Change::LogOut { account }
                 } else {
                     Change::RemoveKeys { account, keys: vec![key] }
                 };
-                self.propose_change(requester, by, &name, &name, change)?;
+                self.propose_change(cx, requester, by, &name, &name, change)?;
             }
             AccountRequest::Password { old, new } => {
                 check_password(&new)?;
-                self.authorize(conn, Permission::ManageOwnAccount)?;
-                let Principal::Account(account, _) = self.principal_of(conn) else {
+                cx.authorize(conn, Permission::ManageOwnAccount)?;
+                let Principal::Account(account, _) = cx.principal_of(conn) else {
                     return Err(ErrorCode::LoginNeeded);
                 };
                 let (has_password, name) = (account.password.is_some(), account.name.clone());
                 // If the account has no password, the key is the only proof of identity. A token is not enough, because
                 // its holder could set a password and then log in with it.
-                if !has_password && self.uses_token(conn) {
+                if !has_password && uses_token(cx, conn) {
                     return Err(ErrorCode::NotPermitted);
                 }
                 let change = Change::Password { account: account.id, generation: account.generation, hash: None };
-                self.count_attempt(requester, Some(&name))?;
-                let (by, author) = self.author(conn);
+                self.count_attempt(cx, requester, Some(&name))?;
+                let (by, author) = author(cx, conn);
                 let next = AfterHash::Propose(requester.command(by, &author, &name.shown, change));
-                self.start_hash_job(requester, has_password.then_some((&name, old)), Some(new), next)?;
+                self.start_hash_job(cx, requester, has_password.then_some((&name, old)), Some(new), next)?;
             }
             AccountRequest::AddKey(key) => {
-                self.authorize(conn, Permission::ManageOwnAccount)?;
-                let (account, name) = self.own_account(conn)?;
-                let (by, author) = self.author(conn);
+                cx.authorize(conn, Permission::ManageOwnAccount)?;
+                let (account, name) = own_account(cx, conn)?;
+                let (by, author) = author(cx, conn);
                 let change = Change::AddKey { account, generation: 0, key: new_key(key)? };
-                self.propose_change(requester, by, &author, &name, change)?;
+                self.propose_change(cx, requester, by, &author, &name, change)?;
             }
             AccountRequest::Keys { name } => {
-                let account = self.account_of(conn, &name)?;
-                let own = self.key_of(conn);
+                let account = account_of(cx, conn, &name)?;
+                let own = cx.key_of(conn);
                 let infos = accounts.keys_of(account.id).map(|(id, key)| {
                     let mut info = key_info(id, key, own);
                     // Show a room's current name only if the caller may read that room.
                     for (name, pin) in info.reach.rooms.iter_mut().zip(accounts.pins(id)) {
-                        if let Some(room) = pin.and_then(|room| self.readable_room(conn, room)) {
+                        if let Some(room) = pin.and_then(|room| cx.readable_room(conn, room)) {
                             *name = room.name.folded.clone();
                         }
                     }
@@ -95,20 +98,20 @@ impl Node {
                 return Ok(Some(AccountResponse::Keys(infos.collect())));
             }
             AccountRequest::RemoveKey { name, which } => {
-                let account = self.account_of(conn, &name)?;
+                let account = account_of(cx, conn, &name)?;
                 let is_selected = |(id, key): &(&KeyId, &AccountKey)| id.short() == which || *key.label == *which;
                 let keys: Vec<KeyId> = accounts.keys_of(account.id).filter(is_selected).map(|(id, _)| *id).collect();
                 let (account, name) = (account.id, account.name.shown.to_string());
                 if keys.is_empty() {
                     return Err(ErrorCode::NoSuchKey);
                 }
-                let (by, author) = self.author(conn);
-                self.propose_change(requester, by, &author, &name, Change::RemoveKeys { account, keys })?;
+                let (by, author) = author(cx, conn);
+                self.propose_change(cx, requester, by, &author, &name, Change::RemoveKeys { account, keys })?;
             }
-            AccountRequest::Rooms(request) => return self.handle_room_request(requester, request),
+            AccountRequest::Rooms(request) => return self.handle_room_request(cx, requester, request),
             AccountRequest::Administer(request) => {
-                self.authorize(conn, Permission::Administer)?;
-                return self.administer(requester, request);
+                cx.authorize(conn, Permission::Administer)?;
+                return self.administer(cx, requester, request);
             }
         }
         Ok(None)
@@ -117,32 +120,35 @@ impl Node {
     /// Handles an administrative request. The caller has already authorized it.
     fn administer(
         &mut self,
+        cx: &mut Context<'_>,
         requester: AccountCaller,
         request: AdminRequest,
     ) -> Result<Option<AccountResponse>, ErrorCode> {
         let conn = requester.conn;
-        let accounts = self.state.accounts();
+        let accounts = cx.state.accounts();
         match request {
             AdminRequest::Accounts { after } => {
                 let after = admission::fold_user(&after).map_or(after, |name| name.folded.to_string());
                 let mut page: Vec<AccountInfo> = accounts
                     .after(&after)
                     .take(limits::ACCOUNTS_PER_PAGE + 1)
-                    .map(|account| self.account_info(account))
+                    .map(|account| account_info(cx, account))
                     .collect();
                 let more = page.len() > limits::ACCOUNTS_PER_PAGE;
                 page.truncate(limits::ACCOUNTS_PER_PAGE);
                 return Ok(Some(AccountResponse::Accounts(page, more)));
             }
-            AdminRequest::Add { name, password, rank } => return self.add_account(requester, &name, password, rank),
-            AdminRequest::Change { name, change } => return self.change_account(requester, &name, change),
+            AdminRequest::Add { name, password, rank } => {
+                return self.add_account(cx, requester, &name, password, rank);
+            }
+            AdminRequest::Change { name, change } => return self.change_account(cx, requester, &name, change),
             AdminRequest::Invite { code, uses, expires_ms } => {
-                let (by, author) = self.author(conn);
+                let (by, author) = author(cx, conn);
                 let change = Change::Invite { code: auth::invitation_id(&code.0), uses, expires_ms };
-                self.propose_change(requester, by, &author, "", change)?;
+                self.propose_change(cx, requester, by, &author, "", change)?;
             }
             AdminRequest::Invitations => {
-                let infos = accounts.invitations().filter(|(_, invitation)| invitation.expires_ms > self.now.wall_ms);
+                let infos = accounts.invitations().filter(|(_, invitation)| invitation.expires_ms > cx.now.wall_ms);
                 let infos = infos.map(|(code, invitation)| InvitationInfo {
                     id: code.short(),
                     uses: invitation.uses,
@@ -152,37 +158,37 @@ impl Node {
             }
             AdminRequest::Uninvite { which } => {
                 let code = accounts.invitations().map(|(code, _)| *code).find(|code| code.short() == which);
-                let (by, author) = self.author(conn);
+                let (by, author) = author(cx, conn);
                 let change = Change::Uninvite { code: code.ok_or(ErrorCode::NoSuchKey)? };
-                self.propose_change(requester, by, &author, "", change)?;
+                self.propose_change(cx, requester, by, &author, "", change)?;
             }
             AdminRequest::Ban { network, expires_ms } => {
-                let (by, author) = self.author(conn);
-                self.propose_change(requester, by, &author, "", Change::Ban { network, expires_ms })?;
+                let (by, author) = author(cx, conn);
+                self.propose_change(cx, requester, by, &author, "", Change::Ban { network, expires_ms })?;
             }
             AdminRequest::Bans => {
-                let bans = self.state.bans().all().filter(|(_, ban)| ban.is_active(self.now.wall_ms));
+                let bans = cx.state.bans().all().filter(|(_, ban)| ban.is_active(cx.now.wall_ms));
                 let info = |(network, Ban { since_ms, expires_ms })| BanInfo { network, since_ms, expires_ms };
                 return Ok(Some(AccountResponse::Bans(bans.map(info).collect())));
             }
             AdminRequest::Unban { network } => {
-                let (by, author) = self.author(conn);
-                self.propose_change(requester, by, &author, "", Change::Unban { network })?;
+                let (by, author) = author(cx, conn);
+                self.propose_change(cx, requester, by, &author, "", Change::Unban { network })?;
             }
-            AdminRequest::Settings { key } => match self.describe_settings(&key) {
+            AdminRequest::Settings { key } => match describe_settings(cx, &key) {
                 Ok(settings) => return Ok(Some(AccountResponse::Settings(settings))),
-                Err((code, text)) => self.reply(conn, Response::Refused { id: requester.id, code, text }),
+                Err((code, text)) => cx.reply(conn, Response::Refused { id: requester.id, code, text }),
             },
             // The caller may have become an administrator after the feature level was checked.
-            AdminRequest::Configure { .. } if self.state.level() < FeatureLevel::SETTINGS => {
+            AdminRequest::Configure { .. } if cx.state.level() < FeatureLevel::SETTINGS => {
                 return Err(ErrorCode::NotYet);
             }
-            AdminRequest::Configure { key, value, force } => match self.check_setting(&key, &value, force) {
+            AdminRequest::Configure { key, value, force } => match check_setting(cx, &key, &value, force) {
                 Ok(setting) => {
-                    let (by, author) = self.author(conn);
-                    self.propose_change(requester, by, &author, "", Change::Configure(setting))?;
+                    let (by, author) = author(cx, conn);
+                    self.propose_change(cx, requester, by, &author, "", Change::Configure(setting))?;
                 }
-                Err((code, text)) => self.reply(conn, Response::Refused { id: requester.id, code, text }),
+                Err((code, text)) => cx.reply(conn, Response::Refused { id: requester.id, code, text }),
             },
         }
         Ok(None)
@@ -190,11 +196,12 @@ impl Node {
 
     fn change_account(
         &mut self,
+        cx: &mut Context<'_>,
         requester: AccountCaller,
         name: &str,
         change: AccountChange,
     ) -> Result<Option<AccountResponse>, ErrorCode> {
-        let found = match self.account_of(requester.conn, name) {
+        let found = match account_of(cx, requester.conn, name) {
             Err(ErrorCode::NoSuchAccount) if change == AccountChange::Deleted => {
                 return Ok(Some(AccountResponse::Done));
             }
@@ -208,39 +215,29 @@ impl Node {
             AccountChange::Password(new) => (Change::Password { account, generation, hash }, Some(new)),
             // The feature level is checked when the request arrives, but only for administrators. Check again in case
             // the caller became an administrator while the request was waiting.
-            AccountChange::PasswordAndRevoke(_) if !self.state.is_hardened() => return Err(ErrorCode::NotYet),
+            AccountChange::PasswordAndRevoke(_) if !cx.state.is_hardened() => return Err(ErrorCode::NotYet),
             AccountChange::PasswordAndRevoke(new) => (Change::PasswordAndRevoke { account, hash }, Some(new)),
         };
         // A reset does not require the old password, so a token must not reset the password of its own account. Its
         // holder could then log in with the new password.
-        if password.is_some() && self.uses_token(requester.conn) && self.account_on(requester.conn) == Some(account) {
+        if password.is_some() && uses_token(cx, requester.conn) && cx.account_on(requester.conn) == Some(account) {
             return Err(ErrorCode::NotPermitted);
         }
-        let (by, author) = self.author(requester.conn);
+        let (by, author) = author(cx, requester.conn);
         let command = requester.command(by, &author, &found.name.shown, change);
         match password.filter(|password| !password.0.is_empty()) {
             Some(password) => {
                 check_password(&password)?;
-                self.start_hash_job(requester, None, Some(password), AfterHash::Propose(command))?;
+                self.start_hash_job(cx, requester, None, Some(password), AfterHash::Propose(command))?;
             }
-            None => self.send_change(requester, command)?,
+            None => self.send_change(cx, requester, command)?,
         }
         Ok(None)
     }
 
-    /// Checks that a user may register at this server. Returns the invitation if it is valid.
-    pub(super) fn check_invitation(&self, invitation: Option<KeyId>) -> Result<Option<KeyId>, ErrorCode> {
-        let invitation = invitation.filter(|code| self.state.accounts().is_valid_invitation(code, self.now.wall_ms));
-        // The state machine checks this too, but only against the replicated `auth` mode. This server's own setting may
-        // be stricter.
-        if invitation.is_none() && self.auth() != AuthMode::Open {
-            return Err(ErrorCode::BadInvitation);
-        }
-        Ok(invitation)
-    }
-
     fn register(
         &mut self,
+        cx: &mut Context<'_>,
         requester: AccountCaller,
         name: &str,
         password: SecretString,
@@ -248,19 +245,19 @@ impl Node {
         invitation: &SecretString,
     ) -> Result<(), ErrorCode> {
         let name = admission::fold_user(name)?;
-        self.count_attempt(requester, None)?;
+        self.count_attempt(cx, requester, None)?;
         let invitation = (!invitation.0.trim().is_empty()).then(|| auth::invitation_id(&invitation.0));
-        let invitation = self.check_invitation(invitation)?;
-        self.confusables.check_account(&self.state, &name, false)?;
-        let is_counted = self.state.is_hardened() && requester.origin != Origin(0);
+        let invitation = check_invitation(cx, invitation)?;
+        cx.confusables.check_account(&cx.state, &name, false)?;
+        let is_counted = cx.state.is_hardened() && requester.origin != Origin(0);
         let by = if is_counted { Actor::Network(requester.origin) } else { Actor::Anonymous };
-        let (key, accounts) = (new_key(key)?, self.state.accounts());
+        let (key, accounts) = (new_key(key)?, cx.state.accounts());
         // Repeating a registration does not change the account. Verify the password in that case, so that the request
         // does not report success for a password that was never set.
         let owner = accounts.key(&key.id).and_then(|key| accounts.get(key.account));
         let check = owner.filter(|owner| owner.name.folded == name.folded).map(|_| (&name, password.clone()));
         if check.is_some() {
-            self.count_attempt(requester, Some(&name))?;
+            self.count_attempt(cx, requester, Some(&name))?;
         }
         let change = Change::Register {
             name: name.clone(),
@@ -270,6 +267,7 @@ impl Node {
             invitation,
         };
         self.start_hash_job(
+            cx,
             requester,
             check,
             Some(password),
@@ -282,6 +280,7 @@ impl Node {
     /// and at least the given role.
     fn add_account(
         &mut self,
+        cx: &mut Context<'_>,
         requester: AccountCaller,
         name: &str,
         password: SecretString,
@@ -289,75 +288,82 @@ impl Node {
     ) -> Result<Option<AccountResponse>, ErrorCode> {
         let name = admission::fold_user(name)?;
         let password = Some(password).filter(|password| !password.0.is_empty());
-        if let Some(existing) = self.state.accounts().named(&name.folded) {
+        if let Some(existing) = cx.state.accounts().named(&name.folded) {
             return match password {
                 _ if existing.rank < rank => Err(ErrorCode::NameOwned),
                 None if existing.password.is_some() => Err(ErrorCode::NameOwned),
                 None => Ok(Some(AccountResponse::Done)),
                 Some(password) => {
-                    self.pending_auth.limits.repeated_add(
-                        self.now.tick,
-                        self.config.servers.len(),
-                        &name,
-                        requester.origin,
-                    )?;
-                    self.start_hash_job(requester, Some((&name, password)), None, AfterHash::Acknowledge).map(|()| None)
+                    self.limits.repeated_add(cx.now.tick, cx.config.servers.len(), &name, requester.origin)?;
+                    self.start_hash_job(cx, requester, Some((&name, password)), None, AfterHash::Acknowledge)
+                        .map(|()| None)
                 }
             };
         }
-        self.confusables.check_account(&self.state, &name, true)?;
-        let ((by, author), shown) = (self.author(requester.conn), name.shown.clone());
+        cx.confusables.check_account(&cx.state, &name, true)?;
+        let ((by, author), shown) = (author(cx, requester.conn), name.shown.clone());
         let change = Change::Register { name, password: None, rank, key: None, invitation: None };
         let command = requester.command(by, &author, &shown, change);
         match password {
-            Some(password) => self.start_hash_job(requester, None, Some(password), AfterHash::Propose(command))?,
-            None => self.send_change(requester, command)?,
+            Some(password) => self.start_hash_job(cx, requester, None, Some(password), AfterHash::Propose(command))?,
+            None => self.send_change(cx, requester, command)?,
         }
         Ok(None)
     }
+}
 
-    /// Returns the actor and the author name to record for a change requested on this connection.
-    pub(super) fn author(&self, conn: ConnId) -> (Actor, String) {
-        match (self.principal_of(conn), self.key_of(conn)) {
-            (Principal::Operator, _) => (Actor::Operator, format!("operator of {}", self.me)),
-            (Principal::Account(account, _), Some(key)) => (Actor::Key(key), account.name.shown.to_string()),
-            _ => (Actor::Anonymous, String::new()),
-        }
+/// Checks that a user may register at this server. Returns the invitation if it is valid.
+pub(super) fn check_invitation(view: &View, invitation: Option<KeyId>) -> Result<Option<KeyId>, ErrorCode> {
+    let invitation = invitation.filter(|code| view.state.accounts().is_valid_invitation(code, view.now.wall_ms));
+    // The state machine checks this too, but only against the replicated `auth` mode. This server's own setting may
+    // be stricter.
+    if invitation.is_none() && view.auth() != AuthMode::Open {
+        return Err(ErrorCode::BadInvitation);
     }
+    Ok(invitation)
+}
 
-    fn uses_token(&self, conn: ConnId) -> bool {
-        self.key_of(conn).is_some_and(|key| self.state.accounts().is_token(&key))
+/// Returns the actor and the author name to record for a change requested on this connection.
+pub(super) fn author(view: &View, conn: ConnId) -> (Actor, String) {
+    match (view.principal_of(conn), view.key_of(conn)) {
+        (Principal::Operator, _) => (Actor::Operator, format!("operator of {}", view.me)),
+        (Principal::Account(account, _), Some(key)) => (Actor::Key(key), account.name.shown.to_string()),
+        _ => (Actor::Anonymous, String::new()),
     }
+}
 
-    fn own_account(&self, conn: ConnId) -> Result<(AccountId, String), ErrorCode> {
-        match self.principal_of(conn) {
-            Principal::Account(account, _) => Ok((account.id, account.name.shown.to_string())),
-            _ => Err(ErrorCode::LoginNeeded),
-        }
+fn uses_token(view: &View, conn: ConnId) -> bool {
+    view.key_of(conn).is_some_and(|key| view.state.accounts().is_token(&key))
+}
+
+fn own_account(view: &View, conn: ConnId) -> Result<(AccountId, String), ErrorCode> {
+    match view.principal_of(conn) {
+        Principal::Account(account, _) => Ok((account.id, account.name.shown.to_string())),
+        _ => Err(ErrorCode::LoginNeeded),
     }
+}
 
-    /// Returns the named account, or the caller's own if the name is empty. Only administrators may access other
-    /// accounts.
-    fn account_of(&self, conn: ConnId, name: &str) -> Result<&Account, ErrorCode> {
-        if let Principal::Account(account, _) = self.principal_of(conn)
-            && (name.is_empty() || admission::fold_user(name).is_ok_and(|name| name.folded == account.name.folded))
-        {
-            return self.authorize(conn, Permission::ManageOwnAccount).map(|()| account);
-        }
-        self.authorize(conn, Permission::Administer)?;
-        let name = admission::fold_user(name).map_err(|_| ErrorCode::NoSuchAccount)?;
-        self.state.accounts().named(&name.folded).ok_or(ErrorCode::NoSuchAccount)
+/// Returns the named account, or the caller's own if the name is empty. Only administrators may access other
+/// accounts.
+fn account_of<'a>(view: &'a View, conn: ConnId, name: &str) -> Result<&'a Account, ErrorCode> {
+    if let Principal::Account(account, _) = view.principal_of(conn)
+        && (name.is_empty() || admission::fold_user(name).is_ok_and(|name| name.folded == account.name.folded))
+    {
+        return view.authorize(conn, Permission::ManageOwnAccount).map(|()| account);
     }
+    view.authorize(conn, Permission::Administer)?;
+    let name = admission::fold_user(name).map_err(|_| ErrorCode::NoSuchAccount)?;
+    view.state.accounts().named(&name.folded).ok_or(ErrorCode::NoSuchAccount)
+}
 
-    fn account_info(&self, account: &Account) -> AccountInfo {
-        AccountInfo {
-            name: account.name.shown.to_string(),
-            rank: account.rank,
-            is_suspended: account.is_suspended,
-            has_password: account.password.is_some(),
-            keys: self.state.accounts().keys_of(account.id).count() as u32,
-            since_ms: account.since_ms,
-        }
+fn account_info(view: &View, account: &Account) -> AccountInfo {
+    AccountInfo {
+        name: account.name.shown.to_string(),
+        rank: account.rank,
+        is_suspended: account.is_suspended,
+        has_password: account.password.is_some(),
+        keys: view.state.accounts().keys_of(account.id).count() as u32,
+        since_ms: account.since_ms,
     }
 }
 

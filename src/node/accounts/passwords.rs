@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{AccountCaller, HashJob, HashResult};
+use super::AccountCaller;
 use crate::chat::accounts::Account;
 use crate::chat::command::{AccountCommand, Actor, Change, NewKey};
 use crate::chat::shares::has_share;
 use crate::limits;
 use crate::model::{ErrorCode, Name, SecretString};
-use crate::node::Effect;
+use crate::node::{Effect, HashJob, HashResult};
 use crate::types::AccountId;
 
 /// The account whose password a job verifies, and the generation of that password.

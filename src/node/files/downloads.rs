@@ -3,13 +3,15 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::Rejection;
+use super::FileService;
 use super::pieces::Recipient;
+use super::rejection::Rejection;
 use crate::chat::authorization::Permission;
 use crate::chat::files::FileRecord;
 use crate::limits::{self, FILE_PIECE_BYTES};
 use crate::model::{Attachment, ErrorCode, FileResponse};
-use crate::node::Node;
+use crate::node::context::Context;
+use crate::node::view::View;
 use crate::protocol::wire::files::PieceRequest;
 use crate::types::{Blob, ConnId, FileId};
 
@@ -52,40 +54,17 @@ impl Downloads {
             self.waiting.push_back(conn);
         }
     }
-}
 
-impl Node {
-    /// Sets whether responses must be short. Each client that stops reading would otherwise hold two more pieces.
-    pub fn set_output_congested(&mut self, is_congested: bool) {
-        self.files.downloads.is_congested = is_congested;
-    }
-
-    /// Returns a posted file if the connection may read its room, or makes a backup.
-    fn file_for(&self, conn: ConnId, file: FileId) -> Result<(&FileRecord, Attachment), ErrorCode> {
-        self.authorize_any_read(conn)?;
-        let record = self.state.files().get(file).ok_or(ErrorCode::NoSuchFile)?;
-        let attachment = record.attachment(file).ok_or(ErrorCode::NoSuchFile)?;
-        if self.authorize(conn, Permission::CopyData).is_err() {
-            self.room_for(conn, record.room)?.ok_or(ErrorCode::NoSuchFile)?;
-        }
-        Ok((record, attachment))
-    }
-
-    pub(super) fn describe_file(&mut self, from: (ConnId, u64), file: FileId) -> Result<(), Rejection> {
-        let (_, attachment) = self.file_for(from.0, file)?;
-        self.respond_to_file_request(from, Ok(FileResponse::Info(attachment)));
-        Ok(())
-    }
-
-    pub(super) fn queue_download(
+    pub fn enqueue(
         &mut self,
+        view: &View,
         (conn, id): (ConnId, u64),
         file: FileId,
         offset: u64,
         length: u32,
     ) -> Result<(), Rejection> {
-        self.file_for(conn, file)?;
-        let Downloads { reads, waiting, .. } = &mut self.files.downloads;
+        file_for(view, conn, file)?;
+        let Downloads { reads, waiting, .. } = self;
         let reads = reads.entry(conn).or_default();
         if reads.len() >= limits::FILE_READS_PER_CLIENT_MAX {
             return Err(Rejection::new(ErrorCode::Busy, "wait for the responses to the previous reads"));
@@ -96,38 +75,67 @@ impl Node {
         reads.push_back(Read { id, file, offset, length });
         Ok(())
     }
+}
+
+impl FileService {
+    /// Sets whether responses must be short. Each client that stops reading would otherwise hold two more pieces.
+    pub fn set_output_congested(&mut self, is_congested: bool) {
+        self.downloads.is_congested = is_congested;
+    }
+
+    pub(super) fn describe_file(
+        &mut self,
+        cx: &mut Context<'_>,
+        from: (ConnId, u64),
+        file: FileId,
+    ) -> Result<(), Rejection> {
+        let (_, attachment) = file_for(cx, from.0, file)?;
+        self.respond(cx, from, Ok(FileResponse::Info(attachment)));
+        Ok(())
+    }
 
     /// Starts the reads whose turn has come.
-    pub(super) fn advance_downloads(&mut self) {
-        while !self.files.downloads.waiting.is_empty()
-            && self.files.pieces.count(|it| matches!(it, Recipient::Client(_))) < limits::FILE_CLIENT_READS_MAX
-            && let Some(conn) = self.files.downloads.waiting.pop_front()
+    pub(super) fn advance_downloads(&mut self, cx: &mut Context<'_>) {
+        while !self.downloads.waiting.is_empty()
+            && self.pieces.count(|it| matches!(it, Recipient::Client(_))) < limits::FILE_CLIENT_READS_MAX
+            && let Some(conn) = self.downloads.waiting.pop_front()
         {
-            let Some(Read { file, offset, .. }) = self.files.downloads.first(conn) else { continue };
-            match self.file_for(conn, file) {
+            let Some(Read { file, offset, .. }) = self.downloads.first(conn) else { continue };
+            match file_for(cx, conn, file) {
                 Ok((record, attachment)) if offset < attachment.size => {
                     let (index, content) = (offset / FILE_PIECE_BYTES, record.hash());
                     let request = PieceRequest { file, index, content, is_verified: true };
-                    self.read_piece(Recipient::Client(conn), request, self.piece_sources(request));
+                    self.read_piece(cx, Recipient::Client(conn), request, self.piece_sources(cx, request));
                 }
-                _ => self.on_download_piece(conn, None),
+                _ => self.on_download_piece(cx, conn, None),
             }
         }
     }
 
     /// Responds to a connection's first read, if it may still read the file.
-    pub(super) fn on_download_piece(&mut self, conn: ConnId, piece: Option<Blob>) {
-        let Some(Read { id, file, offset, length }) = self.files.downloads.first(conn) else { return };
-        self.files.downloads.remove_first(conn);
+    pub(super) fn on_download_piece(&mut self, cx: &mut Context<'_>, conn: ConnId, piece: Option<Blob>) {
+        let Some(Read { id, file, offset, length }) = self.downloads.first(conn) else { return };
+        self.downloads.remove_first(conn);
         let start = (offset % FILE_PIECE_BYTES) as usize;
-        let length_max = if self.files.downloads.is_congested { limits::OUTPUT_BYTES_GUARANTEED } else { usize::MAX };
+        let length_max = if self.downloads.is_congested { limits::OUTPUT_BYTES_GUARANTEED } else { usize::MAX };
         let end = start.saturating_add(length_max.min(length as usize));
-        let bytes = self.file_for(conn, file).and_then(|(_, attachment)| match piece {
+        let bytes = file_for(cx, conn, file).and_then(|(_, attachment)| match piece {
             _ if offset >= attachment.size => Ok(Blob::empty()),
             Some(piece) if start < piece.len() => Ok(piece.slice(start..piece.len().min(end))),
             _ => Err(ErrorCode::FileUnavailable),
         });
         let result = bytes.map(|bytes| FileResponse::Data { offset, bytes }).map_err(Rejection::from);
-        self.respond_to_file_request((conn, id), result);
+        self.respond(cx, (conn, id), result);
     }
+}
+
+/// Returns a posted file if the connection may read its room, or makes a backup.
+fn file_for(view: &View, conn: ConnId, file: FileId) -> Result<(&FileRecord, Attachment), ErrorCode> {
+    view.authorize_any_read(conn)?;
+    let record = view.state.files().get(file).ok_or(ErrorCode::NoSuchFile)?;
+    let attachment = record.attachment(file).ok_or(ErrorCode::NoSuchFile)?;
+    if view.authorize(conn, Permission::CopyData).is_err() {
+        view.room_for(conn, record.room)?.ok_or(ErrorCode::NoSuchFile)?;
+    }
+    Ok((record, attachment))
 }

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use super::FileService;
 use super::leader::has_majority;
 use crate::limits;
 use crate::model::{FileHealth, Member};
-use crate::node::Node;
+use crate::node::view::View;
 use crate::storage::files::StoreError;
 use crate::types::{FileId, Tick};
 
@@ -45,15 +46,37 @@ impl FileMonitor {
         self.rejected.take_if(|(rejected, ..)| *rejected == file);
         self.fresh.remove(&file).is_some()
     }
+
+    /// Publishes the counts of a sweep. Returns false if they are outdated, so that another sweep is needed.
+    pub fn publish(&mut self, view: &View, counts: SweepCounts) -> bool {
+        let (now, table) = (view.now.tick, view.state.files());
+        self.fresh.retain(|file, until| now < *until && table.get(*file).is_some());
+        let is_current = !counts.is_outdated && view.apply_progress.is_caught_up();
+        if is_current {
+            self.counted = Some(counts.health);
+        }
+        is_current || table.len() == 0
+    }
+
+    pub fn health(&self, view: &View) -> FileHealth {
+        let table = view.state.files();
+        let rejected = self.rejected.as_ref().filter(|(.., until)| view.now.tick < *until);
+        FileHealth {
+            quota_bytes: table.limits().total_quota,
+            disk_error: rejected.map(|(_, error, _)| error.clone()),
+            is_checking: self.counted.is_none() && table.len() > 0,
+            ..self.counted.clone().unwrap_or_default()
+        }
+    }
 }
 
-impl Node {
-    pub(super) fn advance_file_monitor(&mut self) {
-        let (table, inventory, monitor) = (self.state.files(), &self.files.inventory, &mut self.files.monitor);
-        if !self.apply_progress.is_caught_up() {
+impl FileService {
+    pub(super) fn advance_file_monitor(&mut self, view: &View) {
+        let (table, inventory, monitor) = (view.state.files(), &self.inventory, &mut self.monitor);
+        if !view.apply_progress.is_caught_up() {
             return;
         }
-        let until = self.now.tick.after(limits::FILE_COPY_GRACE);
+        let until = view.now.tick.after(limits::FILE_COPY_GRACE);
         monitor.fresh.extend(table.uploads().filter(|file| inventory.content(*file).is_none()).map(|it| (it, until)));
         if table.len() == 0 {
             monitor.counted = Some(FileHealth::default());
@@ -61,21 +84,21 @@ impl Node {
     }
 
     /// Counts a file that was just compared with the disk.
-    pub(super) fn count_file(&self, file: FileId, counts: &mut SweepCounts) {
-        let posted = self.state.files().get(file).filter(|record| record.reservation().is_none());
+    pub(super) fn count_file(&self, view: &View, file: FileId, counts: &mut SweepCounts) {
+        let posted = view.state.files().get(file).filter(|record| record.reservation().is_none());
         let Some((record, content)) = posted.and_then(|record| Some((record, record.content.as_ref()?))) else {
             return;
         };
-        let membership = self.cluster.membership().filter(|_| self.apply_progress.is_caught_up());
+        let membership = view.cluster.membership().filter(|_| view.apply_progress.is_caught_up());
         let Some((_, membership)) = membership else {
             counts.is_outdated = true;
             return;
         };
         // The table learns about this server's copy with a delay.
-        let (own, has_copy) = (self.cluster.sender().directory, self.files.inventory.content(file).is_some());
+        let (own, has_copy) = (view.cluster.sender().directory, self.inventory.content(file).is_some());
         let others = record.holders.iter().copied().filter(|holder| *holder != own);
         let holders: Vec<_> = others.chain(has_copy.then_some(own)).collect();
-        let directory = |member: &Member| self.cluster.connected_directory(member.id).unwrap_or(member.directory);
+        let directory = |member: &Member| view.cluster.connected_directory(member.id).unwrap_or(member.directory);
         let is_lost = !has_copy && !membership.members.iter().any(|member| holders.contains(&directory(member)));
         let health = &mut counts.health;
         health.count += 1;
@@ -83,41 +106,19 @@ impl Node {
         if is_lost {
             health.lost += 1;
             health.lost_ids.extend((health.lost_ids.len() < limits::FILE_IDS_SHOWN_MAX).then_some(file));
-        } else if !has_majority(&self.cluster, membership, &holders) {
+        } else if !has_majority(&view.cluster, membership, &holders) {
             health.under_replicated += 1;
         }
-        if !has_copy && self.files.inventory.has_pieces(file) {
+        if !has_copy && self.inventory.has_pieces(file) {
             health.corrupt += 1;
-        } else if !has_copy && !is_lost && !self.files.monitor.fresh.contains_key(&file) {
+        } else if !has_copy && !is_lost && !self.monitor.fresh.contains_key(&file) {
             health.missing += 1;
         }
     }
 
-    /// Publishes the counts of a sweep. Returns false if they are outdated, so that another sweep is needed.
-    pub(super) fn publish_file_counts(&mut self, counts: SweepCounts) -> bool {
-        let (now, table, monitor) = (self.now.tick, self.state.files(), &mut self.files.monitor);
-        monitor.fresh.retain(|file, until| now < *until && table.get(*file).is_some());
-        let is_current = !counts.is_outdated && self.apply_progress.is_caught_up();
-        if is_current {
-            monitor.counted = Some(counts.health);
-        }
-        is_current || table.len() == 0
-    }
-
-    pub(super) fn current_file_health(&self) -> FileHealth {
-        let (table, monitor) = (self.state.files(), &self.files.monitor);
-        let rejected = monitor.rejected.as_ref().filter(|(.., until)| self.now.tick < *until);
-        FileHealth {
-            quota_bytes: table.limits().total_quota,
-            disk_error: rejected.map(|(_, error, _)| error.clone()),
-            is_checking: monitor.counted.is_none() && table.len() > 0,
-            ..monitor.counted.clone().unwrap_or_default()
-        }
-    }
-
     /// Returns the files' part of the status, unless there is nothing to say.
-    pub(in crate::node) fn file_health(&self) -> Option<FileHealth> {
-        Some(self.current_file_health())
+    pub fn status(&self, view: &View) -> Option<FileHealth> {
+        Some(self.monitor.health(view))
             .filter(|health| health.count > 0 || health.is_checking || health.disk_error.is_some())
     }
 }

@@ -8,11 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use super::health::SweepCounts;
+use super::{FileService, submit_file_job};
 use crate::chat::command::{Command, ServerCommand};
 use crate::chat::{ServerFileCommand, State};
 use crate::limits;
 use crate::model::FileContent;
-use crate::node::Node;
+use crate::node::context::Context;
+use crate::node::view::View;
 use crate::storage::files::FileJob;
 use crate::types::{FileId, Tick};
 use crate::util::rng::mix;
@@ -121,111 +123,18 @@ impl Inventory {
     pub fn deadline(&self, state: &State) -> Option<Tick> {
         self.due(state).into_iter().flatten().min()
     }
-}
 
-impl Node {
-    pub(super) fn advance_inventory(&mut self) {
-        let active: BTreeSet<FileId> = self.state.files().uploads().chain(self.files.transfers.files()).collect();
-        for file in active {
-            if self.reconcile_file(file) && self.is_serving() {
-                self.start_fetch(file);
-            }
-        }
-        let fingerprint = self.file_fingerprint();
-        let inventory = &mut self.files.inventory;
-        inventory.is_swept &= std::mem::replace(&mut inventory.fingerprint, fingerprint) == fingerprint;
-        let [scan, sweep] = self.files.inventory.due(&self.state).map(|at| at.is_some_and(|at| at <= self.now.tick));
-        if scan {
-            self.files.inventory.scan_at = None;
-            self.submit_file_job(FileJob::Scan);
-        }
-        if sweep {
-            self.continue_sweep();
-        }
-    }
-
-    /// Hashes everything outside this server's disk on which the result of a sweep depends.
-    fn file_fingerprint(&self) -> u64 {
-        let table = self.state.files();
-        let Some((index, membership)) = self.cluster.membership().filter(|_| table.len() > 0) else {
-            return table.checksum();
-        };
-        let directories = membership.members.iter().filter_map(|member| self.cluster.connected_directory(member.id));
-        directories.fold(mix(table.checksum() ^ index.0), |hash, directory| mix(hash ^ directory.0))
-    }
-
-    fn continue_sweep(&mut self) {
-        let inventory = &mut self.files.inventory;
-        let mut sweep = inventory.sweep.take().unwrap_or_else(|| {
-            inventory.is_swept = true;
-            Sweep::default()
-        });
-        for _ in 0..limits::FILE_SWEEP_STEP {
-            let listed = self.state.files().after(sweep.cursor).next().map(|(file, _)| file);
-            let Some(file) = listed.into_iter().chain(self.files.inventory.after(sweep.cursor).next()).min() else {
-                return self.end_sweep(sweep);
-            };
-            sweep.cursor = file;
-            if self.reconcile_file(file) {
-                sweep.missing.push(file);
-            }
-            self.count_file(file, &mut sweep.counts);
-        }
-        self.files.inventory.sweep = Some(sweep);
-    }
-
-    fn end_sweep(&mut self, Sweep { mut missing, counts, .. }: Sweep) {
-        self.files.inventory.sweep_at = self.now.tick.after(limits::FILE_SWEEP_INTERVAL);
-        if !self.publish_file_counts(counts) || !missing.is_empty() {
-            self.files.inventory.is_swept = false;
-        }
-        // While the log is being replayed, the table lists files that were removed long ago.
-        let is_current = self.apply_progress.is_caught_up();
-        missing.retain(|file| is_current && self.files.transfers.get(*file).is_none());
-        self.files.transfers.set_wanted(missing, |file| self.state.files().get(file).is_some());
-    }
-
-    /// Compares a file's copy with the table. Returns whether this server lacks a file that it could fetch.
-    pub(super) fn reconcile_file(&mut self, file: FileId) -> bool {
-        let Some(record) = self.state.files().get(file) else {
-            // A higher id is that of a reservation that this server has not applied since it started.
-            if file.0 <= self.state.clock().lamport.0 {
-                self.abort_transfer(file);
-                self.remove_copy(file);
-            } else {
-                self.files.inventory.is_swept = false;
-            }
-            return false;
-        };
-        let (listed, own) = (record.hash(), self.files.inventory.content(file).map(|content| content.hash));
-        let is_holder = record.holders.contains(&self.cluster.sender().directory);
-        // Two servers can receive different bytes from a client that fails over. The first report decides.
-        let is_wrong = own.is_some() && listed.is_some() && own != listed;
-        if is_wrong {
-            self.remove_copy(file);
-        }
-        let has_copy = own.is_some() && !is_wrong;
-        if has_copy {
-            self.abort_transfer(file);
-        }
-        if has_copy != is_holder {
-            self.files.inventory.unreported.insert(file);
-            self.files.inventory.is_swept = false;
-        }
-        !has_copy && listed.is_some()
-    }
-
-    fn remove_copy(&mut self, file: FileId) {
-        if self.files.inventory.has_pieces(file) {
-            self.files.inventory.copies.insert(file, LocalCopy::Removing);
-            self.submit_file_job(FileJob::Remove { file });
+    fn remove_copy(&mut self, cx: &mut Context<'_>, file: FileId) {
+        if self.has_pieces(file) {
+            self.copies.insert(file, LocalCopy::Removing);
+            submit_file_job(cx, FileJob::Remove { file });
         }
     }
 
     /// Reports the copies about which the table is wrong. A report that is lost is repeated by a later comparison.
-    pub(super) fn send_copy_reports(&mut self) {
-        let (now, is_serving) = (self.now.tick, self.is_serving());
-        let Inventory { unreported, reported, .. } = &mut self.files.inventory;
+    pub fn send_copy_reports(&mut self, cx: &mut Context<'_>) {
+        let (now, is_serving) = (cx.now.tick, cx.is_serving());
+        let Inventory { unreported, reported, .. } = self;
         let mut files = std::mem::take(unreported);
         if files.is_empty() || !is_serving {
             return;
@@ -235,16 +144,109 @@ impl Node {
         reported.extend(files.iter().map(|file| (*file, now.after(limits::FILE_RETRY_INTERVAL))));
         let (mut stored, mut lost) = (Vec::new(), Vec::new());
         for file in files {
-            match self.files.inventory.content(file) {
+            match self.content(file) {
                 Some(content) => stored.push((file, content.clone())),
                 None => lost.push(file),
             }
         }
-        let (directory, max) = (self.cluster.sender().directory, limits::FILES_PER_COMMAND_MAX);
+        let (directory, max) = (cx.cluster.sender().directory, limits::FILES_PER_COMMAND_MAX);
         let stored = stored.chunks(max).map(|copies| ServerFileCommand::Stored { directory, copies: copies.to_vec() });
         let lost = lost.chunks(max).map(|files| ServerFileCommand::Lost { directory, files: files.to_vec() });
         for report in stored.chain(lost) {
-            self.push_command(&Command::Server(ServerCommand::Files(report)));
+            cx.output.push_command(&Command::Server(ServerCommand::Files(report)));
         }
     }
+}
+
+impl FileService {
+    pub(super) fn advance_inventory(&mut self, cx: &mut Context<'_>) {
+        let active: BTreeSet<FileId> = cx.state.files().uploads().chain(self.transfers.files()).collect();
+        for file in active {
+            if self.reconcile_file(cx, file) && cx.is_serving() {
+                self.transfers.start_fetch(cx, file);
+            }
+        }
+        let fingerprint = file_fingerprint(cx);
+        let inventory = &mut self.inventory;
+        inventory.is_swept &= std::mem::replace(&mut inventory.fingerprint, fingerprint) == fingerprint;
+        let [scan, sweep] = self.inventory.due(&cx.state).map(|at| at.is_some_and(|at| at <= cx.now.tick));
+        if scan {
+            self.inventory.scan_at = None;
+            submit_file_job(cx, FileJob::Scan);
+        }
+        if sweep {
+            self.continue_sweep(cx);
+        }
+    }
+
+    fn continue_sweep(&mut self, cx: &mut Context<'_>) {
+        let inventory = &mut self.inventory;
+        let mut sweep = inventory.sweep.take().unwrap_or_else(|| {
+            inventory.is_swept = true;
+            Sweep::default()
+        });
+        for _ in 0..limits::FILE_SWEEP_STEP {
+            let listed = cx.state.files().after(sweep.cursor).next().map(|(file, _)| file);
+            let Some(file) = listed.into_iter().chain(self.inventory.after(sweep.cursor).next()).min() else {
+                return self.end_sweep(cx, sweep);
+            };
+            sweep.cursor = file;
+            if self.reconcile_file(cx, file) {
+                sweep.missing.push(file);
+            }
+            self.count_file(cx, file, &mut sweep.counts);
+        }
+        self.inventory.sweep = Some(sweep);
+    }
+
+    fn end_sweep(&mut self, view: &View, Sweep { mut missing, counts, .. }: Sweep) {
+        self.inventory.sweep_at = view.now.tick.after(limits::FILE_SWEEP_INTERVAL);
+        if !self.monitor.publish(view, counts) || !missing.is_empty() {
+            self.inventory.is_swept = false;
+        }
+        // While the log is being replayed, the table lists files that were removed long ago.
+        let is_current = view.apply_progress.is_caught_up();
+        missing.retain(|file| is_current && self.transfers.get(*file).is_none());
+        self.transfers.set_wanted(missing, |file| view.state.files().get(file).is_some());
+    }
+
+    /// Compares a file's copy with the table. Returns whether this server lacks a file that it could fetch.
+    pub(super) fn reconcile_file(&mut self, cx: &mut Context<'_>, file: FileId) -> bool {
+        let Some(record) = cx.state.files().get(file) else {
+            // A higher id is that of a reservation that this server has not applied since it started.
+            if file.0 <= cx.state.clock().lamport.0 {
+                self.transfers.abort(cx, file);
+                self.inventory.remove_copy(cx, file);
+            } else {
+                self.inventory.is_swept = false;
+            }
+            return false;
+        };
+        let (listed, own) = (record.hash(), self.inventory.content(file).map(|content| content.hash));
+        let is_holder = record.holders.contains(&cx.cluster.sender().directory);
+        // Two servers can receive different bytes from a client that fails over. The first report decides.
+        let is_wrong = own.is_some() && listed.is_some() && own != listed;
+        if is_wrong {
+            self.inventory.remove_copy(cx, file);
+        }
+        let has_copy = own.is_some() && !is_wrong;
+        if has_copy {
+            self.transfers.abort(cx, file);
+        }
+        if has_copy != is_holder {
+            self.inventory.unreported.insert(file);
+            self.inventory.is_swept = false;
+        }
+        !has_copy && listed.is_some()
+    }
+}
+
+/// Hashes everything outside this server's disk on which the result of a sweep depends.
+fn file_fingerprint(view: &View) -> u64 {
+    let table = view.state.files();
+    let Some((index, membership)) = view.cluster.membership().filter(|_| table.len() > 0) else {
+        return table.checksum();
+    };
+    let directories = membership.members.iter().filter_map(|member| view.cluster.connected_directory(member.id));
+    directories.fold(mix(table.checksum() ^ index.0), |hash, directory| mix(hash ^ directory.0))
 }

@@ -1,97 +1,102 @@
 //! The leader's decisions about files: their limits, when a majority has an upload, which holders have left, and whether
 //! a membership change must wait for copies.
 
-use crate::chat::LeaderFileCommand;
-use crate::chat::State;
+use super::FileService;
 use crate::chat::command::LeaderCommand;
+use crate::chat::{LeaderFileCommand, State};
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::model::{ChangeError, Member, MemberChange, Membership};
-use crate::node::{LogLevel, Node};
+use crate::node::LogLevel;
+use crate::node::context::Context;
+use crate::node::view::View;
 use crate::types::{DirectoryId, FeatureLevel, LogIndex};
 
-impl Node {
-    /// Proposes the next decision about files, if one is due. Returns whether it proposed one.
-    pub(in crate::node) fn propose_file_decision(&mut self) -> bool {
-        if self.cluster.role() != ReplicaRole::Leader || self.state.level() < FeatureLevel::FILES {
-            return false;
-        }
-        let decision = self.durable_uploads().or_else(|| self.changed_limits()).or_else(|| self.departed_holder());
-        decision.is_some_and(|decision| {
-            self.proposer.propose_alone(self.now, &mut self.cluster, &self.state, LeaderCommand::Files(decision))
-        })
-    }
-
-    fn changed_limits(&self) -> Option<LeaderFileCommand> {
-        (self.config.files != self.state.files().limits()).then_some(LeaderFileCommand::Limits(self.config.files))
-    }
-
-    fn durable_uploads(&self) -> Option<LeaderFileCommand> {
-        let is_stored =
-            |holders| self.cluster.memberships().all(|members| has_majority(&self.cluster, members, holders));
-        let waiting = self.state.files().reservations().filter(|(.., reservation)| !reservation.is_durable);
-        let files: Vec<_> = waiting.filter(|(_, record, _)| is_stored(&record.holders)).map(|(id, ..)| id).collect();
-        (!files.is_empty()).then(|| LeaderFileCommand::Durable { as_of: self.state.applied(), files })
-    }
-
-    fn departed_holder(&self) -> Option<LeaderFileCommand> {
-        let mut holders = self.state.files().holder_sets().flat_map(|(holders, _)| holders.iter().copied());
-        let directory = holders.find(|directory| self.cluster.has_departed(*directory))?;
-        Some(LeaderFileCommand::ForgetHolder { directory })
-    }
-
+impl FileService {
     /// Proposes a membership change, unless it must wait for copies of files.
-    pub(in crate::node) fn change_members_with_files(
+    pub fn change_members(
         &mut self,
+        cx: &mut Context<'_>,
         base: LogIndex,
         change: &MemberChange,
         author: &str,
     ) -> Result<Option<LogIndex>, ChangeError> {
-        let mut gate = FileGate::new(&self.state, self.knows_durable_files());
+        let (now, is_known) = (cx.now, knows_durable_files(cx));
+        let (cluster, state) = cx.consensus();
+        let mut gate = FileGate::new(state, is_known);
         let check = |cluster: &Cluster, next: &Membership| gate.check(cluster, next);
-        let result = self.cluster.change_members_if(self.now, base, (change, author), check);
-        self.log_gate(gate.unreachable, &result);
+        let result = cluster.change_members_if(now, base, (change, author), check);
+        let unreachable = gate.unreachable;
+        self.log_gate(cx, unreachable, &result);
         result
     }
 
     /// Admits a new data directory to a cluster that has files, and whose servers have never changed. Without files,
     /// consensus does that by itself. Returns whether it proposed the admission.
-    pub(in crate::node) fn admit_with_files(&mut self) -> bool {
-        let is_known = self.knows_durable_files();
-        let is_deferred = !is_known || self.state.files().len() > 0;
-        self.cluster.defer_admission(is_deferred);
+    pub fn admit_directory(&mut self, cx: &mut Context<'_>) -> bool {
+        let is_known = knows_durable_files(cx);
+        let is_deferred = !is_known || cx.state.files().len() > 0;
+        let (cluster, state) = cx.consensus();
+        cluster.defer_admission(is_deferred);
         if !is_deferred {
             return false;
         }
-        let mut gate = FileGate::new(&self.state, is_known);
-        let result = self.cluster.admit_if(|cluster, next| gate.check(cluster, next));
-        self.log_gate(gate.unreachable, &result);
+        let mut gate = FileGate::new(state, is_known);
+        let result = cluster.admit_if(|cluster, next| gate.check(cluster, next));
+        let unreachable = gate.unreachable;
+        self.log_gate(cx, unreachable, &result);
         matches!(result, Ok(Some(_)))
     }
 
-    /// Returns whether this server leads, and its log has no unapplied decision that an upload is durable.
-    fn knows_durable_files(&self) -> bool {
-        let start = self.cluster.term_start();
-        let is_decided = self.state.files().uploads().next().is_none() || self.proposer.is_settled(&self.state);
-        start > LogIndex(0) && self.state.applied() >= start && is_decided
-    }
-
-    fn log_gate(&mut self, unreachable: usize, result: &Result<Option<LogIndex>, ChangeError>) {
+    fn log_gate(&mut self, cx: &mut Context<'_>, unreachable: usize, result: &Result<Option<LogIndex>, ChangeError>) {
         match result {
             Ok(Some(_)) => {
-                self.files.has_logged_wait = false;
+                self.has_logged_wait = false;
                 if unreachable > 0 {
                     let text =
                         format!("changing the members without {unreachable} file(s) that no connected server has");
-                    self.log_event(LogLevel::Warn, text);
+                    cx.output.log_event(LogLevel::Warn, text);
                 }
             }
-            Err(error @ ChangeError::CopyingFiles(_)) if !self.files.has_logged_wait => {
-                self.files.has_logged_wait = true;
-                self.log_event(LogLevel::Info, format!("a membership change is waiting: {error}"));
+            Err(error @ ChangeError::CopyingFiles(_)) if !self.has_logged_wait => {
+                self.has_logged_wait = true;
+                cx.output.log_event(LogLevel::Info, format!("a membership change is waiting: {error}"));
             }
             Ok(None) | Err(_) => {}
         }
     }
+}
+
+/// Proposes the next decision about files, if one is due. Returns whether it proposed one.
+pub(in crate::node) fn propose_file_decision(cx: &mut Context<'_>) -> bool {
+    if cx.cluster.role() != ReplicaRole::Leader || cx.state.level() < FeatureLevel::FILES {
+        return false;
+    }
+    let decision = durable_uploads(cx).or_else(|| changed_limits(cx)).or_else(|| departed_holder(cx));
+    decision.is_some_and(|decision| cx.propose_alone(LeaderCommand::Files(decision)))
+}
+
+fn changed_limits(view: &View) -> Option<LeaderFileCommand> {
+    (view.config.files != view.state.files().limits()).then_some(LeaderFileCommand::Limits(view.config.files))
+}
+
+fn durable_uploads(view: &View) -> Option<LeaderFileCommand> {
+    let is_stored = |holders| view.cluster.memberships().all(|members| has_majority(&view.cluster, members, holders));
+    let waiting = view.state.files().reservations().filter(|(.., reservation)| !reservation.is_durable);
+    let files: Vec<_> = waiting.filter(|(_, record, _)| is_stored(&record.holders)).map(|(id, ..)| id).collect();
+    (!files.is_empty()).then(|| LeaderFileCommand::Durable { as_of: view.state.applied(), files })
+}
+
+fn departed_holder(view: &View) -> Option<LeaderFileCommand> {
+    let mut holders = view.state.files().holder_sets().flat_map(|(holders, _)| holders.iter().copied());
+    let directory = holders.find(|directory| view.cluster.has_departed(*directory))?;
+    Some(LeaderFileCommand::ForgetHolder { directory })
+}
+
+/// Returns whether this server leads, and its log has no unapplied decision that an upload is durable.
+fn knows_durable_files(cx: &Context<'_>) -> bool {
+    let start = cx.cluster.term_start();
+    let is_decided = cx.state.files().uploads().next().is_none() || cx.output.proposer.is_settled(&cx.state);
+    start > LogIndex(0) && cx.state.applied() >= start && is_decided
 }
 
 /// Checks that a membership change keeps every durable file at a majority. Otherwise, replacing the servers one by one

@@ -1,8 +1,9 @@
 //! The metrics of files.
 
+use super::FileService;
 use crate::metrics::MetricsPage;
 use crate::model::{FileRequest, FileResponse};
-use crate::node::Node;
+use crate::node::view::View;
 use crate::protocol::wire::files::FilePeerMessage;
 
 /// Counters since the process started.
@@ -56,15 +57,15 @@ impl FileCounters {
     }
 }
 
-impl Node {
-    pub(in crate::node) fn write_file_metrics(&self, metrics: &mut MetricsPage) {
-        let (health, counters) = (self.current_file_health(), &self.files.counters);
+impl FileService {
+    pub fn write_metrics(&self, view: &View, metrics: &mut MetricsPage) {
+        let (health, counters) = (self.monitor.health(view), &self.counters);
         let help = "The value of files.total_quota.";
         metrics.gauge("syncnet_files_quota_bytes", help, health.quota_bytes);
         let help = "1 if this server's disk has rejected a file in the last minute.";
         metrics.gauge("syncnet_files_rejecting", help, u8::from(health.disk_error.is_some()));
         let help = "Uploads in progress in the cluster.";
-        metrics.gauge("syncnet_file_uploads_active", help, self.state.files().uploads().count());
+        metrics.gauge("syncnet_file_uploads_active", help, view.state.files().uploads().count());
         let help = "Uploads that this server has confirmed to its clients as stored on a majority.";
         metrics.counter("syncnet_file_uploads_total", help, counters.uploads);
         let help = "Missing or corrupt copies that this server has fetched from other servers.";

@@ -15,17 +15,24 @@ mod leader;
 mod messages;
 mod metrics;
 mod pieces;
+mod rejection;
 mod scrub;
 mod transfers;
 mod uploads;
 
-use super::queries::FreshQuery;
-use super::{Effect, LogLevel, Node};
+pub(super) use leader::propose_file_decision;
+pub(super) use messages::explain_file_limit;
+
+use super::context::Context;
+use super::fresh_query::FreshQuery;
+use super::view::View;
+use super::{Effect, LogLevel};
 use crate::model::{ErrorCode, FileRequest, FileResponse, Response};
 use crate::protocol::wire::files::FilePeerMessage;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::storage::files::{FileJob, FileReport};
 use crate::types::{ConnId, ServerId, Tick};
+use rejection::Rejection;
 
 /// The node's local state of files.
 #[derive(Clone, Debug)]
@@ -61,165 +68,152 @@ impl FileService {
         self.uploads.forget(conn);
         self.downloads.forget(conn);
     }
-}
 
-/// Why a request is rejected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Rejection {
-    code: ErrorCode,
-    text: String,
-}
-
-impl Rejection {
-    fn new(code: ErrorCode, text: impl Into<String>) -> Rejection {
-        Rejection { code, text: text.into() }
-    }
-}
-
-impl From<ErrorCode> for Rejection {
-    fn from(code: ErrorCode) -> Rejection {
-        Rejection::new(code, code.message())
-    }
-}
-
-impl Node {
     /// Handles a request. `fresh` is `None` at its arrival, and otherwise whether the state is known to be up to date.
-    pub(super) fn handle_file_request(&mut self, conn: ConnId, id: u64, request: FileRequest, fresh: Option<bool>) {
-        if self.reject_if_stale(conn, id) {
-            return;
-        }
-        self.files.counters.count_request(&request);
+    /// Returns the query to start if the request has to wait for an up-to-date state.
+    pub fn handle_request(
+        &mut self,
+        cx: &mut Context<'_>,
+        conn: ConnId,
+        id: u64,
+        request: FileRequest,
+        fresh: Option<bool>,
+    ) -> Option<FreshQuery> {
+        self.counters.count_request(&request);
         let handled = match &request {
-            _ if !self.files.inventory.is_scanned() => Err(Rejection::new(ErrorCode::Busy, "this server is starting")),
-            FileRequest::Write { file, offset, bytes } => self.write_upload((conn, id), *file, *offset, bytes),
-            FileRequest::Finish { file, size } => self.finish_upload((conn, id), *file, *size),
-            FileRequest::Info { file } => self.describe_file((conn, id), *file),
-            FileRequest::Read { file, offset, length } => self.queue_download((conn, id), *file, *offset, *length),
+            _ if !self.inventory.is_scanned() => Err(Rejection::new(ErrorCode::Busy, "this server is starting")),
+            FileRequest::Write { file, offset, bytes } => self.write_upload(cx, (conn, id), *file, *offset, bytes),
+            FileRequest::Finish { file, size } => self.finish_upload(cx, (conn, id), *file, *size),
+            FileRequest::Info { file } => self.describe_file(cx, (conn, id), *file),
+            FileRequest::Read { file, offset, length } => {
+                self.downloads.enqueue(cx, (conn, id), *file, *offset, *length)
+            }
         };
-        let Err(rejection) = handled else { return };
+        let rejection = handled.err()?;
         // This server may not have applied the file's commands yet. A hidden file takes the same path, because a faster
         // response would reveal it. A write is not held back, because `Finish` precedes it on a new connection.
         let is_unknown = rejection.code == ErrorCode::NoSuchFile && !matches!(request, FileRequest::Write { .. });
         let rejection = match fresh {
-            None if is_unknown => return self.start_fresh_query(conn, FreshQuery::File { id, request }),
+            None if is_unknown => return Some(FreshQuery::File { id, request }),
             Some(false) if is_unknown => Rejection::new(ErrorCode::Busy, "no quorum: this server may lack the file"),
             _ => rejection,
         };
-        self.respond_to_file_request((conn, id), Err(rejection));
+        self.respond(cx, (conn, id), Err(rejection));
+        None
     }
 
-    fn respond_to_file_request(&mut self, (conn, id): (ConnId, u64), result: Result<FileResponse, Rejection>) {
-        result.iter().for_each(|response| self.files.counters.count_response(response));
+    fn respond(&mut self, cx: &mut Context<'_>, (conn, id): (ConnId, u64), result: Result<FileResponse, Rejection>) {
+        result.iter().for_each(|response| self.counters.count_response(response));
         let response = match result {
             Ok(response) => Response::File { id, response: response.into() },
             Err(Rejection { code, text }) => Response::Refused { id, code, text },
         };
-        self.reply(conn, response);
+        cx.reply(conn, response);
     }
 
-    pub(super) fn on_file_message(&mut self, from: ServerId, message: FilePeerMessage) {
+    pub fn on_message(&mut self, cx: &mut Context<'_>, from: ServerId, message: FilePeerMessage) {
         // Servers that are not members can connect too.
-        if self.config.server(from).is_none() || !self.files.inventory.is_scanned() {
+        if cx.config.server(from).is_none() || !self.inventory.is_scanned() {
             return;
         }
-        self.files.counters.count_received(&message);
+        self.counters.count_received(&message);
         match message {
-            FilePeerMessage::Offer { file, pieces } => self.on_offer(from, file, pieces),
-            FilePeerMessage::Declined { file } => self.files.uploads.record_declined(file, from),
+            FilePeerMessage::Offer { file, pieces } => self.on_offer(cx, from, file, pieces),
+            FilePeerMessage::Declined { file } => self.uploads.record_declined(file, from),
             FilePeerMessage::Fetch { token, piece } => {
-                self.files.uploads.record_fetch(piece.file, from);
-                self.read_piece_for_peer(from, token, piece);
+                self.uploads.record_fetch(piece.file, from);
+                self.read_piece_for_peer(cx, from, token, piece);
             }
             FilePeerMessage::Piece { token, piece, hash, bytes } => {
-                self.on_peer_piece(from, token, piece, (hash, bytes))
+                self.on_peer_piece(cx, from, token, piece, (hash, bytes))
             }
-            FilePeerMessage::Unavailable { token } => self.on_piece_unavailable(from, token),
+            FilePeerMessage::Unavailable { token } => self.on_piece_unavailable(cx, from, token),
             // The links handle this one.
             FilePeerMessage::Dial => {}
         }
     }
 
-    pub(super) fn on_file_report(&mut self, report: FileReport) {
+    pub fn on_report(&mut self, cx: &mut Context<'_>, report: FileReport) {
         match report {
             FileReport::Scanned { found, missing } => {
                 if !missing.is_empty() {
                     let text = format!("{} file(s) have disappeared from the data directory", missing.len());
-                    self.log_event(LogLevel::Warn, text);
+                    cx.output.log_event(LogLevel::Warn, text);
                 }
-                self.files.inventory.on_scanned(self.now.tick, found, &missing);
+                self.inventory.on_scanned(cx.now.tick, found, &missing);
             }
-            FileReport::Written { file, bytes, copy } => self.files.transfers.on_written(file, bytes, copy),
+            FileReport::Written { file, bytes, copy } => self.transfers.on_written(file, bytes, copy),
             FileReport::Finished { file, content } => {
-                let is_upload = self.files.monitor.on_finished(file);
-                self.files.counters.repairs += u64::from(!is_upload);
-                self.files.transfers.on_finished(file);
-                self.files.inventory.on_finished(file, content);
-                self.reconcile_file(file);
+                let is_upload = self.monitor.on_finished(file);
+                self.counters.repairs += u64::from(!is_upload);
+                self.transfers.on_finished(file);
+                self.inventory.on_finished(file, content);
+                self.reconcile_file(cx, file);
             }
             FileReport::Failed { file, token, error } => {
-                self.files.monitor.on_failed(self.now.tick, file, &error);
-                self.on_transfer_failed(file, token, &error);
+                self.monitor.on_failed(cx.now.tick, file, &error);
+                self.on_transfer_failed(cx, file, token, &error);
             }
-            FileReport::Piece { token, piece } => self.on_local_piece(token, piece),
+            FileReport::Piece { token, piece } => self.on_local_piece(cx, token, piece),
             FileReport::Corrupt { file, cause } => {
-                self.log_event(LogLevel::Warn, format!("this server's copy of file {file} is corrupt: {cause}"));
-                self.files.counters.corruptions += 1;
-                self.files.inventory.on_corrupt(file);
-                self.reconcile_file(file);
+                cx.output.log_event(LogLevel::Warn, format!("this server's copy of file {file} is corrupt: {cause}"));
+                self.counters.corruptions += 1;
+                self.inventory.on_corrupt(file);
+                self.reconcile_file(cx, file);
             }
             FileReport::Unreadable { cause } => {
                 let text = format!("cannot read the directory \"files\": {cause}");
-                if self.files.monitor.on_unreadable(self.now.tick, &text) {
-                    self.log_event(LogLevel::Error, text);
+                if self.monitor.on_unreadable(cx.now.tick, &text) {
+                    cx.output.log_event(LogLevel::Error, text);
                 }
             }
-            FileReport::Removed { file } => self.files.inventory.on_removed(file),
+            FileReport::Removed { file } => self.inventory.on_removed(file),
         }
     }
 
     /// Does the work that is due. Runs once per iteration, after entries were applied.
-    pub(super) fn advance_files(&mut self) {
-        if !self.files.inventory.is_scanned() {
+    pub fn advance(&mut self, cx: &mut Context<'_>) {
+        if !self.inventory.is_scanned() {
             return;
         }
-        self.expire_piece_requests();
-        self.advance_file_monitor();
-        self.advance_inventory();
-        self.advance_transfers();
-        self.advance_uploads();
-        self.advance_downloads();
-        self.advance_scrubber();
-        self.send_copy_reports();
+        self.expire_piece_requests(cx);
+        self.advance_file_monitor(cx);
+        self.advance_inventory(cx);
+        self.advance_transfers(cx);
+        self.advance_uploads(cx);
+        self.advance_downloads(cx);
+        self.advance_scrubber(cx);
+        self.inventory.send_copy_reports(cx);
     }
 
-    pub(super) fn files_deadline(&self) -> Option<Tick> {
-        let FileService { inventory, transfers, pieces, uploads, scrubber, .. } = &self.files;
+    pub fn deadline(&self, view: &View) -> Option<Tick> {
+        let FileService { inventory, transfers, pieces, uploads, scrubber, .. } = self;
         if !inventory.is_scanned() {
             return None;
         }
         // Uploads and transfers have several timeouts, none of which needs precision.
-        let is_active = !transfers.is_idle() || !uploads.is_empty() || self.state.files().uploads().next().is_some();
-        let retry = is_active.then(|| self.now.tick.after(crate::limits::FILE_RETRY_INTERVAL));
+        let is_active = !transfers.is_idle() || !uploads.is_empty() || view.state.files().uploads().next().is_some();
+        let retry = is_active.then(|| view.now.tick.after(crate::limits::FILE_RETRY_INTERVAL));
         let scrub = scrubber.deadline().filter(|_| !inventory.is_empty());
-        [retry, inventory.deadline(&self.state), pieces.deadline(), scrub].into_iter().flatten().min()
+        [retry, inventory.deadline(&view.state), pieces.deadline(), scrub].into_iter().flatten().min()
     }
 
-    fn submit_file_job(&mut self, job: FileJob) {
-        self.effects.push_back(Effect::File(job));
+    fn send(&mut self, cx: &mut Context<'_>, to: ServerId, message: FilePeerMessage) {
+        self.counters.count_sent(&message);
+        cx.output.emit(Effect::Peer(to, PeerMessage::File(message)));
     }
 
-    fn send_file_message(&mut self, to: ServerId, message: FilePeerMessage) {
-        self.files.counters.count_sent(&message);
-        self.effects.push_back(Effect::Peer(to, PeerMessage::File(message)));
-    }
-
-    fn broadcast_file_message(&mut self, message: &FilePeerMessage) {
-        for server in self.linked_members() {
-            self.send_file_message(server, message.clone());
+    fn broadcast(&mut self, cx: &mut Context<'_>, message: &FilePeerMessage) {
+        for server in linked_members(cx) {
+            self.send(cx, server, message.clone());
         }
     }
+}
 
-    fn linked_members(&self) -> Vec<ServerId> {
-        self.cluster.links().filter(|server| self.config.server(*server).is_some()).collect()
-    }
+fn submit_file_job(cx: &mut Context<'_>, job: FileJob) {
+    cx.output.emit(Effect::File(job));
+}
+
+fn linked_members(view: &View) -> Vec<ServerId> {
+    view.cluster.links().filter(|server| view.config.server(*server).is_some()).collect()
 }

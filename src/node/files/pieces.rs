@@ -3,9 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use super::{FileService, linked_members, submit_file_job};
 use crate::limits;
 use crate::model::FileHash;
-use crate::node::Node;
+use crate::node::context::Context;
+use crate::node::view::View;
 use crate::protocol::wire::files::{FilePeerMessage, PieceRequest};
 use crate::storage::files::FileJob;
 use crate::types::{Blob, ConnId, ServerId, Tick};
@@ -63,96 +65,115 @@ impl Pieces {
     }
 }
 
-impl Node {
+impl FileService {
     /// Reads a piece from the first of `sources` that has it.
-    pub(super) fn read_piece(&mut self, recipient: Recipient, request: PieceRequest, mut sources: Vec<ServerId>) {
+    pub(super) fn read_piece(
+        &mut self,
+        cx: &mut Context<'_>,
+        recipient: Recipient,
+        request: PieceRequest,
+        mut sources: Vec<ServerId>,
+    ) {
         sources.reverse();
-        self.files.pieces.last_token += 1;
+        self.pieces.last_token += 1;
         let pending = PendingPiece { recipient, request, sources, deadline: None, extensions: 0 };
-        self.ask_for_piece(self.files.pieces.last_token, pending);
+        self.ask_for_piece(cx, self.pieces.last_token, pending);
     }
 
     /// Returns the servers to ask for a piece, best first. One that is not a holder may have a partly corrupt copy.
-    pub(super) fn piece_sources(&self, request: PieceRequest) -> Vec<ServerId> {
-        let holders = self.state.files().get(request.file).map_or(&[][..], |record| &record.holders);
-        let mut sources = self.linked_members();
+    pub(super) fn piece_sources(&self, view: &View, request: PieceRequest) -> Vec<ServerId> {
+        let holders = view.state.files().get(request.file).map_or(&[][..], |record| &record.holders);
+        let mut sources = linked_members(view);
         sources.sort_by_key(|server| {
-            let is_holder = self.cluster.link_directory(*server).is_some_and(|directory| holders.contains(&directory));
-            (self.files.pieces.timed_out.get(server).copied(), !is_holder)
+            let is_holder = view.cluster.link_directory(*server).is_some_and(|directory| holders.contains(&directory));
+            (self.pieces.timed_out.get(server).copied(), !is_holder)
         });
-        if self.files.inventory.has_pieces(request.file) {
-            sources.insert(0, self.me);
+        if self.inventory.has_pieces(request.file) {
+            sources.insert(0, view.me);
         }
         sources
     }
 
-    fn ask_for_piece(&mut self, token: u64, mut pending: PendingPiece) {
-        let Some(&source) = pending.sources.last() else { return self.deliver_piece(&pending, None) };
-        if source == self.me {
+    fn ask_for_piece(&mut self, cx: &mut Context<'_>, token: u64, mut pending: PendingPiece) {
+        let Some(&source) = pending.sources.last() else { return self.deliver_piece(cx, &pending, None) };
+        if source == cx.me {
             // Only another server can find out later that the piece was corrupt, and ask again.
             let is_verified = pending.request.is_verified || !matches!(pending.recipient, Recipient::Peer(..));
             pending.deadline = None;
-            self.submit_file_job(FileJob::Read { token, piece: PieceRequest { is_verified, ..pending.request } });
+            submit_file_job(cx, FileJob::Read { token, piece: PieceRequest { is_verified, ..pending.request } });
         } else {
-            pending.deadline = Some(self.now.tick.after(limits::FILE_FETCH_TIMEOUT));
-            self.send_file_message(source, FilePeerMessage::Fetch { token, piece: pending.request });
+            pending.deadline = Some(cx.now.tick.after(limits::FILE_FETCH_TIMEOUT));
+            self.send(cx, source, FilePeerMessage::Fetch { token, piece: pending.request });
         }
-        self.files.pieces.pending.insert(token, pending);
+        self.pieces.pending.insert(token, pending);
     }
 
-    fn deliver_piece(&mut self, pending: &PendingPiece, piece: Option<(FileHash, Blob)>) {
+    fn deliver_piece(&mut self, cx: &mut Context<'_>, pending: &PendingPiece, piece: Option<(FileHash, Blob)>) {
         match pending.recipient {
-            Recipient::Transfer(token) => self.on_transfer_piece(token, pending.request, piece),
-            Recipient::Client(conn) => self.on_download_piece(conn, piece.map(|(_, bytes)| bytes)),
+            Recipient::Transfer(token) => self.transfers.on_piece(cx, token, pending.request, piece),
+            Recipient::Client(conn) => self.on_download_piece(cx, conn, piece.map(|(_, bytes)| bytes)),
             Recipient::Peer(server, token) => {
                 let message = piece.map_or(FilePeerMessage::Unavailable { token }, |(hash, bytes)| {
                     FilePeerMessage::Piece { token, piece: pending.request, hash, bytes }
                 });
-                self.send_file_message(server, message);
+                self.send(cx, server, message);
             }
-            Recipient::Scrubber => self.files.scrubber.on_verified(self.now.tick),
+            Recipient::Scrubber => self.scrubber.on_verified(cx.now.tick),
         }
     }
 
-    pub(super) fn read_piece_for_peer(&mut self, from: ServerId, token: u64, request: PieceRequest) {
-        if self.files.pieces.count(|it| matches!(it, Recipient::Peer(..))) < limits::FILE_PEER_READS_MAX {
-            self.read_piece(Recipient::Peer(from, token), request, vec![self.me]);
+    pub(super) fn read_piece_for_peer(
+        &mut self,
+        cx: &mut Context<'_>,
+        from: ServerId,
+        token: u64,
+        request: PieceRequest,
+    ) {
+        if self.pieces.count(|it| matches!(it, Recipient::Peer(..))) < limits::FILE_PEER_READS_MAX {
+            self.read_piece(cx, Recipient::Peer(from, token), request, vec![cx.me]);
         }
     }
 
-    pub(super) fn on_local_piece(&mut self, token: u64, piece: Option<(FileHash, Blob)>) {
+    pub(super) fn on_local_piece(&mut self, cx: &mut Context<'_>, token: u64, piece: Option<(FileHash, Blob)>) {
         if piece.is_none() {
-            self.on_piece_unavailable(self.me, token);
-        } else if let Some(pending) = self.files.pieces.pending.remove(&token) {
-            self.deliver_piece(&pending, piece);
+            self.on_piece_unavailable(cx, cx.me, token);
+        } else if let Some(pending) = self.pieces.pending.remove(&token) {
+            self.deliver_piece(cx, &pending, piece);
         }
     }
 
     /// Accepts a piece, also from a server that has already timed out.
-    pub(super) fn on_peer_piece(&mut self, from: ServerId, token: u64, request: PieceRequest, piece: (FileHash, Blob)) {
-        let pieces = &mut self.files.pieces;
-        pieces.delivered.insert(from, self.now.tick);
+    pub(super) fn on_peer_piece(
+        &mut self,
+        cx: &mut Context<'_>,
+        from: ServerId,
+        token: u64,
+        request: PieceRequest,
+        piece: (FileHash, Blob),
+    ) {
+        let pieces = &mut self.pieces;
+        pieces.delivered.insert(from, cx.now.tick);
         pieces.timed_out.remove(&from);
         let is_awaited = |pending: &PendingPiece| pending.request == request && pending.deadline.is_some();
         if let Some((_, pending)) = pieces.pending.extract_if(token..=token, |_, pending| is_awaited(pending)).next() {
-            self.deliver_piece(&pending, Some(piece));
+            self.deliver_piece(cx, &pending, Some(piece));
         }
     }
 
-    pub(super) fn on_piece_unavailable(&mut self, from: ServerId, token: u64) {
+    pub(super) fn on_piece_unavailable(&mut self, cx: &mut Context<'_>, from: ServerId, token: u64) {
         let is_asked = |_: &u64, pending: &mut PendingPiece| pending.sources.last() == Some(&from);
-        let failed = self.files.pieces.pending.extract_if(token..=token, is_asked).next();
+        let failed = self.pieces.pending.extract_if(token..=token, is_asked).next();
         if let Some((_, mut pending)) = failed {
             pending.sources.pop();
-            self.ask_for_piece(token, pending);
+            self.ask_for_piece(cx, token, pending);
         }
     }
 
     /// Moves on from sources that have not responded in time, or to which there is no link.
-    pub(super) fn expire_piece_requests(&mut self) {
-        let (now, mut failed) = (self.now.tick, Vec::new());
-        let Pieces { pending, delivered, timed_out, .. } = &mut self.files.pieces;
-        let is_linked = |server: ServerId| self.cluster.links().any(|link| link == server);
+    pub(super) fn expire_piece_requests(&mut self, cx: &mut Context<'_>) {
+        let (now, mut failed) = (cx.now.tick, Vec::new());
+        let Pieces { pending, delivered, timed_out, .. } = &mut self.pieces;
+        let is_linked = |server: ServerId| cx.cluster.links().any(|link| link == server);
         for (token, pending) in pending {
             let (Some(deadline), Some(&source)) = (pending.deadline, pending.sources.last()) else { continue };
             let extended = delivered.get(&source).map(|at| at.after(limits::FILE_FETCH_TIMEOUT));
@@ -167,6 +188,6 @@ impl Node {
             }
         }
         [delivered, timed_out].into_iter().for_each(|times| times.retain(|server, _| is_linked(*server)));
-        failed.into_iter().for_each(|(source, token)| self.on_piece_unavailable(source, token));
+        failed.into_iter().for_each(|(source, token)| self.on_piece_unavailable(cx, source, token));
     }
 }

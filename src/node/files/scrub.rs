@@ -1,8 +1,9 @@
 //! Slowly reads and verifies every piece of every copy, so that corruption is repaired before the other copies fail too.
 
+use super::FileService;
 use super::pieces::Recipient;
 use crate::limits;
-use crate::node::Node;
+use crate::node::context::Context;
 use crate::protocol::wire::files::PieceRequest;
 use crate::types::{FileId, Tick};
 
@@ -29,9 +30,9 @@ impl Scrubber {
     }
 }
 
-impl Node {
-    pub(super) fn advance_scrubber(&mut self) {
-        let (now, inventory, scrubber) = (self.now.tick, &self.files.inventory, &mut self.files.scrubber);
+impl FileService {
+    pub(super) fn advance_scrubber(&mut self, cx: &mut Context<'_>) {
+        let (now, inventory, scrubber) = (cx.now.tick, &self.inventory, &mut self.scrubber);
         if scrubber.next_at.is_none_or(|at| now < at) {
             return;
         }
@@ -45,6 +46,6 @@ impl Node {
         };
         *scrubber = Scrubber { cursor: (file, index + 1), next_at: None };
         let request = PieceRequest { file, index, content: None, is_verified: true };
-        self.read_piece(Recipient::Scrubber, request, vec![self.me]);
+        self.read_piece(cx, Recipient::Scrubber, request, vec![cx.me]);
     }
 }

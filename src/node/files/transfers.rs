@@ -3,11 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use super::Rejection;
 use super::pieces::Recipient;
+use super::rejection::rejection_of;
+use super::{FileService, submit_file_job};
 use crate::limits::{self, FILE_PIECE_BYTES};
-use crate::model::{ErrorCode, FileContent, FileHash};
-use crate::node::{LogLevel, Node};
+use crate::model::{FileContent, FileHash};
+use crate::node::LogLevel;
+use crate::node::context::Context;
+use crate::node::view::View;
 use crate::protocol::wire::files::{FilePeerMessage, PieceRequest};
 use crate::storage::files::{FileJob, StoreError};
 use crate::types::{Blob, FileId, ServerId, Span, Tick};
@@ -110,100 +113,110 @@ impl Transfers {
         // If the table lists another content, the file needs a new transfer.
         self.active.extract_if(file..=file, |_, transfer| transfer.is_finishing).for_each(drop);
     }
-}
 
-/// Returns what the uploading client is told about a failure of this server's copy.
-pub(super) fn rejection_of(server: ServerId, error: &StoreError) -> Rejection {
-    match error {
-        StoreError::Full { .. } => {
-            Rejection::new(ErrorCode::FileDiskFull, format!("{server} cannot store the file: {error}"))
-        }
-        StoreError::Mismatch => {
-            Rejection::new(ErrorCode::Malformed, "the file has changed during its upload; upload it again")
-        }
-        StoreError::Io(_) => Rejection::new(ErrorCode::Busy, format!("{server} cannot store the file: {error}")),
-    }
-}
-
-impl Node {
     /// Starts a copy of a listed file, unless one is in progress.
-    pub(super) fn start_transfer(&mut self, file: FileId) {
-        let Some(record) = self.state.files().get(file).filter(|_| self.files.transfers.get(file).is_none()) else {
+    pub fn start(&mut self, cx: &mut Context<'_>, file: FileId) {
+        let Some(record) = cx.state.files().get(file).filter(|_| self.get(file).is_none()) else {
             return;
         };
         let stated = record.reservation().filter(|it| it.is_size_known).map(|it| it.size_max);
         let size = record.content.as_ref().map(|content| content.size).or(stated).unwrap_or(0);
-        if self.files.transfers.active.len() >= limits::FILE_TRANSFERS_MAX {
+        if self.active.len() >= limits::FILE_TRANSFERS_MAX {
             // Uploads go first. A posted file is fetched again later.
-            let least_advanced = self.repairs().min_by_key(|(_, transfer)| transfer.accepted).map(|(file, _)| file);
-            least_advanced.into_iter().for_each(|file| self.abort_transfer(file));
+            let least_advanced = self.repairs(cx).min_by_key(|(_, transfer)| transfer.accepted).map(|(file, _)| file);
+            least_advanced.into_iter().for_each(|file| self.abort(cx, file));
         }
-        let transfers = &mut self.files.transfers;
-        transfers.last_token += 1;
-        let token = transfers.last_token;
-        transfers.active.insert(file, Transfer { token, ..Transfer::default() });
-        self.submit_file_job(FileJob::Begin { file, token, size });
+        self.last_token += 1;
+        let token = self.last_token;
+        self.active.insert(file, Transfer { token, ..Transfer::default() });
+        submit_file_job(cx, FileJob::Begin { file, token, size });
     }
 
     /// Starts to fetch a file, unless that has failed recently.
-    pub(super) fn start_fetch(&mut self, file: FileId) {
-        if self.files.transfers.delaying_failure(self.now.tick, file).is_none() {
-            self.start_transfer(file);
+    pub fn start_fetch(&mut self, cx: &mut Context<'_>, file: FileId) {
+        if self.delaying_failure(cx.now.tick, file).is_none() {
+            self.start(cx, file);
         }
     }
 
-    pub(super) fn abort_transfer(&mut self, file: FileId) {
-        if self.files.transfers.active.remove(&file).is_some() {
-            self.submit_file_job(FileJob::Abort { file });
+    pub fn abort(&mut self, cx: &mut Context<'_>, file: FileId) {
+        if self.active.remove(&file).is_some() {
+            submit_file_job(cx, FileJob::Abort { file });
         }
     }
 
     /// Returns the transfers of files that are not being uploaded.
-    fn repairs(&self) -> impl Iterator<Item = (FileId, &Transfer)> {
-        self.files.transfers.active.iter().map(|(file, it)| (*file, it)).filter(|(file, _)| !self.is_upload(*file))
-    }
-
-    fn is_upload(&self, file: FileId) -> bool {
-        self.state.files().get(file).is_some_and(|record| record.reservation().is_some())
+    fn repairs(&self, view: &View) -> impl Iterator<Item = (FileId, &Transfer)> {
+        self.active.iter().map(|(file, it)| (*file, it)).filter(|(file, _)| !is_upload(view, *file))
     }
 
     /// Appends the bytes that a copy lacks, unless they start beyond its end.
-    pub(super) fn write_transfer(&mut self, file: FileId, offset: u64, bytes: Blob, hash: Option<FileHash>) {
-        let transfers = &mut self.files.transfers;
+    pub fn write(&mut self, cx: &mut Context<'_>, file: FileId, offset: u64, bytes: Blob, hash: Option<FileHash>) {
         let end = offset + bytes.len() as u64;
         let continues = |transfer: &&mut Transfer| (offset..end).contains(&transfer.accepted) && !transfer.is_finishing;
-        if let Some(transfer) = transfers.active.get_mut(&file).filter(continues) {
+        if let Some(transfer) = self.active.get_mut(&file).filter(continues) {
             transfer.accepted = end;
-            transfers.queued += bytes.len() as u64;
-            self.submit_file_job(FileJob::Write { file, offset, bytes, hash });
+            self.queued += bytes.len() as u64;
+            submit_file_job(cx, FileJob::Write { file, offset, bytes, hash });
         }
     }
 
-    pub(super) fn finish_transfer(&mut self, file: FileId) {
-        if let Some(transfer) = self.files.transfers.active.get_mut(&file).filter(|it| !it.is_finishing) {
+    pub fn finish(&mut self, cx: &mut Context<'_>, file: FileId) {
+        if let Some(transfer) = self.active.get_mut(&file).filter(|it| !it.is_finishing) {
             transfer.is_finishing = true;
-            let expected = self.state.files().get(file).and_then(|record| record.hash());
-            self.submit_file_job(FileJob::Finish { file, expected });
+            let expected = cx.state.files().get(file).and_then(|record| record.hash());
+            submit_file_job(cx, FileJob::Finish { file, expected });
         }
     }
 
-    pub(super) fn on_offer(&mut self, from: ServerId, file: FileId, pieces: u64) {
-        if !self.is_upload(file) || self.files.inventory.content(file).is_some() {
+    pub fn on_piece(
+        &mut self,
+        cx: &mut Context<'_>,
+        token: u64,
+        request: PieceRequest,
+        piece: Option<(FileHash, Blob)>,
+    ) {
+        let (PieceRequest { file, index, .. }, now) = (request, cx.now.tick);
+        let is_upload = is_upload(cx, file);
+        let size = cx.state.files().get(file).and_then(|record| Some(record.content.as_ref()?.size));
+        let length = size.map_or(u64::MAX, |size| size.saturating_sub(index * FILE_PIECE_BYTES)).min(FILE_PIECE_BYTES);
+        let Some(transfer) = self.active.get_mut(&file).filter(|transfer| transfer.token == token) else { return };
+        if let Some(piece) = piece.filter(|(_, bytes)| bytes.len() as u64 == length) {
+            transfer.early.insert(index, piece);
             return;
         }
-        if self.files.transfers.disk_error(self.now.tick, file).is_some() {
-            return self.send_file_message(from, FilePeerMessage::Declined { file });
+        (transfer.offer, transfer.next_piece) = (None, 0);
+        if self.failures.get(&file).is_some_and(|failure| now < failure.retry_at) {
+            return;
         }
-        self.start_fetch(file);
-        if let Some(transfer) = self.files.transfers.active.get_mut(&file)
+        // Keep the bytes so far for the client or another source, unless the copy is stuck and holds up other files.
+        let is_stuck = std::mem::replace(&mut transfer.stalled_at, transfer.accepted) == transfer.accepted;
+        let is_in_the_way = !is_upload && is_stuck && (transfer.accepted == 0 || !self.wanted.is_empty());
+        self.record_failure(now, file, None);
+        if is_in_the_way {
+            self.abort(cx, file);
+        }
+    }
+}
+
+impl FileService {
+    pub(super) fn on_offer(&mut self, cx: &mut Context<'_>, from: ServerId, file: FileId, pieces: u64) {
+        if !is_upload(cx, file) || self.inventory.content(file).is_some() {
+            return;
+        }
+        if self.transfers.disk_error(cx.now.tick, file).is_some() {
+            return self.send(cx, from, FilePeerMessage::Declined { file });
+        }
+        self.transfers.start_fetch(cx, file);
+        if let Some(transfer) = self.transfers.active.get_mut(&file)
             && transfer.offer.is_none_or(|(_, offered)| offered <= pieces)
         {
             transfer.offer = Some((from, pieces));
         }
     }
 
-    pub(super) fn on_transfer_failed(&mut self, file: FileId, token: u64, error: &StoreError) {
-        let (now, transfers) = (self.now.tick, &mut self.files.transfers);
+    pub(super) fn on_transfer_failed(&mut self, cx: &mut Context<'_>, file: FileId, token: u64, error: &StoreError) {
+        let (now, transfers) = (cx.now.tick, &mut self.transfers);
         if transfers.active.extract_if(file..=file, |_, transfer| transfer.token == token).next().is_none() {
             return;
         }
@@ -211,80 +224,56 @@ impl Node {
         let is_logged = now >= transfers.quiet_until;
         if is_logged {
             transfers.quiet_until = now.after(limits::FILE_FAILURE_DELAY.1);
-            self.log_event(LogLevel::Warn, format!("cannot store file {file}: {error}"));
+            cx.output.log_event(LogLevel::Warn, format!("cannot store file {file}: {error}"));
         }
         if *error != StoreError::Mismatch {
-            self.files.transfers.paused_until = now.after(limits::FILE_FAILURE_DELAY.0);
-            if self.is_upload(file) {
-                self.broadcast_file_message(&FilePeerMessage::Declined { file });
+            self.transfers.paused_until = now.after(limits::FILE_FAILURE_DELAY.0);
+            if is_upload(cx, file) {
+                self.broadcast(cx, &FilePeerMessage::Declined { file });
             }
         }
-        self.fail_upload(file, &rejection_of(self.me, error));
-    }
-
-    pub(super) fn on_transfer_piece(&mut self, token: u64, request: PieceRequest, piece: Option<(FileHash, Blob)>) {
-        let (PieceRequest { file, index, .. }, now) = (request, self.now.tick);
-        let is_upload = self.is_upload(file);
-        let size = self.state.files().get(file).and_then(|record| Some(record.content.as_ref()?.size));
-        let length = size.map_or(u64::MAX, |size| size.saturating_sub(index * FILE_PIECE_BYTES)).min(FILE_PIECE_BYTES);
-        let transfers = &mut self.files.transfers;
-        let Some(transfer) = transfers.active.get_mut(&file).filter(|transfer| transfer.token == token) else { return };
-        if let Some(piece) = piece.filter(|(_, bytes)| bytes.len() as u64 == length) {
-            transfer.early.insert(index, piece);
-            return;
-        }
-        (transfer.offer, transfer.next_piece) = (None, 0);
-        if transfers.failures.get(&file).is_some_and(|failure| now < failure.retry_at) {
-            return;
-        }
-        // Keep the bytes so far for the client or another source, unless the copy is stuck and holds up other files.
-        let is_stuck = std::mem::replace(&mut transfer.stalled_at, transfer.accepted) == transfer.accepted;
-        let is_in_the_way = !is_upload && is_stuck && (transfer.accepted == 0 || !transfers.wanted.is_empty());
-        transfers.record_failure(now, file, None);
-        if is_in_the_way {
-            self.abort_transfer(file);
-        }
+        self.fail_upload(cx, file, &rejection_of(cx.me, error));
     }
 
     /// Starts repairs, writes the pieces that have arrived, and requests more.
-    pub(super) fn advance_transfers(&mut self) {
-        while self.now.tick >= self.files.transfers.paused_until
-            && !self.files.transfers.wanted.is_empty()
-            && self.repairs().count() < limits::FILE_REPAIRS_MAX
-            && let Some(file) = self.files.transfers.wanted.pop()
+    pub(super) fn advance_transfers(&mut self, cx: &mut Context<'_>) {
+        while cx.now.tick >= self.transfers.paused_until
+            && !self.transfers.wanted.is_empty()
+            && self.transfers.repairs(cx).count() < limits::FILE_REPAIRS_MAX
+            && let Some(file) = self.transfers.wanted.pop()
         {
-            if self.files.inventory.content(file).is_none() {
-                self.start_fetch(file);
+            if self.inventory.content(file).is_none() {
+                self.transfers.start_fetch(cx, file);
             }
         }
-        for file in self.files.transfers.files().collect::<Vec<_>>() {
-            while let Some(transfer) = self.files.transfers.active.get_mut(&file)
+        for file in self.transfers.files().collect::<Vec<_>>() {
+            while let Some(transfer) = self.transfers.active.get_mut(&file)
                 && let Some(first) = transfer.early.first_entry()
                 && *first.key() <= transfer.accepted / FILE_PIECE_BYTES
             {
                 let (index, (hash, bytes)) = first.remove_entry();
-                self.write_transfer(file, index * FILE_PIECE_BYTES, bytes, Some(hash));
+                self.transfers.write(cx, file, index * FILE_PIECE_BYTES, bytes, Some(hash));
             }
-            if !self.files.uploads.is_receiving(self.now.tick, file) {
-                self.fetch_pieces(file);
+            if !self.uploads.is_receiving(cx.now.tick, file) {
+                self.fetch_pieces(cx, file);
             }
         }
     }
 
     /// Requests the next pieces of a copy from other servers, or finishes it.
-    fn fetch_pieces(&mut self, file: FileId) {
-        let content = self.state.files().get(file).and_then(|record| record.content.as_ref());
+    fn fetch_pieces(&mut self, cx: &mut Context<'_>, file: FileId) {
+        let content = cx.state.files().get(file).and_then(|record| record.content.as_ref());
         let (size, hash, pieces) =
             (content.map(|it| it.size), content.map(|it| it.hash), content.map(FileContent::pieces));
         // An equal share for each copy, so that a small upload does not wait for large ones.
-        let share = (limits::FILE_FETCHES_MAX / self.files.transfers.active.len().max(1)).max(1) as u64;
+        let share = (limits::FILE_FETCHES_MAX / self.transfers.active.len().max(1)).max(1) as u64;
         let window = limits::FILE_WINDOW_BYTES.min(share * FILE_PIECE_BYTES);
-        while self.files.transfers.delaying_failure(self.now.tick, file).is_none()
-            && self.files.transfers.has_queue_space()
-            && let Some(transfer) = self.files.transfers.active.get_mut(&file)
+        while self.transfers.delaying_failure(cx.now.tick, file).is_none()
+            && self.transfers.has_queue_space()
+            && let Some(transfer) = self.transfers.active.get_mut(&file)
         {
             if size.is_some_and(|size| transfer.accepted >= size) {
-                return self.finish_transfer(file);
+                return self.transfers.finish(cx, file);
             }
             let index = transfer.next_piece.max(transfer.accepted / FILE_PIECE_BYTES);
             let available = pieces.or(transfer.offer.map(|(_, pieces)| pieces)).unwrap_or(0);
@@ -294,11 +283,15 @@ impl Node {
             transfer.next_piece = index + 1;
             let (token, offer) = (transfer.token, transfer.offer.filter(|_| hash.is_none()));
             // After a mismatch, the source finds out whether its own copy is corrupt.
-            let error = self.files.transfers.failures.get(&file).and_then(|failure| failure.error.as_ref());
+            let error = self.transfers.failures.get(&file).and_then(|failure| failure.error.as_ref());
             let request =
                 PieceRequest { file, index, content: hash, is_verified: error == Some(&StoreError::Mismatch) };
-            let sources = offer.map_or_else(|| self.piece_sources(request), |(server, _)| vec![server]);
-            self.read_piece(Recipient::Transfer(token), request, sources);
+            let sources = offer.map_or_else(|| self.piece_sources(cx, request), |(server, _)| vec![server]);
+            self.read_piece(cx, Recipient::Transfer(token), request, sources);
         }
     }
+}
+
+fn is_upload(view: &View, file: FileId) -> bool {
+    view.state.files().get(file).is_some_and(|record| record.reservation().is_some())
 }

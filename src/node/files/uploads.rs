@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::Rejection;
-use super::transfers::rejection_of;
+use super::FileService;
+use super::rejection::{Rejection, rejection_of};
 use crate::chat::ServerFileCommand;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};
 use crate::chat::files::Reservation;
 use crate::limits::{self, FILE_PIECE_BYTES};
 use crate::model::{ErrorCode, FileResponse, format_bytes};
-use crate::node::Node;
+use crate::node::context::Context;
+use crate::node::view::View;
 use crate::protocol::wire::files::FilePeerMessage;
 use crate::types::{Blob, ConnId, FileId, ServerId, Span, Tick};
 
@@ -72,52 +73,10 @@ impl Uploads {
             upload.fetched += 1;
         }
     }
-}
-
-fn too_large(size_max: u64) -> Rejection {
-    let limit = format_bytes(size_max);
-    let text = format!("the file is larger than {limit}, which is what files.size_max and the quotas allow for it");
-    Rejection::new(ErrorCode::FileTooLarge, text)
-}
-
-impl Node {
-    /// Returns the reservation of a file if the connection may upload it.
-    fn reservation_for(&self, conn: ConnId, file: FileId) -> Result<&Reservation, ErrorCode> {
-        self.authorize(conn, Permission::OpenSession)?;
-        let record = self.state.files().get(file).ok_or(ErrorCode::NoSuchFile)?;
-        let own = record.reservation().filter(|reservation| self.key_of(conn) == Some(reservation.key));
-        let (reservation, room) = own.zip(self.state.room(record.room)).ok_or(ErrorCode::NoSuchFile)?;
-        self.authorize(conn, Permission::Write(room.into()))?;
-        Ok(reservation)
-    }
-
-    /// Records a client's request, and starts this server's copy if it needs one. Returns how many bytes it has, or
-    /// `None` if it needs no more.
-    fn receive_upload(&mut self, conn: ConnId, file: FileId, is_durable: bool) -> Result<Option<u64>, Rejection> {
-        let (now, timeout) = (self.now.tick, self.state.files().limits().upload_timeout);
-        let upload = self.files.uploads.0.entry(file).or_default();
-        upload.client = Some((conn, now));
-        if now >= upload.touch_at {
-            upload.touch_at = now.after(Span(timeout.0 / TOUCHES_PER_TIMEOUT));
-            self.push_command(&Command::Server(ServerCommand::Files(ServerFileCommand::Touch { files: vec![file] })));
-        }
-        if is_durable {
-            return Ok(None);
-        }
-        self.check_declined(file)?;
-        if self.files.inventory.content(file).is_some() {
-            return Ok(None);
-        }
-        if let Some(error) = self.files.transfers.disk_error(now, file) {
-            return Err(rejection_of(self.me, error));
-        }
-        self.start_transfer(file);
-        Ok(self.files.transfers.get(file).filter(|transfer| !transfer.is_finishing).map(|transfer| transfer.accepted))
-    }
 
     /// Fails if so many voters have declined a file that it cannot reach a majority.
-    fn check_declined(&self, file: FileId) -> Result<(), Rejection> {
-        let Some((upload, (_, members))) = self.files.uploads.0.get(&file).zip(self.cluster.membership()) else {
+    fn check_declined(&self, view: &View, file: FileId) -> Result<(), Rejection> {
+        let Some((upload, (_, members))) = self.0.get(&file).zip(view.cluster.membership()) else {
             return Ok(());
         };
         let declined = members.voters().filter(|voter| upload.declined.contains(&voter.id));
@@ -129,110 +88,12 @@ impl Node {
         Err(Rejection::new(ErrorCode::FileDiskFull, text))
     }
 
-    pub(super) fn write_upload(
-        &mut self,
-        from: Requester,
-        file: FileId,
-        offset: u64,
-        bytes: &Blob,
-    ) -> Result<(), Rejection> {
-        let Reservation { size_max, is_durable, .. } = *self.reservation_for(from.0, file)?;
-        let end = offset.saturating_add(bytes.len() as u64);
-        if end > size_max {
-            return Err(too_large(size_max));
-        }
-        if let Some(accepted) = self.receive_upload(from.0, file, is_durable)?.filter(|accepted| *accepted < offset) {
-            self.respond_to_file_request(from, Ok(FileResponse::Expected { offset: accepted }));
-            return Ok(());
-        }
-        let written = self.files.transfers.get(file).map_or(end, |transfer| transfer.written);
-        let has_queue_space = self.files.transfers.has_queue_space();
-        let writes = &mut self.files.uploads.0.entry(file).or_default().writes;
-        // After a failover, pieces from other servers may fill a window too.
-        if writes.len() >= limits::FILE_WRITES_MAX || end > written + 2 * limits::FILE_WINDOW_BYTES || !has_queue_space
-        {
-            return Err(Rejection::new(ErrorCode::Busy, "too many bytes of files are waiting for this server's disk"));
-        }
-        writes.push_back((from, end));
-        self.write_transfer(file, offset, bytes.clone(), None);
-        Ok(())
-    }
-
-    pub(super) fn finish_upload(&mut self, from: Requester, file: FileId, size: u64) -> Result<(), Rejection> {
-        let Reservation { size_max, is_size_known, is_durable, .. } = *self.reservation_for(from.0, file)?;
-        let wrong_size = || Rejection::new(ErrorCode::Malformed, "the size differs from that of the upload");
-        if size > size_max {
-            return Err(too_large(size_max));
-        } else if is_size_known && size != size_max {
-            return Err(wrong_size());
-        }
-        match self.receive_upload(from.0, file, is_durable)? {
-            Some(accepted) if accepted < size => {
-                self.respond_to_file_request(from, Ok(FileResponse::Expected { offset: accepted }));
-                return Ok(());
-            }
-            Some(accepted) if accepted > size => return Err(wrong_size()),
-            Some(_) => self.finish_transfer(file),
-            None => {}
-        }
-        let upload = self.files.uploads.0.entry(file).or_default();
-        let copied = upload.fetched;
-        if let Some((earlier, ..)) = upload.finish.replace((from, size, self.now.tick.after(limits::FILE_FINISH_WAIT)))
-        {
-            self.respond_to_file_request(earlier, Ok(FileResponse::Replicating { copied }));
-        }
-        Ok(())
-    }
-
-    /// Rejects the requests that wait for an upload.
-    pub(super) fn fail_upload(&mut self, file: FileId, rejection: &Rejection) {
-        let Some(upload) = self.files.uploads.0.get_mut(&file) else { return };
-        let writes = std::mem::take(&mut upload.writes).into_iter().map(|(from, _)| from);
-        for from in writes.chain(upload.finish.take().map(|(from, ..)| from)) {
-            self.respond_to_file_request(from, Err(rejection.clone()));
-        }
-    }
-
-    /// Responds to the requests whose wait is over, and offers new pieces to the other servers.
-    pub(super) fn advance_uploads(&mut self) {
-        for file in self.files.uploads.0.keys().copied().collect::<Vec<_>>() {
-            if self.state.files().get(file).is_none_or(|record| record.reservation().is_none()) {
-                self.fail_upload(file, &ErrorCode::NoSuchFile.into());
-                self.files.uploads.0.remove(&file);
-                continue;
-            }
-            let written = self.files.transfers.get(file).filter(|it| it.written < it.accepted).map(|it| it.written);
-            while let Some(upload) = self.files.uploads.0.get_mut(&file)
-                && let Some((from, offset)) = upload.writes.pop_front_if(|(_, end)| written.is_none_or(|it| *end <= it))
-            {
-                self.respond_to_file_request(from, Ok(FileResponse::Written { offset }));
-            }
-            self.offer_upload(file);
-            if let Some(result) = self.finish_result(file)
-                && let Some((from, ..)) = self.files.uploads.0.get_mut(&file).and_then(|upload| upload.finish.take())
-            {
-                self.respond_to_file_request(from, result);
-            }
-        }
-    }
-
-    fn offer_upload(&mut self, file: FileId) {
-        let now = self.now.tick;
-        let transfer = self.files.transfers.get(file).filter(|_| self.files.uploads.is_receiving(now, file));
-        let Some(pieces) = transfer.map(|transfer| transfer.written / FILE_PIECE_BYTES) else { return };
-        let Some(Upload { offered, .. }) = self.files.uploads.0.get_mut(&file) else { return };
-        if pieces != offered.0 || now >= offered.1 {
-            *offered = (pieces, now.after(limits::FILE_RETRY_INTERVAL));
-            self.broadcast_file_message(&FilePeerMessage::Offer { file, pieces });
-        }
-    }
-
     /// Returns the response to a waiting `Finish`, if it is due.
-    fn finish_result(&self, file: FileId) -> Option<Result<FileResponse, Rejection>> {
-        let upload = self.files.uploads.0.get(&file)?;
+    fn finish_result(&self, view: &View, file: FileId) -> Option<Result<FileResponse, Rejection>> {
+        let upload = self.0.get(&file)?;
         let ((conn, _), size, deadline) = upload.finish?;
-        let content = self.state.files().get(file)?.content.as_ref();
-        Some(match (self.reservation_for(conn, file), content) {
+        let content = view.state.files().get(file)?.content.as_ref();
+        Some(match (reservation_for(view, conn, file), content) {
             (Err(code), _) => Err(code.into()),
             (_, Some(content)) if content.size != size => {
                 Err(Rejection::new(ErrorCode::Malformed, "the size differs from that of the upload"))
@@ -240,9 +101,163 @@ impl Node {
             (Ok(reservation), Some(content)) if reservation.is_durable => {
                 Ok(FileResponse::Stored(content.attachment(file, "")))
             }
-            _ if self.now.tick < deadline => Err(self.check_declined(file).err()?),
-            _ if self.is_quorum_lost() => Err(Rejection::new(ErrorCode::Busy, "no quorum: the file was not stored")),
+            _ if view.now.tick < deadline => Err(self.check_declined(view, file).err()?),
+            _ if view.is_quorum_lost() => Err(Rejection::new(ErrorCode::Busy, "no quorum: the file was not stored")),
             _ => Ok(FileResponse::Replicating { copied: upload.fetched }),
         })
     }
+}
+
+fn too_large(size_max: u64) -> Rejection {
+    let limit = format_bytes(size_max);
+    let text = format!("the file is larger than {limit}, which is what files.size_max and the quotas allow for it");
+    Rejection::new(ErrorCode::FileTooLarge, text)
+}
+
+impl FileService {
+    /// Records a client's request, and starts this server's copy if it needs one. Returns how many bytes it has, or
+    /// `None` if it needs no more.
+    fn receive_upload(
+        &mut self,
+        cx: &mut Context<'_>,
+        conn: ConnId,
+        file: FileId,
+        is_durable: bool,
+    ) -> Result<Option<u64>, Rejection> {
+        let (now, timeout) = (cx.now.tick, cx.state.files().limits().upload_timeout);
+        let upload = self.uploads.0.entry(file).or_default();
+        upload.client = Some((conn, now));
+        if now >= upload.touch_at {
+            upload.touch_at = now.after(Span(timeout.0 / TOUCHES_PER_TIMEOUT));
+            cx.output
+                .push_command(&Command::Server(ServerCommand::Files(ServerFileCommand::Touch { files: vec![file] })));
+        }
+        if is_durable {
+            return Ok(None);
+        }
+        self.uploads.check_declined(cx, file)?;
+        if self.inventory.content(file).is_some() {
+            return Ok(None);
+        }
+        if let Some(error) = self.transfers.disk_error(now, file) {
+            return Err(rejection_of(cx.me, error));
+        }
+        self.transfers.start(cx, file);
+        Ok(self.transfers.get(file).filter(|transfer| !transfer.is_finishing).map(|transfer| transfer.accepted))
+    }
+
+    pub(super) fn write_upload(
+        &mut self,
+        cx: &mut Context<'_>,
+        from: Requester,
+        file: FileId,
+        offset: u64,
+        bytes: &Blob,
+    ) -> Result<(), Rejection> {
+        let Reservation { size_max, is_durable, .. } = *reservation_for(cx, from.0, file)?;
+        let end = offset.saturating_add(bytes.len() as u64);
+        if end > size_max {
+            return Err(too_large(size_max));
+        }
+        if let Some(accepted) = self.receive_upload(cx, from.0, file, is_durable)?.filter(|accepted| *accepted < offset)
+        {
+            self.respond(cx, from, Ok(FileResponse::Expected { offset: accepted }));
+            return Ok(());
+        }
+        let written = self.transfers.get(file).map_or(end, |transfer| transfer.written);
+        let has_queue_space = self.transfers.has_queue_space();
+        let writes = &mut self.uploads.0.entry(file).or_default().writes;
+        // After a failover, pieces from other servers may fill a window too.
+        if writes.len() >= limits::FILE_WRITES_MAX || end > written + 2 * limits::FILE_WINDOW_BYTES || !has_queue_space
+        {
+            return Err(Rejection::new(ErrorCode::Busy, "too many bytes of files are waiting for this server's disk"));
+        }
+        writes.push_back((from, end));
+        self.transfers.write(cx, file, offset, bytes.clone(), None);
+        Ok(())
+    }
+
+    pub(super) fn finish_upload(
+        &mut self,
+        cx: &mut Context<'_>,
+        from: Requester,
+        file: FileId,
+        size: u64,
+    ) -> Result<(), Rejection> {
+        let Reservation { size_max, is_size_known, is_durable, .. } = *reservation_for(cx, from.0, file)?;
+        let wrong_size = || Rejection::new(ErrorCode::Malformed, "the size differs from that of the upload");
+        if size > size_max {
+            return Err(too_large(size_max));
+        } else if is_size_known && size != size_max {
+            return Err(wrong_size());
+        }
+        match self.receive_upload(cx, from.0, file, is_durable)? {
+            Some(accepted) if accepted < size => {
+                self.respond(cx, from, Ok(FileResponse::Expected { offset: accepted }));
+                return Ok(());
+            }
+            Some(accepted) if accepted > size => return Err(wrong_size()),
+            Some(_) => self.transfers.finish(cx, file),
+            None => {}
+        }
+        let upload = self.uploads.0.entry(file).or_default();
+        let copied = upload.fetched;
+        if let Some((earlier, ..)) = upload.finish.replace((from, size, cx.now.tick.after(limits::FILE_FINISH_WAIT))) {
+            self.respond(cx, earlier, Ok(FileResponse::Replicating { copied }));
+        }
+        Ok(())
+    }
+
+    /// Rejects the requests that wait for an upload.
+    pub(super) fn fail_upload(&mut self, cx: &mut Context<'_>, file: FileId, rejection: &Rejection) {
+        let Some(upload) = self.uploads.0.get_mut(&file) else { return };
+        let writes = std::mem::take(&mut upload.writes).into_iter().map(|(from, _)| from);
+        for from in writes.chain(upload.finish.take().map(|(from, ..)| from)) {
+            self.respond(cx, from, Err(rejection.clone()));
+        }
+    }
+
+    /// Responds to the requests whose wait is over, and offers new pieces to the other servers.
+    pub(super) fn advance_uploads(&mut self, cx: &mut Context<'_>) {
+        for file in self.uploads.0.keys().copied().collect::<Vec<_>>() {
+            if cx.state.files().get(file).is_none_or(|record| record.reservation().is_none()) {
+                self.fail_upload(cx, file, &ErrorCode::NoSuchFile.into());
+                self.uploads.0.remove(&file);
+                continue;
+            }
+            let written = self.transfers.get(file).filter(|it| it.written < it.accepted).map(|it| it.written);
+            while let Some(upload) = self.uploads.0.get_mut(&file)
+                && let Some((from, offset)) = upload.writes.pop_front_if(|(_, end)| written.is_none_or(|it| *end <= it))
+            {
+                self.respond(cx, from, Ok(FileResponse::Written { offset }));
+            }
+            self.offer_upload(cx, file);
+            if let Some(result) = self.uploads.finish_result(cx, file)
+                && let Some((from, ..)) = self.uploads.0.get_mut(&file).and_then(|upload| upload.finish.take())
+            {
+                self.respond(cx, from, result);
+            }
+        }
+    }
+
+    fn offer_upload(&mut self, cx: &mut Context<'_>, file: FileId) {
+        let now = cx.now.tick;
+        let transfer = self.transfers.get(file).filter(|_| self.uploads.is_receiving(now, file));
+        let Some(pieces) = transfer.map(|transfer| transfer.written / FILE_PIECE_BYTES) else { return };
+        let Some(Upload { offered, .. }) = self.uploads.0.get_mut(&file) else { return };
+        if pieces != offered.0 || now >= offered.1 {
+            *offered = (pieces, now.after(limits::FILE_RETRY_INTERVAL));
+            self.broadcast(cx, &FilePeerMessage::Offer { file, pieces });
+        }
+    }
+}
+
+/// Returns the reservation of a file if the connection may upload it.
+fn reservation_for(view: &View, conn: ConnId, file: FileId) -> Result<&Reservation, ErrorCode> {
+    view.authorize(conn, Permission::OpenSession)?;
+    let record = view.state.files().get(file).ok_or(ErrorCode::NoSuchFile)?;
+    let own = record.reservation().filter(|reservation| view.key_of(conn) == Some(reservation.key));
+    let (reservation, room) = own.zip(view.state.room(record.room)).ok_or(ErrorCode::NoSuchFile)?;
+    view.authorize(conn, Permission::Write(room.into()))?;
+    Ok(reservation)
 }

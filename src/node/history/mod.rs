@@ -3,8 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::Node;
+use super::context::Context;
 use super::feature_levels::ACCOUNTS_LEVEL;
+use super::maintenance::MaintenanceState;
+use super::view::View;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::config::LeaderMode;
@@ -378,88 +380,86 @@ impl HistoryRecorder {
         });
         (self.sampled_at, self.acknowledged, self.writes, self.write_time) = (now.tick, acknowledged, 0, Span(0));
     }
-}
 
-impl Node {
     /// Updates the cluster history.
-    pub(super) fn update_history(&mut self) {
-        let leader = self.cluster.leader();
-        if !self.history.is_due(self.now.tick, leader) {
+    pub fn update(&mut self, cx: &mut Context<'_>) {
+        let leader = cx.cluster.leader();
+        if !self.is_due(cx.now.tick, leader) {
             return;
         }
-        let non_voters: Vec<_> =
-            self.roles().filter(|(_, role)| *role != MemberRole::Voter).map(|(id, _)| id).collect();
+        let non_voters: Vec<_> = cx.roles().filter(|(_, role)| *role != MemberRole::Voter).map(|(id, _)| id).collect();
         // A voter that is a learner has lost its data. Other members have caught up once they serve clients.
-        let has_caught_up = non_voters.contains(&self.me) && self.apply_progress.is_caught_up();
-        let is_learner = self.cluster.role() == ReplicaRole::Learner && !has_caught_up;
+        let has_caught_up = non_voters.contains(&cx.me) && cx.apply_progress.is_caught_up();
+        let is_learner = cx.cluster.role() == ReplicaRole::Learner && !has_caught_up;
         let view = ClusterView {
-            me: self.me,
+            me: cx.me,
             own_activity: if is_learner { ServerActivity::CatchesUp } else { ServerActivity::Follows },
             leader,
-            commit: self.cluster.commit(),
-            peers: self.cluster.peer_statuses().filter(|peer| self.config.server(peer.server).is_some()).collect(),
+            commit: cx.cluster.commit(),
+            peers: cx.cluster.peer_statuses().filter(|peer| cx.config.server(peer.server).is_some()).collect(),
             non_voters,
-            upcoming_voters: self.cluster.upcoming_voters(),
-            was_transferred: self.cluster.had_recent_transfer(),
-            ring: self.config.servers.iter().map(|server| (server.id, server.ring)).collect(),
-            has_homes: self.state.homes().is_on(),
+            upcoming_voters: cx.cluster.upcoming_voters(),
+            was_transferred: cx.cluster.had_recent_transfer(),
+            ring: cx.config.servers.iter().map(|server| (server.id, server.ring)).collect(),
+            has_homes: cx.state.homes().is_on(),
         };
-        self.history.observe(self.now, &view);
-        self.history.sample(self.now, self.counters.acknowledged());
+        self.observe(cx.now, &view);
+        self.sample(cx.now, cx.output.counters.acknowledged);
     }
 
     /// Returns the cluster history since `from_ms`, a Unix timestamp in milliseconds.
-    #[must_use]
-    pub fn cluster_history(&self, from_ms: u64) -> ClusterHistory {
-        let HistoryRecorder { since_ms, samples, events, .. } = &self.history;
+    pub fn cluster_history(&self, view: &View, maintenance: &MaintenanceState, from_ms: u64) -> ClusterHistory {
+        let HistoryRecorder { since_ms, samples, events, .. } = self;
         let to_cluster_event = |event: &RecordedEvent| ClusterEvent {
             at_ms: event.at.wall_ms,
             server: event.server,
             text: event.kind.to_string(),
         };
         ClusterHistory {
-            now_ms: self.now.wall_ms,
+            now_ms: view.now.wall_ms,
             since_ms: *since_ms,
-            changes: self.history.changes_since(from_ms).into(),
+            changes: self.changes_since(from_ms).into(),
             samples: samples.iter().filter(|sample| sample.at_ms > from_ms).copied().collect(),
             events: events.iter().filter(|event| event.at.wall_ms > from_ms).map(to_cluster_event).collect(),
-            people: self.connections.user_count() as u64,
-            disk: self.maintenance.disk_space().map_or((0, 0), |space| (space.free, space.all)),
-            heirs: self.cluster.transfer_targets(),
-            goes_back: self.config.leader == LeaderMode::Preferred,
+            people: view.connections.user_count() as u64,
+            disk: maintenance.disk_space().map_or((0, 0), |space| (space.free, space.all)),
+            heirs: view.cluster.transfer_targets(),
+            goes_back: view.config.leader == LeaderMode::Preferred,
         }
     }
 
     /// Handles a request to transfer leadership.
-    pub(super) fn transfer_leadership(&mut self, conn: ConnId, id: u64, to: ServerId) {
-        if let Err(code) = self.authorize(conn, Permission::TransferLeadership) {
-            return self.reject(conn, id, code);
+    pub fn transfer_leadership(&mut self, cx: &mut Context<'_>, conn: ConnId, id: u64, to: ServerId) {
+        if let Err(code) = cx.authorize(conn, Permission::TransferLeadership) {
+            return cx.reject(conn, id, code);
         }
         // Older servers do not support choosing the leader.
-        if self.state.level() < ACCOUNTS_LEVEL {
-            let text = self.upgrade_needed_message(ACCOUNTS_LEVEL);
-            return self.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
+        if cx.state.level() < ACCOUNTS_LEVEL {
+            let text = cx.upgrade_needed_message(ACCOUNTS_LEVEL);
+            return cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
         }
-        let text = match self.cluster.leader() {
-            Some(leader) if leader != self.me => format!("this server is not the leader; send the request to {leader}"),
-            _ if self.roles().any(|(id, role)| id == to && role != MemberRole::Voter) => {
+        let text = match cx.cluster.leader() {
+            Some(leader) if leader != cx.me => format!("this server is not the leader; send the request to {leader}"),
+            _ if cx.roles().any(|(id, role)| id == to && role != MemberRole::Voter) => {
                 format!("cannot transfer leadership to {to}, which is not a voter")
             }
-            _ if self.now.tick.since(self.history.leader_changed_at) < limits::TRANSFER_COOLDOWN => {
+            _ if cx.now.tick.since(self.leader_changed_at) < limits::TRANSFER_COOLDOWN => {
                 format!(
                     "the leader has just changed; try again in {} seconds",
                     limits::TRANSFER_COOLDOWN.as_ms() / 1000
                 )
             }
             _ => {
-                let requester = match self.principal_of(conn) {
+                let requester = match cx.principal_of(conn) {
                     Principal::Account(account, _) => account.name.shown.to_string(),
                     Principal::Operator => "an operator".to_string(),
                     Principal::Proxy | Principal::Guest => "a user".to_string(),
                 };
-                if self.cluster.transfer_leadership(self.now, to, &format!("requested by {requester}")) {
-                    self.history.requested_transfer = Some((to, requester, self.now.tick));
-                    return self.reply(conn, Response::Done { id });
+                let now = cx.now;
+                let (cluster, _) = cx.consensus();
+                if cluster.transfer_leadership(now, to, &format!("requested by {requester}")) {
+                    self.requested_transfer = Some((to, requester, cx.now.tick));
+                    return cx.reply(conn, Response::Done { id });
                 }
                 format!(
                     "cannot transfer leadership to {to}: it must be reachable, up to date and connected to \
@@ -467,7 +467,7 @@ impl Node {
                 )
             }
         };
-        self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
+        cx.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text });
     }
 }
 

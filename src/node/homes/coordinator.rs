@@ -5,12 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::super::proposer::CommandMetadata;
-use super::super::{LogLevel, Node};
+use super::HomeService;
 use crate::chat::command::{AccountCommand, Actor, Command, ServerCommand};
 use crate::chat::{Proposal, Reply, Requester, RoomAction, ServerHomeCommand};
 use crate::limits;
 use crate::model::{ErrorCode, Response};
+use crate::node::LogLevel;
+use crate::node::command_metadata::CommandMetadata;
+use crate::node::context::Context;
+use crate::node::view::View;
 use crate::protocol::wire::command;
 use crate::types::{Blob, ClientSeq, ConnId, RoomId, SessionId, Tick};
 
@@ -41,60 +44,47 @@ impl Coordinator {
     pub fn deadlines(&self) -> impl Iterator<Item = Tick> + '_ {
         self.requests.values().filter_map(|request| request.proposed).map(|(_, retry_at)| retry_at)
     }
-}
 
-impl Node {
     /// Takes over an operation that deletes a room. All earlier operations of its session are applied.
-    pub(super) fn coordinate_deletion(
+    pub fn coordinate_deletion(
         &mut self,
+        cx: &mut Context<'_>,
         (session, seq): (SessionId, ClientSeq),
         room: RoomId,
         record: (Blob, CommandMetadata),
     ) {
-        let Some(by) = self.state.session(session).map(|session| Actor::Key(session.key)) else { return };
+        let Some(by) = cx.state.session(session).map(|session| Actor::Key(session.key)) else { return };
         let requester = Requester::Operation(session, seq);
-        if self.state.is_undecided(requester) {
-            self.coordinate((room, RoomAction::Delete), requester, by, record);
+        if cx.state.is_undecided(requester) {
+            self.coordinate(cx, (room, RoomAction::Delete), requester, by, record);
         } else {
             // This server lags, or the operation is out of sequence. The log's reply makes the client resend if needed.
-            self.queue_command(record.1, |out| out.extend_from_slice(&record.0));
+            cx.output.queue_command(record.1, |out| out.extend_from_slice(&record.0));
         }
-    }
-
-    /// Takes over an account command that moves or deletes a room.
-    pub(in crate::node) fn coordinate_change(&mut self, change: (RoomId, RoomAction), command: AccountCommand<'_>) {
-        let (requester, by) = (Requester::Ticket(command.ticket), command.by);
-        let command = Command::Account(command.into());
-        self.coordinate(change, requester, by, (command::encode(&command), CommandMetadata::of(&command)));
-        // The request may have been resumed after this iteration's `advance_homes`.
-        self.advance_coordinator();
     }
 
     fn coordinate(
         &mut self,
+        view: &View,
         (room, action): (RoomId, RoomAction),
         requester: Requester,
         by: Actor,
         record: (Blob, CommandMetadata),
     ) {
-        let proposal = Proposal { room, action, requester, by, coordinator: self.me };
-        let expires_at = self.now.tick.after(limits::TRANSACTION_TIMEOUT.times(2));
-        self.homes
-            .coordinator
-            .requests
-            .insert(requester, Coordination { proposal, record, proposed: None, expires_at });
+        let proposal = Proposal { room, action, requester, by, coordinator: view.me };
+        let expires_at = view.now.tick.after(limits::TRANSACTION_TIMEOUT.times(2));
+        self.requests.insert(requester, Coordination { proposal, record, proposed: None, expires_at });
     }
 
-    pub(super) fn advance_coordinator(&mut self) {
-        let mut requests = std::mem::take(&mut self.homes.coordinator.requests);
-        let now = self.now.tick;
-        requests.retain(|requester, request| self.state.is_undecided(*requester) && now < request.expires_at);
+    pub fn advance(&mut self, cx: &mut Context<'_>) {
+        let mut requests = std::mem::take(&mut self.requests);
+        let now = cx.now.tick;
+        requests.retain(|requester, request| cx.state.is_undecided(*requester) && now < request.expires_at);
         // Propose no more transactions than can be opened.
-        let (free, mut preparing) = (self.state.homes().transactions.free(), BTreeSet::new());
+        let (free, mut preparing) = (cx.state.homes().transactions.free(), BTreeSet::new());
         for request in requests.values_mut() {
             let mut takes_slot = || preparing.len() < free && preparing.insert(request.proposal.room);
-            let Some(phase) =
-                self.next_phase(&request.proposal).filter(|phase| *phase == Phase::Commit || takes_slot())
+            let Some(phase) = next_phase(cx, &request.proposal).filter(|phase| *phase == Phase::Commit || takes_slot())
             else {
                 request.proposed = None;
                 continue;
@@ -106,41 +96,65 @@ impl Node {
             match phase {
                 Phase::Prepare => {
                     let prepare = ServerHomeCommand::Prepare(request.proposal.into());
-                    self.push_command(&Command::Server(ServerCommand::Homes(prepare)));
+                    cx.output.push_command(&Command::Server(ServerCommand::Homes(prepare)));
                 }
-                Phase::Commit => self.queue_command(request.record.1, |out| out.extend_from_slice(&request.record.0)),
+                Phase::Commit => {
+                    cx.output.queue_command(request.record.1, |out| out.extend_from_slice(&request.record.0))
+                }
             }
         }
-        self.homes.coordinator.requests = requests;
+        self.requests = requests;
     }
+}
 
-    /// Returns `None` while votes are missing, or other transactions are in the way.
-    fn next_phase(&self, &Proposal { room, action, requester, by, .. }: &Proposal) -> Option<Phase> {
-        let transactions = &self.state.homes().transactions;
-        if transactions.is_agreed(room, requester) || !self.state.needs_transaction(by, room, action) {
-            return Some(Phase::Commit);
-        }
-        transactions.admits(room).then_some(Phase::Prepare)
+impl HomeService {
+    /// Takes over an account command that moves or deletes a room.
+    pub fn coordinate_change(
+        &mut self,
+        cx: &mut Context<'_>,
+        change: (RoomId, RoomAction),
+        command: AccountCommand<'_>,
+    ) {
+        let (requester, by) = (Requester::Ticket(command.ticket), command.by);
+        let command = Command::Account(command.into());
+        self.coordinator.coordinate(
+            cx,
+            change,
+            requester,
+            by,
+            (command::encode(&command), CommandMetadata::of(&command)),
+        );
+        // The request may have been resumed after this iteration's `advance`.
+        self.coordinator.advance(cx);
     }
+}
 
-    /// Logs an abort, given the reply to the command that may have caused it.
-    pub(super) fn on_possible_abort(&mut self, reply: &Reply) {
-        let last = self.state.homes().transactions.last_abort();
-        if let Some((_, abort)) = last.filter(|_| *reply != Reply::None && self.apply_progress.is_caught_up()) {
-            self.log_event(LogLevel::Warn, format!("a transaction to move or delete a room was aborted: {abort}"));
-        }
+/// Returns `None` while votes are missing, or other transactions are in the way.
+fn next_phase(view: &View, &Proposal { room, action, requester, by, .. }: &Proposal) -> Option<Phase> {
+    let transactions = &view.state.homes().transactions;
+    if transactions.is_agreed(room, requester) || !view.state.needs_transaction(by, room, action) {
+        return Some(Phase::Commit);
     }
+    transactions.admits(room).then_some(Phase::Prepare)
+}
 
-    /// Returns the message for a requester whose transaction was aborted. Only the latest cause is remembered.
-    pub(in crate::node) fn abort_message(&self, requester: Requester) -> Option<String> {
-        let (_, abort) = self.state.homes().transactions.last_abort().filter(|(last, _)| *last == requester)?;
-        Some(format!("the transaction was aborted, and the room is unchanged: {abort}"))
+/// Logs an abort, given the reply to the command that may have caused it.
+pub(super) fn on_possible_abort(cx: &mut Context<'_>, reply: &Reply) {
+    let last = cx.state.homes().transactions.last_abort();
+    if let Some((_, abort)) = last.filter(|_| *reply != Reply::None && cx.apply_progress.is_caught_up()) {
+        cx.output.log_event(LogLevel::Warn, format!("a transaction to move or delete a room was aborted: {abort}"));
     }
+}
 
-    /// Tells a client why its operation was aborted. An outcome has only a code.
-    pub(in crate::node) fn explain_abort(&mut self, conn: ConnId, session: SessionId, seq: ClientSeq) {
-        if let Some(text) = self.abort_message(Requester::Operation(session, seq)) {
-            self.reply(conn, Response::Refused { id: seq.0, code: ErrorCode::Aborted, text });
-        }
+/// Returns the message for a requester whose transaction was aborted. Only the latest cause is remembered.
+pub(in crate::node) fn abort_message(view: &View, requester: Requester) -> Option<String> {
+    let (_, abort) = view.state.homes().transactions.last_abort().filter(|(last, _)| *last == requester)?;
+    Some(format!("the transaction was aborted, and the room is unchanged: {abort}"))
+}
+
+/// Tells a client why its operation was aborted. An outcome has only a code.
+pub(in crate::node) fn explain_abort(cx: &mut Context<'_>, conn: ConnId, session: SessionId, seq: ClientSeq) {
+    if let Some(text) = abort_message(cx, Requester::Operation(session, seq)) {
+        cx.reply(conn, Response::Refused { id: seq.0, code: ErrorCode::Aborted, text });
     }
 }

@@ -18,16 +18,21 @@ mod reports;
 mod router;
 mod sequencer;
 
-pub(super) use router::Lane;
+pub(super) use coordinator::{abort_message, explain_abort};
+pub(super) use reports::{home_status, list_homes};
 
+use super::Effect;
 use super::connections::RESEND_DELAY;
-use super::{Effect, Node};
+use super::context::Context;
+use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand};
 use crate::chat::{LeaderHomeCommand, Reply};
 use crate::model::RoomOrdering;
 use crate::protocol::wire::homes::HomeMessage;
 use crate::protocol::wire::peer::PeerMessage;
 use crate::types::{ServerId, Tick};
+use batches::accept_batch;
+use coordinator::on_possible_abort;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct HomeService {
@@ -40,94 +45,93 @@ pub(super) struct HomeService {
     reachable: Vec<ServerId>,
 }
 
-impl Node {
+impl HomeService {
     /// Does what the last inputs and applied entries have made due.
-    pub(super) fn advance_homes(&mut self) {
-        if self.state.homes().is_on() {
-            self.track_links();
+    pub fn advance(&mut self, cx: &mut Context<'_>) {
+        if cx.state.homes().is_on() {
+            self.track_links(cx);
         }
-        self.announce_readiness();
-        self.propose_home_failover();
-        self.release_held_operations();
-        self.advance_participant();
-        self.advance_coordinator();
-        self.submit_to_homes();
-        self.order_submitted();
+        self.announce_readiness(cx);
+        self.propose_failover(cx);
+        self.release_held_operations(cx);
+        self.participant.advance(cx);
+        self.coordinator.advance(cx);
+        self.submit_to_homes(cx);
+        self.order_submitted(cx);
     }
 
-    /// Returns the next time at which `advance_homes` may have something to do without any other input.
-    pub(super) fn homes_deadline(&self) -> Option<Tick> {
-        let HomeService { readiness, coordinator, participant, .. } = &self.homes;
+    /// Returns the next time at which `advance` may have something to do without any other input.
+    pub fn deadline(&self, view: &View) -> Option<Tick> {
+        let HomeService { readiness, coordinator, participant, .. } = self;
         let times = readiness.deadlines().chain(coordinator.deadlines()).chain(participant.deadlines());
-        times.filter(|at| *at > self.now.tick).min()
+        times.filter(|at| *at > view.now.tick).min()
     }
 
-    pub(super) fn on_home_message(&mut self, from: ServerId, message: HomeMessage) {
-        self.cluster.link_activity(self.now, from);
+    pub fn on_message(&mut self, cx: &mut Context<'_>, from: ServerId, message: HomeMessage) {
         match message {
-            HomeMessage::Ready(incarnation) => self.homes.readiness.set(self.now.tick, from, incarnation),
-            HomeMessage::Submit { origin, home, commands } => self.on_submitted((from, origin), home, commands),
+            HomeMessage::Ready(incarnation) => self.readiness.set(cx.now.tick, from, incarnation),
+            HomeMessage::Submit { origin, home, commands } => self.on_submitted(cx, (from, origin), home, commands),
             HomeMessage::Batch { term, epoch, first, origins, commands } => {
-                if !self.accept_batch((from, term), (epoch, first), &origins, &commands) {
-                    self.send_home_message(from, HomeMessage::Dropped);
+                if !accept_batch(cx, (from, term), (epoch, first), &origins, &commands) {
+                    send_home_message(cx, from, HomeMessage::Dropped);
                 }
             }
-            HomeMessage::Dropped => self.report_dropped(),
+            HomeMessage::Dropped => self.report_dropped(cx),
         }
     }
 
     /// Handles a link that was opened, replaced or closed.
-    pub(super) fn on_home_link_changed(&mut self, server: ServerId) {
-        self.homes.readiness.forget(server);
-        if self.state.homes().is_on() {
-            self.report_dropped();
+    pub fn on_link_changed(&mut self, cx: &mut Context<'_>, server: ServerId) {
+        self.readiness.forget(server);
+        if cx.state.homes().is_on() {
+            self.report_dropped(cx);
         }
     }
 
     /// Detects a link that has gone silent. What was sent over it is lost, but can now take a detour.
-    fn track_links(&mut self) {
-        let reachable = self.cluster.working_members();
-        if self.homes.reachable.iter().any(|server| !reachable.contains(server)) {
-            self.report_dropped();
+    fn track_links(&mut self, cx: &mut Context<'_>) {
+        let reachable = cx.cluster.working_members();
+        if self.reachable.iter().any(|server| !reachable.contains(server)) {
+            self.report_dropped(cx);
         }
-        self.homes.reachable = reachable;
+        self.reachable = reachable;
     }
 
-    fn can_reach(&self, server: ServerId) -> bool {
-        server == self.me || self.homes.reachable.contains(&server)
+    fn can_reach(&self, view: &View, server: ServerId) -> bool {
+        server == view.me || self.reachable.contains(&server)
     }
 
     /// Makes all clients resend whose operations have passed through this server to or from a home, and may have been lost.
-    fn report_dropped(&mut self) {
-        let via_homes = self.connections.lanes().filter(|(_, lane)| lane.leads_to_home()).map(|(conn, _)| conn);
+    fn report_dropped(&mut self, cx: &mut Context<'_>) {
+        let via_homes = cx.connections.lanes().filter(|(_, lane)| lane.leads_to_home()).map(|(conn, _)| conn);
         for conn in via_homes.collect::<Vec<_>>() {
-            self.connections.doubt(conn, self.now.tick.after(RESEND_DELAY));
+            cx.doubt(conn, cx.now.tick.after(RESEND_DELAY));
         }
-        self.notify_submitters();
+        self.notify_submitters(cx);
     }
 
     /// Tells the servers that have submitted operations to this one that they may have been lost.
-    pub(super) fn notify_submitters(&mut self) {
-        for server in self.homes.sequencer.take_senders() {
-            self.send_home_message(server, HomeMessage::Dropped);
+    pub fn notify_submitters(&mut self, cx: &mut Context<'_>) {
+        for server in self.sequencer.take_senders() {
+            send_home_message(cx, server, HomeMessage::Dropped);
         }
-    }
-
-    fn send_home_message(&mut self, to: ServerId, message: HomeMessage) {
-        self.effects.push_back(Effect::Peer(to, PeerMessage::Home(message)));
     }
 
     /// Reacts to an applied command. `before` is the ordering before it.
-    pub(super) fn on_applied_for_homes(&mut self, command: &Command<'_>, reply: &Reply, before: RoomOrdering) {
+    pub fn on_applied(&mut self, cx: &mut Context<'_>, command: &Command<'_>, reply: &Reply, before: RoomOrdering) {
         match command {
             Command::Leader(LeaderCommand::Homes(LeaderHomeCommand::Abort { .. }))
-            | Command::Server(ServerCommand::Homes(_)) => self.on_possible_abort(reply),
-            Command::Leader(LeaderCommand::Homes(command)) => self.on_lease_changed(*command),
+            | Command::Server(ServerCommand::Homes(_)) => on_possible_abort(cx, reply),
+            Command::Leader(LeaderCommand::Homes(command)) => self.readiness.on_lease_changed(cx, *command),
             _ => {}
         }
         // Homes without a lease drop what they receive, and may be down.
-        if before != self.state.homes().ordering() {
-            self.report_dropped();
+        if before != cx.state.homes().ordering() {
+            self.report_dropped(cx);
         }
     }
+}
+
+fn send_home_message(cx: &mut Context<'_>, to: ServerId, message: HomeMessage) {
+    cx.output.emit(Effect::Peer(to, PeerMessage::Home(message)));
 }

@@ -5,8 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use super::super::Node;
-use super::super::commands::split_into_frames;
+use super::batches::accept_batch;
+use super::leases::incarnation;
+use super::{HomeService, send_home_message};
+use crate::node::context::Context;
+use crate::node::output::split_into_frames;
 use crate::protocol::wire::homes::HomeMessage;
 use crate::types::{Blob, ServerId};
 
@@ -28,40 +31,46 @@ impl Sequencer {
     }
 }
 
-impl Node {
+impl HomeService {
     /// Takes operations for this home, or relays them to another one if this server is the leader.
-    pub(super) fn on_submitted(&mut self, (from, origin): (ServerId, ServerId), home: ServerId, commands: Vec<Blob>) {
-        let member = |server: ServerId| self.config.server(server).map(|server| server.id);
-        self.homes.sequencer.senders.extend(member(from).filter(|from| *from != self.me));
-        if home == self.me {
-            self.homes.sequencer.origins.extend(member(origin));
-            self.homes.sequencer.submitted.extend(commands);
-        } else if from == origin && self.cluster.leader() == Some(self.me) && self.can_reach(home) {
-            self.send_home_message(home, HomeMessage::Submit { origin, home, commands });
+    pub(super) fn on_submitted(
+        &mut self,
+        cx: &mut Context<'_>,
+        (from, origin): (ServerId, ServerId),
+        home: ServerId,
+        commands: Vec<Blob>,
+    ) {
+        let member = |server: ServerId| cx.config.server(server).map(|server| server.id);
+        self.sequencer.senders.extend(member(from).filter(|from| *from != cx.me));
+        if home == cx.me {
+            self.sequencer.origins.extend(member(origin));
+            self.sequencer.submitted.extend(commands);
+        } else if from == origin && cx.cluster.leader() == Some(cx.me) && self.can_reach(cx, home) {
+            send_home_message(cx, home, HomeMessage::Submit { origin, home, commands });
         } else {
-            self.report_dropped();
+            self.report_dropped(cx);
         }
     }
 
-    pub(super) fn order_submitted(&mut self) {
-        if self.homes.sequencer.submitted.is_empty() {
+    pub(super) fn order_submitted(&mut self, cx: &mut Context<'_>) {
+        if self.sequencer.submitted.is_empty() {
             return;
         }
-        let submitted = std::mem::take(&mut self.homes.sequencer.submitted);
-        let origins = Vec::from_iter(std::mem::take(&mut self.homes.sequencer.origins));
+        let submitted = std::mem::take(&mut self.sequencer.submitted);
+        let origins = Vec::from_iter(std::mem::take(&mut self.sequencer.origins));
         // The loss is reported when there is a leader again.
-        let Some(leader) = self.cluster.leader() else { return };
-        let lease = self.state.homes().lease(self.me).filter(|lease| lease.incarnation == self.incarnation());
-        let Some(epoch) = lease.map(|lease| lease.epoch) else { return self.report_dropped() };
-        let term = self.cluster.term();
+        let Some(leader) = cx.cluster.leader() else { return };
+        let lease = cx.state.homes().lease(cx.me).filter(|lease| lease.incarnation == incarnation(cx));
+        let Some(epoch) = lease.map(|lease| lease.epoch) else { return self.report_dropped(cx) };
+        let term = cx.cluster.term();
         for commands in split_into_frames(submitted) {
-            let first = self.homes.sequencer.ordered;
-            self.homes.sequencer.ordered += commands.len() as u64;
-            if leader != self.me {
+            let first = self.sequencer.ordered;
+            self.sequencer.ordered += commands.len() as u64;
+            if leader != cx.me {
                 let origins = origins.clone();
-                self.send_home_message(leader, HomeMessage::Batch { term, epoch, first, origins, commands });
-            } else if !self.accept_batch((self.me, term), (epoch, first), &origins, &commands) {
-                self.report_dropped();
+                send_home_message(cx, leader, HomeMessage::Batch { term, epoch, first, origins, commands });
+            } else if !accept_batch(cx, (cx.me, term), (epoch, first), &origins, &commands) {
+                self.report_dropped(cx);
             }
         }
     }

@@ -1,91 +1,90 @@
 //! Describes the cluster-wide settings to an administrator, and checks a new value before it enters the log.
 
-use super::super::Node;
-use super::super::proposer::trim_due;
+use super::settings_of_members;
 use crate::config::{Config, Retention, Setting};
 use crate::model::{AuthMode, ErrorCode, SettingInfo};
+use crate::node::proposer::trim_due;
+use crate::node::view::View;
 
 /// An error code and its message.
 type Rejection = (ErrorCode, String);
 
-impl Node {
-    /// Describes the setting that `key` means, or all of them if it is empty.
-    pub(in crate::node) fn describe_settings(&self, key: &str) -> Result<Vec<SettingInfo>, Rejection> {
-        let (config, members) = (self.logged_config(), self.settings_of_members());
-        let describe = |setting: Setting| {
-            let is_recorded = self.state.recorded().get(setting).is_some();
-            let exceptions = members.iter().filter_map(|(id, member)| {
-                let value = if is_recorded { setting.in_force(&member.written) } else { member.file.get(setting)? };
-                (value != setting).then(|| (*id, value.to_string()))
-            });
-            SettingInfo {
-                key: setting.key().to_string(),
-                value: setting.to_string(),
-                is_recorded,
-                exceptions: exceptions.collect(),
-                warnings: self.consequences(setting, &config),
-            }
-        };
-        if key.is_empty() {
-            return Ok(config.settings().map(describe).collect());
+/// Describes the setting that `key` means, or all of them if it is empty.
+pub(in crate::node) fn describe_settings(view: &View, key: &str) -> Result<Vec<SettingInfo>, Rejection> {
+    let (config, members) = (logged_config(view), settings_of_members(view));
+    let describe = |setting: Setting| {
+        let is_recorded = view.state.recorded().get(setting).is_some();
+        let exceptions = members.iter().filter_map(|(id, member)| {
+            let value = if is_recorded { setting.in_force(&member.written) } else { member.file.get(setting)? };
+            (value != setting).then(|| (*id, value.to_string()))
+        });
+        SettingInfo {
+            key: setting.key().to_string(),
+            value: setting.to_string(),
+            is_recorded,
+            exceptions: exceptions.collect(),
+            warnings: consequences(view, setting, &config),
         }
-        Ok(vec![describe(config.find_setting(key).map_err(|text| (ErrorCode::BadText, text))?)])
+    };
+    if key.is_empty() {
+        return Ok(config.settings().map(describe).collect());
     }
+    Ok(vec![describe(config.find_setting(key).map_err(|text| (ErrorCode::BadText, text))?)])
+}
 
-    /// Parses a new value. Rejects one that would shut out remote clients or, unless forced, delete history or files at once.
-    pub(in crate::node) fn check_setting(&self, key: &str, value: &str, force: bool) -> Result<Setting, Rejection> {
-        let setting = self.logged_config().parse_setting(key, value).map_err(|text| (ErrorCode::BadText, text))?;
-        let mut recorded = self.state.recorded().clone();
-        recorded.insert(setting);
-        let new = self.file.with_recorded(&recorded);
-        let rejection =
-            |cause: &str| (ErrorCode::NotPermitted, format!("cannot set {} to {setting}: {cause}", setting.key()));
-        let is_exposed = new.tls.warning(&self.config.servers).is_some();
-        if is_exposed && new.tls.rejects_remote_clients() && !self.config.tls.rejects_remote_clients() {
-            return Err(rejection(
-                "without a certificate, the servers would reject all remote clients; in [tls] on every server, \
+/// Parses a new value. Rejects one that would shut out remote clients or, unless forced, delete history or files at once.
+pub(in crate::node) fn check_setting(view: &View, key: &str, value: &str, force: bool) -> Result<Setting, Rejection> {
+    let setting = logged_config(view).parse_setting(key, value).map_err(|text| (ErrorCode::BadText, text))?;
+    let mut recorded = view.state.recorded().clone();
+    recorded.insert(setting);
+    let new = view.file.with_recorded(&recorded);
+    let rejection =
+        |cause: &str| (ErrorCode::NotPermitted, format!("cannot set {} to {setting}: {cause}", setting.key()));
+    let is_exposed = new.tls.warning(&view.config.servers).is_some();
+    if is_exposed && new.tls.rejects_remote_clients() && !view.config.tls.rejects_remote_clients() {
+        return Err(rejection(
+            "without a certificate, the servers would reject all remote clients; in [tls] on every server, \
                  configure one or set plain explicitly",
-            ));
-        }
-        let trim = |retention| trim_due(retention, &self.holdings, self.state.clock().age_ms, &self.state);
-        if !force && trim(new.log.retention) > trim(self.config.log.retention) {
-            return Err(rejection("older history would be deleted at once, on all servers; to do that, add --force"));
-        }
-        if let Setting::FileRetention(Some(span)) = setting
-            && let Some((_, oldest)) = self.state.files().posts().next()
-            && !force
-            && oldest.age_ms.saturating_add(span.as_ms()) <= self.state.clock().age_ms
-        {
-            return Err(rejection("older files would be deleted at once, on all servers; to do that, add --force"));
-        }
-        Ok(setting)
+        ));
     }
-
-    /// Returns the configuration with all recorded values, even those that this server's file overrides.
-    fn logged_config(&self) -> Config {
-        let mut config = Config::clone(&self.file);
-        self.state.recorded().iter().for_each(|setting| setting.write_to(&mut config));
-        config
+    let trim = |retention| trim_due(retention, &view.holdings, view.state.clock().age_ms, &view.state);
+    if !force && trim(new.log.retention) > trim(view.config.log.retention) {
+        return Err(rejection("older history would be deleted at once, on all servers; to do that, add --force"));
     }
+    if let Setting::FileRetention(Some(span)) = setting
+        && let Some((_, oldest)) = view.state.files().posts().next()
+        && !force
+        && oldest.age_ms.saturating_add(span.as_ms()) <= view.state.clock().age_ms
+    {
+        return Err(rejection("older files would be deleted at once, on all servers; to do that, add --force"));
+    }
+    Ok(setting)
+}
 
-    fn consequences(&self, setting: Setting, config: &Config) -> Vec<String> {
-        match setting {
-            Setting::Auth(auth) if auth != AuthMode::Open && self.state.accounts().count() == 0 => {
-                vec!["there are no accounts, so no user can post; run `syncnetctl user add --admin NAME`".to_string()]
-            }
-            Setting::Retention(Retention::Age(_)) => {
-                vec![format!("history that is older than {setting} will be deleted on all servers")]
-            }
-            Setting::Retention(Retention::Size(_)) => {
-                vec![format!("history beyond the newest {setting} will be deleted on all servers")]
-            }
-            Setting::FileRetention(Some(_)) => {
-                vec![format!("files that are older than {setting} will be deleted on all servers")]
-            }
-            Setting::HeartbeatInterval(_) | Setting::FailureTimeout(_) | Setting::ElectionTimeout(_) => {
-                config.timing.warnings()
-            }
-            _ => Vec::new(),
+/// Returns the configuration with all recorded values, even those that this server's file overrides.
+fn logged_config(view: &View) -> Config {
+    let mut config = Config::clone(&view.file);
+    view.state.recorded().iter().for_each(|setting| setting.write_to(&mut config));
+    config
+}
+
+fn consequences(view: &View, setting: Setting, config: &Config) -> Vec<String> {
+    match setting {
+        Setting::Auth(auth) if auth != AuthMode::Open && view.state.accounts().count() == 0 => {
+            vec!["there are no accounts, so no user can post; run `syncnetctl user add --admin NAME`".to_string()]
         }
+        Setting::Retention(Retention::Age(_)) => {
+            vec![format!("history that is older than {setting} will be deleted on all servers")]
+        }
+        Setting::Retention(Retention::Size(_)) => {
+            vec![format!("history beyond the newest {setting} will be deleted on all servers")]
+        }
+        Setting::FileRetention(Some(_)) => {
+            vec![format!("files that are older than {setting} will be deleted on all servers")]
+        }
+        Setting::HeartbeatInterval(_) | Setting::FailureTimeout(_) | Setting::ElectionTimeout(_) => {
+            config.timing.warnings()
+        }
+        _ => Vec::new(),
     }
 }

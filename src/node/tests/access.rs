@@ -27,7 +27,7 @@ impl Pair {
 
     fn link(&mut self, version: u16) {
         for (at, other) in [(0, 1), (1, 0)] {
-            let (server, directory) = (self.0[other].node.me, DirectoryId(other as u64));
+            let (server, directory) = (self.0[other].node.view.me, DirectoryId(other as u64));
             self.0[at].step(Input::LinkUp { server, directory, boot: Boot(1), version });
         }
         self.run(5_000);
@@ -37,7 +37,7 @@ impl Pair {
         for _ in 0..ms / 10 {
             for (at, other) in [(0, 1), (1, 0)] {
                 self.0[at].run(10);
-                let from = self.0[at].node.me;
+                let from = self.0[at].node.view.me;
                 for effect in std::mem::take(&mut self.0[at].effects) {
                     match effect {
                         Effect::Peer(_, message) => self.0[other].step(Input::Peer(from, message)),
@@ -50,7 +50,7 @@ impl Pair {
     }
 
     fn configure(&mut self, at: usize, auth: AuthMode) {
-        Arc::make_mut(&mut self.0[at].node.file).chat.auth = auth;
+        Arc::make_mut(&mut self.0[at].node.view.file).chat.auth = auth;
         self.0[at].node.refresh_config();
     }
 
@@ -90,7 +90,7 @@ fn with_token(expires_ms: u64) -> TestNode {
     server.step(Input::Hashed(job.unwrap(), HashResult { is_right: true, made: Some(PasswordHash("hash".into())) }));
     let token = KeySpec { secret: TOKEN, label: "token".into(), expires_ms, ..KeySpec::default() };
     change_account(&mut server, AccountRequest::AddKey(token));
-    assert!(server.node.is_valid_key(&crate::protocol::wire::auth::key_id(&TOKEN.0)));
+    assert!(server.node.view.is_valid_key(&crate::protocol::wire::auth::key_id(&TOKEN.0)));
     server
 }
 
@@ -187,7 +187,7 @@ fn operators_are_disconnected_when_a_secret_is_removed() {
 #[test]
 fn subscription_ends_when_the_new_identity_may_not_read() {
     let mut server = with_token(0);
-    Arc::make_mut(&mut server.node.file).chat.auth = AuthMode::Closed;
+    Arc::make_mut(&mut server.node.view.file).chat.auth = AuthMode::Closed;
     let operator = KeySecret(crate::protocol::wire::auth::operator_key("test", None));
     for request in [Request::Identify { key: operator }, SUBSCRIBE, Request::Identify { key: TOKEN }] {
         server.step(Input::Client(ANN, request));
@@ -210,7 +210,7 @@ fn is_served(server: &mut TestNode, request: Request) -> bool {
 #[test]
 fn a_restarted_server_serves_no_reads_until_it_has_replayed_its_log() {
     let mut server = with_token(0);
-    server.node.access.contact = availability::QuorumContact::new(server.node.state().applied().next());
+    server.node.view.contact = view::QuorumContact::new(server.node.state().applied().next());
     let reads =
         [SUBSCRIBE, Request::OwnRooms { id: 1 }, Request::Search { id: 1, search: Default::default(), before: None }];
     assert_eq!(reads.clone().map(|request| is_served(&mut server, request)), [false; 3]);
@@ -238,7 +238,7 @@ fn a_server_without_a_quorum_does_not_claim_that_an_account_or_key_is_missing() 
 #[test]
 fn a_server_without_a_quorum_stops_serving_reads_after_the_limit_even_if_restarted() {
     let mut pair = Pair::new([AuthMode::Open; 2], ANNOUNCES_AUTH);
-    Arc::make_mut(&mut pair.0[0].node.file).chat.read_without_quorum = Some(Span::from_ms(60_000));
+    Arc::make_mut(&mut pair.0[0].node.view.file).chat.read_without_quorum = Some(Span::from_ms(60_000));
     pair.0[0].node.refresh_config();
     // Idle time with a quorum does not count.
     pair.run(100_000);
@@ -254,9 +254,9 @@ fn a_server_without_a_quorum_stops_serving_reads_after_the_limit_even_if_restart
     for (wait_ms, expected) in [(45_000, true), (20_000, false)] {
         server.run(wait_ms);
         assert_eq!(server.effects.contains(&Effect::Close(ANN)), !expected);
-        let mut restarted = TestNode::started((*server.node.config).clone());
-        restarted.node.state = server.node.state.clone();
-        (restarted.ms, restarted.node.started) = (server.ms, server.now().tick);
+        let mut restarted = TestNode::started((*server.node.view.config).clone());
+        restarted.node.view.state = server.node.view.state.clone();
+        (restarted.ms, restarted.node.view.started) = (server.ms, server.now().tick);
         for read in &reads {
             assert_eq!(is_served(server, read.clone()), expected, "{read:?}");
             assert_eq!(is_served(&mut restarted, read.clone()), expected, "restarted: {read:?}");
@@ -278,7 +278,7 @@ fn rejected_credentials_are_all_counted_but_logged_at_a_limited_rate() {
     for n in 0..200 {
         // From here on the cluster is closed, so the error code hides the cause from the client.
         if n == 100 {
-            Arc::make_mut(&mut server.node.file).chat.auth = AuthMode::Closed;
+            Arc::make_mut(&mut server.node.view.file).chat.auth = AuthMode::Closed;
         }
         server.step(Input::ClientCame(ConnId(10 + n), Codec::Native(2), Origin(0xC000_0200 + n / 2)));
         server.step(Input::Client(ConnId(10 + n), Request::Attach { session, secret: [9; 16] }));

@@ -123,7 +123,7 @@ fn without_a_quorum_a_cursor_beyond_the_end_is_neither_accepted_nor_rejected() {
     // The same state, on a server that cannot reach the other one.
     let state = server.node.state().clone();
     server = TestNode::started(config_of_two(Retention::Size(4 << 20)));
-    server.node.state = state;
+    server.node.view.state = state;
     server.run(10_000);
     server.hello(BOB);
     let beyond = mark.position.next();

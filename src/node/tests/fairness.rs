@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::model::{
-    AccountRequest, AccountRole, AdminRequest, KeySecret, KeySpec, RoomChange, RoomRole, Search, SecretString,
+    AccountRequest, AccountRole, AdminRequest, AlertGroup, GroupMember, KeySecret, KeySpec, Notice, Report, RoomChange,
+    RoomRole, Search, SecretString,
 };
 
 const KEY: KeySecret = KeySecret([1; 32]);
@@ -94,8 +95,10 @@ fn a_burst_of_changes_to_a_large_room_is_applied_over_several_iterations() {
     server.step(Input::Client(ConnId(2), Request::Identify { key: operator }));
     let open = Request::Open { name: "ann".into(), key: KEY.0, secret: [1; 16], lamport: Lamport(0), is_guess: false };
     server.step(Input::Client(ANN, open));
-    let mut head =
-        OperationHeader { session: server.node.connections.sessions().next().unwrap(), ..OperationHeader::default() };
+    let mut head = OperationHeader {
+        session: server.node.view.connections.sessions().next().unwrap(),
+        ..OperationHeader::default()
+    };
     let mut request = |operation| {
         head.seq = head.seq.next();
         Input::Client(ANN, Request::Act(SequencedOperation { head, user: "ann".into(), act: operation }))
@@ -122,4 +125,29 @@ fn a_burst_of_changes_to_a_large_room_is_applied_over_several_iterations() {
         server.step(Input::Timer);
         assert_eq!(*server.node.state().room(room).unwrap().name.shown, format!("team{renamed}"));
     }
+}
+
+#[test]
+fn an_outdated_report_is_charged_once() {
+    let mut server = TestNode::new(Retention::Forever);
+    server.hello(ANN);
+    let open = Request::Open { name: "ann".into(), key: KEY.0, secret: [1; 16], lamport: Lamport(0), is_guess: false };
+    server.step(Input::Client(ANN, open));
+    let session = server.node.view.connections.sessions().next().unwrap();
+    let report = |seq, time_ms, is_firing| {
+        let count = limits::REPORT_MEMBERS_MAX as u32;
+        let members = (1..=count).map(|n| GroupMember { fingerprint: n.into(), is_firing, time_ms }).collect();
+        let (firing, resolved) = if is_firing { (count, 0) } else { (0, count) };
+        let group = AlertGroup { members, firing, resolved, is_firing, time_ms, ..AlertGroup::default() };
+        let notice = Notice { text: "disk".into(), key: "disk".into(), ..Notice::default() }.into();
+        let act = Operation::Report { room: RoomId::LOBBY, notice, dedup: None, report: Report::Alerts(group).into() };
+        let head = OperationHeader { session, seq: ClientSeq(seq), ..OperationHeader::default() };
+        Input::Client(ANN, Request::Act(SequencedOperation { head, user: "ann".into(), act }))
+    };
+    server.step(report(1, 2_000, true));
+    // These just fit into the budget of one iteration.
+    let last = 1 + (limits::APPLIES_PER_ITERATION / (limits::REPORT_MEMBERS_MAX + 1)) as u64;
+    (2..=last).for_each(|seq| server.node.step(server.now(), report(seq, 1_000, false)));
+    server.step(Input::Timer);
+    assert_eq!(server.node.state().outcome(session, ClientSeq(last)), Some(&Outcome::Done));
 }

@@ -187,7 +187,7 @@ fn confusable_and_reserved_names_are_rejected() {
         |effect: &_| matches!(effect, Effect::Reply(_, Response::OpenRefused { code: ErrorCode::ConfusableName, .. }));
     assert!(server.effects.iter().any(is_rejection), "a guest's name");
     let create = |room: &str| {
-        server.node.confusables.check(
+        server.node.view.confusables.check(
             server.node.state(),
             || None,
             &Operation::Create { room: room.into(), or_find: true },
@@ -206,10 +206,10 @@ fn read_marker_that_cannot_be_stored_is_not_proposed_forever() {
     let mut server = server_with_ann();
     let audit = server.node.state().room_named(None, crate::chat::authorization::AUDIT_ROOM).unwrap().id;
     let deleted_account = AccountId(u64::MAX);
-    server.node.read_markers.insert((deleted_account, audit), Seq(1));
-    server.node.read_markers_due = Some(server.now().tick);
+    server.node.read_markers.insert(server.now().tick, deleted_account, audit, Seq(1));
+    assert!(server.node.read_markers.deadline().is_some());
     server.run(10_000);
-    assert_eq!(server.node.read_markers_due, None);
+    assert_eq!(server.node.read_markers.deadline(), None);
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn an_account_cannot_respell_its_name_to_look_like_another() {
         server.pipeline(ANN, 0, vec![register("alice", "password", 2), register("aiice", "password", 3)]),
         [Ok(()); 2]
     );
-    let check = |shown| server.node.confusables.check_user(server.node.state(), &Name::new(shown, "aiice"));
+    let check = |shown| server.node.view.confusables.check_user(server.node.state(), &Name::new(shown, "aiice"));
     assert_eq!(["aIice", "Aiice"].map(check), [Err(ErrorCode::ConfusableName), Ok(())]);
 }
 

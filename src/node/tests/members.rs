@@ -55,7 +55,7 @@ impl Servers {
             (1..n).for_each(|other| servers.link(n, other, version));
         }
         servers.run(3_000);
-        assert_eq!(servers.node(1).cluster.leader(), Some(id(count)));
+        assert_eq!(servers.node(1).view.cluster.leader(), Some(id(count)));
         servers
     }
 
@@ -65,7 +65,7 @@ impl Servers {
 
     /// Adds a node, with a guest, an operator and an operator channel.
     fn start(&mut self, node: Node) {
-        let (me, key) = (node.me, KeySecret(operator_key("test", node.config.secrets.first())));
+        let (me, key) = (node.view.me, KeySecret(operator_key("test", node.view.config.secrets.first())));
         let came = [ANN, OPERATOR, CHANNEL].map(|conn| Input::ClientCame(conn, Codec::Native(2), Origin(0)));
         let identities = [Input::Client(OPERATOR, Request::Identify { key }), Input::SecretProved(CHANNEL)];
         self.inputs.extend(came.into_iter().chain(identities).map(|input| (me, input)));
@@ -161,7 +161,7 @@ impl Servers {
     }
 
     fn send_change(&mut self, at: u16, conn: ConnId, change: MemberChange) {
-        let base = self.node(at).cluster.membership().unwrap().0;
+        let base = self.node(at).view.cluster.membership().unwrap().0;
         self.send(at, conn, Request::ChangeMembers { id: 1, base, change: change.into() });
     }
 
@@ -200,7 +200,7 @@ impl Servers {
     }
 
     fn roles(&self, at: u16) -> Vec<&'static str> {
-        self.node(at).roles().map(|(_, role)| role.name()).collect()
+        self.node(at).view.roles().map(|(_, role)| role.name()).collect()
     }
 
     /// Returns the audit commands in a server's log, and checks that each has produced a message.
@@ -213,7 +213,7 @@ impl Servers {
                 }
             }
         }
-        assert_eq!(self.node(at).state.messages(), lines.len() as u64);
+        assert_eq!(self.node(at).view.state.messages(), lines.len() as u64);
         lines
     }
 }
@@ -223,13 +223,13 @@ fn learners_are_promoted_in_pairs_and_every_step_is_audited() {
     let mut servers = Servers::new(3, VERSIONS.1);
     servers.add(4, false);
     servers.connect(4);
-    assert_eq!(servers.roles(1), ["voter", "voter", "voter", "learner"]);
-    assert!(servers.node(4).is_serving() && !servers.node(4).status_row(ANN).repairing);
+    assert_eq!(servers.view.roles(1), ["voter", "voter", "voter", "learner"]);
+    assert!(servers.node(4).view.is_serving() && !servers.node(4).status_row(ANN).repairing);
     let index = servers.list(1, ANN).index;
     assert_eq!(servers.change(4, join(4, false)).unwrap().index, index, "a repeat changes nothing, even at a learner");
     servers.add(5, false);
     servers.connect(5);
-    assert_eq!(servers.roles(5), ["voter"; 5]);
+    assert_eq!(servers.view.roles(5), ["voter"; 5]);
     let expected = [
         "operator of server1: added server4 (127.0.0.1) as a learner",
         "operator of server1: added server5 (127.0.0.1) as a learner",
@@ -242,15 +242,15 @@ fn learners_are_promoted_in_pairs_and_every_step_is_audited() {
 fn a_joiner_that_is_dialed_before_its_join_is_committed_catches_up() {
     let mut servers = Servers::new(3, VERSIONS.1);
     servers.send_change(3, CHANNEL, join(4, true));
-    servers.run_until(|servers| servers.node(3).cluster.is_changing_members());
+    servers.run_until(|servers| servers.node(3).view.cluster.is_changing_members());
     // The joiner has had no response, so it starts like a member that has lost its log.
     servers.start(Node::new(Setup { replaced: true, ..setup(4, 4..=4) }, servers.now).unwrap());
     servers.link(4, 3, VERSIONS.1);
     servers.run_with_loss(100, |from, _| from == id(1) || from == id(2));
-    assert!(servers.node(3).cluster.is_changing_members());
+    assert!(servers.node(3).view.cluster.is_changing_members());
     servers.run(2_000);
-    assert!(servers.node(4).is_serving());
-    assert_eq!(servers.roles(4), ["voter", "voter", "voter", "replica"]);
+    assert!(servers.node(4).view.is_serving());
+    assert_eq!(servers.view.roles(4), ["voter", "voter", "voter", "replica"]);
 }
 
 #[test]
@@ -266,7 +266,7 @@ fn a_removed_voter_is_dropped_and_remembered() {
         assert_eq!(servers.audit_log(2).len(), 2);
         let history = servers.node(2).cluster_history(0);
         assert!(history.changes.iter().all(|change| change.server != id(removed)), "{history:?}");
-        assert!(!servers.node(2).peers.levels.contains_key(&id(removed)));
+        assert!(!servers.node(2).view.peers.levels.contains_key(&id(removed)));
     }
 }
 
@@ -300,7 +300,7 @@ fn a_change_is_audited_once_whenever_the_leader_dies() {
         servers.kill(id(3));
         let result = servers.result();
         servers.run(2_000);
-        let is_member = servers.node(1).config.server(id(4)).is_some();
+        let is_member = servers.node(1).view.config.server(id(4)).is_some();
         assert!(result.as_ref().map_or_else(|error| *error == ChangeError::NotLeader, |_| is_member), "{result:?}");
         outcomes.insert((result.is_ok(), is_member));
         servers.change(1, join(4, true)).unwrap();
@@ -315,7 +315,7 @@ fn no_change_starts_before_the_last_one_is_audited() {
     servers.send_change(3, CHANNEL, join(4, true));
     let list = servers.result().unwrap();
     let leader = servers.nodes.get_mut(&id(3)).unwrap();
-    leader.on_member_change((id(1), 9), list.index, &join(5, true), "ann");
+    leader.members.on_change(context!(leader), &mut leader.files, (id(1), 9), list.index, &join(5, true), "ann");
     let busy = PeerMessage::MembersChanged { token: 9, result: Err(ChangeError::Busy) };
     assert_eq!(leader.poll(), Some(Effect::Peer(id(1), busy)));
 }
@@ -392,7 +392,7 @@ fn a_server_without_the_data_does_not_say_that_a_room_is_missing() {
     let mut servers = Servers::new(3, VERSIONS.1);
     servers.add(4, true);
     servers.send(4, ANN, LOOKUP());
-    assert!(is_busy(servers.response()) && !servers.node(4).is_serving(), "a server that has just joined");
+    assert!(is_busy(servers.response()) && !servers.node(4).view.is_serving(), "a server that has just joined");
     servers.connect(4);
     [1, 2, 3].into_iter().for_each(|n| servers.kill(id(n)));
     servers.run(3_000);

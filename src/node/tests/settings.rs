@@ -27,7 +27,7 @@ fn request(server: &mut TestNode, request: Request) -> Response {
 }
 
 fn reload(server: &mut TestNode, edit: impl FnOnce(&mut Config)) {
-    let mut file = Config::clone(&server.node.file);
+    let mut file = Config::clone(&server.node.view.file);
     edit(&mut file);
     server.step(Input::Reload(Some(file.into())));
 }
@@ -38,7 +38,7 @@ fn the_first_change_records_the_leaders_values_and_not_those_of_the_server_that_
     reload(&mut pair.0[0], |file| file.log.retention = Retention::Age(Span::from_ms(60_000)));
     pair.run(100);
     for server in &pair.0 {
-        let issues = server.node.server_health().warnings();
+        let issues = server.node.status_row(ANN).health.warnings();
         assert_eq!(issues, ["log.retention differs between servers (server1: 1m, server2: forever)"]);
     }
     connect_operator(&mut pair.0[0]);
@@ -46,9 +46,9 @@ fn the_first_change_records_the_leaders_values_and_not_those_of_the_server_that_
     reload(&mut pair.0[1], |file| file.log.retention = Retention::Size(1 << 30));
     pair.run(100);
     for server in &pair.0 {
-        let Config { log, chat, .. } = &*server.node.config;
+        let Config { log, chat, .. } = &*server.node.view.config;
         assert_eq!((log.retention, chat.messages_per_second), (Retention::Forever, 5));
-        assert_eq!(server.node.server_health().warnings(), Vec::<String>::new());
+        assert_eq!(server.node.status_row(ANN).health.warnings(), Vec::<String>::new());
     }
 }
 
@@ -59,7 +59,7 @@ fn a_retry_does_not_undo_a_later_change() {
     for (once, value) in [(1, "5"), (2, "6"), (1, "5")] {
         assert_eq!(request(&mut server, set(once, "messages_per_second", value, false)), DONE);
     }
-    assert_eq!((server.node.config.chat.messages_per_second, server.node.state().messages()), (6, 2));
+    assert_eq!((server.node.view.config.chat.messages_per_second, server.node.state().messages()), (6, 2));
 }
 
 #[test]
@@ -137,12 +137,12 @@ fn a_dynamic_membership_records_the_settings_without_relaxing_auth() {
     let mut server = TestNode::new(Retention::Forever);
     reload(&mut server, |file| file.chat.auth = AuthMode::Closed);
     let (now, node) = (server.now(), &mut server.node);
-    let mut address = crate::model::MemberAddress::of(&node.file.servers[0]);
+    let mut address = crate::model::MemberAddress::of(&node.view.file.servers[0]);
     (address.client_port, address.heartbeat_port, address.peer_port) = (1, 2, 3);
-    let change = crate::model::MemberChange::SetAddress { id: node.me, address };
-    node.cluster.change_members(now, node.cluster.membership().unwrap().0, &change, "test").unwrap();
+    let change = crate::model::MemberChange::SetAddress { id: node.view.me, address };
+    node.view.cluster.change_members(now, node.view.cluster.membership().unwrap().0, &change, "test").unwrap();
     server.step(Input::Timer);
     reload(&mut server, |file| (file.chat.auth, file.chat.message_size_max) = (AuthMode::Open, 5));
     assert_eq!(server.node.state().recorded().iter().next(), Some(Setting::Auth(AuthMode::Closed)));
-    assert_eq!((server.node.auth(), server.node.config.chat.message_size_max), (AuthMode::Closed, 1 << 16));
+    assert_eq!((server.node.auth(), server.node.view.config.chat.message_size_max), (AuthMode::Closed, 1 << 16));
 }

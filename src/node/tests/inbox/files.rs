@@ -11,17 +11,17 @@ const ROOM: RoomId = RoomId::LOBBY;
 
 impl Team {
     fn reconfigure(&mut self, change: impl FnOnce(&mut Config)) {
-        let mut file = Config::clone(&self.server.node.file);
+        let mut file = Config::clone(&self.server.node.view.file);
         change(&mut file);
         self.server.step(Input::Reload(Some(file.into())));
     }
 
     fn post_empty_file(&mut self) -> FileId {
         self.submit(ANN, Operation::ReserveFile { room: ROOM, size: Some(0), dedup: None });
-        let file = self.server.node.state.files().uploads().next().unwrap();
+        let file = self.server.node.view.state.files().uploads().next().unwrap();
         let copies = vec![(file, FileContent::default())];
         let report = ServerFileCommand::Stored { directory: self.server.node.sender().directory, copies };
-        self.server.node.push_command(&Command::Server(ServerCommand::Files(report)));
+        self.server.node.output.push_command(&Command::Server(ServerCommand::Files(report)));
         self.server.step(Input::Timer);
         let notice = Notice { text: "@bob".into(), ..Notice::default() }.into();
         let attachment = FileContent::default().attachment(file, "/var/a b.log").into();
@@ -73,8 +73,8 @@ fn every_form_of_a_message_has_the_url_of_its_file() {
     let event = *team.events.last().unwrap();
     let entry = team.server.node.cluster().entry(event.index).unwrap().clone();
     let found = vec![(ROOM, FoundEvent { position: event.position, seq: event.seq, entry, part: event.part })];
-    team.server.node.search(BOB, 2, &Search::default(), None);
-    team.server.node.on_search_results(BOB, &found, None);
+    team.server.node.searches.start(context!(team.server.node), BOB, 2, &Search::default(), None);
+    team.server.node.searches.on_results(context!(team.server.node), BOB, &found, None);
     team.server.step(Input::Timer);
     let Some(Response::Found { hits, .. }) = team.responses(BOB).pop() else { panic!("no hits") };
     assert_eq!(url_of(&hits.hits[0].item.what), url);
@@ -86,21 +86,25 @@ fn a_change_of_the_table_starts_a_sweep_and_a_message_does_not() {
     let file = team.post_empty_file();
     team.find_copy(file);
     team.server.run(1_500);
-    let deadline = team.server.node.files_deadline();
+    let deadline = team.server.node.files.deadline(&team.server.node.view);
     team.post(ANN, ROOM, "hello");
-    assert_eq!(team.server.node.files_deadline(), deadline);
+    assert_eq!(team.server.node.files.deadline(&team.server.node.view), deadline);
 
     let lost = ServerFileCommand::Lost { directory: team.server.node.sender().directory, files: vec![file] };
-    team.server.node.push_command(&Command::Server(ServerCommand::Files(lost)));
+    team.server.node.output.push_command(&Command::Server(ServerCommand::Files(lost)));
     team.server.step(Input::Timer);
     team.server.run(1_500);
-    assert_eq!(team.server.node.state.files().get(file).unwrap().holders.len(), 1, "the sweep reports the copy again");
+    assert_eq!(
+        team.server.node.view.state.files().get(file).unwrap().holders.len(),
+        1,
+        "the sweep reports the copy again"
+    );
 }
 
 #[test]
 fn a_copy_that_is_ahead_of_the_log_is_removed_only_once_the_log_has_passed_it() {
     let mut team = Team::new();
-    let file = FileId(team.server.node.state.clock().lamport.0 + 2);
+    let file = FileId(team.server.node.view.state.clock().lamport.0 + 2);
     team.find_copy(file);
     team.server.run(1_500);
     assert!(!team.has_removed(file));

@@ -8,7 +8,7 @@ use crate::types::FileId;
 
 impl Servers {
     fn leader(&mut self) -> &mut Node {
-        self.nodes.values_mut().find(|node| node.cluster.role() == ReplicaRole::Leader).unwrap()
+        self.nodes.values_mut().find(|node| node.view.cluster.role() == ReplicaRole::Leader).unwrap()
     }
 
     /// Submits an operation of a guest at server1.
@@ -31,8 +31,8 @@ impl Servers {
     /// Submits a report, and delivers all resulting messages without letting time pass.
     fn report(&mut self, report: ServerFileCommand) {
         let leader = self.leader();
-        leader.push_command(&Command::Server(ServerCommand::Files(report)));
-        let me = leader.me;
+        leader.output.push_command(&Command::Server(ServerCommand::Files(report)));
+        let me = leader.view.me;
         self.inputs.push_back((me, Input::Timer));
         self.run_until(|servers| servers.inputs.is_empty());
     }
@@ -57,11 +57,11 @@ impl Servers {
     }
 
     fn is_durable(&mut self, file: FileId) -> bool {
-        self.leader().state.files().get(file).unwrap().reservation().unwrap().is_durable
+        self.leader().view.state.files().get(file).unwrap().reservation().unwrap().is_durable
     }
 
     fn holders(&mut self, file: FileId) -> Vec<u64> {
-        self.leader().state.files().get(file).unwrap().holders.iter().map(|holder| holder.0).collect()
+        self.leader().view.state.files().get(file).unwrap().holders.iter().map(|holder| holder.0).collect()
     }
 
     /// Restarts server2 with the empty data directory 22.
@@ -80,7 +80,7 @@ impl Servers {
     }
 
     fn listed_directory(&mut self, n: u16) -> u64 {
-        self.leader().cluster.membership().unwrap().1.member(id(n)).unwrap().directory.0
+        self.leader().view.cluster.membership().unwrap().1.member(id(n)).unwrap().directory.0
     }
 }
 
@@ -114,9 +114,9 @@ fn a_promotion_waits_for_a_majority_of_the_new_voters() {
     assert_eq!(servers.change(1, promote()), Err(ChangeError::CopyingFiles(2)));
     servers.store(posted, &[5]);
     assert_eq!(servers.change(1, promote()), Err(ChangeError::CopyingFiles(1)));
-    assert_eq!(servers.roles(1), ["voter", "voter", "voter", "learner", "learner"]);
+    assert_eq!(servers.view.roles(1), ["voter", "voter", "voter", "learner", "learner"]);
     servers.store(durable, &[1]);
-    assert_eq!(servers.roles(1), ["voter"; 5]);
+    assert_eq!(servers.view.roles(1), ["voter"; 5]);
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn a_removal_waits_for_the_files_of_a_running_server_only() {
             servers.kill(id(2));
         }
         servers.change(1, remove()).unwrap();
-        assert_eq!(servers.roles(1), ["voter"; 2]);
+        assert_eq!(servers.view.roles(1), ["voter"; 2]);
         assert_eq!(servers.holders(file), if is_running { vec![1, 3] } else { vec![] });
     }
 }
@@ -179,12 +179,12 @@ fn no_upload_becomes_durable_behind_a_change_of_the_voters() {
         servers.store(file, &[1]);
         let copies = vec![(file, FileContent::default())];
         let report = ServerFileCommand::Stored { directory: DirectoryId(2), copies };
-        servers.leader().push_command(&Command::Server(ServerCommand::Files(report)));
+        servers.leader().output.push_command(&Command::Server(ServerCommand::Files(report)));
         servers.inputs.push_back((id(3), Input::Timer));
         (0..steps).for_each(|_| servers.step());
         let leader = servers.leader();
-        let base = leader.cluster.membership().unwrap().0;
-        let result = leader.change_members_with_files(base, &MemberChange::Remove(vec![id(2)]), "");
+        let base = leader.view.cluster.membership().unwrap().0;
+        let result = leader.files.change_members(context!(leader), base, &MemberChange::Remove(vec![id(2)]), "");
         servers.run(500);
         assert_eq!(servers.is_durable(file), result.is_err(), "{result:?} after {steps} steps");
         outcomes.insert(format!("{:?}", result.map(drop)));

@@ -18,7 +18,7 @@ fn result_at_lagging_server(key_number: u8, request: AccountRequest) -> Result<(
     servers.send(2, ANN, account(AccountRequest::Register { name: "ann".into(), password, key: key(1), invitation }));
     servers.run_with_loss(50, |_, to| to == id(1));
     assert!(matches!(servers.response(), Response::Account { .. }));
-    assert!(servers.node(1).is_serving() && servers.node(1).state.accounts().is_unused());
+    assert!(servers.node(1).view.is_serving() && servers.node(1).view.state.accounts().is_unused());
 
     servers.send(1, ANN, Request::Identify { key: key(key_number).secret });
     servers.send(1, ANN, account(request));

@@ -1,0 +1,52 @@
+//! Decides when an iteration writes to the log, and numbers the writes.
+
+use crate::consensus::message::Record;
+use crate::storage::log::Append;
+use crate::types::{AppendId, GroupId, LogIndex, Span, Tick};
+
+/// A new commit index is normally written together with log records. If no records arrive within this delay, it is
+/// written on its own.
+const COMMIT_WRITE_DELAY: Span = Span::from_ms(30);
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Appender {
+    appended: AppendId,
+    persisted: AppendId,
+    commit_logged: LogIndex,
+    /// The number of room events not yet reported to the log writer.
+    unreported_events: usize,
+    /// When to write the commit index even if there are no records.
+    commit_due: Option<Tick>,
+}
+
+impl Appender {
+    pub fn on_persisted(&mut self, id: AppendId) {
+        self.persisted = self.persisted.max(id);
+    }
+
+    /// Returns the write for an iteration that has produced these records and this many room events, if one is due.
+    pub fn next(&mut self, now: Tick, commit: LogIndex, records: Vec<Record>, events: usize) -> Option<Append> {
+        self.unreported_events += events;
+        if records.is_empty() {
+            // The commit index is normally written with records. It is written alone only after a delay, so that a
+            // single message does not wake the writer twice.
+            if commit == self.commit_logged {
+                return None;
+            }
+            let due = *self.commit_due.get_or_insert(now.after(COMMIT_WRITE_DELAY));
+            if now < due {
+                return None;
+            }
+            // Wait while an earlier append is in flight. Otherwise commit-only appends would pile up if the disk hangs.
+            if self.persisted < self.appended {
+                self.commit_due = Some(now.after(COMMIT_WRITE_DELAY));
+                return None;
+            }
+        }
+        self.commit_due = None;
+        self.commit_logged = commit;
+        self.appended = self.appended.next();
+        let (sync, items) = (!records.is_empty(), std::mem::take(&mut self.unreported_events));
+        Some(Append { id: self.appended, records, commits: vec![(GroupId::ROOT, commit)], sync, items })
+    }
+}

@@ -1,0 +1,149 @@
+//! What the event loop asks and tells the node besides its inputs: delivery, backpressure, and facts for the listeners.
+
+use std::sync::Arc;
+
+use super::Node;
+use super::fairness::{extra_weight, query_cost};
+use super::rejections::CredentialKind;
+use crate::chat::State;
+use crate::consensus::message::SenderIdentity;
+use crate::consensus::{Cluster, ReplicaRole};
+use crate::limits;
+use crate::model::{AuthMode, CertificateStatus, ClusterHistory, Operation, Request};
+use crate::protocol::http::RejectedRequest;
+use crate::types::{AccountId, ConnId, FeatureLevel, LogIndex, Origin, RoomId, ServerId, Tick};
+
+impl Node {
+    /// Returns the next complete encoded events for a connection. The caller sends as much as it can, and then calls
+    /// [`Node::consume_delivery`]. If this returns `None`, wait for [`Effect::Deliver`] before calling it again.
+    pub fn next_delivery(&mut self, conn: ConnId) -> Option<&[u8]> {
+        self.fanout.offer(conn);
+        // This may have queued a log read.
+        self.dirty |= self.fanout.has_work();
+        self.fanout.offered()
+    }
+
+    /// Like [`Node::next_delivery`], but also returns the room's id and the name that its events were encoded with.
+    pub(crate) fn next_room_delivery(&mut self, conn: ConnId) -> Option<(&[u8], (RoomId, &str))> {
+        self.fanout.offer(conn);
+        // This may have queued a log read.
+        self.dirty |= self.fanout.has_work();
+        self.fanout.offered_with_room()
+    }
+
+    /// Records that the connection consumed `n` bytes of what [`Node::next_delivery`] returned. Returns the remainder
+    /// of a partly consumed event, which the connection must send before anything else.
+    pub fn consume_delivery(&mut self, conn: ConnId, n: usize) -> &[u8] {
+        self.partial_event.clear();
+        self.fanout.consume(conn, n, &mut self.partial_event);
+        // A subscription may have ended.
+        self.dirty |= self.fanout.has_work();
+        &self.partial_event
+    }
+
+    /// Returns whether the connection's next request can be accepted now. If not, check again in the next iteration.
+    #[must_use]
+    pub fn accepts_commands(&self, conn: ConnId, max_pending: usize) -> bool {
+        let is_leader = self.view.cluster.role() == ReplicaRole::Leader;
+        self.view.connections.has_capacity(conn, max_pending)
+            && (!is_leader || self.output.proposer.has_capacity(limits::HELD_BYTES_MAX / 2))
+    }
+
+    /// Sets whether responses must be short.
+    pub fn set_output_congested(&mut self, is_congested: bool) {
+        self.files.set_output_congested(is_congested);
+    }
+
+    /// Returns the extra cost to charge to the rate limit.
+    pub(crate) fn extra_weight(&self, conn: ConnId, operation: &Operation<'_>) -> u64 {
+        extra_weight(&self.view, conn, operation)
+    }
+
+    /// Returns the cost of a request, counted in queries, for the per-iteration query budget.
+    pub(crate) fn query_cost(&self, request: &Request) -> usize {
+        query_cost(&self.view, request)
+    }
+
+    /// Returns the replicated state.
+    #[must_use]
+    pub fn state(&self) -> &State {
+        &self.view.state
+    }
+
+    /// Returns the consensus state, including the replicated log.
+    #[must_use]
+    pub fn cluster(&self) -> &Cluster {
+        &self.view.cluster
+    }
+
+    /// Returns this server's identity for datagrams and handshakes.
+    #[must_use]
+    pub fn sender(&self) -> SenderIdentity {
+        self.view.cluster.sender()
+    }
+
+    /// Returns the index of the last entry that may have changed how room names resolve for any key. Name lookups
+    /// cached before this index are stale.
+    #[must_use]
+    pub fn rooms_changed(&self) -> LogIndex {
+        self.view.apply_progress.rooms_changed
+    }
+
+    /// Returns the effective mode, which is the strictest among the replicated value and the files that count.
+    #[must_use]
+    pub fn auth(&self) -> AuthMode {
+        self.view.auth()
+    }
+
+    /// Returns whether the client's network is banned.
+    #[must_use]
+    pub fn is_banned(&self, origin: Origin) -> bool {
+        self.view.is_banned(origin)
+    }
+
+    /// Returns the account that a connection authenticates as.
+    #[must_use]
+    pub fn account_on(&self, conn: ConnId) -> Option<AccountId> {
+        self.view.account_on(conn)
+    }
+
+    /// Returns false if uploads are turned off, or wait for an upgrade. If this server's state may be out of date, or the
+    /// level is about to be raised, it returns true, so that a client is told to retry instead of losing its file.
+    pub(crate) fn stores_files(&self) -> bool {
+        let has_level =
+            self.view.state.level() >= FeatureLevel::FILES || self.view.common_level() >= FeatureLevel::FILES;
+        self.view.config.files.size_max > 0 && (has_level || !self.view.is_serving())
+    }
+
+    /// Returns the names of the users connected to the given server, as far as this server knows.
+    #[must_use]
+    pub fn present(&self, at: ServerId) -> Vec<Arc<str>> {
+        self.presence.present(&self.view, at)
+    }
+
+    /// Returns the cluster history since `from_ms`, a Unix timestamp in milliseconds.
+    #[must_use]
+    pub fn cluster_history(&self, from_ms: u64) -> ClusterHistory {
+        self.history.cluster_history(&self.view, &self.maintenance, from_ms)
+    }
+
+    /// Counts and logs a credential that a listener has rejected.
+    pub(crate) fn record_rejection(&mut self, kind: CredentialKind, origin: Option<Origin>) {
+        self.output.record_rejection(self.view.now.tick, kind, origin);
+    }
+
+    /// Counts and logs a rejected HTTP or WebSocket request.
+    pub(crate) fn record_rejected_request(&mut self, now: Tick, rejected: &RejectedRequest) {
+        self.output.record_rejected_request(now, rejected);
+    }
+
+    /// Sets the certificate that is presented to new clients.
+    pub(crate) fn set_certificate(&mut self, certificate: CertificateStatus) {
+        self.health.set_certificate(certificate);
+    }
+
+    /// Records that this node replaces one whose data files were deleted or replaced while it ran.
+    pub(crate) fn record_data_loss(&mut self) {
+        self.health.record_data_loss(&self.view);
+    }
+}

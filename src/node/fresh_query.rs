@@ -1,0 +1,105 @@
+//! The requests that wait until this server has applied everything that is committed.
+
+use std::sync::Arc;
+
+use super::accounts::DeferredRequest;
+use crate::chat::command::{KeyId, OpenCommand};
+use crate::model::{EventMark, FileRequest, MemberChange, MessageQuery, Search, StartAt};
+use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId, Span};
+
+/// How long to wait before retrying a query for which no leader could be confirmed.
+pub(super) const QUERY_RETRY_INTERVAL: Span = Span::from_ms(250);
+
+/// A query whose response must reflect everything that was committed when it arrived.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum FreshQuery {
+    Lookup {
+        id: u64,
+        /// The case-folded room name.
+        name: Arc<str>,
+    },
+    Subscribe {
+        id: u64,
+        room: RoomId,
+        from: StartAt,
+        ends: bool,
+    },
+    CheckHistory {
+        id: u64,
+        mark: EventMark,
+    },
+    Attach {
+        session: SessionId,
+        secret: [u8; 16],
+    },
+    /// A request to open a session that the local state does not authorize. The state may be stale, so the request is
+    /// checked again.
+    Open(Box<OpenCommand>),
+    Identify(KeyId),
+    BackupHead {
+        id: u64,
+    },
+    File {
+        id: u64,
+        request: FileRequest,
+    },
+    Account(Box<DeferredRequest>),
+    ChangeMembers {
+        id: u64,
+        base: LogIndex,
+        change: Box<MemberChange>,
+    },
+    Alerts {
+        id: u64,
+        after: (RoomId, Seq),
+        watch: bool,
+    },
+    Inbox {
+        id: u64,
+        from: StartAt,
+        watch: bool,
+    },
+    NotificationSettings {
+        id: u64,
+        room: Option<RoomId>,
+    },
+    Search {
+        id: u64,
+        search: Box<Search>,
+        before: Option<Lamport>,
+    },
+    Messages {
+        id: u64,
+        query: MessageQuery,
+    },
+    Users {
+        id: u64,
+        /// A case-folded name.
+        after: Arc<str>,
+    },
+}
+
+impl FreshQuery {
+    /// Returns the id of a read that a server with a stale state must reject.
+    pub fn read_id(&self) -> Option<u64> {
+        match self {
+            FreshQuery::Lookup { id, .. }
+            | FreshQuery::CheckHistory { id, .. }
+            | FreshQuery::File { id, .. }
+            | FreshQuery::Alerts { id, .. }
+            | FreshQuery::Inbox { id, .. }
+            | FreshQuery::NotificationSettings { id, .. }
+            | FreshQuery::Search { id, .. }
+            | FreshQuery::Messages { id, .. }
+            | FreshQuery::Users { id, .. } => Some(*id),
+            // These have rules of their own for a state that is not up to date.
+            FreshQuery::Subscribe { .. }
+            | FreshQuery::Attach { .. }
+            | FreshQuery::Open(_)
+            | FreshQuery::Identify(_)
+            | FreshQuery::BackupHead { .. }
+            | FreshQuery::Account(_)
+            | FreshQuery::ChangeMembers { .. } => None,
+        }
+    }
+}

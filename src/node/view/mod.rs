@@ -1,0 +1,109 @@
+//! The state that all features of the node may read, and the facts that follow from it. No method here changes anything.
+
+mod auth_mode;
+mod authorization;
+mod availability;
+mod members;
+
+pub(super) use availability::{APPLY_STALL_TIMEOUT, QuorumContact};
+
+use std::sync::Arc;
+
+use super::apply_progress::ApplyProgress;
+use super::confusables::Confusables;
+use super::connections::Connections;
+use super::peers::Announcements;
+use crate::chat::State;
+use crate::config::{Config, Setting, SettingSet};
+use crate::consensus::Cluster;
+use crate::storage::maintenance::RetentionStatus;
+use crate::types::{LogIndex, Now, ServerId, Tick};
+
+/// What this server knows about itself, the cluster and its clients. The node keeps it up to date.
+#[derive(Clone, Debug)]
+pub(super) struct View {
+    /// The configuration as loaded.
+    pub file: Arc<Config>,
+    /// The effective configuration: the file, except where the log overrides it.
+    pub config: Arc<Config>,
+    pub me: ServerId,
+    pub started: Tick,
+    pub now: Now,
+    pub cluster: Cluster,
+    pub state: State,
+    pub confusables: Confusables,
+    pub connections: Connections,
+    pub peers: Announcements,
+    /// The retained log range and checkpoints.
+    pub holdings: RetentionStatus,
+    pub apply_progress: ApplyProgress,
+    pub auth_policy: auth_mode::AuthPolicy,
+    pub contact: QuorumContact,
+    /// The time at which this server became unable to serve clients, or `None` if it is serving.
+    pub unavailable_since: Option<Tick>,
+    /// The reason why this server has stopped applying entries, if it has. For example, it may be unable to decode an
+    /// entry.
+    pub halted: Option<String>,
+    pub stopping: bool,
+}
+
+impl View {
+    pub fn new(config: Arc<Config>, me: ServerId, now: Now, cluster: Cluster, state: State) -> View {
+        View {
+            file: Arc::clone(&config),
+            config,
+            me,
+            started: now.tick,
+            now,
+            contact: QuorumContact::new(cluster.commit()),
+            cluster,
+            confusables: Confusables::of(&state),
+            state,
+            connections: Connections::default(),
+            peers: Announcements::default(),
+            holdings: RetentionStatus::default(),
+            apply_progress: ApplyProgress::default(),
+            auth_policy: auth_mode::AuthPolicy::default(),
+            unavailable_since: Some(now.tick),
+            halted: None,
+            stopping: false,
+        }
+    }
+
+    /// Returns the first entry that this server can send to other servers and to backups. Entries that are no longer on
+    /// disk are excluded.
+    ///
+    /// The entries covered by the oldest checkpoint are also excluded once retention hides all of them, even if their
+    /// segment still exists. Other servers may have removed them, so they could not be repaired. As long as the
+    /// checkpoint covers visible entries, it cannot replace them, because a server that received it would lack those
+    /// entries.
+    pub fn first_offered_entry(&self) -> LogIndex {
+        let trimmed = self.state.trimmed();
+        let oldest = self.holdings.marks.first().map(|mark| mark.index);
+        let unneeded = oldest.filter(|&oldest| oldest <= trimmed).unwrap_or(LogIndex(0));
+        self.holdings.first.max(unneeded.next())
+    }
+
+    pub fn has_dynamic_membership(&self) -> bool {
+        self.cluster.membership().is_some_and(|(_, membership)| membership.is_dynamic())
+    }
+
+    /// Returns whether the files, rather than the log, determine the cluster-wide settings.
+    pub fn follows_files(&self) -> bool {
+        self.state.recorded().is_empty() && !self.has_dynamic_membership()
+    }
+
+    /// Returns the values that this server must record as the leader. Until there are none, no newcomer may get a vote:
+    /// if it were elected, it would record the values of its own file.
+    pub fn unrecorded_settings(&self) -> SettingSet {
+        if self.follows_files() || self.state.recorded().is_complete() {
+            return SettingSet::default();
+        }
+        let missing = self.config.settings().filter(|setting| self.state.recorded().get(*setting).is_none());
+        let in_force = |setting| match setting {
+            Setting::Auth(_) => Setting::Auth(self.auth_to_replicate()),
+            other => other,
+        };
+        missing.map(in_force).collect()
+    }
+}
