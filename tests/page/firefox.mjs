@@ -9,6 +9,15 @@ import { cluster, firefox, modules, shows, until } from "./stage.mjs";
 
 const LAUNCH_TIMEOUT_MS = 120_000;
 
+/**
+ * Clicks an element once it is there. Puppeteer's locators evaluate strings, which the Content Security Policy forbids.
+ * @param {any} page
+ * @param {string} selector
+ */
+function click(page, selector) {
+  return until(`${selector} is clicked`, () => page.click(selector).then(() => true));
+}
+
 /** @returns {Promise<string | void>} Why the scenario was skipped, if it was. */
 export default async function in_firefox() {
   if (!firefox) return "Firefox is not installed";
@@ -37,7 +46,7 @@ export default async function in_firefox() {
     await shows(page, "dialog.welcome[open]", /Choose a username/);
     await page.type("#name", "mara");
     await page.type("#password", `${PASSWORD}\n`);
-    await page.locator(".offered button").click();
+    await click(page, ".offered button");
     await shows(page, "#log strong", /^db2$/);
 
     await page.type("#text", "/reply I will look\n");
@@ -45,7 +54,7 @@ export default async function in_firefox() {
     await page.type("#text", "/msg jonas in private\n");
     await shows(page, "#rooms", /@jonas/);
     await post("ops", "The disk is full", { Title: "db1", Priority: "urgent" });
-    await page.locator("#log .take").click();
+    await click(page, "#log .take");
     await shows(page, "#log .side", /Taken by mara/);
 
     await page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
