@@ -10,7 +10,6 @@ use unicode_normalization::char::is_combining_mark;
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Name, Notice, Operation, Report, RoomChange};
 use crate::util::file_name::safe_file_name;
-pub(crate) use crate::util::truncate::shorten;
 
 /// Validates an operation and case-folds the names in it. Returns whether that modified the operation.
 ///

@@ -12,7 +12,6 @@ use super::events::{command_of, event_of};
 use super::output::{EventKey, PendingRead};
 use super::view::View;
 use super::watchers::Watchers;
-use crate::chat::admission::shorten;
 use crate::chat::inbox::Reference;
 use crate::limits;
 use crate::model::{
@@ -20,6 +19,7 @@ use crate::model::{
 };
 use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest};
 use crate::types::{AccountId, ConnId, Lamport, Seq};
+use crate::util::truncate::shorten;
 
 /// A request that is being answered.
 #[derive(Clone, Copy, Debug)]

@@ -245,11 +245,7 @@ impl Node {
 
     /// Logs corruption in the log, and has the unreadable entries fetched from other servers.
     pub(super) fn report_corruption(&mut self, holes: &[Hole], description: String) {
-        let description = if description.starts_with(CORRUPTION_PREFIX) {
-            description
-        } else {
-            format!("{CORRUPTION_PREFIX} {description}")
-        };
+        let description = format!("{CORRUPTION_PREFIX} {description}");
         if self.maintenance.reported.as_ref() != Some(&description) {
             self.output.log_event(LogLevel::Error, description.clone());
             self.maintenance.reported = Some(description);

@@ -12,13 +12,13 @@ use super::events::{encoded_len, visible_event};
 use super::fairness::{User, has_share, user_of};
 use super::output::PendingRead;
 use super::view::View;
-use crate::chat::admission::shorten;
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, EventKind, MessagePage, MessageQuery, Response, RoomEvent, Selection};
 use crate::protocol::wire::entry;
 use crate::protocol::wire::search::PreparedQuery;
 use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
 use crate::types::{ConnId, FeatureLevel, LogIndex, Position, RoomId, Seq};
+use crate::util::truncate::shorten;
 
 /// The requests in progress, at most one per connection. Each has one log read in flight.
 #[derive(Clone, Debug, Default)]
