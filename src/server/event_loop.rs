@@ -32,7 +32,7 @@ use crate::model::Response;
 use crate::node::{Effect, Input, Node};
 use crate::protocol::http;
 use crate::storage::log::data_directory::DataDir;
-use crate::storage::log::data_loss::DataLoss;
+use crate::storage::log::data_loss::{DataLoss, WorstLoss};
 use crate::types::{ConnId, LogLevel, Now, Tick, Usage};
 use crate::util::machine;
 
@@ -68,6 +68,21 @@ pub enum ExitReason {
     Renounced(String),
 }
 
+/// Why a server must open its data directory again.
+#[derive(Debug)]
+pub(crate) struct Restart {
+    pub reason: String,
+    /// What was lost, if files were deleted or replaced while the server ran.
+    pub loss: Option<DataLoss>,
+}
+
+impl Restart {
+    /// Returns why the data must be quarantined first, or `None` if recovery can judge whether it is usable.
+    pub(super) fn quarantine_reason(&self) -> Option<&str> {
+        (self.loss != Some(DataLoss::OtherFile)).then_some(&self.reason)
+    }
+}
+
 /// A running server.
 pub struct Server {
     poll: Poll,
@@ -77,6 +92,7 @@ pub struct Server {
     ids: ConnIdAllocator,
     node: Node,
     disk: StorageWorkers,
+    worst_loss: WorstLoss,
     hashing: HashWorker,
     files: FileWorker,
     acceptor: Acceptor,
@@ -111,6 +127,7 @@ pub(super) struct ServerParts {
     pub(super) clock: Clock,
     pub(super) node: Node,
     pub(super) disk: StorageWorkers,
+    pub(super) worst_loss: WorstLoss,
     pub(super) hashing: HashWorker,
     pub(super) files: FileWorker,
     pub(super) acceptor: Acceptor,
@@ -151,6 +168,7 @@ impl Server {
             ids: ConnIdAllocator::after(LAST_FIXED_TOKEN.0 as u64),
             node: parts.node,
             disk: parts.disk,
+            worst_loss: parts.worst_loss,
             hashing: parts.hashing,
             files: parts.files,
             acceptor: parts.acceptor,
@@ -171,27 +189,27 @@ impl Server {
         }
     }
 
-    /// Runs the event loop until shutdown or a fatal error.
+    /// Runs the event loop until shutdown or a fatal error. Returns a reason if the server must be started again.
     ///
     /// # Errors
     /// Returns the fatal error. The process must then exit without attempting further writes.
-    pub fn run(mut self) -> Result<ExitReason, ServerError> {
+    pub(crate) fn serve(mut self) -> Result<Option<Restart>, ServerError> {
         let error = self.run_loop().err();
         self.files.stop(WORKER_STOP_TIMEOUT);
         // A reader may stumble over deleted files first, so let the writer finish its last check.
-        let last_error = self.disk.stop(WORKER_STOP_TIMEOUT).map(ServerError::from_storage);
-        match DataLoss::root_cause(error.into_iter().chain(last_error)) {
-            Some(loss) if DataLoss::of(&loss.to_string()).is_some() => {
-                let text = format!("{loss} (in {})", self.data.path().display());
-                if self.membership.has_other_voters() && self.stage == ShutdownStage::Running {
-                    log::error!("{text}; this server has stopped acknowledging");
-                    return Ok(ExitReason::Renounced(text));
-                }
-                let advice = "the server has stopped acknowledging: put the files back, and start it again";
-                Err(ServerError::Damaged(format!("{text}; {advice}")))
+        let last_error = self.disk.stop(WORKER_STOP_TIMEOUT).map(ServerError::Failed);
+        if let Some(lost) = self.worst_loss.get() {
+            let reason = format!("{lost} (in {})", self.data.path().display());
+            if self.membership.has_other_voters() && self.stage == ShutdownStage::Running {
+                log::error!("{reason}; this server has stopped acknowledging");
+                return Ok(Some(Restart { reason, loss: Some(lost.kind) }));
             }
+            let advice = "the server has stopped acknowledging: put the files back, and start it again";
+            return Err(ServerError::Damaged(format!("{reason}; {advice}")));
+        }
+        match error.or(last_error) {
             Some(error) => Err(error),
-            None => Ok(self.quarantine_reason.map_or(ExitReason::Stopped, ExitReason::Renounced)),
+            None => Ok(self.quarantine_reason.map(|reason| Restart { reason, loss: None })),
         }
     }
 
@@ -342,7 +360,7 @@ impl Server {
                 StorageResult::Read(result) => self.node.step(self.now, Input::Read(result)),
                 StorageResult::Kept(kept) => self.node.step(self.now, Input::Kept(kept)),
                 // Nothing written since the last successful sync can be trusted. The next start recovers from disk.
-                StorageResult::Failed { what } => return Err(ServerError::from_storage(what)),
+                StorageResult::Failed { what } => return Err(ServerError::Failed(what)),
             }
         }
         self.has_storage_results = reads == limits::LOG_RESPONSES_MAX;

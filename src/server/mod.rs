@@ -40,7 +40,6 @@ use std::fmt;
 use mio::Registry;
 
 use crate::consensus::message::SenderIdentity;
-use crate::storage::log::CORRUPTION_PREFIX;
 use crate::types::{ConnId, Now, ServerId};
 use timers::Timers;
 
@@ -70,16 +69,6 @@ impl ServerError {
             ServerError::Taken(_) => 3,
             ServerError::Damaged(_) => 5,
             ServerError::Full(_) | ServerError::Failed(_) => 6,
-        }
-    }
-
-    /// Classifies a storage worker's error message. `CORRUPTION_PREFIX` indicates corruption.
-    #[must_use]
-    pub fn from_storage(message: String) -> ServerError {
-        if message.starts_with(CORRUPTION_PREFIX) {
-            ServerError::Damaged(message)
-        } else {
-            ServerError::Failed(message)
         }
     }
 }

@@ -14,7 +14,7 @@ use super::acceptor::Acceptor;
 use super::clients::Clients;
 use super::clock::Clock;
 use super::event_loop::{
-    CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, SIGNALS, Server, ServerParts, WAKER,
+    CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, Restart, SIGNALS, Server, ServerParts, WAKER,
 };
 use super::http_settings::HttpSettings;
 use super::joining::{Admission, Joining};
@@ -41,40 +41,25 @@ use crate::config::{Config, JoinOptions, ServerConfig};
 use crate::limits;
 use crate::node::{Node, Setup};
 use crate::storage::files::FileStore;
-use crate::storage::log::data_loss::DataLoss;
+use crate::storage::log::data_loss::WorstLoss;
 use crate::storage::log::disk::RealDisk;
-use crate::storage::log::threads::spawn;
-use crate::storage::maintenance::thread as keeper_thread;
+use crate::storage::log::threads;
+use crate::storage::maintenance::thread as maintenance_thread;
 use crate::types::{LogIndex, ServerId};
 
 impl Server {
-    /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. If
-    /// `quarantine_reason` is set, the data directory is first quarantined for that reason, unless it is a loss of files that recovery can judge. Returns `None` if a stop
-    /// signal arrived while waiting for disk space.
-    ///
-    /// # Errors
-    /// Returns the reason why the server cannot start.
-    pub fn start(
-        config: Config,
-        me: ServerId,
-        paths: (&Path, &Path),
-        quarantine_reason: Option<&str>,
-        logging: Logging,
-    ) -> Result<Option<Server>, ServerError> {
-        Server::start_or_join(config, me, paths, None, quarantine_reason, logging)
-    }
-
-    /// Like [`Server::start`]. With `join`, the server never forms a cluster, and asks to be added to one unless its data
-    /// directory is a member already. Also returns `None` if that directory has been removed from the cluster.
+    /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. With
+    /// `join`, it never forms a cluster, and asks to be added to one unless its data directory is a member already.
+    /// Returns `None` if that directory has been removed from the cluster, or if a stop signal arrived while waiting.
     ///
     /// # Errors
     /// Returns the reason why the server cannot start or join.
-    pub fn start_or_join(
+    pub(crate) fn open(
         config: Config,
         me: ServerId,
         (path, data): (&Path, &Path),
         join: Option<&JoinOptions>,
-        quarantine_reason: Option<&str>,
+        restart: Option<&Restart>,
         logging: Logging,
     ) -> Result<Option<Server>, ServerError> {
         let config = Arc::new(config);
@@ -91,8 +76,8 @@ impl Server {
         let clients_max = connections_max();
 
         // Do the slow steps before binding. Otherwise clients could connect and would wait without being served.
-        let loss = quarantine_reason.and_then(DataLoss::of);
-        let quarantine_reason = quarantine_reason.filter(|_| loss != Some(DataLoss::OtherFile));
+        let loss = restart.and_then(|restart| restart.loss);
+        let quarantine_reason = restart.and_then(Restart::quarantine_reason);
         if loss.is_some() {
             std::thread::sleep(Duration::from_micros(limits::DATA_LOSS_RESTART_DELAY.0));
         }
@@ -131,9 +116,10 @@ impl Server {
         }
 
         let notify = Arc::new(notifier(&waker));
-        let workers =
-            spawn(opened.log, opened.reader, notify.clone()).map_err(system_error("cannot spawn log threads"))?;
-        let maintenance = keeper_thread::spawn(opened.keeper, notify.clone())
+        let worst_loss = WorstLoss::default();
+        let workers = threads::spawn_recording(opened.log, opened.reader, notify.clone(), worst_loss.clone())
+            .map_err(system_error("cannot spawn log threads"))?;
+        let maintenance = maintenance_thread::spawn_recording(opened.keeper, notify.clone(), worst_loss.clone())
             .map_err(system_error("cannot spawn maintenance thread"))?;
         let secrets = SecretReloader::new(path, notify.clone());
         let store = FileStore::new(RealDisk::new(dir.path()), config.log.segment_size);
@@ -151,6 +137,7 @@ impl Server {
             clock,
             node,
             disk: StorageWorkers::new(workers, maintenance),
+            worst_loss,
             hashing,
             files,
             acceptor: Acceptor::new(listeners, LocalClients::load(&config.local)),

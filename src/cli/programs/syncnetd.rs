@@ -10,7 +10,7 @@ use crate::cli::setup::{self, SetupError};
 use crate::config::{self, Config, JoinOptions};
 use crate::model::RoomOrdering;
 use crate::server::ServerError;
-use crate::server::event_loop::{ExitReason, Server};
+use crate::server::event_loop::Server;
 use crate::server::workers::certificates;
 use crate::server::workers::logging::Logging;
 use crate::server::{membership, startup};
@@ -132,22 +132,15 @@ fn serve(
     let version = build::version();
     config.warnings().iter().for_each(|warning| log::warn!("{warning}"));
     log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
-    let mut quarantine_reason = None;
+    let mut restart = None;
     loop {
-        let start = Server::start_or_join(
-            config.clone(),
-            me,
-            (path, data),
-            join,
-            quarantine_reason.as_deref(),
-            logging.clone(),
-        )?;
+        let start = Server::open(config.clone(), me, (path, data), join, restart.as_ref(), logging.clone())?;
         let Some(server) = start else { break };
         // Does nothing when not running under systemd.
         let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);
-        match server.run()? {
-            ExitReason::Stopped => break,
-            ExitReason::Renounced(reason) => quarantine_reason = Some(reason),
+        restart = server.serve()?;
+        if restart.is_none() {
+            break;
         }
         // Reload before restarting. The secrets and settings in `config` may have been replaced since startup.
         match config::load(path) {

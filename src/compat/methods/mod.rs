@@ -10,6 +10,7 @@ mod metrics;
 mod model;
 mod node;
 mod protocol;
+mod restart;
 mod server;
 mod storage;
 mod tls;

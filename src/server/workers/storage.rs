@@ -7,7 +7,6 @@ use std::thread;
 use std::time::Duration;
 
 use crate::metrics::{DurationHistogram, MetricsPage};
-use crate::storage::log::data_loss::DataLoss;
 use crate::storage::log::reader::queue::{ReaderJob, ReaderQueue};
 use crate::storage::log::threads::{LogResponse, LogThreads};
 use crate::storage::log::{Append, EventRef, ReadRequest, ReadResponse};
@@ -183,8 +182,8 @@ impl StorageWorkers {
         page.histogram("syncnet_log_sync_seconds", help, &self.syncs);
     }
 
-    /// Stops the workers, waiting at most `limit` so that a hung disk cannot block shutdown. Returns the error message
-    /// if a worker failed.
+    /// Stops the workers, waiting at most `limit` so that a hung disk cannot block shutdown. Returns the first error
+    /// message if a worker failed.
     #[must_use]
     pub fn stop(self, limit: Duration) -> Option<String> {
         let (done, wait) = mpsc::channel();
@@ -195,16 +194,13 @@ impl StorageWorkers {
         });
         waiting.ok()?;
         match wait.recv_timeout(limit) {
-            Ok(results) => {
-                let failures = results.into_iter().filter_map(|result| match result {
-                    LogResponse::Failed { what } => Some(what),
-                    LogResponse::Persisted(_)
-                    | LogResponse::Read(_)
-                    | LogResponse::Full { .. }
-                    | LogResponse::FullNoMore => None,
-                });
-                DataLoss::root_cause(failures)
-            }
+            Ok(results) => results.into_iter().find_map(|result| match result {
+                LogResponse::Failed { what } => Some(what),
+                LogResponse::Persisted(_)
+                | LogResponse::Read(_)
+                | LogResponse::Full { .. }
+                | LogResponse::FullNoMore => None,
+            }),
             Err(_) => {
                 log::warn!("timed out waiting for the disk; data that was already synced is safe");
                 None

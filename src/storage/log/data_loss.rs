@@ -1,11 +1,9 @@
-//! Errors about files that were deleted or replaced while the server ran. Storage errors are passed between threads as
-//! plain strings, so the kind of loss is encoded in the message.
+//! Errors about files that were deleted or replaced while the server ran.
 
-use std::io;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::{fmt, io};
 
-/// Starts every such message. It extends [`CORRUPTION_PREFIX`](super::CORRUPTION_PREFIX).
-const PREFIX: &str = "damaged: data lost: ";
-const ACTIVE_SEGMENT: &str = "the active segment ";
+use super::CORRUPTION_PREFIX;
 
 /// What was lost, from the least to the most serious.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,20 +16,79 @@ pub(crate) enum DataLoss {
 }
 
 impl DataLoss {
-    /// Returns the kind of loss that an error message reports, if any.
-    pub(crate) fn of(message: &str) -> Option<DataLoss> {
-        let file = message.strip_prefix(PREFIX)?;
-        Some(if file.starts_with(ACTIVE_SEGMENT) { DataLoss::ActiveSegment } else { DataLoss::OtherFile })
+    /// Returns an error that carries a [`LostFile`].
+    pub(crate) fn error(self, file: &str, change: &'static str) -> io::Error {
+        io::Error::other(LostFile { kind: self, file: file.to_owned(), change })
+    }
+}
+
+/// Formats the start of every message about this kind of loss.
+impl fmt::Display for DataLoss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let subject = if *self == DataLoss::ActiveSegment { " the active segment" } else { "" };
+        write!(f, "{CORRUPTION_PREFIX} data lost:{subject}")
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct LostFile {
+    pub kind: DataLoss,
+    file: String,
+    change: &'static str,
+}
+
+impl LostFile {
+    pub fn of(error: &io::Error) -> Option<&LostFile> {
+        error.get_ref()?.downcast_ref()
+    }
+}
+
+impl fmt::Display for LostFile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {} {} while the server was running", self.kind, self.file, self.change)
+    }
+}
+
+impl std::error::Error for LostFile {}
+
+/// The first of the most serious losses that the storage threads have found. Lost files make other operations fail too,
+/// so the failure that reaches the event loop first may be only a symptom. Clones share their value.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct WorstLoss(Arc<Mutex<Option<LostFile>>>);
+
+impl WorstLoss {
+    /// Records the loss that an error carries, if any. A thread must call this before it reports the error.
+    pub fn record(&self, error: &io::Error) {
+        let Some(lost) = LostFile::of(error) else { return };
+        let mut worst = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if worst.as_ref().is_none_or(|worst| worst.kind < lost.kind) {
+            *worst = Some(lost.clone());
+        }
     }
 
-    pub(crate) fn error(self, file: &str, change: &str) -> io::Error {
-        let kind = if self == DataLoss::ActiveSegment { ACTIVE_SEGMENT } else { "" };
-        io::Error::other(format!("{PREFIX}{kind}{file} {change} while the server was running"))
+    pub fn get(&self) -> Option<LostFile> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
+}
 
-    /// Returns the first error that reports the most serious loss, or else the first error. Lost files make other
-    /// operations fail too, and those errors are only symptoms.
-    pub(crate) fn root_cause<E: ToString>(errors: impl IntoIterator<Item = E>) -> Option<E> {
-        errors.into_iter().min_by_key(|error| std::cmp::Reverse(DataLoss::of(&error.to_string())))
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_of_the_most_serious_losses_is_kept() {
+        let worst = WorstLoss::default();
+        let record = |kind: DataLoss, file| {
+            worst.record(&kind.error(file, "was deleted"));
+            worst.get().unwrap().to_string()
+        };
+        let other = "damaged: data lost: a was deleted while the server was running";
+        let active = "damaged: data lost: the active segment c was deleted while the server was running";
+        worst.record(&io::Error::other(active));
+        assert!(worst.get().is_none(), "the text alone is no loss");
+        assert_eq!(record(DataLoss::OtherFile, "a"), other);
+        assert_eq!(record(DataLoss::OtherFile, "b"), other);
+        assert_eq!(record(DataLoss::ActiveSegment, "c"), active);
+        assert_eq!(record(DataLoss::OtherFile, "d"), active);
     }
 }

@@ -56,8 +56,7 @@ use crate::types::{AppendId, GroupId, Lamport, LogIndex, Part, Position, RoomId,
 
 /// The code that starts every message about corrupt data on disk, followed by a space and the details.
 ///
-/// Storage errors are passed between threads as plain strings, so the server uses this prefix to choose its exit code.
-/// Operators also search logs for it. The value must not change.
+/// Operators search logs for it, so the value must not change.
 pub(crate) const CORRUPTION_PREFIX: &str = "damaged:";
 
 /// The records that the node passes to the log writer in one iteration.

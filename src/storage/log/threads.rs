@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel as channel;
 
+use super::data_loss::WorstLoss;
 use super::disk::{Disk, is_full};
 use super::reader::LogReader;
 use super::reader::queue::ReaderJob;
@@ -66,12 +67,22 @@ pub struct LogThreads {
 /// # Errors
 /// Fails if a thread cannot be spawned.
 pub fn spawn<D: Disk>(log: Log<D>, reader: LogReader<D>, notify: Notify) -> io::Result<LogThreads> {
+    spawn_recording(log, reader, notify, WorstLoss::default())
+}
+
+/// Like [`spawn`], and records in `loss` whether a failure was caused by lost files.
+pub(crate) fn spawn_recording<D: Disk>(
+    log: Log<D>,
+    reader: LogReader<D>,
+    notify: Notify,
+    loss: WorstLoss,
+) -> io::Result<LogThreads> {
     let (appends, appends_out) = mailbox::bounded(UNPERSISTED_APPENDS_MAX + APPEND_SLOTS_FOR_VOTES);
     let (reads, reads_out) = mailbox::bounded(READ_JOBS_MAX);
     let (responses_in, responses) = channel::bounded(LOG_RESPONSES_MAX);
     let (quit, quit_out) = channel::bounded(0);
     let prewriter = log.prewriter();
-    let to_loop = ResponseSender { sender: responses_in, notify };
+    let to_loop = ResponseSender { sender: responses_in, notify, loss };
     let for_reader = to_loop.clone();
     let prewriting = Builder::new().name("log-ahead".to_owned());
     let writing = Builder::new().name("log-write".to_owned());
@@ -112,6 +123,7 @@ impl LogThreads {
 struct ResponseSender {
     sender: channel::Sender<LogResponse>,
     notify: Notify,
+    loss: WorstLoss,
 }
 
 impl ResponseSender {
@@ -123,6 +135,7 @@ impl ResponseSender {
     }
 
     fn failed(&self, error: &io::Error) {
+        self.loss.record(error);
         self.send(LogResponse::Failed { what: error.to_string() });
     }
 }

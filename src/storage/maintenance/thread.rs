@@ -11,6 +11,7 @@ use crossbeam_channel as channel;
 use super::worker::{MaintenanceStep, MaintenanceWorker};
 use super::{MaintenanceJob, MaintenanceReport};
 use crate::limits::{DISK_CHECK_INTERVAL, LOG_RESPONSES_MAX, MAINTENANCE_JOBS_MAX, MAINTENANCE_POLL_INTERVAL};
+use crate::storage::log::data_loss::WorstLoss;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::threads::Notify;
 use crate::util::machine;
@@ -34,12 +35,21 @@ pub struct MaintenanceHandle {
 /// # Errors
 /// Fails if the thread cannot be spawned.
 pub fn spawn<D: Disk>(maintenance: MaintenanceWorker<D>, notify: Notify) -> io::Result<MaintenanceHandle> {
+    spawn_recording(maintenance, notify, WorstLoss::default())
+}
+
+/// Like [`spawn`], and records in `loss` whether a failure was caused by lost files.
+pub(crate) fn spawn_recording<D: Disk>(
+    maintenance: MaintenanceWorker<D>,
+    notify: Notify,
+    loss: WorstLoss,
+) -> io::Result<MaintenanceHandle> {
     let (jobs, jobs_out) = mailbox::bounded(MAINTENANCE_JOBS_MAX);
     let (responses_in, responses) = channel::bounded(LOG_RESPONSES_MAX);
     let builder = Builder::new().name("log-keep".to_owned());
     let thread = builder.spawn(move || {
         machine::lower_thread_priority();
-        let worker = MaintenanceThread { maintenance, answers: responses_in, notify, disk_checked_at: None };
+        let worker = MaintenanceThread { maintenance, answers: responses_in, notify, loss, disk_checked_at: None };
         worker.run(&jobs_out);
     })?;
     Ok(MaintenanceHandle { jobs, answers: responses, thread })
@@ -60,6 +70,7 @@ struct MaintenanceThread<D: Disk> {
     maintenance: MaintenanceWorker<D>,
     answers: channel::Sender<Result<MaintenanceReport, String>>,
     notify: Notify,
+    loss: WorstLoss,
     /// When the disk was last checked.
     disk_checked_at: Option<Instant>,
 }
@@ -88,8 +99,7 @@ impl<D: Disk> MaintenanceThread<D> {
                 Ok(MaintenanceStep::Rest(span)) => Duration::from_micros(span.0),
                 Ok(MaintenanceStep::More) | Err(_) => Duration::ZERO,
             };
-            let forwarded =
-                self.forward_reports() && step.map_or_else(|error| self.send(Err(error.to_string())), |_| true);
+            let forwarded = self.forward_reports() && step.map_or_else(|error| self.send_failure(&error), |_| true);
             if failed || !forwarded {
                 return;
             }
@@ -125,7 +135,7 @@ impl<D: Disk> MaintenanceThread<D> {
                 self.forward_reports();
             }
             if let Err(loss) = self.maintenance.check_checkpoint() {
-                self.send(Err(loss.to_string()));
+                self.send_failure(&loss);
             }
         }
     }
@@ -138,6 +148,11 @@ impl<D: Disk> MaintenanceThread<D> {
             }
         }
         true
+    }
+
+    fn send_failure(&self, error: &io::Error) -> bool {
+        self.loss.record(error);
+        self.send(Err(error.to_string()))
     }
 
     fn send(&self, response: Result<MaintenanceReport, String>) -> bool {

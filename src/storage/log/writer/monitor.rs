@@ -123,6 +123,7 @@ fn is_missing(error: &io::Error) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::storage::log::data_loss::LostFile;
     use crate::storage::log::disk::simulated::SimDisk;
     use crate::storage::log::disk::{RealDisk, write_zeros};
     use crate::storage::log::segment_removal::remove_segments;
@@ -182,7 +183,7 @@ mod tests {
             fault => fault == 5 || fault == 6,
         };
         let expected = if is_other { DataLoss::OtherFile } else { DataLoss::ActiveSegment };
-        assert_eq!(DataLoss::of(&error.to_string()), Some(expected), "seed {seed}: {error}");
+        assert_eq!(LostFile::of(&error).map(|lost| lost.kind), Some(expected), "seed {seed}: {error}");
     }
 
     #[test]
