@@ -2,6 +2,8 @@
 //! layering, and no unfinished work is left. Each rule is a function that returns a file's violations, and each has a
 //! test showing that it detects a violation.
 
+#[path = "tidy/imports.rs"]
+mod imports;
 #[path = "tidy/source.rs"]
 mod source;
 
@@ -400,6 +402,35 @@ fn a_forbidden_dependency_is_detected() {
         ("src/consensus/x.rs", "#[cfg(test)]\nmod tests { use crate::chat::State; }"),
     ] {
         assert_eq!(dependencies(&File::new(path, allowed)), Vec::<String>::new(), "{path}");
+    }
+}
+
+#[test]
+fn files_do_not_import_each_other_in_a_cycle() {
+    let mut files = files(&["src"]);
+    // The old paths re-export everything, and are re-exported in turn.
+    files.retain(|file| !file.tests && !file.path.starts_with("src/compat/"));
+    let cycles = imports::cycles(&files);
+    assert!(cycles.is_empty(), "move what these files share into one that uses none of them:\n{}\n", cycles.join("\n"));
+}
+
+#[test]
+fn an_import_cycle_is_detected() {
+    for (last, imports_in_cycle) in [
+        ("use super::a::A;", 3),
+        ("fn f() { crate::m::b::g(); }", 2),
+        ("use super::{Shared, A};", 3),
+        ("use crate::m; fn f(a: m::a::A) {}", 3),
+        ("use super::Shared; fn f(a: u8, b: other::a::A) {}", 0),
+        ("#[cfg(test)]\nmod tests { use crate::m::a::A; }", 0),
+    ] {
+        let files = [
+            File::new("src/m/mod.rs", "mod a; mod b; mod c; pub use a::A; struct Shared;"),
+            File::new("src/m/a.rs", "use super::b::B;"),
+            File::new("src/m/b.rs", "use super::c;"),
+            File::new("src/m/c.rs", last),
+        ];
+        assert_eq!(imports::cycles(&files).len(), imports_in_cycle, "{last}");
     }
 }
 

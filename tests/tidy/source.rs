@@ -178,6 +178,15 @@ pub fn paths(code: &str) -> Vec<(usize, String)> {
     found
 }
 
+/// Returns the paths of the `use` declarations in `code`.
+pub fn imports(code: &str) -> Vec<String> {
+    let (tokens, mut found) = (tokens(code), Vec::new());
+    for at in (1..tokens.len()).filter(|&at| tokens[at - 1].1 == "use" && tokens[at].1 != "<") {
+        tree(&tokens, at, "", &mut found);
+    }
+    found.into_iter().map(|(_, path)| path.trim_end_matches("::self").to_string()).collect()
+}
+
 /// Expands the `use` tree that starts at token `at`. Returns the index of the token after it.
 fn tree(tokens: &[(usize, String)], mut at: usize, prefix: &str, found: &mut Vec<(usize, String)>) -> usize {
     let mut path = prefix.to_string();
