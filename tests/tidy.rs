@@ -391,6 +391,9 @@ fn a_forbidden_dependency_is_detected() {
         ("src/storage/maintenance/mod.rs", "use crate::node::Node;"),
         ("src/storage/maintenance/mod.rs", "use crate::consensus::Cluster;"),
         ("src/client/mod.rs", "use crate::server;"),
+        ("src/protocol/mod.rs", "use crate::client::core::proxy_session::ProxyMessage;"),
+        ("src/protocol/http/files/upload.rs", "use crate::client::core::proxy_uploads::UploadStep;"),
+        ("src/protocol/native/mod.rs", "use crate::client::link::Client;"),
         ("src/cli/status/mod.rs", "use crate::client::core::ClientCore;"),
         ("src/unlisted.rs", ""),
     ] {
