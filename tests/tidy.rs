@@ -437,6 +437,62 @@ fn an_import_cycle_is_detected() {
     }
 }
 
+/// The files that may add methods to `Node`, and so can change any of its fields.
+const NODE_FILES: &[&str] = &[
+    "src/compat/methods/node.rs",
+    "src/node/apply.rs",
+    "src/node/auth_mode.rs",
+    "src/node/availability.rs",
+    "src/node/commands.rs",
+    "src/node/driver.rs",
+    "src/node/maintenance.rs",
+    "src/node/metrics.rs",
+    "src/node/mod.rs",
+    "src/node/queries.rs",
+    "src/node/requests.rs",
+    "src/node/revocation.rs",
+    "src/node/secret_proofs.rs",
+    "src/node/sessions.rs",
+    "src/node/settings.rs",
+];
+
+fn extends_node(file: &File) -> bool {
+    file.code.lines().any(|line| {
+        let mut words = line.split_whitespace();
+        words.next() == Some("impl") && words.next().and_then(|path| path.rsplit("::").next()) == Some("Node")
+    })
+}
+
+fn unlisted_node_methods(file: &File) -> Vec<String> {
+    if !extends_node(file) || NODE_FILES.contains(&file.path.as_str()) {
+        return Vec::new();
+    }
+    vec![format!("{}: `impl Node` outside NODE_FILES: make the feature a type with its own state", file.path)]
+}
+
+#[test]
+fn only_listed_files_add_methods_to_node() {
+    let files = files(&["src"]);
+    for path in NODE_FILES {
+        assert!(
+            files.iter().any(|file| file.path == *path && extends_node(file)),
+            "{path} is listed but has no `impl Node`"
+        );
+    }
+    enforce(&files, unlisted_node_methods);
+}
+
+#[test]
+fn node_methods_in_another_file_are_detected() {
+    for violation in ["impl Node {}", "mod x {\n    impl crate::node::Node {}\n}"] {
+        assert_eq!(unlisted_node_methods(&File::new("src/node/x.rs", violation)).len(), 1, "{violation}");
+        assert!(unlisted_node_methods(&File::new("src/node/mod.rs", violation)).is_empty(), "{violation}");
+    }
+    for allowed in ["impl NodeMetrics {}", "impl EventSource for Node {}", "#[cfg(test)]\nimpl Node {}"] {
+        assert!(unlisted_node_methods(&File::new("src/node/x.rs", allowed)).is_empty(), "{allowed}");
+    }
+}
+
 /// bincode is no longer maintained, so it must stay easy to replace.
 fn bincode_use(file: &File) -> Vec<String> {
     let home = ["src/protocol/wire/", "src/storage/log/"].iter().any(|home| file.path.starts_with(home));
