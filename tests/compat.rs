@@ -1,20 +1,27 @@
 //! Checks that code using the paths and signatures of earlier library releases still compiles.
 //!
 //! The `.txt` files in `compat/` list the public paths of each release, and the `.rs` files use them. `examples.rs` runs
-//! a whole program that was written against a release.
+//! a whole program that was written against a release, and `tidy/surface` rejects new paths.
 
 #![cfg(not(no_compat))]
 
+mod adapters;
 #[allow(unused_imports)]
 #[rustfmt::skip]
 mod paths_30973f4;
 #[allow(unused_imports)]
 #[rustfmt::skip]
 mod paths_655b252;
-// This module copies the released signatures verbatim, so Clippy lints are disabled. It is compiled but never called.
+#[allow(unused_imports)]
+#[rustfmt::skip]
+mod paths_8a66258;
+// These modules copy the released signatures verbatim, so Clippy lints are disabled. They are compiled but never called.
 #[allow(dead_code, irrefutable_let_patterns, unused_must_use, clippy::all)]
 #[rustfmt::skip]
 mod signatures_30973f4;
+#[allow(unused, irrefutable_let_patterns, mismatched_lifetime_syntaxes, clippy::all)]
+#[rustfmt::skip]
+mod signatures_8a66258;
 
 use std::collections::BTreeSet;
 
@@ -33,13 +40,17 @@ fn every_path_of_release_30973f4_resolves() {
 }
 
 #[test]
-fn every_path_of_release_655b252_resolves_or_has_a_documented_replacement() {
+fn every_path_of_release_655b252_resolves() {
     let list = include_str!("compat/paths-655b252.txt");
     assert_eq!(list.lines().count(), 823);
-    for path in not_imported(list, include_str!("compat/paths_655b252.rs")) {
-        let quoted = format!("`{}`", path.trim_start_matches("syncnet::"));
-        assert!(include_str!("../docs/upgrading.md").contains(&quoted), "docs/upgrading.md does not mention {quoted}");
-    }
+    assert_eq!(not_imported(list, include_str!("compat/paths_655b252.rs")), Vec::<&str>::new());
+}
+
+#[test]
+fn every_path_of_release_8a66258_resolves() {
+    let list = include_str!("compat/paths-8a66258.txt");
+    assert_eq!(list.lines().count(), 2460);
+    assert_eq!(not_imported(list, include_str!("compat/paths_8a66258.rs")), Vec::<&str>::new());
 }
 
 #[test]

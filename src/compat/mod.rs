@@ -1,4 +1,4 @@
-//! Backward compatibility: old names that keep programs written for releases `655b252` and `30973f4` compiling.
+//! Backward compatibility: old names that keep programs written for earlier releases compiling.
 //!
 //! Nothing else in the project may use these names. Building with `--cfg no_compat` leaves them out, which
 //! `scripts/check` does to enforce that. `tests/compat.rs` checks the paths and signatures.

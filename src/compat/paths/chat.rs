@@ -4,6 +4,7 @@ pub use crate::chat::{
     EventLocation as Placed, EventLocations as Items, OperationStatus as ActFate, OperationStatus as Verdict,
     Reply as Answer, SnapshotBuilder as Builder, SnapshotError as ImageError, SnapshotRow as Row,
 };
+pub use crate::compat::first_release::{content, origin};
 
 pub mod accounts {
     pub use crate::chat::accounts::AccountKey as Key;
@@ -17,6 +18,10 @@ pub mod command {
         ErrorCode as Code, EventKind as Content, IdempotencyKey as DedupKey, OperationHeader as Head, Outcome,
         RoomEvent as Item,
     };
+}
+
+pub mod content {
+    pub use crate::compat::first_release::{content, head, origin, user};
 }
 
 pub mod dedup {

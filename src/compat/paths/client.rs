@@ -82,6 +82,7 @@ pub mod questions {
 
 pub mod render {
     pub use crate::cli::commands::render::{Style, sanitize as clean, sanitize_lines as clean_lines, time_of_day};
+    pub use crate::compat::first_release::date;
 }
 
 pub mod report {

@@ -29,9 +29,7 @@ pub mod client {
     };
     pub use crate::protocol::native::{MAGIC, VERSIONS, encode_request};
 
-    pub use crate::compat::first_release::encode_response;
-
-    pub use crate::compat::first_release::encode_item;
+    pub use crate::compat::first_release::{command_in, decode_request, decode_response, encode_item, encode_response};
 }
 
 pub mod command {
@@ -61,6 +59,11 @@ pub mod peer {
         ENCRYPTED_SINCE as SEALED, Handshake, MAGIC, PeerMessage, VERSIONS, decode_handshake, decode_message,
         encode_handshake, encode_message,
     };
+
+    /// The first protocol version with several commands in one entry.
+    pub const SHARED_ENTRIES: u16 = 2;
+    /// The first protocol version with heartbeats on the peer link.
+    pub const LINK_HEARTBEATS: u16 = 3;
 }
 
 pub mod search {
