@@ -25,7 +25,11 @@
 #[macro_use]
 mod compat;
 
-// These modules are public only so that the programs in `bin/`, the tests and the benchmarks can use them.
+#[cfg(feature = "internals")]
+#[doc(hidden)]
+pub mod internals;
+
+// These modules are public because releases exported them. They gain no public items: see `tests/tidy/surface`.
 #[doc(hidden)]
 pub mod chat;
 #[doc(hidden)]

@@ -6,6 +6,8 @@
 mod imports;
 #[path = "tidy/source.rs"]
 mod source;
+#[path = "tidy/surface/mod.rs"]
+mod surface;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -10,7 +10,7 @@ use syncnet::util::rng::Rng;
 /// The keys of the monitoring account.
 pub const ACCOUNT_KEYS: [u8; 2] = [101, 102];
 /// The most alerts of one notification that the servers track individually.
-const TRACKED_MAX: u64 = 128;
+const TRACKED_MAX: u64 = syncnet::internals::REPORT_MEMBERS_MAX as u64;
 
 /// One occurrence of an alert, in Unix milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
