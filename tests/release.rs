@@ -1,11 +1,15 @@
 //! Checks that this build is compatible with released versions: their data directories, their clients and mixed-version
-//! clusters. `tests/release` holds data and responses recorded from release 655b252. [`level5`] covers release 30973f4.
+//! clusters. `tests/release` holds data and responses recorded from release 655b252. [`level5`] covers release 30973f4,
+//! and [`recording`] every later one.
 
 mod accounts;
 mod client;
 mod conversation;
 mod history;
 mod level5;
+mod recorder;
+mod recording;
+mod replay;
 mod transcript;
 mod upgrade;
 mod web;
@@ -177,7 +181,7 @@ fn released_clients_get_the_recorded_responses() {
     conversation::play(&script, &cluster.address("server1"));
 }
 
-/// Regenerates the recorded directories with the binaries in `SYNCNET_RELEASE`. Use this for a new release.
+/// Regenerates the recorded directories of release 655b252 with its binaries in `SYNCNET_RELEASE`.
 #[test]
 #[ignore = "writes tests/release"]
 fn record() {

@@ -1,7 +1,7 @@
-//! Tests accounts, a private room and a token restricted to that room during a rolling upgrade from feature level 5.
+//! Tests accounts, a private room and a token restricted to that room during a rolling upgrade.
 
 use syncnet::model::{AccountRequest, ErrorCode, Operation, Request, Response, RoomChange};
-use syncnet::types::{FeatureLevel, RoomId};
+use syncnet::types::RoomId;
 
 use super::client::{Client, key, offer, password, registration, room_token};
 use super::web::{HttpResponse, http};
@@ -79,7 +79,6 @@ fn assert_no_public_room(address: &str, name: &str) {
 /// Checks that an upgraded server verifies a login's password even if the login reuses the retry key (`once`) of a
 /// registration. This must already hold while the cluster is still at the earlier release's feature level.
 pub fn check_login(cluster: &Cluster, server: &str) {
-    assert_eq!(super::levels(cluster, server).0, FeatureLevel(5));
     let address = cluster.address(server);
     let login = |password, key| AccountRequest::Login { name: "owner".into(), password, key: offer(key) };
     let mut client = Client::connect(&address);

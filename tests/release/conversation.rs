@@ -164,6 +164,15 @@ fn matches_recording<'t>(words: &[&'t str], mut found: &[u8], known: &mut BTreeM
     found.is_empty().then_some(())
 }
 
+fn request(words: &[&str], known: &BTreeMap<&str, u64>) -> Vec<u8> {
+    let bytes = |word: &&str| match known.get(word) {
+        // The lengths in the recording assume that this number is encoded as a single byte.
+        Some(&number) => vec![u8::try_from(number).ok().filter(|&byte| byte < 251).expect("a fresh directory")],
+        None => hex(word),
+    };
+    words.iter().flat_map(bytes).collect()
+}
+
 /// Replays a conversation against a server. `tests/release/conversation.txt` describes the format.
 ///
 /// # Panics
@@ -174,12 +183,7 @@ pub fn play(script: &str, address: &str) {
     for Frame { line, client: who, is_request, words } in frames(script) {
         let connection = connections.entry(who).or_insert_with(|| Connection::open(address));
         if is_request {
-            let bytes = |word: &&str| match known.get(word) {
-                // The lengths in the recording assume that this number is encoded as a single byte.
-                Some(&number) => vec![u8::try_from(number).ok().filter(|&byte| byte < 251).expect("a fresh directory")],
-                None => hex(word),
-            };
-            connection.send(&words.iter().flat_map(bytes).collect::<Vec<u8>>());
+            connection.send(&request(&words, &known));
         } else {
             let response = connection.receive();
             let shown: String = response.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -190,6 +194,30 @@ pub fn play(script: &str, address: &str) {
             );
         }
     }
+}
+
+/// Plays a script with one connection, and returns it with each response replaced after its last placeholder.
+pub fn record(script: &str, address: &str) -> String {
+    let (mut connection, mut known, mut recorded) = (Connection::open(address), BTreeMap::new(), String::new());
+    for line in script.lines() {
+        let mut text = line.to_string();
+        if let Some(Frame { client, is_request, words, .. }) = frames(line).pop() {
+            if is_request {
+                connection.send(&request(&words, &known));
+            } else {
+                let response = connection.receive();
+                let last = words.iter().rposition(|word| is_placeholder(word));
+                let kept = &words[..last.map_or(0, |at| at + 1 + usize::from(words.get(at + 1) == Some(&"}")))];
+                let end =
+                    (0..=response.len()).find(|&end| matches_recording(kept, &response[..end], &mut known).is_some());
+                let rest =
+                    hex::encode(&response[end.unwrap_or_else(|| panic!("the response does not match {line}"))..]);
+                text = format!("{client}< {}", [kept, &[&rest, "..."]].concat().join(" "));
+            }
+        }
+        recorded += &(text + "\n");
+    }
+    recorded
 }
 
 #[test]

@@ -4,13 +4,14 @@
 //! |---|---|
 //! | `connect NAME PATH` | opens a WebSocket |
 //! | `send NAME JSON` | sends a message on that WebSocket |
+//! | `upload NAME FILE TEXT` | writes the contents of a reserved file on that WebSocket |
 //! | `http METHOD TARGET ¦ HEADER ¦ … ¦ BODY` | sends an HTTP request |
 //! | `run PROGRAM ARGUMENT…` | runs a program |
 //! | `< NAME JSON` | the next message on that WebSocket, or the result of the last `http` or `run` |
 //!
-//! `KEY(a1)` stands for a key of 32 `0xa1` bytes in hex, and `TOKEN(a1)` for the same key as a token. `"$room1"` and
-//! `"$session1"` are ids, numbered by first appearance. `"$number"` and `"$text"` stand for human-readable text and for
-//! values that differ between runs. A response may have more fields than its recording.
+//! `KEY(a1)` stands for a key of 32 `0xa1` bytes in hex, and `TOKEN(a1)` for the same key as a token. `"$room1"`,
+//! `"$session1"` and `"$file1"` are ids, numbered by first appearance. `"$number"` and `"$text"` stand for human-readable
+//! text and for values that differ between runs. A response may have more fields than its recording.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -27,15 +28,16 @@ use crate::support::cluster::Cluster;
 use crate::support::run::run;
 
 /// Fields whose values vary between runs, so only their types are compared.
-const VARIABLE: &str = "address applied clients commit error expires lamport last last_log level messages now_ms \
-                        since_ms supports term time uptime uptime_ms used";
+const VARIABLE: &str = "address applied clients commit cursor error expires first_time lag lamport last last_log \
+                        last_time level messages now_ms ordered_by room_id since_ms supports term time uptime \
+                        uptime_ms used";
 /// While recording, the responses are considered complete after this long without a message.
 const SILENCE: Duration = Duration::from_millis(250);
 
 struct Player<'a> {
     cluster: &'a Cluster,
     sockets: BTreeMap<String, WebSocket>,
-    /// Room and session ids, by field name, in order of appearance.
+    /// Room, session and file ids, by field name, in order of appearance.
     ids: BTreeMap<String, Vec<Value>>,
 }
 
@@ -48,6 +50,12 @@ impl Player<'_> {
         match verb {
             "connect" => drop(self.sockets.insert(name.to_string(), WebSocket::connect(&address, argument))),
             "send" => self.sockets.get_mut(name).expect("an open WebSocket").send(argument),
+            "upload" => {
+                let (file, contents) = argument.split_once(' ').expect("a file and its contents");
+                let header = [1, file.parse().expect("a file id"), 0].map(u64::to_be_bytes);
+                let message = [&[1], header.as_flattened(), contents.as_bytes()].concat();
+                self.sockets.get_mut(name).expect("an open WebSocket").send_binary(&message);
+            }
             "http" => {
                 let parts: Vec<&str> = rest.split('¦').map(str::trim).collect();
                 let (body, headers) = parts[1..].split_last().unwrap_or((&"", &[]));
@@ -74,15 +82,37 @@ impl Player<'_> {
         for (field, ids) in &self.ids {
             for (n, id) in (1..).zip(ids) {
                 line = line.replace(&format!("\"${field}{n}\""), &id.to_string());
+                line = line.replace(&format!("/${field}{n}/"), &format!("/{id}/"));
             }
         }
         line
+    }
+
+    fn placeholder(&mut self, kind: &str, id: &Value) -> String {
+        let ids = self.ids.entry(kind.to_string()).or_default();
+        let at = ids.iter().position(|known| known == id).unwrap_or(ids.len());
+        if at == ids.len() {
+            ids.push(id.clone());
+        }
+        format!("${kind}{}", at + 1)
+    }
+
+    /// Replaces the id in a file's URL. Returns `None` if the text has no such URL.
+    fn mask_url(&mut self, text: &str) -> Option<String> {
+        let (before, rest) = text.split_once("/api/v1/files/")?;
+        let (id, after) = rest.split_once('/')?;
+        let addresses = self.cluster.servers.iter().map(|server| self.cluster.http(&server.id));
+        let before = addresses.fold(before.to_string(), |text, address| text.replace(&address, "$address"));
+        Some(format!("{before}/api/v1/files/{}/{after}", self.placeholder("file", &id.parse().ok()?)))
     }
 
     /// Replaces ids, human-readable text and values that vary between runs with placeholders.
     fn mask(&mut self, value: &mut Value) {
         if let Value::Array(values) = value {
             return values.iter_mut().for_each(|value| self.mask(value));
+        }
+        if let Some(masked) = value.as_str().and_then(|text| self.mask_url(text)) {
+            *value = masked.into();
         }
         // This difference is an intentional bug fix. Release 30973f4 dropped the key of a deleted notice, which made
         // earlier versions of the notice reappear.
@@ -91,22 +121,20 @@ impl Player<'_> {
         }
         let is_error = value["code"].is_string() || value["type"] == "fatal";
         // Only message ids vary between runs. Keys and invitations (which have `expires`) and servers (which have
-        // `address`) have stable ids.
-        let is_message = value.get("expires").is_none() && value.get("address").is_none() && value["id"].is_string();
+        // `address` or `host`) have stable ids.
+        let is_message =
+            ["expires", "address", "host"].iter().all(|field| value.get(field).is_none()) && value["id"].is_string();
+        let is_attachment = value["size"].is_number();
         let is_reminder = value["event"] == "message" && value["n"] == 0;
         for (field, value) in value.as_object_mut().into_iter().flatten() {
             let is_variable = VARIABLE.split(' ').any(|name| name == field)
                 || ((is_error || is_reminder) && field == "text")
                 || (is_message && field == "id");
             match value {
-                Value::Number(_) if field == "room" || field == "session" => {
-                    let ids = self.ids.entry(field.clone()).or_default();
-                    let at = ids.iter().position(|id| id == value).unwrap_or(ids.len());
-                    if at == ids.len() {
-                        ids.push(value.clone());
-                    }
-                    *value = format!("${field}{}", at + 1).into();
+                Value::Number(_) if ["room", "session", "file"].contains(&&**field) => {
+                    *value = self.placeholder(field, value).into()
                 }
+                Value::Number(_) if is_attachment && field == "id" => *value = self.placeholder("file", value).into(),
                 Value::Number(_) if is_variable => *value = "$number".into(),
                 Value::String(_) if is_variable => *value = "$text".into(),
                 _ => self.mask(value),

@@ -4,7 +4,12 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use syncnet::types::FeatureLevel;
+
 use super::accounts::{Team, check_login};
+use super::levels;
+use super::recording::{self, Recording};
+use super::web::http;
 use crate::support::checker::check;
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::load::{Load, ROOM};
@@ -19,8 +24,18 @@ const GAP_MAX: Duration = Duration::from_secs(10);
 /// How many times the writers must make progress in the mixed-version cluster after the first server is upgraded.
 const MIXED_VERSION_ROUNDS: usize = 40;
 
+/// The feature level of this version, at which every upgrade must end.
+const FINAL_LEVEL: FeatureLevel = FeatureLevel(8);
+
 fn has_level_5() -> bool {
     std::env::var("SYNCNET_RELEASE_COMMIT").is_ok_and(|commit| commit.starts_with("30973f4"))
+}
+
+fn await_final_level(cluster: &Cluster) {
+    super::await_highest_level(cluster);
+    for server in &cluster.servers {
+        assert_eq!(levels(cluster, &server.id).0, FINAL_LEVEL, "at {}", server.id);
+    }
 }
 
 /// Upgrades the servers in the given order. The first upgraded server runs alongside two old servers for a while.
@@ -30,7 +45,9 @@ fn upgrade(release: &Path, order: [&str; 3]) {
     cluster.programs = release.to_path_buf();
     cluster.launch_all();
     cluster.await_leader("server3");
-    let mut team = has_level_5().then(|| Team::create(&cluster));
+    // The first release has no accounts.
+    let mut team = (has_level_5() || Recording::selected().is_some()).then(|| Team::create(&cluster));
+    let released_level = team.as_ref().map(|_| levels(&cluster, "server3").1);
     let mut load = Load::start(&cluster, 2, 2);
     let watch = StatusMonitor::start(&cluster);
     load.await_progress(&load.mark(), "before the upgrade");
@@ -52,11 +69,12 @@ fn upgrade(release: &Path, order: [&str; 3]) {
             // Do not use the token after the last server is upgraded. If it is later found to be pinned to its room,
             // the upgrade itself must have pinned it.
             if at < 2 {
+                assert_eq!(Some(levels(&cluster, id).0), released_level, "at {id}");
                 team.check_access(&cluster, "pay");
             }
         }
     }
-    super::await_highest_level(&cluster);
+    await_final_level(&cluster);
     if let Some(team) = &mut team {
         team.check_token_is_pinned(&cluster);
     }
@@ -111,4 +129,42 @@ fn the_release_itself_gives_the_recorded_responses() {
     if let Some(release) = std::env::var_os("SYNCNET_RELEASE").filter(|_| has_level_5()) {
         super::level5::verify_recordings(Path::new(&release));
     }
+    if let Some((recording, release)) = Recording::selected() {
+        recording.check_activity(&release, &release);
+        recording.check_data(&release);
+        recording.check_backup(&release);
+    }
+}
+
+#[test]
+fn released_programs_give_the_recorded_output_with_current_servers() {
+    let Some((recording, release)) = Recording::selected() else { return };
+    recording.check_activity(&current_build(), &release);
+}
+
+/// The recorded cluster has room homes and a changed membership, and copies files between the two versions.
+#[test]
+fn a_rolling_upgrade_keeps_the_recorded_data() {
+    let Some((recording, release)) = Recording::selected() else { return };
+    let _addresses = recording::reserve_addresses();
+    let mut cluster = recording.unpack(&release);
+    recording::start(&mut cluster);
+    cluster.programs = current_build();
+    for id in recording::MEMBERS {
+        assert_eq!(cluster.stop(id).0.code(), Some(0), "{id}");
+        cluster.launch(id);
+        cluster.await_leader(recording::LEADER);
+        for writer in recording::MEMBERS {
+            let contents = format!("from {writer} after the upgrade of {id}");
+            let args =
+                ["send", "--json", "-s", &cluster.address(writer), "--file", "-", "--filename", "a.txt", "filler"];
+            let file = cluster.syncnet(&args, &contents).code(0).json()[0]["attachment"]["id"].clone();
+            for reader in recording::MEMBERS {
+                let response = http(&cluster.http(reader), &format!("GET /api/v1/files/{file}/a.txt"), &[], "");
+                assert_eq!(response.body, contents, "at {reader}");
+            }
+        }
+    }
+    await_final_level(&cluster);
+    recording.check_contents(&cluster);
 }

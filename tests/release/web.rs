@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::support::TIMEOUT;
 
@@ -55,6 +55,9 @@ fn join_chunks(mut chunks: &str) -> Option<String> {
     }
 }
 
+const TEXT: u8 = 0x81;
+const BINARY: u8 = 0x82;
+
 pub struct WebSocket(BufReader<TcpStream>);
 
 impl WebSocket {
@@ -68,15 +71,23 @@ impl WebSocket {
     }
 
     pub fn send(&mut self, text: &str) {
-        let head = match u16::try_from(text.len()).expect("a short message").to_be_bytes() {
-            [0, length @ ..126] => vec![0x81, 0x80 | length],
-            [high, low] => vec![0x81, 0x80 | 126, high, low],
-        };
-        let mask = [0; 4];
-        self.0.get_mut().write_all(&[&head, &mask[..], text.as_bytes()].concat()).expect("write to the server");
+        self.send_frame(TEXT, text.as_bytes());
     }
 
-    /// Returns the next text message, or `None` after the timeout or at the end of the connection.
+    pub fn send_binary(&mut self, bytes: &[u8]) {
+        self.send_frame(BINARY, bytes);
+    }
+
+    fn send_frame(&mut self, kind: u8, payload: &[u8]) {
+        let head = match u16::try_from(payload.len()).expect("a short message").to_be_bytes() {
+            [0, length @ ..126] => vec![kind, 0x80 | length],
+            [high, low] => vec![kind, 0x80 | 126, high, low],
+        };
+        let mask = [0; 4];
+        self.0.get_mut().write_all(&[&head, &mask[..], payload].concat()).expect("write to the server");
+    }
+
+    /// Returns the next message, or `None` after the timeout or at the end of the connection.
     pub fn receive(&mut self, timeout: Duration) -> Option<Value> {
         self.0.get_ref().set_read_timeout(Some(timeout)).expect("a socket option");
         loop {
@@ -88,8 +99,10 @@ impl WebSocket {
             };
             let mut payload = vec![0; length as usize];
             self.0.read_exact(&mut payload).expect("the rest of a frame");
-            if kind == 0x81 {
-                return Some(serde_json::from_slice(&payload).expect("JSON"));
+            match kind {
+                TEXT => return Some(serde_json::from_slice(&payload).expect("JSON")),
+                BINARY => return Some(json!({"binary": hex::encode(payload)})),
+                _ => {}
             }
         }
     }
