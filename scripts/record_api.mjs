@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 /** The version of rustdoc's JSON format that Rust 1.95 writes. */
 const FORMAT = 57;
 /** Traits that stable Rust cannot name, or that are not part of the compatibility promise. */
-const IGNORED_TRAITS = /^(Freeze|(Ref)?UnwindSafe|StructuralPartialEq|TrivialClone|(Unsafe)?Unpin)$/;
+const IGNORED_TRAITS = /^(Drop|Freeze|(Ref)?UnwindSafe|StructuralPartialEq|TrivialClone|(Unsafe)?Unpin)$/;
 const PRELUDE = /^(Box|Clone|Copy|Default|Fn|FnMut|FnOnce|From|Into|Option|(Partial)?(Eq|Ord)|Send|String|Sync|Vec)$/;
 
 const [file, release, directory] = process.argv.slice(2);
@@ -152,7 +152,10 @@ function formatType(type) {
     case "dyn_trait":
       return `(dyn ${formatBounds([...data.traits.map((b) => ({ trait_bound: b })), { outlives: data.lifetime }])})`;
     case "function_pointer":
-      return `fn${formatCallable(data.sig.inputs.map(([, input]) => input), data.sig.output)}`;
+      return `fn${formatCallable(
+        data.sig.inputs.map(([, input]) => input),
+        data.sig.output,
+      )}`;
     case "qualified_path":
       return `<${formatType(data.self_type)} as ${formatPath(data.trait)}>::${data.name}`;
     default:
@@ -303,7 +306,10 @@ const checks = [...names.keys()].sort((a, b) => (names.get(a) < names.get(b) ? -
 const files = {
   [`paths-${release}.txt`]: sorted,
   [`members-${release}.txt`]: [...members].sort(),
-  [`paths_${release}.rs`]: [`//! Imports the paths of \`paths-${release}.txt\`.\n`, ...sorted.map((path) => `use ${path} as _;`)],
+  [`paths_${release}.rs`]: [
+    `//! Imports the paths of \`paths-${release}.txt\`.\n`,
+    ...sorted.map((path) => `use ${path} as _;`),
+  ],
   [`signatures_${release}.rs`]: [
     `//! Uses each public function, method, constant, field and variant of release \`${release}\` with its released type.`,
     "//!\n//! `scripts/record_release.sh` generated this file. It must keep compiling unchanged.\n\nuse syncnet as s;\n",

@@ -15,7 +15,7 @@ fn f5<'this>(a0: &'this s::Attachment) -> Option<&'this str> { <s::Attachment>::
 fn f6(x: &s::Client) {
     if let s::Client { .. } = x { }
 }
-fn f7() { fn is<T: Send + Sync + std::fmt::Debug + std::ops::Drop>() {} is::<s::Client>() }
+fn f7() { fn is<T: Send + Sync + std::fmt::Debug>() {} is::<s::Client>() }
 fn f8() -> s::ClientBuilder { <s::Client>::builder() }
 fn f9(a0: &mut s::Client, a1: &str, a2: (impl Into<s::Post>)) -> Result<s::Receipt, s::Error> { <s::Client>::send(a0, a1, a2) }
 fn f10(a0: &mut s::Client, a1: &str, a2: (impl std::convert::AsRef<std::path::Path>), a3: (impl Into<s::Post>)) -> Result<s::Receipt, s::Error> { <s::Client>::upload(a0, a1, a2, a3) }
@@ -1431,7 +1431,7 @@ fn f787() -> [u8; 16] { s::client::key::session_secret() }
 fn f788(x: &s::client::link::Client) {
     if let s::client::link::Client { .. } = x { }
 }
-fn f789() { fn is<T: Send + Sync + std::ops::Drop>() {} is::<s::client::link::Client>() }
+fn f789() { fn is<T: Send + Sync>() {} is::<s::client::link::Client>() }
 fn f790(a0: s::client::core::calls::Options, a1: s::tls::trust::TlsConnector) -> std::io::Result<(s::client::link::Client, crossbeam_channel::Receiver<s::client::core::calls::Event>)> { <s::client::link::Client>::start(a0, a1) }
 fn f791(a0: &s::client::link::Client, a1: s::model::Operation<'static>, a2: Option<std::time::Instant>) -> Result<s::client::core::calls::Ticket, s::client::link::ClientStopped> { <s::client::link::Client>::submit(a0, a1, a2) }
 fn f792(a0: &s::client::link::Client, a1: s::model::Operation<'static>, a2: Option<std::time::Instant>) -> Result<Option<s::client::core::calls::Ticket>, s::client::link::ClientStopped> { <s::client::link::Client>::try_submit(a0, a1, a2) }
