@@ -13,6 +13,7 @@ const LAUNCH_TIMEOUT_MS = 120_000;
  * Clicks an element once it is there. Puppeteer's locators evaluate strings, which the Content Security Policy forbids.
  * @param {any} page
  * @param {string} selector
+ * @returns {Promise<void>}
  */
 function click(page, selector) {
   return until(`${selector} is clicked`, () => page.click(selector).then(() => true));
