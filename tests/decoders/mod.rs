@@ -103,6 +103,7 @@ pub const ALL: &[Decoder] = &[
     decoder("invitation", invitation, 16 * KIB, 64),
     decoder("arguments", arguments, 256 * KIB, 4096),
     decoder("typed_line", typed_line, 64 * KIB, 64),
+    decoder("paste", paste, 16 * KIB, 256),
 ];
 
 /// Looks up a decoder by name.
@@ -581,6 +582,19 @@ pub fn typed_line(bytes: &[u8]) -> bool {
     let whole = lines(&mut std::iter::once(bytes));
     assert_eq!(whole, lines(&mut bytes.chunks(7)), "lines must not depend on read boundaries");
     !whole.is_empty()
+}
+
+/// Filters terminal input. No pasted byte may reach the line editor as a key. Returns whether there was a paste.
+pub fn paste(bytes: &[u8]) -> bool {
+    let filter = syncnet::internals::filter_terminal_input;
+    let whole = filter(bytes, usize::MAX);
+    assert_eq!(whole, filter(bytes, 7), "the result must not depend on read boundaries");
+    let text = String::from_utf8_lossy(&whole);
+    for rest in text.split("\x1b[200~").skip(1) {
+        let (pasted, _) = rest.split_once("\x1b[201~").expect("a paste is complete");
+        assert!(pasted.chars().all(|c| !c.is_ascii_control() || "\r\n\t".contains(c)), "{pasted:?}");
+    }
+    text.contains("\x1b[200~")
 }
 
 /// Parses the manifest of a backup.

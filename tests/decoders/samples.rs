@@ -105,6 +105,7 @@ fn general(decoder: &str) -> Vec<Vec<u8>> {
             b"syncnet:///#join=x&amp;server=10.0.0.1&tls=system".to_vec(),
         ],
         "arguments" => ARGUMENTS.iter().map(|line| line.replace(' ', "\n").into_bytes()).collect(),
+        "paste" => vec![b"a\x1b[1;5D\x1b[200~\x1b[01;34mlogs\x1b[0m\r\x1b]0;title\x07\tb\x1b[201~\r".to_vec()],
         "typed_line" => vec![TYPED.into()],
         other => panic!("no samples for {other}"),
     }

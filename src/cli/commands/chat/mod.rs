@@ -4,7 +4,7 @@ mod completion;
 pub mod input;
 mod keyboard;
 pub mod model;
-mod paste;
+pub(crate) mod paste;
 mod paths;
 mod screen;
 pub mod terminal;

@@ -12,7 +12,7 @@ const PASTE_END: &[u8] = b"\x1b[201~";
 
 /// A filter for the bytes that the terminal sends.
 #[derive(Default)]
-pub(super) struct PasteFilter {
+pub(crate) struct PasteFilter {
     /// The start of a control sequence whose final byte has not arrived.
     sequence: Vec<u8>,
     /// The text so far, while the terminal is sending a bracketed paste.
