@@ -57,7 +57,9 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"') {
   if (chat.includes("[tls]")) execFileSync(join(dirname(syncnetd), "syncnetctl"), ["cert", "--config", "cluster.toml"], { cwd: folder });
   let log = "";
   const start = (n) => {
-    const child = spawn(syncnetd, ["--config", "cluster.toml", "--server-id", `server${n + 1}`, "--data-dir", `server${n + 1}`],
+    // scripts/stalls.sh sets the wrapper.
+    const [program, ...args] = [process.env.SYNCNET_SERVER_WRAPPER, syncnetd].filter(Boolean);
+    const child = spawn(program, [...args, "--config", "cluster.toml", "--server-id", `server${n + 1}`, "--data-dir", `server${n + 1}`],
       { cwd: folder, stdio: ["ignore", "ignore", "pipe"] });
     child.stderr.on("data", (text) => (log += text));
     return child;

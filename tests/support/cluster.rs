@@ -260,8 +260,11 @@ impl Cluster {
 
     /// Starts a server, appending to its log file.
     pub fn launch(&mut self, id: &str) {
-        let command = self.server_command(id);
-        self.launch_as(id, command);
+        // `scripts/stalls.sh` sets the wrapper.
+        match std::env::var("SYNCNET_SERVER_WRAPPER") {
+            Ok(wrapper) => self.launch_under(id, &[&wrapper]),
+            Err(_) => self.launch_as(id, self.server_command(id)),
+        }
     }
 
     pub fn server_mut(&mut self, id: &str) -> &mut Server {
