@@ -27,6 +27,6 @@ if ! (cd target/page && npm install --no-audit --no-fund --no-package-lock --sil
     exit 77
 fi
 node target/page/node_modules/typescript/bin/tsc --project tests/page/tsconfig.json
-# In CI, reuse the binaries from the test step. They were built with different settings, so Cargo would rebuild them.
-[[ ${CI:-} == true && -x target/debug/syncnetd ]] || cargo build --locked --quiet --bins
+# Building a test also builds the programs, with the settings and features of `cargo test`, so nothing is compiled twice.
+cargo test --locked --quiet --no-run --test tidy
 node tests/page/run.mjs "$PWD/target/page/node_modules" "$PWD/target/debug/syncnetd" "$chromium" "$firefox" "${PICTURES:-}"

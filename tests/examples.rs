@@ -8,7 +8,7 @@ use crate::support::{package_dir, wait_until};
 
 /// Returns a command that runs an example with the cluster's client settings.
 fn example(cluster: &Cluster, name: &str, args: &[&str]) -> Command {
-    // Build the example first. Plain `cargo test` builds examples, but `cargo test --test examples` does not.
+    // Build the example first. Plain `cargo test` builds examples, but `cargo test --test system` does not.
     let mut build = Command::new(env!("CARGO"));
     build.current_dir(package_dir()).args(["build", "--locked", "--profile", "test", "--message-format", "json"]);
     // Build scripts track the variables that Cargo sets for a test, so inheriting them would rebuild dependencies.

@@ -59,7 +59,9 @@ use search::{Limits, Report, Violation};
 use state::{Bounds, Sabotage};
 use syncnet::config::Election;
 
-/// A search: its start state, its bounds, and its depth under `cargo test`.
+use crate::test_length::is_full;
+
+/// A search: its start state, its bounds, and its depth in a long run.
 struct Search {
     root: Root,
     bounds: Bounds,
@@ -69,7 +71,10 @@ struct Search {
 const ZERO_BOUNDS: Bounds =
     Bounds { crashes: 0, resets: 0, timeouts: 0, timers: 0, proposals: 0, stops: 0, changes: 0, heartbeats: 0 };
 
-/// The depths are chosen so that each election mode takes a few seconds.
+/// The number of levels that a short run omits from each search.
+const LEVELS_OMITTED: usize = 4;
+
+/// The depths are chosen so that each election mode takes a minute or two.
 const SEARCHES: &[Search] = &[
     Search { root: Root::Gathered, bounds: Bounds { crashes: 1, timeouts: 1, proposals: 1, ..ZERO_BOUNDS }, depth: 14 },
     Search { root: Root::Gathered, bounds: Bounds { timeouts: 2, timers: 1, heartbeats: 2, ..ZERO_BOUNDS }, depth: 9 },
@@ -122,10 +127,11 @@ fn search(
 fn assert_invariants_hold(election: Election) {
     let mut all = Report::default();
     for Search { root, bounds, depth } in SEARCHES {
-        match search(election, (*root, *bounds), None, limits(*depth)) {
+        let depth = if is_full() { *depth } else { depth - LEVELS_OMITTED };
+        match search(election, (*root, *bounds), None, limits(depth)) {
             Ok(report) => {
                 println!("{election:?}, {root:?}, {bounds:?}:\n  {report}");
-                assert!(report.depth == *depth || report.is_complete);
+                assert!(report.depth == depth || report.is_complete);
                 all.add(&report);
             }
             Err((_, trace)) => panic!("{election:?}, {root:?}: {trace}"),
@@ -133,7 +139,7 @@ fn assert_invariants_hold(election: Election) {
     }
     println!("{election:?}: {} states, {} transitions\n  {}", all.states, all.transitions, all.format_coverage());
     // Minimum coverage counts, set to about half of the measured values. They ensure that a passing search actually
-    // exercised the code.
+    // exercised the code. A short run must reach each situation once.
     let coverage = [
         ("states", all.states, 5_000_000),
         ("leaders elected", all.elected, 3_000),
@@ -148,6 +154,7 @@ fn assert_invariants_hold(election: Election) {
         ("leaders elected during a change", all.elected_during_change, 3_500),
     ];
     for (what, times, minimum) in coverage {
+        let minimum = if is_full() { minimum } else { 1 };
         assert!(times >= minimum, "{what}: {times} is below the coverage minimum");
     }
 }

@@ -3,4 +3,6 @@
 
 mod power_cuts;
 mod support;
+#[path = "../src/util/test_length.rs"]
+mod test_length;
 mod torture;

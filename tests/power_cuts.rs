@@ -39,6 +39,8 @@ mod writers;
 
 use trial::{Coverage, trial};
 
+use crate::test_length::is_full;
+
 /// Number of cuts after which a long run starts a new cluster.
 const CUTS_PER_CLUSTER: u64 = 100;
 
@@ -49,6 +51,10 @@ fn env_number(name: &str) -> Option<u64> {
 #[test]
 fn power_cuts_lose_no_acknowledged_message() {
     let mut coverage = Coverage::default();
+    if !is_full() {
+        assert!(!trial(4, 5, &mut coverage) || coverage.cuts() >= 5, "{coverage}");
+        return;
+    }
     // The first cluster loses power while it is forming. In the second cluster, servers are also killed and syncs fail.
     if trial(2, 12, &mut coverage) && trial(4, 12, &mut coverage) {
         println!("{coverage}");

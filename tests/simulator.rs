@@ -1,11 +1,14 @@
 //! Runs the simulator over many seeds. See `sim` for how it works.
 //!
-//! `cargo test` runs a fixed set of seeds per mix, the regression seeds in `sim/seeds.txt`, and a few seeds derived
-//! from the commit hash, so that every commit tries something new. `scripts/simulate.sh` runs any number of seeds.
+//! `cargo test` runs the first few seeds of each mix and the regression seeds in `sim/seeds.txt`. A long run has all fixed
+//! seeds, and a few derived from the commit hash, so that every commit tries something new. `scripts/simulate.sh` runs
+//! any number of seeds.
 
 mod exhaustive;
 mod scenarios;
 mod sim;
+#[path = "../src/util/test_length.rs"]
+mod test_length;
 
 use std::time::Instant;
 
@@ -16,6 +19,7 @@ use sim::run::{Case, Failure, Summary, run_many};
 use sim::sabotage::Sabotage;
 use sim::shrink;
 use syncnet::types::Tick;
+use test_length::{is_full, scaled};
 
 /// The number of fixed seeds of the standard mix.
 const FIXED_STANDARD: u64 = 200;
@@ -53,7 +57,10 @@ fn regression_cases() -> Vec<Case> {
         if let Some(seed) = words.next() {
             let mix = words.next().map_or(Some(Mix::Early), Mix::from_name);
             let (mix, seed) = (mix.expect("a mix"), seed.parse().expect("a seed"));
-            cases.push(Case::new(mix, seed));
+            // One seed can detect several bugs.
+            if !cases.iter().any(|case: &Case| (case.mix, case.seed) == (mix, seed)) {
+                cases.push(Case::new(mix, seed));
+            }
         }
     }
     cases
@@ -98,52 +105,58 @@ fn assert_seeds_pass(mix: Mix, from: u64, count: u64, threads: usize, failures_m
     assert!(missing.is_empty(), "{count} seeds of the {} mix missed coverage minimums: {missing:#?}", mix.name());
 }
 
+/// Runs a mix's fixed seeds. A short run has a tenth of them, which is too few for coverage minimums.
+fn assert_fixed_seeds_pass(mix: Mix, count: u64, failures_max: usize) {
+    let count = if is_full() { count } else { scaled(count / 2) };
+    assert_seeds_pass(mix, 1, count, 1, failures_max);
+}
+
 #[test]
 fn invariants_hold_in_the_standard_mix() {
-    assert_seeds_pass(Mix::Standard, 1, FIXED_STANDARD, 1, 3);
+    assert_fixed_seeds_pass(Mix::Standard, FIXED_STANDARD, 3);
 }
 
 #[test]
 fn invariants_hold_in_the_swarm() {
-    assert_seeds_pass(Mix::Swarm, 1, FIXED_SWARM, 1, 3);
+    assert_fixed_seeds_pass(Mix::Swarm, FIXED_SWARM, 3);
 }
 
 #[test]
 fn the_reference_model_permits_every_credential_write_and_read() {
-    assert_seeds_pass(Mix::Authorization, 1, FIXED_AUTHORIZATION, 1, 1);
+    assert_fixed_seeds_pass(Mix::Authorization, FIXED_AUTHORIZATION, 1);
 }
 
 #[test]
 fn alerts_escalations_and_inboxes_match_the_reference_models() {
-    assert_seeds_pass(Mix::Alerts, 1, FIXED_ALERTS, 1, 1);
+    assert_fixed_seeds_pass(Mix::Alerts, FIXED_ALERTS, 1);
 }
 
 #[test]
 fn invariants_hold_while_the_membership_changes() {
-    assert_seeds_pass(Mix::Membership, 1, FIXED_MEMBERSHIP, 1, 1);
+    assert_fixed_seeds_pass(Mix::Membership, FIXED_MEMBERSHIP, 1);
 }
 
 #[test]
 fn rooms_keep_the_order_of_their_homes() {
-    assert_seeds_pass(Mix::Homes, 1, FIXED_HOMES, 1, 1);
+    assert_fixed_seeds_pass(Mix::Homes, FIXED_HOMES, 1);
 }
 
 #[test]
 fn acknowledged_files_survive_and_leave_no_orphans() {
-    assert_seeds_pass(Mix::Files, 1, FIXED_FILES, 1, 1);
+    assert_fixed_seeds_pass(Mix::Files, FIXED_FILES, 1);
 }
 
 #[test]
 fn a_file_has_the_permissions_of_its_room() {
-    assert_seeds_pass(Mix::FileAccess, 1, FIXED_FILE_ACCESS, 1, 1);
+    assert_fixed_seeds_pass(Mix::FileAccess, FIXED_FILE_ACCESS, 1);
 }
 
 #[test]
 fn regression_seeds_and_commit_seeds_pass() {
-    let drawn = commit_seeds().into_iter();
-    let drawn = drawn.flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
+    let drawn = if is_full() { commit_seeds() } else { Vec::new() };
+    let drawn = drawn.into_iter().flat_map(|seed| [Case::new(Mix::Standard, seed), Case::new(Mix::Swarm, seed)]);
     let cases: Vec<Case> = regression_cases().into_iter().chain(drawn).collect();
-    let failures = run_many(&cases, 1, 3).failures;
+    let failures = run_many(&cases, 2, 3).failures;
     if !failures.is_empty() {
         fail_with(&failures);
     }

@@ -16,3 +16,21 @@ mod scripts;
 mod support;
 mod syncnetctl;
 mod terminal;
+
+/// Cargo does not discover test files here, so a file that nothing declares would never run.
+#[test]
+fn every_test_file_is_part_of_a_binary() {
+    let declarations = [
+        include_str!("../Cargo.toml"),
+        include_str!("faults.rs"),
+        include_str!("simulator.rs"),
+        include_str!("system.rs"),
+    ]
+    .concat();
+    for entry in std::fs::read_dir(support::package_dir().join("tests")).expect("a directory") {
+        let file = entry.expect("a directory entry").file_name();
+        let Some(name) = file.to_str().and_then(|file| file.strip_suffix(".rs")) else { continue };
+        let is_declared = |line: &str| line == format!("mod {name};") || line == format!("path = \"tests/{name}.rs\"");
+        assert!(declarations.lines().any(is_declared), "add `mod {name};` to tests/system.rs");
+    }
+}

@@ -24,13 +24,15 @@ use syncnet::util::rng::Rng;
 use table::Table;
 use trial::{Mode, Trial};
 
-/// Injects these faults in order, and checks all guarantees.
+use crate::test_length::scaled;
+
+/// Injects these faults in order, and checks all guarantees. A short run injects only the first.
 fn assert_survives(servers: usize, mode: Mode, kinds: &[Fault]) {
     let Some(mut trial) = Trial::start(servers, mode) else {
         return;
     };
     let mut rng = Rng::new(1);
-    for kind in kinds {
+    for kind in &kinds[..scaled(kinds.len() as u64) as usize] {
         if let Some(record) = trial.inject(*kind, &mut rng) {
             println!("{}: {:?}, healthy after {:?}", kind.name(), record.gap, record.recovery);
         }

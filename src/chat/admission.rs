@@ -250,7 +250,8 @@ mod tests {
     #[test]
     fn folding_is_idempotent() {
         // Try every character between a base letter and a combining mark, with which it may compose.
-        let names = ('\0'..=char::MAX).map(|c| format!("o{c}\u{301}"));
+        let last = if crate::util::test_length::is_full() { char::MAX } else { '\u{ffff}' };
+        let names = ('\0'..=last).map(|c| format!("o{c}\u{301}"));
         for once in names.filter_map(|text| fold_room(&text).ok()) {
             assert_eq!(fold_room(&once.shown).as_ref(), Ok(&once));
             let twice = fold_room(&once.folded);

@@ -11,4 +11,6 @@ pub mod rng;
 pub(crate) mod shell;
 pub mod small_list;
 pub(crate) mod spelling;
+#[cfg(test)]
+pub(crate) mod test_length;
 pub(crate) mod truncate;

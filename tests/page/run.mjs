@@ -2,9 +2,7 @@
 
 import { browser } from "./stage.mjs";
 
-// These take too long for CI.
-const slow = process.env.CI === "true" ? [] : ["proxies"];
-const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "homes", "closed", "access", "addresses", "restore", "files", "outbox", "daily", "admin", "firefox", ...slow];
+const scenes = process.env.ONLY?.split(",") ?? ["outage", "rooms", "alerts", "inbox", "scale", "tabs", "servers", "homes", "closed", "access", "addresses", "restore", "files", "outbox", "daily", "admin", "firefox", "proxies"];
 try {
   for (const scene of scenes) {
     const began = Date.now();

@@ -9,6 +9,7 @@ use crate::model::{
 };
 use crate::types::{AccountId, FeatureLevel, Network, Origin};
 use crate::util::rng::Rng;
+use crate::util::test_length::scaled;
 use std::collections::BTreeMap;
 
 /// Generates a command that is usually valid. Sessions, names, rooms and keys come from small sets, so that commands
@@ -265,7 +266,7 @@ pub(super) fn check_invariants(state: &State) {
 
 #[test]
 fn random_histories_are_deterministic_gapless_and_exactly_once() {
-    for seed in 0..60 {
+    for seed in 0..scaled(60) {
         let mut rng = Rng::new(seed);
         let mut state = State::new();
         let mut replica = State::new();

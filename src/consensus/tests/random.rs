@@ -5,6 +5,7 @@ use super::harness::{FaultRates, Server, World, id};
 use crate::config::{Election, LeaderMode};
 use crate::consensus::ReplicaRole;
 use crate::types::{LogIndex, ServerId, Span};
+use crate::util::test_length::scaled;
 
 /// The kinds of faults to inject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -188,7 +189,7 @@ fn simulate_seeds(servers: usize, election: Election, faults: Faults, seeds: std
     let seeds = match (named("CLUSTER_SEED"), named("CLUSTER_SEEDS")) {
         (Some(seed), _) => seed..seed + 1,
         (None, Some(count)) => seeds.start..seeds.start + count,
-        (None, None) => seeds,
+        (None, None) => seeds.start..seeds.start + scaled(seeds.end - seeds.start),
     };
     for seed in seeds {
         let run = std::panic::catch_unwind(|| simulate(servers, election, faults, seed));

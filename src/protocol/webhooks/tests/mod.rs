@@ -16,6 +16,7 @@ use crate::limits;
 use crate::model::{EventKind, Notice, RoomEvent};
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, SessionId};
 use crate::util::rng::Rng;
+use crate::util::test_length::scaled;
 
 /// A test case: the `X-GitHub-Event` header value, the request body, and the expected terminal output.
 type Sample = (&'static str, &'static str, &'static str);
@@ -172,7 +173,7 @@ fn fuzzed_payloads_yield_only_valid_notices() {
     let samples = samples();
     let mut rng = Rng::new(0x5EED);
     let mut notices = 0;
-    for round in 0..20_000 {
+    for round in 0..scaled(20_000) as usize {
         let (sender, (event, body, _)) = samples[rng.below(samples.len() as u64) as usize];
         let body = if rng.chance(70) {
             let mut json: Value = serde_json::from_str(body).unwrap();
@@ -203,7 +204,7 @@ fn fuzzed_payloads_yield_only_valid_notices() {
             String::from_utf8_lossy(&body)
         );
     }
-    assert!(notices > 5000, "only {notices} notices were produced");
+    assert!(notices > scaled(5000), "only {notices} notices were produced");
 }
 
 /// Parses worst-case payloads of the maximum size. The time limit allows for slow, unoptimized builds; quadratic

@@ -10,6 +10,7 @@ use crate::storage::log::tests::{DIRECTORY, LogModel, ROOT, TestLog, read_all};
 use crate::storage::log::{FoundEvent, ReadFrom};
 use crate::types::{Lamport, Part};
 use crate::util::rng::Rng;
+use crate::util::test_length::scaled;
 
 const ROOM: RoomId = RoomId(1);
 
@@ -324,7 +325,7 @@ impl Rooms {
 
 #[test]
 fn history_is_identical_from_memory_and_index_files() {
-    for seed in 0..2 {
+    for seed in 0..scaled(2) {
         let mut rooms = Rooms::new(seed, 700);
         rooms.check(LogIndex(0));
         for segment in rooms.full.clone() {

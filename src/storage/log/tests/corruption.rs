@@ -12,6 +12,7 @@ use crate::storage::log::writer::Log;
 use crate::storage::log::{Append, ReadRequest, ReadResponse, Record, Recovered};
 use crate::types::{AppendId, LogIndex, Lsn, Term};
 use crate::util::rng::Rng;
+use crate::util::test_length::scaled;
 
 struct CorruptionTest {
     rng: Rng,
@@ -269,7 +270,7 @@ impl CorruptionTest {
 fn corrupted_entries_are_correct_or_holes_or_log_is_untrusted() {
     let mut counts = Counts::default();
     let seeds = std::env::var("SYNCNET_DAMAGE_SEEDS").ok().and_then(|text| text.parse().ok());
-    for seed in 0..seeds.unwrap_or(2000) {
+    for seed in 0..seeds.unwrap_or(scaled(2000)) {
         let mut seed_counts = Counts::default();
         let outcome =
             std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| CorruptionTest::new(seed).run(&mut seed_counts)));
@@ -281,8 +282,8 @@ fn corrupted_entries_are_correct_or_holes_or_log_is_untrusted() {
     }
     println!("{counts:?}");
     // Make sure that both outcomes occur and that most corruption is repairable.
-    assert!(counts.opened > 3 * counts.untrusted && counts.untrusted > 20, "{counts:?}");
-    assert!(counts.holes > counts.opened && counts.filled > 500, "{counts:?}");
+    assert!(counts.opened > 3 * counts.untrusted && counts.untrusted > scaled(20), "{counts:?}");
+    assert!(counts.holes > counts.opened && counts.filled > scaled(500), "{counts:?}");
 }
 
 #[test]

@@ -12,6 +12,7 @@ use crate::storage::log::writer::Log;
 use crate::storage::log::{Append, Record, Recovered};
 use crate::types::{AppendId, Blob, LogIndex, Lsn, Term};
 use crate::util::rng::Rng;
+use crate::util::test_length::scaled;
 
 /// Tracks what was appended to the log and how much of it must survive.
 struct CrashTest {
@@ -259,7 +260,7 @@ fn files(disk: &SimDisk) -> Vec<(String, Option<Vec<u8>>)> {
 #[test]
 fn durable_data_survives_any_crash() {
     let (mut cuts, mut records, mut restarts) = (0, 0, 0);
-    for seed in 0..300 {
+    for seed in 0..scaled(300) {
         let outcome = std::panic::catch_unwind(|| {
             let mut test = CrashTest::new(seed);
             for _ in 0..12 {
@@ -270,12 +271,12 @@ fn durable_data_survives_any_crash() {
         let Ok((cut, length, restart_count)) = outcome else {
             panic!("with seed {seed}");
         };
-        cuts += cut;
-        records += length;
-        restarts += restart_count;
+        cuts += u64::from(cut);
+        records += length as u64;
+        restarts += u64::from(restart_count);
     }
     // Make sure that the faults were actually exercised.
-    assert!(cuts > 200, "{cuts} torn tails");
-    assert!(records > 20_000, "{records} records");
-    assert!(restarts > 200, "{restarts} log restarts");
+    assert!(cuts > scaled(200), "{cuts} torn tails");
+    assert!(records > scaled(20_000), "{records} records");
+    assert!(restarts > scaled(200), "{restarts} log restarts");
 }
