@@ -1,27 +1,65 @@
-#!/bin/sh
+#!/usr/bin/env bash
+#
 # Checks that the simulator detects known bugs. Each patch in tests/sim/MIX/reverted_fixes removes one fix or safety rule
-# from a copy of the source. The `cargo test` seeds of that mix must then fail with the patch's `Expect:` pattern.
-# With --check, only verifies that the patches apply. This changes and builds nothing.
-#   scripts/revert_fixes.sh [--check] [NAME ...]
-set -eu
-cd "$(dirname "$(readlink -f "$0")")/.."
+# from a copy of the source. The regression seed that tests/sim/seeds.txt marks with `# detects NAME` must then fail with
+# the patch's `Expect:` pattern.
+#
+#   scripts/revert_fixes.sh [--check | --search SEEDS] [NAME ...]
+#
+#   --check         Only verify that each patch applies and has a seed. Builds nothing.
+#   --search SEEDS  If a patch has no seed, or its seed misses the bug, try seeds 1 to SEEDS and record the first that
+#                   detects it in tests/sim/seeds.txt. Run `cargo test` afterwards: the seed must pass without the patch.
+
+set -euo pipefail
+script=$(readlink -f "${BASH_SOURCE[0]}")
+cd "$(dirname "$script")/.."
 sim=$PWD/tests/sim
 work=$PWD/target/reverted-fixes
-# A separate build directory keeps the buggy binaries apart from the regular build.
-export CARGO_TARGET_DIR="$work/target"
+
 check_only=false
-if [ "${1-}" = --check ]; then
+search=0
+case ${1:-} in
+--check)
     check_only=true
     shift
-fi
-[ $# -gt 0 ] || set -- "$sim"/*/reverted_fixes/*.patch
+    ;;
+--search)
+    search=${2:-}
+    [[ $search =~ ^[1-9][0-9]*$ ]] || { echo "--search requires a number of seeds" >&2; exit 2; }
+    shift 2
+    ;;
+-h | --help) exec sed -n '3,/^$/s/^# \{0,1\}//p' "$script" ;;
+esac
+(($# > 0)) || set -- "$sim"/*/reverted_fixes/*.patch
 
-# Sets name, file and mix for a patch that is given by its name or path.
+# Sets name, file, mix and known_seed for a patch that is given by its name or path.
 find_patch() {
-    name=$(basename "$1" .patch)
+    name=$(basename -- "$1" .patch)
     file=$(find "$sim" -name "$name.patch")
-    [ -n "$file" ] || { echo "$name: no such patch in $sim/*/reverted_fixes" >&2; exit 2; }
+    [[ -n $file ]] || { echo "$name: no such patch in $sim/*/reverted_fixes" >&2; exit 2; }
     mix=$(basename "${file%/reverted_fixes/*}")
+    known_seed=$(sed -n "s/^$mix \([0-9]*\) # detects $name\$/\1/p" "$sim/seeds.txt")
+}
+
+# Builds the simulator from the patched source, and stops at the first seed that fails as the patch expects.
+detect() {
+    local simulator seed failure log=$work/$name.log
+    simulator=$(cargo test --locked --no-run --test simulator --message-format json-render-diagnostics 2>"$log" |
+        sed -n 's|.*"executable":"\([^"]*/simulator-[0-9a-f]*\)".*|\1|p') ||
+        { echo "$name: the build failed; see $log" >&2; return 1; }
+    for seed in $known_seed $(seq "$search"); do
+        SYNCNET_MIX=$mix SYNCNET_SEED=$seed "$simulator" replay --exact >"$log" 2>&1 && continue
+        failure=$(grep -m 1 "^$mix seed $seed failed" "$log" | cut -d ';' -f 1)
+        grep -Eq "$(sed -n 's/^Expect: //p' "$file")" <<<"$failure" || continue
+        printf '%s: %.160s\n' "$name" "$failure"
+        if [[ $seed != "$known_seed" ]]; then
+            sed -i "/ # detects $name\$/d" "$sim/seeds.txt"
+            echo "$mix $seed # detects $name" >>"$sim/seeds.txt"
+        fi
+        return 0
+    done
+    echo "$name: the expected failure did not occur; see $log, or try more seeds with --search" >&2
+    return 1
 }
 
 status=0
@@ -30,12 +68,18 @@ for given; do
     if ! patch --dry-run --silent --force --fuzz=0 -p1 --input="$file" >&2; then
         echo "$name: the patch does not apply; update $file" >&2
         status=1
+    elif [[ -z $known_seed ]] && ((search == 0)); then
+        echo "$name: no seed is recorded; run scripts/revert_fixes.sh --search 200 $name" >&2
+        status=1
     fi
 done
-if $check_only || [ $status -ne 0 ]; then
-    exit $status
+if $check_only || ((status != 0)); then
+    exit "$status"
 fi
 
+# A separate build directory keeps the buggy binaries apart from the regular build. Optimization only pays in a search.
+export CARGO_TARGET_DIR=$work/target CARGO_INCREMENTAL=1 CARGO_PROFILE_TEST_DEBUG=0 CARGO_PROFILE_TEST_DEBUG_ASSERTIONS=false
+export CARGO_PROFILE_TEST_OPT_LEVEL=$((search > 0))
 rm -rf "$work/source"
 mkdir -p "$work/source"
 cp -R Cargo.toml Cargo.lock README.md benches bin build.rs conf docs examples man src tests "$work/source"
@@ -43,21 +87,8 @@ cd "$work/source"
 
 for given; do
     find_patch "$given"
-    log=$work/$name.log
-    case $mix in
-        authorization) filter=the_reference_model_permits ;;
-        file-access) filter=a_file_has_the_permissions ;;
-        *) filter=$mix ;;
-    esac
     patch --silent --force --fuzz=0 -p1 <"$file"
-    cargo test --test simulator "$filter" >"$log" 2>&1 || true
-    failure=$(grep -m 1 "^$mix seed [0-9]* failed" "$log" | cut -d ';' -f 1)
-    if printf '%s\n' "$failure" | grep -Eq "$(sed -n 's/^Expect: //p' "$file")"; then
-        printf '%s: %.160s\n' "$name" "$failure"
-    else
-        echo "$name: the expected failure did not occur; see $log" >&2
-        status=1
-    fi
+    detect || status=1
     patch --silent --force --fuzz=0 --reverse -p1 <"$file"
 done
-exit $status
+exit "$status"
