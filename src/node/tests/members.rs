@@ -223,13 +223,13 @@ fn learners_are_promoted_in_pairs_and_every_step_is_audited() {
     let mut servers = Servers::new(3, VERSIONS.1);
     servers.add(4, false);
     servers.connect(4);
-    assert_eq!(servers.view.roles(1), ["voter", "voter", "voter", "learner"]);
+    assert_eq!(servers.roles(1), ["voter", "voter", "voter", "learner"]);
     assert!(servers.node(4).view.is_serving() && !servers.node(4).status_row(ANN).repairing);
     let index = servers.list(1, ANN).index;
     assert_eq!(servers.change(4, join(4, false)).unwrap().index, index, "a repeat changes nothing, even at a learner");
     servers.add(5, false);
     servers.connect(5);
-    assert_eq!(servers.view.roles(5), ["voter"; 5]);
+    assert_eq!(servers.roles(5), ["voter"; 5]);
     let expected = [
         "operator of server1: added server4 (127.0.0.1) as a learner",
         "operator of server1: added server5 (127.0.0.1) as a learner",
@@ -250,7 +250,7 @@ fn a_joiner_that_is_dialed_before_its_join_is_committed_catches_up() {
     assert!(servers.node(3).view.cluster.is_changing_members());
     servers.run(2_000);
     assert!(servers.node(4).view.is_serving());
-    assert_eq!(servers.view.roles(4), ["voter", "voter", "voter", "replica"]);
+    assert_eq!(servers.roles(4), ["voter", "voter", "voter", "replica"]);
 }
 
 #[test]

@@ -114,9 +114,9 @@ fn a_promotion_waits_for_a_majority_of_the_new_voters() {
     assert_eq!(servers.change(1, promote()), Err(ChangeError::CopyingFiles(2)));
     servers.store(posted, &[5]);
     assert_eq!(servers.change(1, promote()), Err(ChangeError::CopyingFiles(1)));
-    assert_eq!(servers.view.roles(1), ["voter", "voter", "voter", "learner", "learner"]);
+    assert_eq!(servers.roles(1), ["voter", "voter", "voter", "learner", "learner"]);
     servers.store(durable, &[1]);
-    assert_eq!(servers.view.roles(1), ["voter"; 5]);
+    assert_eq!(servers.roles(1), ["voter"; 5]);
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn a_removal_waits_for_the_files_of_a_running_server_only() {
             servers.kill(id(2));
         }
         servers.change(1, remove()).unwrap();
-        assert_eq!(servers.view.roles(1), ["voter"; 2]);
+        assert_eq!(servers.roles(1), ["voter"; 2]);
         assert_eq!(servers.holders(file), if is_running { vec![1, 3] } else { vec![] });
     }
 }
