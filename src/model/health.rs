@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus};
+use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus, Problem};
 use crate::limits;
 use crate::types::ServerId;
 
@@ -31,6 +31,9 @@ pub struct ServerHealth {
     /// `None` if the leader orders all rooms. The native protocol has it after `files`.
     #[serde(skip)]
     pub homes: Option<HomeStatus>,
+    /// The problems that no other field describes. The native protocol has them after `homes`.
+    #[serde(skip)]
+    pub(crate) problems: Vec<Problem>,
 }
 
 impl ServerHealth {

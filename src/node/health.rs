@@ -79,6 +79,7 @@ impl HealthMonitor {
             config: settings.issues().to_vec(),
             files: files.status(view),
             homes: home_status(view),
+            problems: Vec::new(),
         }
     }
 

@@ -9,6 +9,7 @@ use super::{Effect, LogLevel, Node};
 use crate::chat::State;
 use crate::consensus::message::{CheckpointId, Entry, Hole};
 use crate::limits;
+use crate::model::{Problem, Severity};
 use crate::storage::log::disk::Space;
 use crate::storage::log::{CORRUPTION_PREFIX, ReadRequest};
 use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetentionStatus};
@@ -62,6 +63,13 @@ impl MaintenanceState {
     /// Returns the disk space, once it is known.
     pub fn disk_space(&self) -> Option<Space> {
         self.space
+    }
+
+    pub fn low_space_problem(&self, me: ServerId) -> Option<Problem> {
+        self.is_low_on_space.then(|| {
+            let remedy = format!("free space on {me}, or set `log.retention`");
+            Problem::new("disk_low", Severity::Warning, [me], format!("the disk of {me} is nearly full"), remedy)
+        })
     }
 
     /// Counts the commands of an applied entry, and returns whether a checkpoint is due at that entry. `every` is the

@@ -7,7 +7,7 @@ use crate::config::ServerConfig;
 use crate::consensus::ReplicaRole;
 use crate::limits;
 use crate::metrics::MetricsPage;
-use crate::model::{Role, StatusRow};
+use crate::model::{Problem, Role, ServerHealth, StatusRow};
 use crate::storage::log::disk::Space;
 use crate::types::{ConnId, LogIndex};
 
@@ -95,6 +95,13 @@ impl Node {
         queues.into_iter().chain(self.accounts.usage()).chain(self.view.state.table_usage()).map(ratio)
     }
 
+    /// Collects the problems that the features report.
+    fn problems(&self) -> Vec<Problem> {
+        let mut problems = Vec::new();
+        problems.extend(self.maintenance.low_space_problem(self.view.me));
+        problems
+    }
+
     /// Returns this server's status.
     pub(super) fn status_row(&self, requester: ConnId) -> StatusRow {
         let me = self.view.config.server(self.view.me);
@@ -122,7 +129,10 @@ impl Node {
             serves: self.view.is_serving(),
             configured_auth: self.view.follows_files().then_some(self.view.file.chat.auth),
             has_untracked_alerts: has_untracked_alerts(&self.view),
-            health: self.health.server_health(&self.view, &self.settings, &self.files).into(),
+            health: Box::new(ServerHealth {
+                problems: self.problems(),
+                ..self.health.server_health(&self.view, &self.settings, &self.files)
+            }),
             web_url: self.view.config.web_url(self.view.me).unwrap_or_default().into(),
         }
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use super::rows::ServerRow;
 use super::rows::is_unreachable;
 use super::voters::{self, is_voter, role_of};
-use crate::model::{MemberRole, Role, StatusRow, describe_missing_link};
+use crate::model::{MemberRole, Role, Severity, StatusRow, describe_missing_link};
 use crate::types::ServerId;
 
 /// The maximum number of log entries that a server may lag behind the leader and still count as caught up.
@@ -168,7 +168,8 @@ pub(super) fn reported_faults(rows: &[ServerRow]) -> Vec<String> {
     let config = super::config_issues::faults(rows);
     let links = missing_links(rows);
     let faults = lost.chain(links.iter().map(describe_missing_link)).chain(certificates).chain(config);
-    faults.chain(super::files::faults(rows)).collect()
+    let problems = online().flat_map(|row| &row.health.problems).filter(|it| it.severity > Severity::Note);
+    faults.chain(super::files::faults(rows)).chain(problems.map(|it| it.cause.clone())).collect()
 }
 
 /// Lists the problems of a cluster whose majority follows `leader`.

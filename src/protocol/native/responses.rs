@@ -490,11 +490,15 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     if out.version >= RECORDS_VERSION {
         out.field((row.level, row.supports, row.serves)).field((row.configured_auth, row.has_untracked_alerts));
         out.field(&row.health).field(&row.web_url);
-        if row.health.files.is_some() || row.health.homes.is_some() {
+        let has_problems = !row.health.problems.is_empty();
+        if row.health.files.is_some() || row.health.homes.is_some() || has_problems {
             out.field(&row.health.files);
         }
-        if row.health.homes.is_some() {
+        if row.health.homes.is_some() || has_problems {
             out.field(&row.health.homes);
+        }
+        if has_problems {
+            out.field(&row.health.problems);
         }
     }
 }
@@ -522,7 +526,7 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
             _ => Default::default(),
         };
     if fields.version >= RECORDS_VERSION {
-        (health.files, health.homes) = (fields.field()?, fields.field()?);
+        (health.files, health.homes, health.problems) = (fields.field()?, fields.field()?, fields.field()?);
     }
     Ok(StatusRow {
         id,

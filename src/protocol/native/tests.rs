@@ -212,9 +212,7 @@ fn health_follows_the_older_fields_of_a_status() {
         certificate: Some(certificate),
         has_lost_data: true,
         membership: MembershipStatus { index: LogIndex(9), roles: vec![(id, MemberRole::Replica)], last_term: 3 },
-        config: Vec::new(),
-        files: None,
-        homes: None,
+        ..ServerHealth::default()
     };
     let row = StatusRow { health: health.into(), web_url: "w".into(), ..status() };
     let status = Response::Status { id: 5, row, servers: Vec::new(), cluster: "x".into() };
