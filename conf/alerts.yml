@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No server is accepting messages
-          description: A majority of the voters must be running and connected to each other. Run `syncnetctl status` to see which are.
+          description: A majority of the voters must be running, connected to each other and able to write. Run `syncnetctl status` to see which are.
       - alert: SyncNetServerDown
         expr: up{job="syncnet"} == 0
         for: 1m
@@ -40,8 +40,18 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Only {{ $value }} voters are connected, so the next failure ends the quorum"
+          summary: "Only {{ $value }} voters count, so the next failure ends the quorum"
           description: Replicas and learners do not count. Run `syncnetctl member list`, and restart or replace the missing voters.
+      - alert: SyncNetProblem
+        # The excluded codes have rules of their own.
+        expr: >-
+          max by (code) (syncnet_problem{job="syncnet",
+          code!~"certificate|data_lost|disconnected|disk_low|files_.*|link_missing|no_commits"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster reports the problem {{ $labels.code }}"
+          description: Run `syncnetctl status`, which names the server, the cause and the remedy.
       - alert: SyncNetLearnerWaiting
         expr: max(syncnet_members{job="syncnet", role="learner"} and on (instance) syncnet_leader == 1) > 0
         for: 1h

@@ -3,6 +3,7 @@
 
 use crate::cli::commands::chat::paste::PasteFilter;
 use crate::limits;
+use crate::node::Node;
 
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 
@@ -10,4 +11,8 @@ pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 pub fn filter_terminal_input(input: &[u8], read_bytes: usize) -> Vec<u8> {
     let mut filter = PasteFilter::default();
     input.chunks(read_bytes).flat_map(|read| filter.feed(read)).collect()
+}
+
+pub fn set_disk_full(node: &mut Node, is_full: bool) {
+    node.set_disk_full(is_full);
 }

@@ -7,6 +7,8 @@
 mod decoders;
 #[path = "decoders/file_samples.rs"]
 mod file_samples;
+#[path = "decoders/health_samples.rs"]
+mod health_samples;
 #[path = "decoders/home_samples.rs"]
 mod home_samples;
 #[path = "decoders/json.rs"]

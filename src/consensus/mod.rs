@@ -27,6 +27,7 @@ mod tests;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+pub(crate) use crate::consensus::membership::evidence::Replication;
 pub use crate::consensus::membership::peer::PeerStatus;
 
 use crate::config::Config;

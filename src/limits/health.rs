@@ -31,3 +31,16 @@ pub(crate) const FILE_COPY_GRACE: Span = Span::from_ms(30_000);
 pub(crate) const FILE_REJECTION_SHOWN: Span = super::FILE_FAILURE_DELAY.1.times(2);
 /// Maximum file ids in a status or a warning, which must fit on a line or two.
 pub(crate) const FILE_IDS_SHOWN_MAX: usize = 8;
+/// How long a write, a follower or the commit index may make no progress before that counts as a stall. A sync on a busy
+/// disk can take a second or two.
+pub(crate) const STALL_TIMEOUT: Span = Span::from_ms(5_000);
+/// Interval at which an idle server tests its disk, at one block and one sync each. With `STALL_TIMEOUT`, it bounds the time
+/// until a stall is reported.
+pub(crate) const DISK_PROBE_INTERVAL: Span = Span::from_ms(3_000);
+/// Maximum time between two checks for a stall. It matters only if heartbeats are rarer.
+pub(crate) const STALL_CHECK_INTERVAL: Span = Span::from_ms(750);
+/// How long a loss of data files is reported after it happened, so that a periodic check sees it despite the quick repair.
+pub(crate) const DATA_LOSS_SHOWN: Span = Span::from_ms(3_600_000);
+/// A status query waits only this fraction of its timeout for the addresses that a working cluster does not hear from. They
+/// matter if another cluster runs there, which responds about as fast as this one.
+pub(crate) const SILENT_ADDRESS_TIMEOUT_DIVISOR: u64 = 6;

@@ -2,7 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::{Problem, Severity};
 use crate::types::{FileId, ServerId};
+
+const LOST: &str = "copy the lost files from a backup into a server's data directory, or delete their messages; \
+    `syncnetctl log verify DATA_DIR` on a server shows their names; see docs/recovery.md";
+const REJECTED: &str = "free disk space or check the disk on that server, or lower files.total_quota";
+const INCOMPLETE: &str = "wait while the servers fetch the missing copies from each other; until then, start any offline \
+    server, and do not wipe or remove one";
 
 /// Part of [`ServerHealth`](super::ServerHealth). The order of fields is part of the native protocol.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -32,25 +39,36 @@ pub struct FileHealth {
 
 impl FileHealth {
     /// Describes the problems that all servers report alike.
-    pub(crate) fn cluster_problems(&self) -> Vec<String> {
+    pub(crate) fn cluster_problems(&self) -> Vec<Problem> {
         let mut problems = Vec::new();
         if self.lost > 0 {
-            problems.push(format!("no server has {}", list_files(self.lost, &self.lost_ids)));
+            let cause = format!("no server has {}", list_files(self.lost, &self.lost_ids));
+            problems.push(Problem::new("files_lost", Severity::Warning, [], cause, LOST));
         }
         if self.under_replicated > 0 {
-            problems.push(format!("no majority of the voters has {}", count_files(self.under_replicated)));
+            let cause = format!("no majority of the voters has {}", count_files(self.under_replicated));
+            problems.push(Problem::new("files_missing", Severity::Warning, [], cause, INCOMPLETE));
         }
         problems
     }
 
     /// Describes the problems of the reporting server.
-    pub(crate) fn server_problems(&self, server: ServerId) -> Vec<String> {
+    pub(crate) fn server_problems(&self, server: ServerId) -> Vec<Problem> {
         let checking = self.is_checking.then(|| format!("{server} has not checked its files yet"));
         let missing = (self.missing > 0).then(|| format!("{server} lacks {}", count_files(self.missing)));
         let corrupt =
             (self.corrupt > 0).then(|| format!("{server} has a corrupt copy of {}", count_files(self.corrupt)));
         let disk = self.disk_error.as_ref().map(|error| format!("{server} cannot store files: {error}"));
-        [checking, missing, corrupt, disk].into_iter().flatten().collect()
+        let all = [
+            ("files_unchecked", checking, "wait until the server has caught up"),
+            ("files_missing", missing, INCOMPLETE),
+            ("files_missing", corrupt, if self.corrupt > self.lost { INCOMPLETE } else { LOST }),
+            ("files_rejected", disk, REJECTED),
+        ];
+        let problem = |(code, cause, remedy): (_, Option<_>, _)| {
+            Some(Problem::new(code, Severity::Warning, [server], cause?, remedy))
+        };
+        all.into_iter().filter_map(problem).collect()
     }
 }
 

@@ -3,9 +3,9 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus, Problem};
+use super::{ConfigIssue, ConfigIssueKind, FileHealth, HomeStatus, MembershipStatus, Problem, QuorumStatus, Severity};
 use crate::limits;
-use crate::types::ServerId;
+use crate::types::{ClusterId, ServerId};
 
 const DAY: i64 = 24 * 3600;
 
@@ -31,24 +31,36 @@ pub struct ServerHealth {
     /// `None` if the leader orders all rooms. The native protocol has it after `files`.
     #[serde(skip)]
     pub homes: Option<HomeStatus>,
-    /// The problems that no other field describes. The native protocol has them after `homes`.
+    /// The problems that no other field describes. The native protocol has these and the following fields after `homes`.
     #[serde(skip)]
     pub(crate) problems: Vec<Problem>,
+    /// `None` if the server is too old to report it and the following fields.
+    #[serde(skip)]
+    pub(crate) quorum: Option<QuorumStatus>,
+    /// `None` until the server belongs to a cluster.
+    #[serde(skip)]
+    pub(crate) cluster: Option<ClusterId>,
+    /// Whether the server was serving clients within the stall timeout. One slow sync is no reason for a warning.
+    #[serde(skip)]
+    pub(crate) has_served_recently: bool,
 }
 
 impl ServerHealth {
-    /// Describes the missing links and the problems of the certificate and the configuration.
-    pub(crate) fn warnings(&self) -> Vec<String> {
-        let certificate = self.certificate.iter().flat_map(CertificateStatus::problems);
-        let links = self.missing_links.iter().map(describe_missing_link);
+    /// Lists the missing links and the problems of the certificate and the configuration.
+    pub(crate) fn setup_problems(&self, server: ServerId) -> Vec<Problem> {
+        let certificate = self.certificate.iter().flat_map(|certificate| {
+            let causes = certificate.problems().into_iter().map(|text| format!("the certificate {text}"));
+            causes.map(|cause| Problem::certificate(certificate.severity(), vec![server], cause))
+        });
         let config = self.config.iter().filter(|issue| issue.kind != ConfigIssueKind::Note);
-        let problems = links.chain(certificate.map(|problem| format!("the certificate {problem}")));
-        problems.chain(config.map(|issue| issue.text.clone())).collect()
+        let problems = self.missing_links.iter().map(missing_link_problem).chain(certificate);
+        problems.chain(config.map(|issue| Problem::config(vec![server], issue.text.clone()))).collect()
     }
 }
 
-pub(crate) fn describe_missing_link((one, other): &(ServerId, ServerId)) -> String {
-    format!("no link between {one} and {other}")
+pub(crate) fn missing_link_problem(&(one, other): &(ServerId, ServerId)) -> Problem {
+    let remedy = format!("check the firewall and the cluster secret of {one} and {other}");
+    Problem::new("link_missing", Severity::Warning, [one, other], format!("no link between {one} and {other}"), remedy)
 }
 
 /// The certificate that a server presents to clients.
@@ -64,6 +76,10 @@ pub struct CertificateStatus {
 }
 
 impl CertificateStatus {
+    pub(crate) fn severity(&self) -> Severity {
+        if self.validity.is_rejected() { Severity::Critical } else { Severity::Warning }
+    }
+
     /// Describes each problem as the predicate of a sentence about the certificate.
     pub(crate) fn problems(&self) -> Vec<String> {
         let (from, until) = self.period;

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode, FileResponse,
-    HistoryCheck, Hits, InboxPage, MemberList, MemberRole, MessagePage, NotificationSettings, OpenAlert, Privacy,
-    RoomEvent, RoomRole, ServerHealth, UserInfo,
+    HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage, NotificationSettings, OpenAlert,
+    Privacy, Problem, QuorumJson, QuorumStatus, RoomEvent, RoomRole, ServerHealth, Severity, UserInfo,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -307,7 +307,7 @@ pub struct StatusRow {
     pub level: FeatureLevel,
     /// The highest feature level that the server's version supports.
     pub supports: FeatureLevel,
-    /// Whether the server is ready to serve clients: it knows the leader and has applied the committed entries.
+    /// Whether the server is ready to serve clients: it knows a leader that commits, and stores and applies its entries.
     pub serves: bool,
     /// The `auth` setting in this server's configuration, or `None` if the log overrides the files or the server is too
     /// old to report it.
@@ -321,10 +321,39 @@ pub struct StatusRow {
 }
 
 impl StatusRow {
-    /// Describes the problems that do not stop the server from serving clients.
+    /// Lists all problems that this server knows of.
+    pub(crate) fn problems(&self) -> Vec<Problem> {
+        self.problems_of(|_| true)
+    }
+
+    /// Describes the problems, except those of other servers that restart or catch up.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let files = self.health.files.iter().flat_map(|it| [it.cluster_problems(), it.server_problems(self.id)]);
-        self.health.warnings().into_iter().chain(files.flatten()).collect()
+        let problems = self.problems_of(|member| !member.condition.is_routine());
+        problems.into_iter().filter(|it| it.severity > Severity::Note).map(|it| it.cause).collect()
+    }
+
+    pub(crate) fn data_loss_problem(&self) -> Option<Problem> {
+        let cause = format!("the data files of {} were deleted or replaced", self.id);
+        let remedy = format!("find out what changed them; the log of {} names the file", self.id);
+        self.health.has_lost_data.then(|| Problem::new("data_lost", Severity::Warning, [self.id], cause, remedy))
+    }
+
+    pub(crate) fn tolerated_failures(&self) -> usize {
+        let quorum = self.health.quorum.as_ref().filter(|_| self.leader.is_some());
+        quorum.map_or(0, |quorum| quorum.tolerated_failures(self.health.missing_links.iter().copied()))
+    }
+
+    pub(crate) fn quorum_json(&self) -> Option<QuorumJson> {
+        self.health.quorum.as_ref().map(|quorum| QuorumJson::new(quorum, self.tolerated_failures()))
+    }
+
+    fn problems_of(&self, is_included: impl Fn(&&MemberHealth) -> bool) -> Vec<Problem> {
+        let health = &self.health;
+        let outage = health.quorum.iter().filter(|_| self.leader.is_some()).filter_map(QuorumStatus::outage);
+        let members = health.quorum.iter().flat_map(|quorum| &quorum.members).filter(is_included);
+        let files = health.files.iter().flat_map(|it| [it.cluster_problems(), it.server_problems(self.id)]);
+        let problems = outage.chain(members.filter_map(MemberHealth::problem)).chain(self.data_loss_problem());
+        problems.chain(health.setup_problems(self.id)).chain(files.flatten()).chain(health.problems.clone()).collect()
     }
 
     /// Returns the name of the role for users, which tells a replica from a server that has yet to get its vote.

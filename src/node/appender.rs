@@ -1,6 +1,8 @@
-//! Decides when an iteration writes to the log, and numbers the writes.
+//! Decides when an iteration writes to the log, numbers the writes, and tracks whether the disk completes them.
 
 use crate::consensus::message::Record;
+use crate::limits;
+use crate::model::Condition;
 use crate::storage::log::Append;
 use crate::types::{AppendId, GroupId, LogIndex, Span, Tick};
 
@@ -17,17 +19,39 @@ pub(super) struct Appender {
     unreported_events: usize,
     /// When to write the commit index even if there are no records.
     commit_due: Option<Tick>,
+    /// When to test the disk, unless records are written before then.
+    probe_due: Option<Tick>,
+    /// Since when writes have been outstanding without any of them completing.
+    waiting_since: Option<Tick>,
+    /// Whether the log writer is waiting for space.
+    pub is_disk_full: bool,
 }
 
 impl Appender {
-    pub fn on_persisted(&mut self, id: AppendId) {
-        self.persisted = self.persisted.max(id);
+    pub fn on_persisted(&mut self, now: Tick, id: AppendId) {
+        if id > self.persisted {
+            self.persisted = id;
+            self.waiting_since = (id < self.appended).then_some(now);
+        }
+    }
+
+    pub fn disk_condition(&self, now: Tick) -> Condition {
+        match self.waiting_since {
+            _ if self.is_disk_full => Condition::DiskFull,
+            Some(since) if now.since(since) >= limits::STALL_TIMEOUT => Condition::DiskStalled,
+            _ => Condition::Working,
+        }
     }
 
     /// Returns the write for an iteration that has produced these records and this many room events, if one is due.
     pub fn next(&mut self, now: Tick, commit: LogIndex, records: Vec<Record>, events: usize) -> Option<Append> {
         self.unreported_events += events;
-        if records.is_empty() {
+        let next_probe = now.after(limits::DISK_PROBE_INTERVAL);
+        let is_probe_due = now >= *self.probe_due.get_or_insert(next_probe) && self.waiting_since.is_none();
+        let sync = !records.is_empty() || is_probe_due;
+        if sync {
+            self.probe_due = Some(next_probe);
+        } else {
             // The commit index is normally written with records. It is written alone only after a delay, so that a
             // single message does not wake the writer twice.
             if commit == self.commit_logged {
@@ -46,7 +70,8 @@ impl Appender {
         self.commit_due = None;
         self.commit_logged = commit;
         self.appended = self.appended.next();
-        let (sync, items) = (!records.is_empty(), std::mem::take(&mut self.unreported_events));
+        self.waiting_since.get_or_insert(now);
+        let items = std::mem::take(&mut self.unreported_events);
         Some(Append { id: self.appended, records, commits: vec![(GroupId::ROOT, commit)], sync, items })
     }
 }

@@ -39,7 +39,7 @@ impl Node {
     /// Records contact with the quorum, or ends all streams if the quorum has been unreachable for too long.
     pub(super) fn track_quorum_contact(&mut self) {
         let Some(limit) = self.view.read_limit() else { return };
-        if self.view.is_serving() {
+        if self.view.is_current() {
             self.view.contact.last = Some(self.view.now.tick);
             let interval = Span(limit.0 / limits::CONTACT_STAMPS_PER_PERIOD).max(limits::CONTACT_STAMP_INTERVAL_MIN);
             let is_idle = self.view.last_command_age_ms().is_some_and(|age_ms| age_ms >= interval.as_ms());

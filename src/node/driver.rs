@@ -54,6 +54,11 @@ impl Node {
         self.files.set_output_congested(is_congested);
     }
 
+    /// Sets whether the log writer is waiting for disk space.
+    pub(crate) fn set_disk_full(&mut self, is_full: bool) {
+        self.dirty |= std::mem::replace(&mut self.appender.is_disk_full, is_full) != is_full;
+    }
+
     /// Returns the extra cost to charge to the rate limit.
     pub(crate) fn extra_weight(&self, conn: ConnId, operation: &Operation<'_>) -> u64 {
         extra_weight(&self.view, conn, operation)

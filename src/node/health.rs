@@ -11,7 +11,9 @@ use super::settings::SettingsMonitor;
 use super::view::View;
 use crate::limits;
 use crate::metrics::MetricsPage;
-use crate::model::{CertificateStatus, CertificateValidity, ServerHealth, describe_missing_link};
+use crate::model::{
+    CertificateStatus, CertificateValidity, Problem, ServerHealth, Severity, StatusRow, missing_link_problem,
+};
 use crate::types::{ServerId, Tick};
 
 #[derive(Clone, Debug, Default)]
@@ -58,10 +60,35 @@ impl HealthMonitor {
             if !link.is_confirmed && now >= due {
                 link.is_confirmed = true;
                 let advice = "although both are running: check the firewall and the cluster secret";
-                cx.output.log_event(LogLevel::Warn, format!("{}, {advice}", describe_missing_link(&pair)));
+                cx.output.log_event(LogLevel::Warn, format!("{}, {advice}", missing_link_problem(&pair).cause));
             }
             self.links.insert(pair, link);
         }
+    }
+
+    /// Lists the problems of this server's data that no field of its status describes.
+    pub fn problems(&self, view: &View) -> Vec<Problem> {
+        let (me, mut problems) = (view.me, Vec::new());
+        // The node is created anew after the loss.
+        let is_recent = view.now.tick.since(view.started) < limits::DATA_LOSS_SHOWN;
+        if self.data_lost_ms.is_some() && !self.is_recovering && is_recent {
+            let cause =
+                format!("the data files of {me} were deleted or replaced in the last hour, and it has recovered");
+            let remedy = format!(
+                "find out what changed them; the log of {me} names the file, and a restart clears this warning"
+            );
+            problems.push(Problem::new("data_lost", Severity::Warning, [me], cause, remedy));
+        }
+        if let Some(reason) = &view.halted {
+            problems.push(Problem::new("halted", Severity::Warning, [me], format!("{me} applies no entries"), reason));
+        }
+        for peer in view.cluster.peers_with_another_state() {
+            let (one, other) = (me.min(peer), me.max(peer));
+            let cause = format!("{one} and {other} have computed different states from the log");
+            let remedy = "make a backup, and replace the data directory of the server that differs from the majority";
+            problems.push(Problem::new("state_differs", Severity::Warning, [one, other], cause, remedy));
+        }
+        problems
     }
 
     pub fn server_health(&self, view: &View, settings: &SettingsMonitor, files: &FileService) -> ServerHealth {
@@ -80,17 +107,24 @@ impl HealthMonitor {
             files: files.status(view),
             homes: home_status(view),
             problems: Vec::new(),
+            quorum: Some(view.quorum.clone()),
+            cluster: Some(view.cluster.sender().cluster).filter(|id| id.0 != 0),
+            has_served_recently: view.has_served_recently(),
         }
     }
 
-    pub fn write_metrics(
-        &self,
-        view: &View,
-        settings: &SettingsMonitor,
-        files: &FileService,
-        metrics: &mut MetricsPage,
-    ) {
-        let health = self.server_health(view, settings, files);
+    pub fn write_metrics(&self, view: &View, status: &StatusRow, metrics: &mut MetricsPage) {
+        let health = &status.health;
+        let mut severities = BTreeMap::new();
+        for Problem { code, severity, .. } in status.problems() {
+            let highest: &mut u8 = severities.entry(code).or_default();
+            *highest = (severity as u8).max(*highest);
+        }
+        let help =
+            "The severity of each problem that this server knows of: 0 for a note, 1 for a warning, 2 if critical.";
+        metrics.labeled("gauge", "syncnet_problem", help, "code", severities);
+        let help = "How many more servers can fail without stopping writes.";
+        metrics.gauge("syncnet_tolerated_failures", help, status.tolerated_failures());
         let ids = || view.config.servers.iter().map(|server| server.id);
         let pairs = ids().flat_map(|one| ids().filter(move |other| one < *other).map(move |other| (one, other)));
         let links =
@@ -99,7 +133,7 @@ impl HealthMonitor {
         metrics.labeled("gauge", "syncnet_link_missing", help, "servers", links);
         let help = "When this process last found its data files deleted or replaced, as a Unix time, or 0.";
         metrics.gauge("syncnet_data_lost_timestamp_seconds", help, self.data_lost_ms.unwrap_or(0) / 1000);
-        let Some(certificate) = health.certificate else { return };
+        let Some(certificate) = &health.certificate else { return };
         let help = "When the TLS certificate in use expires, as a Unix time.";
         metrics.gauge("syncnet_certificate_expiry_timestamp_seconds", help, certificate.period.1);
         let help = "1 if the TLS certificate in use is within its validity period.";

@@ -298,12 +298,9 @@ pub(super) fn write_member_metrics(view: &View, metrics: &mut MetricsPage) {
     let roles = [MemberRole::Voter, MemberRole::Learner, MemberRole::Replica, MemberRole::Leaving];
     let help = "Members of the cluster, as far as this server knows.";
     metrics.labeled("gauge", "syncnet_members", help, "role", roles.map(|role| (role.name(), count(role))));
-    let connected = view.roles().filter(|&(id, role)| role == MemberRole::Voter && view.lag_of(id).is_some());
-    metrics.gauge(
-        "syncnet_voters_connected",
-        "Voters that this server hears from, including itself.",
-        connected.count(),
-    );
+    let help =
+        "Voters that count toward the quorum: they are connected with their own data directory, and store new entries.";
+    metrics.gauge("syncnet_voters_connected", help, view.quorum.counting());
 }
 
 fn audit_command((entry, membership): (LogIndex, &Membership)) -> Option<LeaderCommand<'static>> {

@@ -79,7 +79,7 @@ impl Node {
         let help = "Messages and other room events sent to subscribers.";
         metrics.counter("syncnet_items_delivered_total", help, self.fanout.delivered());
         metrics.labeled("counter", "syncnet_refusals_total", "Rejected requests.", "reason", &counters.rejected);
-        self.health.write_metrics(&self.view, &self.settings, &self.files, metrics);
+        self.health.write_metrics(&self.view, &self.status_row(ConnId(0)), metrics);
         write_member_metrics(&self.view, metrics);
         self.files.write_metrics(&self.view, metrics);
         self.homes.write_metrics(&self.view, metrics);
@@ -97,7 +97,8 @@ impl Node {
 
     /// Collects the problems that the features report.
     fn problems(&self) -> Vec<Problem> {
-        let mut problems = Vec::new();
+        let mut problems = self.health.problems(&self.view);
+        problems.extend(self.quorum.secret_problems(self.view.me));
         problems.extend(self.maintenance.low_space_problem(self.view.me));
         problems
     }

@@ -28,7 +28,7 @@
 //! - `backup`: copying the log to a client.
 //! - `files`: uploads, downloads and the copies of files.
 //! - `homes`: ordering by the home of a room, and two-phase commit.
-//! - `history`, `health`: cluster history, and problems to report to operators.
+//! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
 //! - `presence`: who is connected.
 
 mod accounts;
@@ -68,6 +68,7 @@ mod peers;
 mod presence;
 mod proposer;
 mod queries;
+mod quorum_monitor;
 pub mod rate_limiter;
 mod read_markers;
 mod rejections;
@@ -134,6 +135,7 @@ pub struct Node {
     members: members::MemberRequests,
     presence: presence::Presence,
     queries: queries::PendingQueries,
+    quorum: quorum_monitor::QuorumMonitor,
     read_markers: read_markers::PendingMarkers,
     searches: search::Searches,
     selections: selections::Selections,
@@ -189,6 +191,7 @@ impl Node {
             members: members::MemberRequests::default(),
             presence: presence::Presence::default(),
             queries: queries::PendingQueries::default(),
+            quorum: quorum_monitor::QuorumMonitor::default(),
             read_markers: read_markers::PendingMarkers::default(),
             searches: search::Searches::default(),
             selections: selections::Selections::default(),
@@ -196,6 +199,7 @@ impl Node {
             watchers: watchers::Watchers::default(),
         };
         node.refresh_config();
+        node.update_quorum();
         Ok(node)
     }
 
@@ -215,6 +219,7 @@ impl Node {
                 self.presence.send_all(context!(self), server);
                 self.members.on_link_changed(context!(self), server);
                 self.homes.on_link_changed(context!(self), server);
+                self.quorum.on_link_up(context!(self), server);
                 self.announce_auth(server, version);
                 self.announce_settings(server, version);
                 if self.announced.0 == Some(server) {
@@ -224,6 +229,7 @@ impl Node {
             }
             Input::LinkDown { server } => {
                 self.presence.forget(server);
+                self.quorum.forget(server);
                 self.members.on_link_changed(context!(self), server);
                 self.homes.on_link_changed(context!(self), server);
                 self.view.cluster.link_down(now, server);
@@ -233,7 +239,7 @@ impl Node {
             Input::Peer(from, message) => self.on_peer_message(from, message),
             Input::Datagram(from, directory, datagram) => self.view.cluster.datagram(now, from, directory, datagram),
             Input::Persisted(id) => {
-                self.appender.on_persisted(id);
+                self.appender.on_persisted(now.tick, id);
                 self.history.on_write_persisted(now.tick, id);
                 self.view.cluster.persisted(now, id);
             }
@@ -295,6 +301,7 @@ impl Node {
             self.view.connections.deadline(),
             proposer_deadline,
             stuck,
+            Some(self.view.now.tick.after(limits::STALL_CHECK_INTERVAL)),
             self.maintenance.deadline(),
             self.backups.deadline(),
             self.files.deadline(&self.view),
@@ -349,6 +356,7 @@ impl Node {
                 self.view.cluster.link_activity(now, from);
                 self.homes.on_message(context!(self), from, message);
             }
+            PeerMessage::Health(message) => self.quorum.on_message(from, *message),
             PeerMessage::ConfiguredAuth(auth) => self.record_peer_auth(from, auth),
             PeerMessage::Settings(settings) => self.record_peer_settings(from, *settings),
         }
@@ -395,6 +403,7 @@ impl Node {
                 break;
             }
         }
+        self.update_quorum();
         self.enforce_access();
         self.output.counters.update(self.view.now.tick, &self.view.cluster);
         self.history.update(context!(self));
@@ -425,6 +434,11 @@ impl Node {
             self.stopped = true;
             self.output.emit(Effect::Stopped);
         }
+    }
+
+    fn update_quorum(&mut self) {
+        let disk = self.appender.disk_condition(self.view.now.tick);
+        self.view.quorum = self.quorum.update(context!(self), disk);
     }
 
     fn on_cluster_output(&mut self, output: ClusterOutput, records: &mut Vec<Record>, iteration: &mut Iteration) {

@@ -106,7 +106,7 @@ impl Node {
     pub(super) fn start_fresh_query(&mut self, conn: ConnId, query: FreshQuery) {
         let user = user_of(&self.view, conn);
         // If the quorum has been missing for a long time, waiting would only delay the response.
-        if self.view.is_quorum_lost() || !self.queries.slots.admits(user) {
+        if self.view.cannot_read_fresh() || !self.queries.slots.admits(user) {
             return self.complete_query(conn, query, false);
         }
         match self.view.cluster.read(self.view.now) {
@@ -148,7 +148,7 @@ impl Node {
 
     /// Completes the queries whose read index is applied, or all of them if the quorum is lost.
     pub(super) fn complete_ready_queries(&mut self) {
-        let lost = self.view.is_quorum_lost();
+        let lost = self.view.cannot_read_fresh();
         while let Some(first) = self.queries.confirmed.first_entry()
             && (lost || first.key().0 <= self.view.state.applied())
         {

@@ -364,6 +364,7 @@ impl Server {
             }
         }
         self.has_storage_results = reads == limits::LOG_RESPONSES_MAX;
+        self.node.set_disk_full(self.disk.is_disk_full());
         self.node.set_output_congested(self.clients.is_congested());
         self.files.reports()?.into_iter().for_each(|report| self.node.step(self.now, Input::File(report)));
         while let Some((ticket, hashed)) = self.hashing.next_result() {

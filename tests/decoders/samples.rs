@@ -41,6 +41,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
     [
         general(decoder),
         crate::file_samples::for_decoder(decoder),
+        crate::health_samples::for_decoder(decoder),
         crate::home_samples::for_decoder(decoder),
         crate::message_samples::for_decoder(decoder),
     ]

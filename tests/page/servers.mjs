@@ -50,6 +50,8 @@ export default async function servers() {
       again(n);
     }
     await shows("Warning: no link between server1 and server2.");
+    await shows("Remedy: check the firewall and the cluster secret of server1 and server2");
+    await shows("The cluster can tolerate no further failures");
     await until("the cluster is not called healthy", async () => !(await mara.page.textContent("#cluster h1")).includes("Healthy"));
 
     // Also without a majority, in a tab that has never had a session.

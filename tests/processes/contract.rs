@@ -51,7 +51,13 @@ fn status_json_has_the_documented_fields() {
         |value: &Value| -> Vec<String> { value.as_object().map(|o| o.keys().cloned().collect()).unwrap_or_default() };
     let mut top = keys(&report);
     top.sort();
-    assert_eq!(top, ["cluster", "health", "servers"]);
+    assert_eq!(top, ["cluster", "health", "problems", "quorum", "servers"]);
+    let mut problem = keys(&report["problems"][0]);
+    problem.sort();
+    assert_eq!(problem, ["cause", "code", "remedy", "servers", "severity"]);
+    let quorum =
+        serde_json::json!({"voters": 3, "needed": 2, "counting": ["server2", "server3"], "tolerated_failures": 0});
+    assert_eq!(report["quorum"], quorum);
     assert_eq!(report["cluster"], "test");
     let rows = report["servers"].as_array().expect("rows");
     assert_eq!(rows.len(), 3);

@@ -12,13 +12,15 @@ use crate::support::wait_until;
 /// Size of the data file system in MiB: a few 1 MiB segments, plus the reserve that the server leaves free.
 const SIZE_MIB: u64 = 24;
 
-/// Runs a command with a small private tmpfs mounted on a directory: `sh -c MOUNT DIR COMMAND…`.
-const MOUNT: &str = "mount -t tmpfs -o size=24m tmpfs \"$0\" && exec \"$@\"";
+/// Returns a script that runs a command with a private tmpfs mounted on a directory: `sh -c SCRIPT DIR COMMAND…`.
+fn mount_script(size_mib: u64) -> String {
+    format!("mount -t tmpfs -o size={size_mib}m tmpfs \"$0\" && exec \"$@\"")
+}
 
 /// Checks whether this process may mount file systems, and prints a skip message if not.
 pub fn can_mount(test: &str) -> bool {
     let dir = tempfile::tempdir().expect("a temporary directory");
-    let tried = Command::new("unshare").args(["-m", "sh", "-c", MOUNT]).arg(dir.path()).arg("true").output();
+    let tried = Command::new("unshare").args(["-m", "sh", "-c", &mount_script(1)]).arg(dir.path()).arg("true").output();
     let permitted = tried.is_ok_and(|tried| tried.status.success());
     if !permitted {
         eprintln!("SKIPPED: {test} needs permission to mount a file system");
@@ -31,18 +33,25 @@ pub fn start() -> Cluster {
     let options =
         Options { cluster: "[log]\nsegment_size = \"1MiB\"", single_server: true, unicast: true, ..Options::default() };
     let mut cluster = Cluster::configured(options);
-    fs::create_dir(cluster.path("server1")).expect("a writable directory");
-    let dir = cluster.path("server1");
-    let dir = dir.to_str().expect("a UTF-8 path").to_owned();
-    cluster.launch_under("server1", &["unshare", "-m", "sh", "-c", MOUNT, &dir]);
+    launch_on_small_disk(&mut cluster, "server1", SIZE_MIB);
     cluster.await_leader("server1");
     cluster
 }
 
-/// Returns the path of the data directory inside the server's mount namespace.
+pub fn launch_on_small_disk(cluster: &mut Cluster, id: &str, size_mib: u64) {
+    fs::create_dir(cluster.path(id)).expect("a writable directory");
+    let dir = cluster.path(id).display().to_string();
+    cluster.launch_under(id, &["unshare", "-m", "sh", "-c", &mount_script(size_mib), &dir]);
+}
+
 pub fn data(cluster: &Cluster) -> PathBuf {
-    let root = format!("/proc/{}/root", cluster.process("server1").as_raw_nonzero());
-    Path::new(&root).join(cluster.path("server1").strip_prefix("/").expect("an absolute path"))
+    data_of(cluster, "server1")
+}
+
+/// Returns the path of the data directory inside the server's mount namespace.
+pub fn data_of(cluster: &Cluster, id: &str) -> PathBuf {
+    let root = format!("/proc/{}/root", cluster.process(id).as_raw_nonzero());
+    Path::new(&root).join(cluster.path(id).strip_prefix("/").expect("an absolute path"))
 }
 
 fn log(cluster: &Cluster) -> String {

@@ -1,8 +1,10 @@
-//! Tests that status, `check`, health checks and metrics report deleted files, missing links and bad certificates, and
-//! that they tell an unreachable or closed cluster from an offline one.
+//! Tests that status, `check`, health checks and metrics report faults of disks, files, links, secrets and certificates,
+//! and that they tell an unreachable or closed cluster from an offline one.
 
 mod certificates;
 mod data_loss;
+mod disks;
+mod identity;
 mod links;
 mod reachability;
 
@@ -28,6 +30,15 @@ fn metric(cluster: &Cluster, id: &str, name: &str) -> i64 {
     let page = cluster.get(id, "/metrics");
     let value = page.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok());
     value.unwrap_or_else(|| panic!("no {name} in\n{page}"))
+}
+
+/// Returns the text of `/readyz`, after checking that the status agrees with it.
+#[track_caller]
+fn readiness(cluster: &Cluster, id: &str) -> String {
+    let response = cluster.http_request(id, "GET /readyz HTTP/1.0\r\n");
+    let text = response.split_once("\r\n\r\n").expect("a body").1.trim();
+    assert!(response.starts_with(if text == "ready" { "HTTP/1.1 200" } else { "HTTP/1.1 503" }), "{response}");
+    text.to_string()
 }
 
 /// Replaces text in the cluster's configuration. Running servers keep the configuration that they started with.

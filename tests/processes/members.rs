@@ -88,7 +88,7 @@ fn a_replica_serves_clients_without_counting_toward_the_quorum() {
     cluster.launch("server4");
     cluster.await_serving("server4");
     let promoted = operate(&cluster, "member promote server4").code(0).stdout;
-    assert_eq!(promoted, "server4 is now a voter\n4 voters (quorum 3, tolerates 1 failure)\n");
+    assert_eq!(promoted, "server4 is now a voter\n4 voters (quorum 3, tolerates 0 failures)\n", "server1 is offline");
     cluster.kill("server2");
     let status = await_status(&cluster, "NO QUORUM - Only 2 of 4 servers online, 3 are needed").code(2);
     assert_has(

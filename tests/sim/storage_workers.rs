@@ -174,6 +174,10 @@ impl World {
                 checked
             }
         };
+        if step == DiskStep::Write {
+            process.is_disk_full = waits;
+            syncnet::internals::set_disk_full(&mut process.node, waits);
+        }
         self.check_syncs(at, outcome.is_ok(), step != DiskStep::Prewrite);
         if let Err(error) = outcome {
             self.log_trace(|| format!("the disk of {} failed: {error}", server_id(at)));

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::rows::ServerRow;
-use crate::model::{ConfigIssue, ConfigIssueKind, StatusRow};
+use super::rows::{ServerRow, names};
+use crate::model::{ConfigIssue, ConfigIssueKind, Problem, StatusRow};
+use crate::types::ServerId;
 
 /// Lists the issues that make the cluster degraded.
-pub(super) fn faults(rows: &[ServerRow]) -> Vec<String> {
+pub(super) fn problems(rows: &[ServerRow]) -> Vec<Problem> {
     // Every server reports a difference, but some may not know the values of all others.
     let mut differences: BTreeMap<&str, &str> = BTreeMap::new();
     for (_, issue) in reported(rows, ConfigIssueKind::Difference) {
@@ -15,12 +16,13 @@ pub(super) fn faults(rows: &[ServerRow]) -> Vec<String> {
             *longest = &issue.text;
         }
     }
-    differences.into_values().map(str::to_string).chain(by_text(rows, ConfigIssueKind::Problem)).collect()
+    let differences = differences.into_values().map(|text| (Vec::new(), text.to_string()));
+    differences.chain(by_text(rows, ConfigIssueKind::Problem)).map(|(ids, cause)| Problem::config(ids, cause)).collect()
 }
 
 /// Lists the harmless disagreements between the files and the log.
 pub(super) fn notes(rows: &[ServerRow]) -> Vec<String> {
-    by_text(rows, ConfigIssueKind::Note)
+    by_text(rows, ConfigIssueKind::Note).into_iter().map(|(_, line)| line).collect()
 }
 
 fn reported(rows: &[ServerRow], kind: ConfigIssueKind) -> impl Iterator<Item = (&StatusRow, &ConfigIssue)> {
@@ -30,10 +32,10 @@ fn reported(rows: &[ServerRow], kind: ConfigIssueKind) -> impl Iterator<Item = (
 }
 
 /// Returns one line for each distinct issue, with the servers that have it.
-fn by_text(rows: &[ServerRow], kind: ConfigIssueKind) -> Vec<String> {
-    let mut servers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+fn by_text(rows: &[ServerRow], kind: ConfigIssueKind) -> Vec<(Vec<ServerId>, String)> {
+    let mut servers: BTreeMap<&str, Vec<ServerId>> = BTreeMap::new();
     for (row, issue) in reported(rows, kind) {
-        servers.entry(&issue.text).or_default().push(row.id.as_str());
+        servers.entry(&issue.text).or_default().push(row.id);
     }
-    servers.iter().map(|(text, ids)| format!("{}: {text}", ids.join(", "))).collect()
+    servers.iter().map(|(text, ids)| (ids.clone(), format!("{}: {text}", names(ids, ", ")))).collect()
 }

@@ -6,10 +6,12 @@ use std::net::{SocketAddr, ToSocketAddrs};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
-use super::exchange::{Endpoint, QueryError, StatusClient, StatusResponse, query_status_at};
+use super::exchange::{Endpoint, QueryError, StatusClient, StatusResponse, query_cluster_id, query_status_at};
+use super::outsiders::{Identity, not_a_member, several_clusters};
 use super::rows::{ServerRow, Survey, is_unreachable};
 use crate::limits;
-use crate::types::{ServerId, Span};
+use crate::model::Problem;
+use crate::types::{ClusterId, FeatureLevel, ServerId, Span};
 
 /// How much longer than its timeout a query thread is waited for.
 const THREAD_SLACK: Duration = Duration::from_millis(200);
@@ -17,7 +19,8 @@ const THREAD_SLACK: Duration = Duration::from_millis(200);
 /// Implements [`survey`](super::query::survey).
 pub(super) fn discover(addresses: &[String], timeout: Span, client: &StatusClient) -> Survey {
     let (sender, receiver) = channel();
-    let mut discovery = Discovery { timeout, client, sender, targets: Vec::new(), responses: Vec::new() };
+    let mut discovery =
+        Discovery { timeout, client, sender, targets: Vec::new(), responses: Vec::new(), identities: Vec::new() };
     addresses.iter().for_each(|address| discovery.add(address, true));
     discovery.collect(&receiver);
     let mut survey = discovery.finish();
@@ -53,6 +56,8 @@ struct Target {
 enum Progress {
     Resolved(Vec<SocketAddr>),
     Responded(Endpoint, Box<StatusResponse>),
+    /// The server did not accept our credentials, which may be those of another cluster.
+    Denied(QueryError, Option<ClusterId>),
 }
 
 /// The index of a target, and what happened there.
@@ -65,6 +70,8 @@ struct Discovery<'a> {
     targets: Vec<Target>,
     /// The responses from the cluster that responded first, with the indexes of their targets.
     responses: Vec<(usize, Endpoint, StatusResponse)>,
+    /// Those of all servers that responded.
+    identities: Vec<Identity>,
 }
 
 impl Discovery<'_> {
@@ -92,8 +99,10 @@ impl Discovery<'_> {
 
     fn collect(&mut self, receiver: &Receiver<Report>) {
         let wait = Duration::from_micros(self.timeout.0) + THREAD_SLACK;
-        let mut deadline = Instant::now() + wait;
+        let short_wait = Duration::from_micros(self.timeout.0 / limits::SILENT_ADDRESS_TIMEOUT_DIVISOR);
+        let mut since = Instant::now();
         while self.targets.iter().any(|target| target.pending > 0 && self.is_needed(target)) {
+            let deadline = since + if self.have_all_running_responded() { short_wait } else { wait };
             let Ok((at, result)) = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now())) else {
                 return;
             };
@@ -103,9 +112,13 @@ impl Discovery<'_> {
                 Ok(Progress::Responded(endpoint, response)) => {
                     let (is_first, known) = (self.responses.is_empty(), self.targets.len());
                     self.record(at, endpoint, *response);
-                    if is_first || self.targets.len() > known {
-                        deadline = Instant::now() + wait;
+                    if is_first || self.targets.len() > known || self.have_all_running_responded() {
+                        since = Instant::now();
                     }
+                }
+                Ok(Progress::Denied(error, id)) => {
+                    self.identities.push(Identity { address: self.targets[at].address.clone(), names: None, id });
+                    self.targets[at].errors.push(error);
                 }
                 Err(error) => self.targets[at].errors.push(error),
             }
@@ -117,7 +130,14 @@ impl Discovery<'_> {
             let endpoint = Endpoint { address: self.targets[at].address.clone(), socket: Some(socket) };
             let (timeout, client) = (self.timeout, self.client.clone());
             self.spawn(at, move || {
-                let response = query_status_at(&endpoint, timeout, &client)?;
+                let cluster_id = || query_cluster_id(&endpoint, timeout, &client);
+                let mut response = match query_status_at(&endpoint, timeout, &client) {
+                    Err(error) if error.denial().is_some() => return Ok(Progress::Denied(error, cluster_id())),
+                    result => result?,
+                };
+                if response.row.health.quorum.is_none() && response.row.supports >= FeatureLevel::MEMBERSHIP {
+                    response.row.health.cluster = cluster_id();
+                }
                 Ok(Progress::Responded(endpoint, Box::new(response)))
             });
         }
@@ -125,8 +145,12 @@ impl Discovery<'_> {
 
     fn record(&mut self, at: usize, endpoint: Endpoint, response: StatusResponse) {
         self.targets[at].has_responded = true;
+        let identity = Identity::of(&endpoint.address, &response);
+        let is_foreign =
+            self.responses.iter().any(|(_, at, known)| Identity::of(&at.address, known).contradicts(&identity));
+        self.identities.push(identity);
         match self.newest() {
-            Some(newest) if newest.cluster != response.cluster => return,
+            _ if is_foreign => return,
             Some(newest) if recency(newest) >= recency(&response) => {}
             _ => {
                 let discovered = self.targets.iter().filter(|target| !target.is_given).count();
@@ -154,16 +178,33 @@ impl Discovery<'_> {
         self.responses.iter().filter(|(.., response)| response.row.id == id).min_by_key(|(at, ..)| *at)
     }
 
-    /// Returns whether the outcome at a target matters. An advertised address does not once its server has responded,
-    /// nor does an obsolete one once all have.
+    /// Returns whether the outcome at a target matters. An advertised address does not once its server has responded.
     fn is_needed(&self, target: &Target) -> bool {
         let servers = self.newest().into_iter().flat_map(|newest| &newest.servers);
         let mut silent = servers.filter(|server| self.response_of(server.id).is_none());
-        if target.is_given {
-            !self.is_obsolete(&target.address) || silent.next().is_some()
-        } else {
-            silent.any(|server| server.address == target.address)
+        target.is_given || silent.any(|server| server.address == target.address)
+    }
+
+    /// Returns whether a server with a quorum has responded, and so have all that it hears from.
+    fn have_all_running_responded(&self) -> bool {
+        let mut serving = self.responses.iter().map(|(.., response)| &response.row).filter(|row| row.serves);
+        // The first releases do not report which servers are running.
+        serving.any(|row| {
+            row.supports >= FeatureLevel::MEMBERSHIP
+                && row.health.running.iter().all(|id| self.response_of(*id).is_some())
+        })
+    }
+
+    /// Lists the problems of the servers that responded, but have no row.
+    fn outsider_problems(&self, newest: &StatusResponse) -> Vec<Problem> {
+        let mut problems = Vec::from_iter(several_clusters(&self.identities));
+        for (_, endpoint, StatusResponse { row, .. }) in &self.responses {
+            if newest.servers.iter().all(|server| server.id != row.id) {
+                problems.push(not_a_member(&endpoint.address, row.id));
+                problems.extend(row.health.problems.iter().cloned());
+            }
         }
+        problems
     }
 
     fn failures(&self) -> Vec<(String, QueryError)> {
@@ -195,6 +236,10 @@ impl Discovery<'_> {
         };
         let mut rows: Vec<ServerRow> = newest.servers.iter().map(row).collect();
         rows.sort_by_key(|row| row.ring);
+        // A survey is a released struct and gains no field. It does not matter which row reports a problem.
+        if let Some(status) = rows.iter_mut().find_map(|row| row.answer.as_mut()) {
+            status.health.problems.extend(self.outsider_problems(newest));
+        }
         // The address may also be that of a running member behind port mapping.
         if !rows.iter().any(|row| is_unreachable(&rows, row)) {
             failures.retain(|(address, error)| error.is_from_a_server() || !self.is_obsolete(address));

@@ -10,7 +10,7 @@ use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddr
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::frame::{Split, split};
 use crate::tls::trust::{TlsConnector, TlsFailure};
-use crate::types::Span;
+use crate::types::{ClusterId, Span};
 
 /// A server's response to a status query.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -147,6 +147,18 @@ pub(super) fn query_status_at(
         Response::Status { id: REQUEST_ID, row, servers, cluster } => Some(StatusResponse { row, servers, cluster }),
         _ => None,
     })
+}
+
+/// Asks a server for the id of its cluster, which needs no credentials. Returns `None` if it has none or does not tell.
+pub(super) fn query_cluster_id(at: &Endpoint, timeout: Span, client: &StatusClient) -> Option<ClusterId> {
+    let guest = StatusClient::guest(client.trust.clone());
+    let id = round_trip(at, timeout, &guest, &Request::WatchCluster, |response| match response {
+        Response::Cluster(info) => Some(info.id),
+        // An older server does not know the request.
+        Response::Refused { .. } => Some(ClusterId(0)),
+        _ => None,
+    });
+    id.ok().filter(|id| id.0 != 0)
 }
 
 /// Sends one request and returns the first response that `pick` accepts.

@@ -2,16 +2,25 @@
 //! I/O.
 
 use super::exchange::QueryError;
-use super::health::{Health, Verdict, evaluate};
+use super::health::{Assessment, Health, Verdict};
 use super::rows::{ServerRow, Survey, is_unreachable};
 use crate::tls::trust::TlsFailure;
 
 const LOGIN_ADVICE: &str = "run `syncnet login`, or use sudo to read the cluster configuration";
 
 impl Survey {
+    pub(super) fn assessment(&self) -> Assessment {
+        Assessment::of(&self.rows, |row| self.rejection_by(row).map(|error| error.cause().to_string()))
+    }
+
+    fn rejection_by(&self, row: &ServerRow) -> Option<&QueryError> {
+        let errors = self.failures.iter().filter(|(address, _)| *address == row.address);
+        errors.map(|(_, error)| error).find(|error| error.is_from_a_server())
+    }
+
     /// Evaluates cluster health from both the responses and the failures.
     pub(super) fn verdict(&self) -> Verdict {
-        let verdict = evaluate(&self.rows);
+        let verdict = self.assessment().verdict;
         match (self.invalid_certificate(), verdict.health) {
             (Some(reason), Health::Unknown) => Verdict { health: Health::Critical, reason },
             (Some(reason), Health::NoQuorum) => Verdict { reason: format!("{}; {reason}", verdict.reason), ..verdict },
@@ -68,10 +77,14 @@ impl Survey {
             None if self.cluster.is_none() => {
                 Some("no server is reachable; specify a different server with -s HOST:PORT".to_string())
             }
-            None => self.rows.iter().any(|row| is_unreachable(&self.rows, row)).then(|| {
-                "specify the address of each unreachable server with -s HOST:PORT, or set its public_client_address"
-                    .to_string()
-            }),
+            None => self
+                .rows
+                .iter()
+                .any(|row| is_unreachable(&self.rows, row) && self.rejection_by(row).is_none())
+                .then(|| {
+                    "specify the address of each unreachable server with -s HOST:PORT, or set its public_client_address"
+                        .to_string()
+                }),
         };
         failures.map(|(address, error)| format!("{address}: {error}")).chain(advice).collect()
     }

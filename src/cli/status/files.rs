@@ -3,14 +3,8 @@
 use serde::Serialize;
 
 use super::rows::ServerRow;
-use crate::model::{FileHealth, StatusRow, format_bytes};
+use crate::model::{FileHealth, Problem, StatusRow, format_bytes};
 use crate::types::FileId;
-
-const LOST: &str = "Lost files: `syncnetctl log verify DATA_DIR` on a server shows their names. Copy them from a backup \
-    into a server's data directory, or delete their messages; see docs/recovery.md";
-const REJECTED: &str = "Rejected files: free disk space or check the disk on that server, or lower files.total_quota";
-const INCOMPLETE: &str = "Missing copies: the servers fetch them from each other. Until then, start any offline server, \
-    and do not wipe or remove one";
 
 fn reports(rows: &[ServerRow]) -> impl Iterator<Item = (&StatusRow, &FileHealth)> {
     rows.iter().filter_map(|row| row.answer.as_ref()).filter_map(|row| Some((row, row.health.files.as_ref()?)))
@@ -24,18 +18,9 @@ fn cluster_report(rows: &[ServerRow]) -> Option<&FileHealth> {
 }
 
 /// Lists the problems that make the cluster degraded.
-pub(super) fn faults(rows: &[ServerRow]) -> Vec<String> {
+pub(super) fn problems(rows: &[ServerRow]) -> Vec<Problem> {
     let servers = reports(rows).flat_map(|(row, files)| files.server_problems(row.id));
     cluster_report(rows).into_iter().flat_map(FileHealth::cluster_problems).chain(servers).collect()
-}
-
-/// Says what to do about the problems.
-pub(super) fn advice(rows: &[ServerRow]) -> Vec<&'static str> {
-    let (lost, under_replicated) = cluster_report(rows).map_or((0, 0), |files| (files.lost, files.under_replicated));
-    let is_rejecting = reports(rows).any(|(_, files)| files.disk_error.is_some());
-    let is_incomplete = under_replicated > 0 || reports(rows).any(|(_, it)| it.missing > 0 || it.corrupt > lost);
-    let advice = [(lost > 0, LOST), (is_rejecting, REJECTED), (is_incomplete, INCOMPLETE)];
-    advice.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
 }
 
 /// Returns the line for the status table, if there are files.

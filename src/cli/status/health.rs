@@ -2,32 +2,28 @@
 //!
 //! `syncnetctl check` prints the reasons for monitoring systems, so their wording must not change.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+pub use super::problems::LAG_MAX;
+use super::problems::{self, ELECTION_REMEDY, ProblemList};
 pub use super::rows::ServerRow;
-use super::rows::is_unreachable;
-use super::voters::{self, is_voter, role_of};
-use crate::model::{MemberRole, Role, Severity, StatusRow, describe_missing_link};
+use super::rows::{is_offline, is_unreachable, names, online};
+use super::voters::{self, is_voter};
+use crate::model::{Problem, QuorumStatus, Severity};
 use crate::types::ServerId;
-
-/// The maximum number of log entries that a server may lag behind the leader and still count as caught up.
-pub const LAG_MAX: u64 = 1000;
-
-const UNTRACKED_ALERTS: &str = "an alert of the last hour did not fit in the list of open alerts: \
-    look for it in the rooms, and resolve old alerts or mark them as done";
 
 /// Overall cluster health.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
-    /// All servers are online, caught up and agree on one leader.
+    /// All servers are online, agree on one leader, store its entries and serve clients.
     Healthy,
     /// The cluster has a quorum but at least one problem.
     Degraded,
-    /// No majority agrees on a leader.
+    /// No majority agrees on a leader and stores its entries.
     NoQuorum,
     /// No server reported its status.
     Unknown,
-    /// A certificate is outside its validity period, so clients that verify it cannot connect.
+    /// There is a quorum, but clients cannot rely on it: a certificate is not valid, or another cluster responds too.
     Critical,
 }
 
@@ -96,29 +92,74 @@ impl std::fmt::Display for Verdict {
 /// Evaluates cluster health. If any server responded, `rows` must list all servers of the cluster.
 #[must_use]
 pub fn evaluate(rows: &[ServerRow]) -> Verdict {
-    let online: Vec<&StatusRow> = rows.iter().filter_map(|row| row.answer.as_ref()).collect();
-    if online.is_empty() {
-        return Verdict { health: Health::Unknown, reason: "No server answers".to_string() };
-    }
-    let mut certificates = online.iter().filter_map(|row| row.health.certificate.as_ref());
-    let is_critical = certificates.any(|certificate| certificate.validity.is_rejected());
-    let (health, mut reasons) = match majority_leader(rows, &online) {
-        Ok(leader) => (if is_critical { Health::Critical } else { Health::Degraded }, faults(rows, &online, leader)),
-        Err(reason) => (Health::NoQuorum, [reason].into_iter().chain(voters::lost_majority(rows)).collect()),
-    };
-    reasons.extend(reported_faults(rows));
-    if reasons.is_empty() {
-        return Verdict { health: Health::Healthy, reason: "All servers online with single leader".to_string() };
-    }
-    Verdict { health, reason: reasons.join("; ") }
+    Assessment::of(rows, |_| None).verdict
 }
 
-fn is_offline(rows: &[ServerRow], id: &str) -> bool {
-    rows.iter().any(|row| row.name == id && row.answer.is_none() && !is_unreachable(rows, row))
+/// A verdict with the evidence for it.
+pub(super) struct Assessment {
+    pub verdict: Verdict,
+    /// The critical problems come first, and the notes last.
+    pub problems: Vec<Problem>,
+    pub quorum: QuorumStatus,
+    pub tolerated_failures: usize,
+}
+
+impl Assessment {
+    /// `rejection` returns why a server that runs did not report its status, if that is known.
+    pub fn of(rows: &[ServerRow], rejection: impl Fn(&ServerRow) -> Option<String>) -> Assessment {
+        if online(rows).next().is_none() {
+            let verdict = Verdict { health: Health::Unknown, reason: "No server answers".to_string() };
+            return Assessment {
+                verdict,
+                problems: Vec::new(),
+                quorum: QuorumStatus::default(),
+                tolerated_failures: 0,
+            };
+        }
+        let found = majority_leader(rows);
+        let leader = found.as_ref().ok().copied();
+        let (quorum, mut list) = (voters::quorum(rows, leader), ProblemList::new(rows));
+        match found {
+            Ok(leader) => {
+                list.problems.extend(quorum.outage());
+                list.add_absent(rejection);
+                list.add_disagreements(leader);
+                list.add_roles();
+                list.add_cluster_wide();
+            }
+            Err(cause) => list.problems.push(no_leader(rows, cause)),
+        }
+        list.problems.extend(problems::reported(rows));
+        list.add_conditions(&quorum, leader.is_some());
+        let mut problems = list.problems;
+        problems.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
+        let health = match problems.first().map(|problem| problem.severity) {
+            _ if leader.is_none() || !quorum.can_commit() => Health::NoQuorum,
+            Some(Severity::Critical) => Health::Critical,
+            Some(Severity::Warning) => Health::Degraded,
+            Some(Severity::Note) | None => Health::Healthy,
+        };
+        let causes: Vec<_> =
+            problems.iter().filter(|it| it.severity > Severity::Note).map(|it| &it.cause[..]).collect();
+        let reason =
+            if causes.is_empty() { "All servers online with single leader".to_string() } else { causes.join("; ") };
+        let tolerated_failures = leader.map_or(0, |_| quorum.tolerated_failures(problems::missing_links(rows)));
+        Assessment { verdict: Verdict { health, reason }, problems, quorum, tolerated_failures }
+    }
+}
+
+fn no_leader(rows: &[ServerRow], cause: String) -> Problem {
+    let offline: Vec<_> = rows.iter().filter(|row| is_offline(rows, &row.name)).filter_map(ServerRow::id).collect();
+    let (cause, remedy) = match voters::lost_majority(rows) {
+        Some(lost) => (format!("{cause}; {lost}"), "restore the cluster; see docs/recovery.md".to_string()),
+        None if offline.is_empty() => (cause, ELECTION_REMEDY.to_string()),
+        None => (cause, format!("start {}, or check the network", names(&offline, ", "))),
+    };
+    Problem::new("no_leader", Severity::Critical, offline, cause, remedy)
 }
 
 /// Returns the leader of a majority, or the reason why there is none.
-fn majority_leader(rows: &[ServerRow], online: &[&StatusRow]) -> Result<ServerId, String> {
+fn majority_leader(rows: &[ServerRow]) -> Result<ServerId, String> {
     let voters = || rows.iter().filter(|row| is_voter(rows, &row.name));
     let (all, majority) = (voters().count(), voters::majority(voters().count()));
     let unreachable = voters().filter(|row| is_unreachable(rows, row)).count();
@@ -128,11 +169,11 @@ fn majority_leader(rows: &[ServerRow], online: &[&StatusRow]) -> Result<ServerId
         return Err(format!("Only {running} of {all} {servers} online, {majority} are needed"));
     }
     let mut followers: BTreeMap<ServerId, usize> = BTreeMap::new();
-    for (id, leader) in online.iter().filter_map(|row| Some((row.id, row.leader?))) {
+    for (id, leader) in online(rows).filter_map(|row| Some((row.id, row.leader?))) {
         *followers.entry(leader).or_default() += usize::from(is_voter(rows, id.as_str()));
     }
     // A leader steps down without a majority, so a server that serves clients vouches for the unreachable ones.
-    let is_serving = |leader: ServerId| online.iter().any(|row| row.serves && row.leader == Some(leader));
+    let is_serving = |leader: ServerId| online(rows).any(|row| row.serves && row.leader == Some(leader));
     let has_majority = |&(&leader, &n): &(&ServerId, &usize)| {
         n >= majority || (n + unreachable >= majority && is_serving(leader) && !is_offline(rows, leader.as_str()))
     };
@@ -143,108 +184,11 @@ fn majority_leader(rows: &[ServerRow], online: &[&StatusRow]) -> Result<ServerId
     }
 }
 
-/// Returns the missing links that the servers report, except those of offline servers.
-pub(super) fn missing_links(rows: &[ServerRow]) -> BTreeSet<(ServerId, ServerId)> {
-    let reported = rows.iter().filter_map(|row| row.answer.as_ref()).flat_map(|status| &status.health.missing_links);
-    reported
-        .filter(|(one, other)| !is_offline(rows, one.as_str()) && !is_offline(rows, other.as_str()))
-        .copied()
-        .collect()
-}
-
-/// Lists the problems that the servers report themselves, which matter with or without a quorum.
-pub(super) fn reported_faults(rows: &[ServerRow]) -> Vec<String> {
-    let online = || rows.iter().filter_map(|row| row.answer.as_ref());
-    let mut certificates: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-    for row in online() {
-        for problem in row.health.certificate.iter().flat_map(|certificate| certificate.problems()) {
-            certificates.entry(problem).or_default().push(row.id.as_str());
-        }
-    }
-    let certificates =
-        certificates.iter().map(|(problem, ids)| format!("the certificate of {} {problem}", ids.join(", ")));
-    let lost = online().filter(|row| row.health.has_lost_data);
-    let lost = lost.map(|row| format!("the data files of {} were deleted or replaced", row.id));
-    let config = super::config_issues::faults(rows);
-    let links = missing_links(rows);
-    let faults = lost.chain(links.iter().map(describe_missing_link)).chain(certificates).chain(config);
-    let problems = online().flat_map(|row| &row.health.problems).filter(|it| it.severity > Severity::Note);
-    faults.chain(super::files::faults(rows)).chain(problems.map(|it| it.cause.clone())).collect()
-}
-
-/// Lists the problems of a cluster whose majority follows `leader`.
-fn faults(rows: &[ServerRow], online: &[&StatusRow], leader: ServerId) -> Vec<String> {
-    let mut faults = Vec::new();
-    let mut fault = |servers: Vec<String>, singular: &str, plural: &str| match servers.as_slice() {
-        [] => {}
-        [one] => faults.push(format!("{one} {singular}")),
-        more => faults.push(format!("{} {plural}", more.join(", "))),
-    };
-    let names = |select: &dyn Fn(&StatusRow) -> bool| -> Vec<String> {
-        let selected = online.iter().filter(|row| select(row));
-        selected.map(|row| row.id.to_string()).collect()
-    };
-
-    let offline = rows.iter().filter(|row| is_offline(rows, &row.name));
-    fault(offline.map(|row| row.name.clone()).collect(), "is offline", "are offline");
-    let unreachable = rows.iter().filter(|row| is_unreachable(rows, row)).map(|row| row.name.clone());
-    fault(unreachable.collect(), "is running but unreachable from here", "are running but unreachable from here");
-
-    let leading = names(&|row| row.role == Role::Leader);
-    if leading.len() > 1 {
-        fault(vec![leading.join(" and ")], "both say that they lead", "");
-    }
-    fault(names(&|row| row.leader.is_none()), "knows no leader", "know no leader");
-    let other = names(&|row| row.leader.is_some_and(|other| other != leader));
-    fault(other, &format!("doesn't follow {leader}"), &format!("don't follow {leader}"));
-
-    let leader_status = online.iter().find(|row| row.id == leader);
-    if let Some(leader_status) = leader_status {
-        if leader_status.role != Role::Leader {
-            fault(vec![leader.to_string()], "doesn't say that it leads", "");
-        }
-        let in_other_term = names(&|row| row.leader == Some(leader) && row.term != leader_status.term);
-        fault(
-            in_other_term,
-            &format!("is in another term than {leader}"),
-            &format!("are in another term than {leader}"),
-        );
-        for row in online {
-            let behind = leader_status.last_log.saturating_sub(row.last_log);
-            if behind > LAG_MAX {
-                let singular = format!("is {behind} entries behind");
-                fault(vec![row.id.to_string()], &singular, "");
-            }
-        }
-    }
-    fault(names(&|row| row.repairing), "is repairing", "are repairing");
-    fault(names(&|row| row.role == Role::Learner && is_voter(rows, row.id.as_str())), "doesn't vote", "don't vote");
-    let with_role = |role| names(&|row| role_of(rows, row.id.as_str()) == role);
-    fault(
-        with_role(MemberRole::Learner),
-        "is a learner and does not vote yet (see `syncnetctl member list`)",
-        "are learners and do not vote yet (see `syncnetctl member list`)",
-    );
-    fault(with_role(MemberRole::Leaving), "is being removed", "are being removed");
-    faults.extend(auth_disagreement(online));
-    faults.extend(online.iter().any(|row| row.has_untracked_alerts).then(|| UNTRACKED_ALERTS.to_string()));
-    faults
-}
-
-/// Lists the servers' `auth` settings if they differ.
-fn auth_disagreement(online: &[&StatusRow]) -> Option<String> {
-    let settings = || online.iter().filter_map(|row| Some((row.id, row.configured_auth?)));
-    let strictest = settings().map(|(_, auth)| auth).max()?;
-    settings().any(|(_, auth)| auth != strictest).then(|| {
-        let listed: Vec<String> = settings().map(|(id, auth)| format!("{id}: {}", auth.name())).collect();
-        format!("auth differs between servers ({}), the strictest applies", listed.join(", "))
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::ServerAddress;
+    use crate::cli::status::problems::UNTRACKED_ALERTS;
+    use crate::model::{Condition, MemberHealth, MemberRole, Role, ServerAddress, StatusRow};
     use crate::types::FeatureLevel;
 
     fn id(n: usize) -> ServerId {
@@ -465,6 +409,49 @@ mod tests {
         // A cluster that is still forming has lost nothing.
         (1..=2).for_each(|n| change(&mut rows, n, |row| row.last_log = 1));
         expect(&rows, Health::NoQuorum, "No server knows a leader");
+    }
+
+    /// Returns servers that all report these conditions.
+    fn cluster_in(conditions: &[Condition]) -> Vec<ServerRow> {
+        let member = |(n, &condition)| MemberHealth { id: id(n), is_voter: true, condition };
+        let (quorum, mut rows) = (QuorumStatus::of((1..).zip(conditions).map(member)), cluster(conditions.len()));
+        (1..=conditions.len()).for_each(|n| change(&mut rows, n, |row| row.health.quorum = Some(quorum.clone())));
+        rows
+    }
+
+    #[test]
+    fn a_member_in_any_condition_but_working_does_not_count() {
+        for condition in (1..8).map(Condition::from) {
+            let one = Assessment::of(&cluster_in(&[condition, Condition::Working, Condition::Working]), |_| None);
+            assert_eq!((one.verdict.health, one.tolerated_failures), (Health::Degraded, 0), "{condition:?}");
+            assert_eq!((&one.problems[0].code[..], &one.problems[0].servers[..]), (condition.name(), &[id(1)][..]));
+            assert_eq!(evaluate(&cluster_in(&[condition, condition, Condition::Working])).health, Health::NoQuorum);
+        }
+    }
+
+    #[test]
+    fn a_fault_without_a_known_cause_is_not_healthy() {
+        let mut rows = cluster_in(&[Condition::Working; 3]);
+        change(&mut rows, 1, |row| row.serves = false);
+        expect(&rows, Health::Degraded, "server1 cannot serve clients");
+        change(&mut rows, 3, |row| row.health.quorum.as_mut().unwrap().is_commit_stalled = true);
+        expect(&rows, Health::NoQuorum, "the leader commits no writes");
+    }
+
+    #[test]
+    fn load_is_no_problem_while_the_leader_sees_progress() {
+        let mut rows = cluster_in(&[Condition::Working; 3]);
+        change(&mut rows, 1, |row| (row.last_log, row.serves, row.health.has_served_recently) = (10, false, true));
+        assert_eq!(evaluate(&rows).health, Health::Healthy);
+    }
+
+    #[test]
+    fn mixed_releases_are_healthy_but_a_pending_feature_level_is_not() {
+        let mut rows = cluster(2);
+        change(&mut rows, 1, |row| row.supports = FeatureLevel(8));
+        assert_eq!(evaluate(&rows).health, Health::Healthy);
+        change(&mut rows, 2, |row| (row.level, row.supports) = (FeatureLevel(8), FeatureLevel(8)));
+        expect(&rows, Health::Degraded, "server1 has not raised its feature level yet");
     }
 
     #[test]

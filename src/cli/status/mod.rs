@@ -10,6 +10,8 @@ mod files;
 pub mod health;
 mod homes;
 pub mod members;
+mod outsiders;
+mod problems;
 pub mod query;
 pub mod ready;
 pub mod report;

@@ -235,6 +235,16 @@ mod tests {
     }
 
     #[test]
+    fn a_server_that_responds_but_is_no_member_is_reported() {
+        let ((one, a), (two, b)) = (listener(), listener());
+        let all = addresses(&[&a, &b]);
+        serve(one, status_at("x", 1, &all[..1], 9));
+        serve(two, status("x", 2, &all));
+        let verdict = survey(&[a, b.clone()], TIMEOUT, &StatusClient::guest(TlsConnector::off())).verdict();
+        assert!(verdict.reason.ends_with(&format!("server2 at {b} is not a member")), "{verdict}");
+    }
+
+    #[test]
     fn server_with_two_addresses_is_counted_once() {
         let ((one, a), (retry, alias)) = (listener(), listener());
         let servers = addresses(&[&a]);
@@ -245,13 +255,18 @@ mod tests {
     }
 
     #[test]
-    fn server_of_another_cluster_counts_as_offline() {
+    fn server_of_another_cluster_is_reported_and_does_not_count() {
         let ((one, a), (two, b)) = (listener(), listener());
         let servers = addresses(&[&a, &b]);
         serve(two, status("y", 2, &servers));
         serve(one, status("x", 1, &servers));
         let survey = survey(&[a], TIMEOUT, &StatusClient::guest(TlsConnector::off()));
         assert_eq!(survey.rows.iter().filter(|row| row.answer.is_some()).count(), 1);
+        assert!(
+            survey.verdict().reason.contains(&format!(" and cluster y (server2 at {b})")),
+            "{:?}",
+            survey.verdict()
+        );
     }
 
     #[test]

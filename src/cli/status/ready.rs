@@ -8,7 +8,7 @@ use crate::cli::commands::render::sanitize;
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Operator;
 use crate::config;
-use crate::model::KeySecret;
+use crate::model::{KeySecret, StatusRow};
 use crate::types::Span;
 
 /// Queries this machine's server, and returns a line that says that it is ready.
@@ -30,9 +30,18 @@ pub fn check(config: Option<&Path>, server_id: Option<&str>, timeout: Span) -> R
     let reason = match query_status(&address, timeout, &client.map_err(|error| error.0)?) {
         Ok(status) if status.row.id != id => format!("{address} belongs to {}", status.row.id),
         Ok(status) if status.row.serves => return Ok(format!("{id} is ready")),
-        Ok(status) if status.row.leader.is_none() => "it knows no leader".to_string(),
-        Ok(_) => "it is catching up".to_string(),
+        Ok(status) => unready_reason(&status.row),
         Err(error) => format!("{address}: {error}"),
     };
     Err(sanitize(&format!("{id} is not ready: {reason}")))
+}
+
+fn unready_reason(row: &StatusRow) -> String {
+    let quorum = row.health.quorum.as_ref();
+    let own = quorum.and_then(|quorum| quorum.member(row.id)).filter(|own| !own.condition.is_routine());
+    match (own.and_then(|own| own.problem()), quorum.and_then(|quorum| quorum.outage())) {
+        (None, _) if row.leader.is_none() => "it knows no leader".to_string(),
+        (Some(problem), _) | (None, Some(problem)) => problem.cause,
+        (None, None) => "it is catching up".to_string(),
+    }
 }

@@ -4,14 +4,17 @@ use serde::Serialize;
 
 use super::config_issues;
 use super::files::{self, JsonCopies, JsonFiles};
-use super::health::{Health, ServerRow, Verdict, missing_links, reported_faults};
+use super::health::{Assessment, Health, ServerRow, Verdict};
 use super::homes;
+use super::problems::{self, missing_links};
 use super::query::Survey;
 use super::rows::is_unreachable;
 use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
-use crate::model::{CertificateValidity, ClusterEvent, HomesJson, MemberRole, Role, StatusRow};
+use crate::model::{
+    CertificateValidity, ClusterEvent, HomesJson, MemberRole, Problem, QuorumJson, Role, Severity, StatusRow,
+};
 use crate::types::{FeatureLevel, ServerId};
 
 /// Number of events shown below the table, chosen to fit a 24-line screen.
@@ -75,6 +78,11 @@ impl ClusterReport {
                 text.push('\n');
             }
         }
+        let Assessment { problems, quorum, tolerated_failures, .. } = self.survey.assessment();
+        // These precede the summary, because scripts look for the verdict at the end.
+        for (remedy, causes) in by_remedy(&problems) {
+            text += &format!("\nProblem: {}\nRemedy: {}\n", sanitize(&causes.join("; ")), sanitize(remedy));
+        }
         let online = rows.iter().filter(|row| row.answer.is_some()).count();
         let (all, leaders) = (rows.len(), self.leaders());
         text += &format!("\nSummary: {online}/{all} servers online, {leaders} leader(s)");
@@ -82,23 +90,30 @@ impl ClusterReport {
             0 => {}
             unreachable => text += &format!(", {unreachable} unreachable from here"),
         }
-        let roles = voters::roles(rows);
-        if roles.iter().any(|(_, role)| *role != MemberRole::Voter) {
-            text += &format!("\nMembers: {}", voters::describe_voters(roles.iter().copied()));
+        // The summary says enough if all servers vote, and those that are online count.
+        let running = rows.iter().filter(|row| self.survey.state_of(row) != "offline").count();
+        if online > 0 && (quorum.voters() < all || tolerated_failures + quorum.needed() < running) {
+            let roles = quorum.members.iter().map(|member| (member.id, voters::role_of(rows, member.id.as_str())));
+            text += &format!("\nMembers: {}", voters::describe_voters(roles, tolerated_failures));
         }
         text.extend(files::summary(rows).map(|line| format!("\n{line}")));
         text.extend(homes::summary(rows).iter().map(|(label, line)| format!("\n{label}: {line}")));
         text += &format!("\n{}\n", sanitize(&self.verdict.to_string()));
-        text.extend(files::advice(rows).iter().map(|advice| format!("{advice}\n")));
         if let Some(advice) = self.outage_advice() {
             text += &format!("If the offline servers are lost for good, {advice}\n");
         }
-        text.extend(config_issues::notes(rows).iter().map(|note| format!("Note: {}\n", sanitize(note))));
+        text.extend(self.notes(&problems).iter().map(|note| format!("Note: {}\n", sanitize(note))));
         if let Some(upgrade) = self.upgrade() {
             text += &upgrade;
             text.push('\n');
         }
         text
+    }
+
+    /// Lists what an operator should know, although it leaves the cluster healthy.
+    fn notes(&self, problems: &[Problem]) -> Vec<String> {
+        let notes = problems.iter().filter(|it| it.severity == Severity::Note);
+        notes.map(|it| format!("{}: {}", it.cause, it.remedy)).chain(config_issues::notes(&self.survey.rows)).collect()
     }
 
     /// Returns the way back from an outage that offline servers cause, unless the verdict already has it.
@@ -166,23 +181,28 @@ impl ClusterReport {
             text += &line(&format!("{address}: {error}"));
             text.push('\n');
         }
-        text.extend(files::advice(rows).iter().map(|advice| line(advice) + "\n"));
-        text.extend(config_issues::notes(rows).iter().map(|note| line(note) + "\n"));
+        let problems = self.survey.assessment().problems;
+        text.extend(by_remedy(&problems).iter().map(|(remedy, _)| format!("Remedy: {}\n", line(remedy))));
+        text.extend(self.notes(&problems).iter().map(|note| line(note) + "\n"));
         text
     }
 
     /// Formats one JSON object without a trailing newline.
     #[must_use]
     pub fn json(&self) -> String {
+        let Assessment { problems, quorum, tolerated_failures, .. } = self.survey.assessment();
+        let reported = problems::reported(&self.survey.rows).into_iter();
         let report = JsonReport {
             cluster: self.survey.cluster.as_deref(),
             health: self.verdict.health.name(),
             servers: self.survey.rows.iter().map(|row| JsonRow::new(&self.survey, row)).collect(),
-            warnings: reported_faults(&self.survey.rows),
-            notes: config_issues::notes(&self.survey.rows),
+            warnings: reported.filter(|it| it.severity > Severity::Note).map(|it| it.cause).collect(),
+            notes: self.notes(&problems),
             missing_links: missing_links(&self.survey.rows).into_iter().collect(),
             files: JsonFiles::new(&self.survey.rows),
             homes: homes::latest(&self.survey.rows).map(HomesJson::of),
+            quorum: (quorum.voters() > 0).then(|| QuorumJson::new(&quorum, tolerated_failures)),
+            problems,
         };
         // Serializing strings and numbers cannot fail.
         serde_json::to_string(&report).unwrap_or_default()
@@ -251,6 +271,18 @@ impl ClusterReport {
     }
 }
 
+/// Groups the causes of the problems by their remedy. Notes are left out.
+fn by_remedy(problems: &[Problem]) -> Vec<(&str, Vec<&str>)> {
+    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
+    for Problem { cause, remedy, .. } in problems.iter().filter(|it| it.severity > Severity::Note) {
+        match groups.iter_mut().find(|(known, _)| known == remedy) {
+            Some((_, causes)) => causes.push(cause),
+            None => groups.push((remedy, vec![cause])),
+        }
+    }
+    groups
+}
+
 /// Formats recent cluster events, newest first, for display below the table.
 #[must_use]
 pub fn format_events(events: &[ClusterEvent]) -> String {
@@ -299,6 +331,10 @@ struct JsonReport<'a> {
     files: Option<JsonFiles<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     homes: Option<HomesJson<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    quorum: Option<QuorumJson>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    problems: Vec<Problem>,
 }
 
 /// For an offline server, all fields except the ID, status, ring position and address are `null`.
@@ -429,6 +465,9 @@ server1  offline  -        -       -        -         8000/8020
 server2  online   server3  41s     1        15        8001/8021
 server3  online   server3  41s     2        15        8002/8022
 
+Problem: server1 is offline
+Remedy: start server1, or check the network
+
 Summary: 2/3 servers online, 1 leader(s)
 DEGRADED - server1 is offline
 ";
@@ -443,7 +482,8 @@ DEGRADED - server1 is offline
     fn check_puts_everything_an_alert_needs_on_the_first_line() {
         assert_eq!(
             report([true, true, false], 1, 3).check(),
-            "SYNCNET WARNING - server3 is offline | servers=2;;;0;3 clients=1 messages=15c\n"
+            "SYNCNET WARNING - server3 is offline | servers=2;;;0;3 clients=1 messages=15c\n\
+             Remedy: start server3, or check the network\n"
         );
         let failures = vec![("127.0.0.1:8000".to_string(), QueryError::Refused("a | b".to_string()))];
         let silent = Survey { cluster: None, rows: vec![ServerRow::unknown("127.0.0.1:8000")], failures };

@@ -47,6 +47,18 @@ impl ServerRow {
             reached_at: None,
         }
     }
+
+    pub(super) fn id(&self) -> Option<ServerId> {
+        ServerId::new(&self.name)
+    }
+}
+
+pub(super) fn online(rows: &[ServerRow]) -> impl Iterator<Item = &StatusRow> {
+    rows.iter().filter_map(|row| row.answer.as_ref())
+}
+
+pub(super) fn is_offline(rows: &[ServerRow], id: &str) -> bool {
+    rows.iter().any(|row| row.name == id && row.answer.is_none() && !is_unreachable(rows, row))
 }
 
 /// Returns whether a server did not respond although another server reports that it is running.
@@ -79,4 +91,8 @@ impl Survey {
         let leader = self.online().map(|(row, _)| row).max_by_key(|row| (row.term, row.leader))?.leader?;
         self.rows.iter().any(|row| row.name == leader.as_str() && is_unreachable(&self.rows, row)).then_some(leader)
     }
+}
+
+pub(super) fn names(ids: &[ServerId], separator: &str) -> String {
+    ids.iter().map(ServerId::as_str).collect::<Vec<_>>().join(separator)
 }

@@ -1,7 +1,7 @@
 //! Which servers count toward the quorum, according to their status, and how to recover if too few are left. Does no I/O.
 
-use super::rows::ServerRow;
-use crate::model::{MemberRole, Role, StatusRow};
+use super::rows::{ServerRow, is_offline, online};
+use crate::model::{Condition, MemberHealth, MemberRole, QuorumStatus, Role, StatusRow};
 use crate::types::ServerId;
 
 pub(super) fn majority(voters: usize) -> usize {
@@ -22,11 +22,31 @@ pub(super) fn is_voter(rows: &[ServerRow], id: &str) -> bool {
     role_of(rows, id) == MemberRole::Voter
 }
 
+/// Returns the members as `leader` sees them. Each server knows best about its own storage, and the status of one that
+/// is too old to report conditions must speak for itself.
+pub(super) fn quorum(rows: &[ServerRow], leader: Option<ServerId>) -> QuorumStatus {
+    let informed = online(rows).filter(|row| leader.is_some() && row.leader == leader && row.health.quorum.is_some());
+    let best = informed.max_by_key(|row| (row.term, Some(row.id) == leader, row.serves, row.applied));
+    let reported = best.and_then(|row| row.health.quorum.clone()).unwrap_or_default();
+    let member = |row: &ServerRow| {
+        let id = row.id()?;
+        let own = row.answer.as_ref().and_then(|status| Some(status.health.quorum.as_ref()?.member(id)?.condition));
+        let condition = match (own, reported.member(id)) {
+            _ if is_offline(rows, &row.name) => Condition::Disconnected,
+            (Some(own @ (Condition::DiskFull | Condition::DiskStalled | Condition::Corrupt)), _) => own,
+            (_, Some(member)) => member.condition,
+            _ if row.answer.as_ref().is_some_and(|status| has_lost_its_data(rows, status)) => Condition::NotAdmitted,
+            _ => Condition::Working,
+        };
+        Some(MemberHealth { id, is_voter: is_voter(rows, &row.name), condition })
+    };
+    QuorumStatus { members: rows.iter().filter_map(member).collect(), ..reported }
+}
+
 /// Returns a line that says how many failures the voters tolerate, and names the other members.
-pub(super) fn describe_voters(members: impl Iterator<Item = (ServerId, MemberRole)> + Clone) -> String {
+pub(super) fn describe_voters(members: impl Iterator<Item = (ServerId, MemberRole)> + Clone, spare: usize) -> String {
     let voters = members.clone().filter(|(_, role)| *role == MemberRole::Voter).count();
     let (quorum, plural) = (majority(voters), |n| if n == 1 { "" } else { "s" });
-    let spare = voters.saturating_sub(quorum);
     let mut text =
         format!("{voters} voter{} (quorum {quorum}, tolerates {spare} failure{})", plural(voters), plural(spare));
     for role in [MemberRole::Replica, MemberRole::Learner, MemberRole::Leaving] {

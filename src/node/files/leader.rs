@@ -12,7 +12,7 @@ use crate::node::view::View;
 use crate::types::{DirectoryId, FeatureLevel, LogIndex};
 
 impl FileService {
-    /// Proposes a membership change, unless it must wait for copies of files.
+    /// Proposes a membership change, unless it would cost the quorum or must wait for copies of files.
     pub fn change_members(
         &mut self,
         cx: &mut Context<'_>,
@@ -20,10 +20,11 @@ impl FileService {
         change: &MemberChange,
         author: &str,
     ) -> Result<Option<LogIndex>, ChangeError> {
-        let (now, is_known) = (cx.now, knows_durable_files(cx));
+        let (now, is_known, quorum) = (cx.now, knows_durable_files(cx), cx.quorum.clone());
         let (cluster, state) = cx.consensus();
         let mut gate = FileGate::new(state, is_known);
-        let check = |cluster: &Cluster, next: &Membership| gate.check(cluster, next);
+        let check =
+            |cluster: &Cluster, next: &Membership| quorum.check_change(next).and_then(|()| gate.check(cluster, next));
         let result = cluster.change_members_if(now, base, (change, author), check);
         let unreachable = gate.unreachable;
         self.log_gate(cx, unreachable, &result);

@@ -35,6 +35,7 @@ struct ClusterView {
     peers: Vec<PeerStatus>,
     /// The members that do not count toward the quorum.
     non_voters: Vec<ServerId>,
+    not_counting: Vec<ServerId>,
     /// The voters once the log is committed, or `None` if the log has no entry from the current leader yet.
     upcoming_voters: Option<Vec<ServerId>>,
     /// Whether the previous leader has just transferred leadership.
@@ -116,7 +117,7 @@ enum ClusterEventKind {
         was_home: bool,
         /// The new leader, and how long the cluster was without a leader.
         successor: Option<(ServerId, Span)>,
-        /// The number of reachable servers minus the size of a majority. Negative if the quorum is lost.
+        /// The number of voters that count, minus the size of a majority. Negative if the quorum is lost.
         spare_servers: i64,
     },
     Recovered {
@@ -164,7 +165,8 @@ impl HistoryRecorder {
         self.forget_removed(now, view);
         let servers = view.peers.iter().map(|peer| (peer.server, peer.is_here)).chain([(view.me, true)]);
         let voters = servers.filter(|(server, _)| !view.non_voters.contains(server));
-        let reachable = voters.clone().filter(|(_, is_here)| *is_here).count() as i64;
+        let reachable =
+            voters.clone().filter(|(id, is_here)| *is_here && !view.not_counting.contains(id)).count() as i64;
         let spare_servers = reachable - voters.count() as i64 / 2 - 1;
         for peer in &view.peers {
             self.observe_peer(now, view, peer, spare_servers);
@@ -398,6 +400,7 @@ impl HistoryRecorder {
             commit: cx.cluster.commit(),
             peers: cx.cluster.peer_statuses().filter(|peer| cx.config.server(peer.server).is_some()).collect(),
             non_voters,
+            not_counting: cx.quorum.members.iter().filter(|it| !it.counts()).map(|it| it.id).collect(),
             upcoming_voters: cx.cluster.upcoming_voters(),
             was_transferred: cx.cluster.had_recent_transfer(),
             ring: cx.config.servers.iter().map(|server| (server.id, server.ring)).collect(),

@@ -53,6 +53,7 @@ impl ObservedCluster {
             commit: LogIndex(self.commit),
             peers: vec![peer_status(0), peer_status(1)],
             non_voters: Vec::new(),
+            not_counting: Vec::new(),
             upcoming_voters: self.upcoming_voters.as_ref().map(|voters| voters.iter().copied().map(id).collect()),
             was_transferred: self.was_transferred,
             ring: (1..=3).map(|n| (id(n), RingPosition(n))).collect(),

@@ -38,7 +38,7 @@ fn the_first_change_records_the_leaders_values_and_not_those_of_the_server_that_
     reload(&mut pair.0[0], |file| file.log.retention = Retention::Age(Span::from_ms(60_000)));
     pair.run(100);
     for server in &pair.0 {
-        let issues = server.node.status_row(ANN).health.warnings();
+        let issues = server.node.status_row(ANN).warnings();
         assert_eq!(issues, ["log.retention differs between servers (server1: 1m, server2: forever)"]);
     }
     connect_operator(&mut pair.0[0]);
@@ -48,7 +48,7 @@ fn the_first_change_records_the_leaders_values_and_not_those_of_the_server_that_
     for server in &pair.0 {
         let Config { log, chat, .. } = &*server.node.view.config;
         assert_eq!((log.retention, chat.messages_per_second), (Retention::Forever, 5));
-        assert_eq!(server.node.status_row(ANN).health.warnings(), Vec::<String>::new());
+        assert_eq!(server.node.status_row(ANN).warnings(), Vec::<String>::new());
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::View;
 use crate::limits;
+use crate::model::Condition;
 use crate::types::{LogIndex, Span, Tick};
 
 /// A server stops serving clients if it has committed entries to apply but makes no progress for this long, for example
@@ -65,7 +66,7 @@ impl View {
     }
 
     pub fn is_stale(&self) -> bool {
-        let Some(limit) = self.read_limit().filter(|_| !self.is_serving()) else { return false };
+        let Some(limit) = self.read_limit().filter(|_| !self.is_current()) else { return false };
         let cut_off_ms = match self.contact.last {
             Some(last) => self.now.tick.since(last).as_ms(),
             None => self.now.tick.since(self.started).as_ms().max(self.last_command_age_ms().unwrap_or(0)),
@@ -73,9 +74,29 @@ impl View {
         cut_off_ms >= limit.as_ms()
     }
 
-    /// Returns whether this server can serve clients: it knows a leader and is applying committed entries.
+    /// Returns whether this server's state follows the cluster's: it knows a leader, and receives and applies its entries.
+    pub fn is_current(&self) -> bool {
+        let is_cut_off = matches!(self.own_condition(), Condition::Disconnected | Condition::Stalled);
+        self.cluster.leader().is_some() && self.apply_progress.is_caught_up() && !self.is_stuck() && !is_cut_off
+    }
+
+    /// Returns whether this server can serve clients: it is current, and a write through it would be acknowledged.
     pub fn is_serving(&self) -> bool {
-        self.cluster.leader().is_some() && self.apply_progress.is_caught_up() && !self.is_stuck()
+        self.is_current() && self.quorum.can_commit() && !self.own_condition().is_disk_fault()
+    }
+
+    fn own_condition(&self) -> Condition {
+        self.quorum.member(self.me).map_or(Condition::Working, |own| own.condition)
+    }
+
+    pub fn has_served_recently(&self) -> bool {
+        let is_recent = |since| since > self.started && self.now.tick.since(since) < limits::STALL_TIMEOUT;
+        self.unavailable_since.is_none_or(is_recent)
+    }
+
+    /// Returns whether it is pointless to wait for a read index. Reads and backups still work if only commits fail.
+    pub fn cannot_read_fresh(&self) -> bool {
+        self.is_quorum_lost() && !self.is_current()
     }
 
     /// Returns whether this server has been unable to serve for longer than a leader change takes.

@@ -40,11 +40,11 @@ impl View {
     /// Returns how many committed entries a server lacks, or `None` if this server does not hear from it.
     pub fn lag_of(&self, server: ServerId) -> Option<u64> {
         if server == self.me {
-            return Some(0);
+            return Some(self.cluster.commit().0.saturating_sub(self.cluster.durable().0));
         }
         let peer = self.cluster.peer_statuses().find(|peer| peer.server == server && peer.is_here)?;
         let durable = self.cluster.followers().find(|(follower, _)| *follower == server).map(|(_, durable)| durable);
-        let last = durable.max(peer.last.map(|(last, _)| last))?;
+        let last = durable.or(peer.last.map(|(last, _)| last))?;
         Some(self.cluster.commit().0.saturating_sub(last.0))
     }
 

@@ -16,6 +16,7 @@ use super::peers::Announcements;
 use crate::chat::State;
 use crate::config::{Config, Setting, SettingSet};
 use crate::consensus::Cluster;
+use crate::model::QuorumStatus;
 use crate::storage::maintenance::RetentionStatus;
 use crate::types::{LogIndex, Now, ServerId, Tick};
 
@@ -39,6 +40,8 @@ pub(super) struct View {
     pub apply_progress: ApplyProgress,
     pub auth_policy: auth_mode::AuthPolicy,
     pub contact: QuorumContact,
+    /// The condition of each member at the end of the last iteration.
+    pub quorum: QuorumStatus,
     /// The time at which this server became unable to serve clients, or `None` if it is serving.
     pub unavailable_since: Option<Tick>,
     /// The reason why this server has stopped applying entries, if it has. For example, it may be unable to decode an
@@ -65,6 +68,7 @@ impl View {
             apply_progress: ApplyProgress::default(),
             auth_policy: auth_mode::AuthPolicy::default(),
             unavailable_since: Some(now.tick),
+            quorum: QuorumStatus::default(),
             halted: None,
             stopping: false,
         }

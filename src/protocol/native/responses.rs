@@ -490,15 +490,13 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
     if out.version >= RECORDS_VERSION {
         out.field((row.level, row.supports, row.serves)).field((row.configured_auth, row.has_untracked_alerts));
         out.field(&row.health).field(&row.web_url);
-        let has_problems = !row.health.problems.is_empty();
-        if row.health.files.is_some() || row.health.homes.is_some() || has_problems {
-            out.field(&row.health.files);
-        }
-        if row.health.homes.is_some() || has_problems {
-            out.field(&row.health.homes);
-        }
-        if has_problems {
-            out.field(&row.health.problems);
+        let ServerHealth { files, homes, problems, quorum, cluster, has_served_recently, .. } = &*row.health;
+        if quorum.is_some() {
+            out.field((files, homes, problems, quorum, cluster, has_served_recently));
+        } else if homes.is_some() {
+            out.field((files, homes));
+        } else if files.is_some() {
+            out.field(files);
         }
     }
 }
@@ -526,7 +524,8 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
             _ => Default::default(),
         };
     if fields.version >= RECORDS_VERSION {
-        (health.files, health.homes, health.problems) = (fields.field()?, fields.field()?, fields.field()?);
+        (health.files, health.homes) = (fields.field()?, fields.field()?);
+        (health.problems, health.quorum, health.cluster, health.has_served_recently) = fields.field()?;
     }
     Ok(StatusRow {
         id,

@@ -223,6 +223,20 @@ fn health_follows_the_older_fields_of_a_status() {
 }
 
 #[test]
+fn problems_and_the_quorum_follow_the_fields_of_earlier_releases() {
+    use crate::model::{Problem, QuorumStatus, Severity};
+    let mut row = status();
+    row.health.problems = vec![Problem::new("a", Severity::Critical, [server().id], "b", "c")];
+    (row.health.quorum, row.health.cluster) = (Some(QuorumStatus::default()), Some(crate::types::ClusterId(7)));
+    row.health.has_served_recently = true;
+    let status = Response::Status { id: 5, row, servers: Vec::new(), cluster: "x".into() };
+    let body = body(2, &status);
+    let golden = "00 00 01 0161 02 01027331 0162 0163 01000000 0107 01 00 0178".replace(' ', "");
+    assert!(hex::encode(&body).ends_with(&golden), "{}", hex::encode(&body));
+    assert!(matches!(decode_response(2, &body), Ok(ResponseFrame::Answer(decoded)) if decoded == status));
+}
+
+#[test]
 fn files_are_the_last_field_of_a_status() {
     let files = crate::model::FileHealth {
         count: 1,

@@ -9,8 +9,8 @@ use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
 use crate::model::{
     Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, Hit, HomesJson, InboxItem,
-    InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Response, RoomEvent, RoomInfo,
-    RoomRole, UserInfo, Watched,
+    InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Problem, QuorumJson, Response,
+    RoomEvent, RoomInfo, RoomRole, UserInfo, Watched,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -108,9 +108,13 @@ enum WebSocketResponse<'a> {
         last: u64,
         commit: u64,
         uptime: u64,
-        /// Missing links and problems of the certificate, as text.
+        /// The causes of the problems, except those of servers that restart or catch up.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         warnings: Vec<String>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        problems: Vec<Problem>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        quorum: Option<QuorumJson>,
         /// Empty while the configured servers are the members, and all vote.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         members: Vec<MemberJson>,
@@ -385,6 +389,8 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
             commit: row.commit,
             uptime: row.uptime_ms,
             warnings: row.warnings(),
+            problems: row.problems(),
+            quorum: row.quorum_json(),
             homes: row.health.homes.as_ref().map(HomesJson::of),
             members: row.health.membership.roles.iter().map(|&(id, role)| MemberJson { id, role }).collect(),
         },

@@ -59,6 +59,12 @@ pub fn link_key(secret: &Secret) -> [u8; PROOF_BYTES] {
     prove(secret, &[b"syncnet link key"])
 }
 
+/// Derives a value by which linked servers compare their secrets.
+pub(crate) fn secret_fingerprint(secret: &Secret) -> [u8; 8] {
+    let proof = prove(secret, &[b"syncnet secret fingerprint"]);
+    std::array::from_fn(|at| proof[at])
+}
+
 fn label(side: LinkSide) -> &'static [u8] {
     match side {
         LinkSide::Caller => b"syncnet link caller",

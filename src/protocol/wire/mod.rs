@@ -16,6 +16,7 @@ pub mod encryption;
 pub mod entry;
 pub mod files;
 pub mod frame;
+pub(crate) mod health;
 pub mod homes;
 mod no_prealloc;
 pub mod operator;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::files::FilePeerMessage;
+use super::health::HealthMessage;
 use super::homes::HomeMessage;
 use super::{Error, append, decode, deserialize_shared_blobs, encode, frame};
 use crate::config::SettingSet;
@@ -117,6 +118,8 @@ pub enum PeerMessage {
     File(FilePeerMessage),
     /// A message about room homes.
     Home(HomeMessage),
+    /// The health of the sender. Requires version 8.
+    Health(Box<HealthMessage>),
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -158,6 +161,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::Settings(_)
             | PeerMessage::File(_)
             | PeerMessage::Home(_)
+            | PeerMessage::Health(_)
             | PeerMessage::Presence { .. } => false,
         };
         if !used_fast_path {

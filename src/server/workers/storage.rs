@@ -51,6 +51,7 @@ pub struct StorageWorkers {
     syncs: DurationHistogram,
     /// Whether a worker's channel was found disconnected.
     disconnected: bool,
+    is_disk_full: bool,
 }
 
 impl StorageWorkers {
@@ -68,6 +69,7 @@ impl StorageWorkers {
             sampled: None,
             syncs: DurationHistogram::default(),
             disconnected: false,
+            is_disk_full: false,
         }
     }
 
@@ -128,6 +130,11 @@ impl StorageWorkers {
         !self.appends.is_empty() || self.reads.is_due()
     }
 
+    /// Returns whether the log writer is waiting for space.
+    pub(crate) fn is_disk_full(&self) -> bool {
+        self.is_disk_full
+    }
+
     /// Returns the latest append that requested a sync.
     #[must_use]
     pub fn last_sync_requested(&self) -> AppendId {
@@ -145,6 +152,7 @@ impl StorageWorkers {
         loop {
             return Some(match self.workers.answers.try_recv() {
                 Ok(LogResponse::Full { what }) => {
+                    self.is_disk_full = true;
                     log::error!(
                         "{what}: this server will not acknowledge writes until disk space is freed; reads still \
                              work"
@@ -152,6 +160,7 @@ impl StorageWorkers {
                     continue;
                 }
                 Ok(LogResponse::FullNoMore) => {
+                    self.is_disk_full = false;
                     log::info!("disk space is available again; resuming writes");
                     continue;
                 }

@@ -3,7 +3,8 @@
 import { at, button, is_busy, make, shape } from "../base/dom.js";
 import { exactly } from "../base/time.js";
 import { homes_section } from "./homes.js";
-import { list, spare, warn } from "./servers.js";
+import { merge_problems, problems_section } from "./problems.js";
+import { is_fault, list, spare, warn } from "./servers.js";
 import { TIME, tracks } from "./tracks.js";
 import { Watch } from "./watch.js";
 
@@ -79,7 +80,8 @@ export class Cluster {
       return this.body.replaceChildren();
     }
     const warnings = [...new Set(said.flatMap((one) => one.status.warnings ?? []))];
-    const [title, why] = verdict(servers, this.chat.link.voters, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, behind, said.some((one) => one.status.serves), warnings.length > 0);
+    const problems = merge_problems(said.map((one) => one.status));
+    const [title, why] = verdict(servers, this.chat.link.voters, leader ?? (past.changes.findLast((/** @type {any} */ one) => one.does === "leads")?.server ?? ""), away, warnings.length ? [] : behind, said.some((one) => one.status.serves), warnings.length > 0 || problems.some(is_fault), said[0].status.quorum);
     const commit = Math.max(...said.map((one) => one.status.commit));
     const sum = (/** @type {(one: any) => number} */ of) => said.reduce((all, one) => all + of(one), 0);
     const figures = [
@@ -89,6 +91,7 @@ export class Cluster {
     this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why + warn(warnings)));
     this.body.replaceChildren(
       make("dl", { class: "figures" }, ...figures.map(([name, figure]) => make("div", {}, make("dt", {}, name), make("dd", {}, figure)))),
+      ...problems_section(problems),
       make("h2", {}, "Leadership in the last 15 minutes"), tracks(past, servers, this.chat.server, this.chat.link.roles),
       make("h2", {}, "Servers"), table(watch, servers, commit, this.chat.link.roles),
       ...homes_section(said.map((one) => one.status)),
@@ -118,16 +121,16 @@ export class Cluster {
   }
 }
 
-/** The heading, and what may still fail. @param {string[]} servers @param {string[]} voters @param {string} leader @param {string[]} away @param {string[]} behind @param {boolean} serves @param {boolean} has_warnings */
-function verdict(servers, voters, leader, away, behind, serves, has_warnings) {
-  if (!serves) return ["No quorum", "New messages can’t be saved until a majority of servers is back online. Acknowledged messages are safe."];
+/** The heading, and what may still fail. @param {string[]} servers @param {string[]} voters @param {string} leader @param {string[]} away @param {string[]} behind @param {boolean} serves @param {boolean} has_warnings @param {import("./servers.js").Quorum} [quorum] */
+function verdict(servers, voters, leader, away, behind, serves, has_warnings, quorum) {
+  if (!serves) return ["No quorum", "New messages can’t be saved until a majority of servers is online and can store them. Acknowledged messages are safe."];
   const all = servers.length;
-  const left = Math.max(0, spare(voters.length, voters.filter((id) => away.includes(id) || behind.includes(id)).length));
+  const left = quorum?.tolerated_failures ?? Math.max(0, spare(voters.length, voters.filter((id) => away.includes(id) || behind.includes(id)).length));
   const may = `The cluster can tolerate ${left ? failures(left) : "no further failures"}`;
   const stored = "Messages are being saved normally.";
   if (away.length) return [`${leader} is the leader, ${list(away)} ${away.length === 1 ? "is" : "are"} offline`, `${stored} ${may} until ${away.length === 1 ? `${away[0]} is` : "they are"} back.`];
   if (behind.length) return [`${leader} is the leader, ${list(behind)} ${behind.length === 1 ? "is" : "are"} catching up`, `${stored} ${may} now, and ${spare(voters.length, 0)} once all servers have caught up.`];
-  if (has_warnings) return [`Degraded. ${leader} is the leader`, stored];
+  if (has_warnings) return [`Degraded. ${leader} is the leader`, `${stored} ${may}.`];
   if (voters.length < all) return [`Healthy. ${leader} is the leader`, `All ${all} servers are online, and ${voters.length} of them ${voters.length === 1 ? "votes" : "vote"}. The cluster can tolerate ${left ? failures(left) : "no failure"} among the voters.`];
   if (all === 1) return [`Healthy. ${leader} is the leader`, "This is the only server, so messages can’t be saved while it is offline."];
   return [`Healthy. ${leader} is the leader`, `All ${all} servers are online. The cluster can tolerate ${failures(left)}.`];

@@ -12,14 +12,21 @@ const SLOW_ATTEMPTS = 3;
 
 /** @typedef {import("../talk/chat.js").Chat} Chat @typedef {"leads" | "follows" | "catches_up" | "silent"} Doing */
 
+/** @typedef {{voters: number, needed: number, counting: string[], tolerated_failures: number}} Quorum */
+/** @typedef {{code: string, severity: "note" | "warning" | "critical", servers: string[], cause: string, remedy: string}} Problem */
+
 export class Servers {
   /** @param {Chat} chat */
   constructor(chat) {
     this.chat = chat;
     /** @type {Map<string, Doing>} */
     this.doing = new Map();
-    /** Missing links and problems of the certificate. @type {string[]} */
+    /** The causes of the problems, except those of servers that restart or catch up. @type {string[]} */
     this.warnings = [];
+    /** Undefined if the server is too old to report it. @type {Quorum | undefined} */
+    this.quorum = undefined;
+    /** @type {Problem[]} */
+    this.problems = [];
     /** The problem that was last shown in a dialog, and that dialog's paragraph. */
     this.explained = "";
     this.explanation = make("p", { role: "alert" });
@@ -31,6 +38,8 @@ export class Servers {
     // Only what they do now: of what was before, nothing.
     const [past, status] = await Promise.all([this.chat.ask({ type: "past", since: Number.MAX_SAFE_INTEGER }), this.chat.ask({ type: "status" })]);
     this.warnings = status.warnings ?? [];
+    this.quorum = status.quorum;
+    this.problems = status.problems ?? [];
     if (past.changes) this.doing = new Map(past.changes.map((/** @type {any} */ change) => [change.server, change.does]));
     this.draw();
   }
@@ -55,12 +64,13 @@ export class Servers {
     if (!all) return has_quorum ? ["Connected.", false] : ["No quorum.", true];
     const { voters } = link;
     const voters_away = away.filter((id) => voters.includes(id)).length;
-    if (!has_quorum) return [`No quorum: ${voters.length - voters_away} of ${voters.length} ${voters.length < all ? "voters" : "servers"} online.${wait}`, true];
-    if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(spare(voters.length, voters_away))}.`, false];
+    if (!has_quorum) return [`No quorum: ${voters.length - voters_away} of ${voters.length} ${voters.length < all ? "voters" : "servers"} online.${warn(this.warnings)}${wait}`, true];
+    if (away.length) return [`Connected to ${server}. ${list(away)} ${away.length === 1 ? "is" : "are"} offline; ${may_fail(this.quorum?.tolerated_failures ?? spare(voters.length, voters_away))}.${warn(this.warnings)}`, false];
     if (!this.doing.size) return [`Connected to ${server}.`, false];
     const behind = this.with("catches_up");
-    if (behind.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
-    if (this.warnings.length) return [`Connected to ${server}.${warn(this.warnings)}`, false];
+    if (behind.length && !this.warnings.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
+    const causes = this.warnings.length ? this.warnings : this.problems.filter(is_fault).map(({ cause }) => cause);
+    if (causes.length) return [`Connected to ${server}.${warn(causes)}`, false];
     return [`Connected to ${server}. ${all === 1 ? "It is the only server." : `All ${all} servers are healthy.`}`, false];
   }
 
@@ -76,8 +86,8 @@ export class Servers {
   describe_quorum() {
     const { has_quorum, server } = this.chat;
     if (has_quorum) return "Quorum restored. Sending any queued messages.";
-    const unreachable = list(this.with("silent")) || "a majority of the servers";
-    return `${server || "The server"} can’t reach ${unreachable}. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`;
+    const unreachable = list(this.with("silent"));
+    return `${server || "The server"} ${unreachable ? `can’t reach ${unreachable}` : "has no quorum"}. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`;
   }
 
   /** @param {Doing} doing */
@@ -113,6 +123,9 @@ export class Servers {
     else this.explanation.closest("dialog")?.close();
   }
 }
+
+/** @param {Problem} problem */
+export const is_fault = ({ severity }) => severity !== "note";
 
 /** How many voters there are beside a majority. @param {number} all @param {number} away */
 export const spare = (all, away) => all - away - (Math.floor(all / 2) + 1);

@@ -64,6 +64,18 @@ fn a_certificate_that_is_not_valid_yet_is_critical() {
 }
 
 #[test]
+fn a_server_whose_certificate_is_rejected_is_not_called_unreachable() {
+    let mut cluster = Cluster::configured(Options { cluster: TLS, ..Options::default() });
+    reissue(&cluster, VALID_DAYS);
+    configure(&cluster, "= 1\nhost = \"127.0.0.1\"", "= 1\nhost = \"127.0.0.22\"");
+    cluster.launch_all();
+    await_check(&cluster, "SYNCNET WARNING - the certificate of server2 is not valid for 127.0.0.22 |");
+    let report = check(&cluster, &["--tls", "tls/ca.crt", "-s", &cluster.address("server1")]).code(1);
+    let line = report.lines()[0];
+    assert!(line.contains("server2 is running but cannot be queried") && line.contains("not valid for"), "{report:?}");
+}
+
+#[test]
 fn a_certificate_must_cover_the_address_that_clients_use() {
     let mut cluster = configured();
     configure(&cluster, "host = \"127.0.0.1\"", "host = \"127.0.0.22\"\nlisten = \"127.0.0.1\"");

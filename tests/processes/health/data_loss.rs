@@ -32,7 +32,7 @@ fn servers_without_files_do_not_acknowledge_and_say_why() {
 
 #[test]
 fn an_idle_leader_that_loses_its_log_starts_over_and_gets_the_messages_back() {
-    let cluster = Cluster::start(Options { cluster: SMALL_SEGMENTS, ..Options::default() });
+    let mut cluster = Cluster::start(Options { cluster: SMALL_SEGMENTS, ..Options::default() });
     cluster.syncnet(&["send", "ops", "before"], "").code(0);
     assert_eq!(metric(&cluster, "server3", LOST_AT), 0);
     let identity = || fs::read_to_string(cluster.path("server3/identity")).unwrap();
@@ -45,9 +45,19 @@ fn an_idle_leader_that_loses_its_log_starts_over_and_gets_the_messages_back() {
     assert!(log.contains(&format!("{FIRST_SEGMENT} was deleted or renamed while the server was running (in {data})")));
     assert!(!identity().contains(&old_directory), "a server that forgot its vote must become another voter");
     cluster.syncnet(&["send", "ops", "after"], "").code(0);
-    cluster.await_leader("server3");
+    await_recovery(&cluster, &["server3"]);
     assert_eq!(cluster.history("server3", "ops").len(), 2);
     assert!(metric(&cluster, "server3", LOST_AT) > 0);
+    cluster.stop("server3");
+    cluster.launch("server3");
+    cluster.await_leader("server3");
+}
+
+/// Waits until the past loss of files is the only problem.
+fn await_recovery(cluster: &Cluster, ids: &[&str]) {
+    let cause = |id| format!("the data files of {id} were deleted or replaced in the last hour, and it has recovered");
+    await_check(cluster, &format!("SYNCNET WARNING - {} |", ids.iter().map(cause).collect::<Vec<_>>().join("; ")))
+        .code(1);
 }
 
 /// Starts a cluster whose servers have several full segments, and a checkpoint that covers the first ones.
@@ -91,11 +101,11 @@ fn a_server_recovers_once_from_a_deleted_middle_segment_or_deleted_checkpoints()
     fs::remove_file(&files(&cluster.path("server1/log"), ".seg")[3]).unwrap();
     await_log(&cluster, "server1", "data lost: log/");
     wait_until("server1 has restarted", || cluster.log("server1").matches("data directory id").count() == 2);
-    await_check(&cluster, "SYNCNET OK").code(0);
+    await_recovery(&cluster, &["server1"]);
     fs::remove_dir_all(cluster.path("server2/checkpoint")).unwrap();
     await_log(&cluster, "server2", "data lost: checkpoint/");
     cluster.syncnet(&["send", "ops", "after"], "").code(0);
-    await_check(&cluster, "SYNCNET OK").code(0);
+    await_recovery(&cluster, &["server1", "server2"]);
     for id in ["server1", "server2"] {
         assert_eq!(cluster.history(id, "ops").len(), 111, "{id}");
         assert_eq!(cluster.log(id).matches("has stopped acknowledging").count(), 1, "{}", cluster.log(id));

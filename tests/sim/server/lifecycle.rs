@@ -105,6 +105,7 @@ impl World {
             reader: opened.reader,
             appends: VecDeque::new(),
             writing: false,
+            is_disk_full: false,
             writes: 0,
             persisted: AppendId(0),
             jobs: ReaderQueue::default(),

@@ -110,6 +110,8 @@ pub struct Process {
     pub(super) reader: LogReader<ServerDisk>,
     pub(super) appends: VecDeque<Append>,
     pub(super) writing: bool,
+    /// Whether the log writer is waiting for space.
+    pub(super) is_disk_full: bool,
     pub(super) writes: u64,
     pub(super) persisted: AppendId,
     pub(super) jobs: ReaderQueue,

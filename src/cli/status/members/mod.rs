@@ -27,12 +27,18 @@ pub fn run(
     let mut cluster = ClusterAccess { addresses: servers.to_vec(), endpoints: VecDeque::new(), timeout, client };
     let before = cluster.first_list()?;
     let Some(change) = &command.change else {
-        return Ok(if command.json { output::json(&before, None) } else { output::table(&before) });
+        let health = cluster.health(&before);
+        return Ok(if command.json { output::json(&before, &health, None) } else { output::table(&before, &health) });
     };
     change.check_ids(&before)?;
     let after = cluster.complete(change, progress)?;
     let is_changed = !change.is_complete(&before);
-    Ok(if command.json { output::json(&after, Some(is_changed)) } else { output::result(change, &after, is_changed) })
+    let health = cluster.health(&after);
+    Ok(if command.json {
+        output::json(&after, &health, Some(is_changed))
+    } else {
+        output::result(change, &after, &health, is_changed)
+    })
 }
 
 impl RequestedChange {
@@ -173,6 +179,15 @@ impl ClusterAccess<'_> {
             }
             Err(error) => Attempt::Blocked(MemberError::Unavailable(error.to_string())),
         })
+    }
+
+    /// Asks the server that provided `list` which of its members count.
+    fn health(&mut self, list: &MemberList) -> output::ListHealth {
+        let status = self.request(&Request::Status { id: REQUEST_ID }, |response| match response {
+            Response::Status { id: REQUEST_ID, row, .. } => Some(row.health),
+            _ => None,
+        });
+        output::ListHealth::new(list, *status.unwrap_or_default())
     }
 
     fn list(&mut self) -> Result<Box<MemberList>, MemberError> {

@@ -7,8 +7,40 @@ use crate::cli::args::member::RequestedChange;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::config::join_host_port;
 use crate::limits;
-use crate::model::{Member, MemberAddress, MemberList, MemberRole, MemberState};
+use crate::model::{
+    Condition, Member, MemberAddress, MemberHealth, MemberList, MemberRole, MemberState, QuorumJson, QuorumStatus,
+    ServerHealth,
+};
 use crate::types::ServerId;
+
+/// The condition of the members of a list.
+pub(super) struct ListHealth {
+    quorum: QuorumStatus,
+    tolerated_failures: usize,
+}
+
+impl ListHealth {
+    /// Combines a list with the status of its server. If that has no conditions, only the lag is known.
+    pub fn new(list: &MemberList, health: ServerHealth) -> ListHealth {
+        let reported = health.quorum.unwrap_or_default();
+        let members = rows(list).map(|(&Member { id, role, .. }, state)| {
+            let by_lag = match state.lag {
+                None => Condition::Disconnected,
+                Some(_) if is_caught_up(state) => Condition::Working,
+                Some(_) => Condition::CatchingUp,
+            };
+            let condition = reported.member(id).map_or(by_lag, |member| member.condition);
+            MemberHealth { id, is_voter: role == MemberRole::Voter, condition }
+        });
+        let quorum = QuorumStatus { members: members.collect(), ..reported };
+        let tolerated_failures = list.leader.map_or(0, |_| quorum.tolerated_failures(health.missing_links));
+        ListHealth { quorum, tolerated_failures }
+    }
+
+    fn condition(&self, id: ServerId) -> Condition {
+        self.quorum.member(id).map_or(Condition::Disconnected, |member| member.condition)
+    }
+}
 
 pub(super) fn names(ids: impl Iterator<Item = ServerId>) -> String {
     ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ")
@@ -31,12 +63,14 @@ fn is_caught_up(state: &MemberState) -> bool {
 }
 
 /// Explains what a member is doing or waiting for.
-fn note(list: &MemberList, member: &Member, state: &MemberState) -> Option<String> {
+fn note(list: &MemberList, health: &ListHealth, member: &Member, state: &MemberState) -> Option<String> {
     let voters = list.membership.voters().count();
     let ready = rows(list).filter(|(member, state)| member.role == MemberRole::Learner && is_caught_up(state)).count();
     Some(match member.role {
         _ if state.lag.is_none() => "not reachable".to_string(),
         MemberRole::Leaving => "is being removed".to_string(),
+        _ if health.condition(member.id) == Condition::CatchingUp => "catching up".to_string(),
+        _ if health.condition(member.id) != Condition::Working => health.quorum.member(member.id)?.problem()?.cause,
         _ if list.leader == Some(member.id) => "leader".to_string(),
         _ if !is_caught_up(state) => "catching up".to_string(),
         MemberRole::Learner if list.leader.is_none() => "waits for a leader".to_string(),
@@ -48,26 +82,29 @@ fn note(list: &MemberList, member: &Member, state: &MemberState) -> Option<Strin
     })
 }
 
-pub(super) fn table(list: &MemberList) -> String {
+pub(super) fn table(list: &MemberList, health: &ListHealth) -> String {
     let mut cells = vec![["Server", "Role", "Address", "Lag", "Note"].map(str::to_string)];
     cells.extend(rows(list).map(|(member, state)| {
         let lag = state.lag.map_or("-".to_string(), |lag| lag.to_string());
-        let note = note(list, member, state).unwrap_or_default();
+        let note = note(list, health, member, state).unwrap_or_default();
         [member.id.to_string(), member.role.name().to_string(), client_address(&state.address), lag, note]
     }));
-    let mut text = format!("{}\n\n{}\n", columns(&cells).0.join("\n"), summary(list));
+    let mut text = format!("{}\n\n{}\n", columns(&cells).0.join("\n"), summary(list, health));
+    if let Some(change) = &health.quorum.pending_change {
+        text += &format!("Not committed yet: {}\n", sanitize(change));
+    }
     if list.leader.is_none() {
         text += "No leader is known, so this list may be out of date.\n";
     }
     text
 }
 
-fn summary(list: &MemberList) -> String {
-    describe_voters(list.membership.members.iter().map(|member| (member.id, member.role)))
+fn summary(list: &MemberList, health: &ListHealth) -> String {
+    describe_voters(list.membership.members.iter().map(|member| (member.id, member.role)), health.tolerated_failures)
 }
 
 /// Describes a change that is complete.
-pub(super) fn result(change: &RequestedChange, list: &MemberList, is_changed: bool) -> String {
+pub(super) fn result(change: &RequestedChange, list: &MemberList, health: &ListHealth, is_changed: bool) -> String {
     let (is, was) = if is_changed { ("is now", "was") } else { ("is already", "was already") };
     let (staying, going) = change.ids();
     let staying = staying.iter().map(|&id| match (change, list.state(id)) {
@@ -75,7 +112,7 @@ pub(super) fn result(change: &RequestedChange, list: &MemberList, is_changed: bo
         _ => format!("{id} {is} a voter\n"),
     });
     let going = going.iter().map(|id| format!("{id} {was} removed, and can be switched off\n"));
-    staying.chain(going).collect::<String>() + &summary(list) + "\n"
+    staying.chain(going).collect::<String>() + &summary(list, health) + "\n"
 }
 
 #[derive(Serialize)]
@@ -86,6 +123,7 @@ struct JsonList<'a> {
     index: u64,
     leader: Option<ServerId>,
     members: Vec<JsonMember<'a>>,
+    quorum: QuorumJson,
 }
 
 #[derive(Serialize)]
@@ -97,18 +135,21 @@ struct JsonMember<'a> {
     address: &'a MemberAddress,
     lag: Option<u64>,
     note: Option<String>,
+    condition: &'static str,
 }
 
-pub(super) fn json(list: &MemberList, changed: Option<bool>) -> String {
+pub(super) fn json(list: &MemberList, health: &ListHealth, changed: Option<bool>) -> String {
     let members = rows(list).map(|(member, state)| JsonMember {
         id: member.id,
         role: member.role,
         ring_position: member.ring.0,
         address: &state.address,
         lag: state.lag,
-        note: note(list, member, state),
+        note: note(list, health, member, state),
+        condition: health.condition(member.id).name(),
     });
-    let list = JsonList { changed, index: list.index.0, leader: list.leader, members: members.collect() };
+    let quorum = QuorumJson::new(&health.quorum, health.tolerated_failures);
+    let list = JsonList { changed, index: list.index.0, leader: list.leader, members: members.collect(), quorum };
     // Serializing strings and numbers cannot fail.
     serde_json::to_string(&list).unwrap_or_default() + "\n"
 }

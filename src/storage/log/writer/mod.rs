@@ -270,6 +270,9 @@ impl<D: Disk> Log<D> {
             }
         }
         self.interrupted = None;
+        if append.sync && append.records.is_empty() {
+            self.probe_disk()?;
+        }
         self.events += append.items;
         // Do this last, so that a commit index is never recorded before the entries that it covers. When recovery finds
         // a corrupt range, it trusts the entries up to the last commit index recorded before that range.
@@ -277,6 +280,17 @@ impl<D: Disk> Log<D> {
             self.tails.entry(group).or_default().committed(commit);
         }
         self.accepted = Some(append.id);
+        Ok(())
+    }
+
+    /// Makes the next sync depend on the disk without growing the log, by rewriting the zeros of an unused block.
+    fn probe_disk(&mut self) -> io::Result<()> {
+        let offset = (self.end.0 - self.segment.base.0).next_multiple_of(BLOCK_BYTES as u64);
+        if offset + BLOCK_BYTES as u64 > self.segment.size {
+            return self.record_state(GroupId::ROOT);
+        }
+        self.file.write_at(&[0; BLOCK_BYTES], offset)?;
+        self.unsynced = true;
         Ok(())
     }
 
