@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::model::MemberAddress;
 use crate::types::{Blob, Boot, ClusterId, DirectoryId, GroupId, LogIndex, RingPosition, ServerId, Term};
 
 /// One entry of a group's log.
@@ -218,6 +219,14 @@ pub enum ClusterMessage {
     TransferChosen { group: GroupId, term: Term },
     /// Tells a server that a committed membership entry has removed it. Requires feature level 7.
     Removed { directory: DirectoryId },
+    /// Sent by a leader with a confirmed quorum to a member whose data directory has been replaced. Requires version 8.
+    Obsolete {
+        directory: DirectoryId,
+        /// The committed membership entry, which lists another directory.
+        at: LogPosition,
+        /// The member's address in that entry, if it has one.
+        address: Option<Box<MemberAddress>>,
+    },
 }
 
 /// The reason why a pre-vote was rejected.

@@ -28,9 +28,11 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 pub(crate) use crate::consensus::membership::evidence::Replication;
+pub(crate) use crate::consensus::membership::joining::{JoinPlan, JoinStage};
 pub use crate::consensus::membership::peer::PeerStatus;
 
 use crate::config::Config;
+use crate::consensus::membership::joining::JoinState;
 use crate::consensus::membership::peer::PeerState;
 use crate::consensus::membership::roster::Roster;
 use crate::consensus::message::{
@@ -139,8 +141,7 @@ pub struct Cluster {
     /// The other members, or the other configured servers until there are members, and any other connected server.
     peers: BTreeMap<ServerId, PeerState>,
     roster: Roster,
-    /// If this server was started to join a cluster, the membership entry that it was told and its index.
-    joined: Option<Arc<(LogIndex, Membership)>>,
+    join: JoinState,
     /// Whether [`ClusterOutput::Removed`] was emitted.
     is_removed: bool,
     /// Whether this data directory replaces one that was lost or quarantined.
@@ -157,10 +158,8 @@ pub struct Cluster {
     repair: Repair,
     /// When we started writing the current checkpoint chunk. `None` if no write is in progress.
     storing_since: Option<Tick>,
-    /// The data directory of the learner that this leader last sought re-election for. See `check_admission`.
+    /// The data directory of the learner that this leader last sought re-election for. See `prepare_admission`.
     reelected_for: Option<DirectoryId>,
-    /// Whether the caller makes the admissions of `check_admission`, with `admit_if`.
-    is_admission_deferred: bool,
     /// The candidate to send our vote to once the vote is durable.
     pending_vote: Option<ServerId>,
     reads: Reads,
@@ -223,6 +222,17 @@ impl Cluster {
         now: Now,
         seed: u64,
     ) -> Result<Cluster, String> {
+        Cluster::with_plan(config, identity, recovered, JoinPlan { told: joined, ..JoinPlan::default() }, now, seed)
+    }
+
+    pub(crate) fn with_plan(
+        config: Arc<Config>,
+        identity: ReplicaIdentity,
+        recovered: Recovered,
+        plan: JoinPlan,
+        now: Now,
+        seed: u64,
+    ) -> Result<Cluster, String> {
         let ReplicaIdentity { server: me, directory, boot, replaced } = identity;
         let Some(ring) = config.server(me).map(|server| server.ring) else {
             return Err(format!("{me} is not in the configuration"));
@@ -241,7 +251,7 @@ impl Cluster {
             members_digest: members::configured_digest(&config),
             peers: BTreeMap::new(),
             roster: Roster::default(),
-            joined: joined.map(Arc::new),
+            join: JoinState::new(plan, &config, now.tick),
             is_removed: false,
             replaced,
             is_quarantining: false,
@@ -253,7 +263,6 @@ impl Cluster {
             repair: Repair::default(),
             storing_since: None,
             reelected_for: None,
-            is_admission_deferred: false,
             role: RoleState::Leaderless(Leaderless::at_start(now.tick, jitter)),
             pending_vote: None,
             reads: Reads::default(),
@@ -328,6 +337,9 @@ impl Cluster {
             ClusterMessage::LogLost { term, acknowledged, .. } => self.on_log_lost(from, term, acknowledged),
             ClusterMessage::Removed { directory } if self.accepts_as_leader(from) => self.on_removed(directory),
             ClusterMessage::Removed { .. } => {}
+            ClusterMessage::Obsolete { directory, at, address } => {
+                self.on_obsolete(from, directory, at, address.as_deref())
+            }
             ClusterMessage::Form { members } => self.on_form(from, members),
             ClusterMessage::Hello { cluster, members, replaced } => self.on_hello(from, cluster, members, replaced),
         }
@@ -345,12 +357,12 @@ impl Cluster {
         self.check_transfer();
         self.check_reads();
         self.check_repair();
-        self.check_admission();
         self.report_formation();
         self.try_bootstrap();
         if self.now.tick >= self.next_heartbeat_at {
             self.next_heartbeat_at = self.now.tick.after(self.config.timing.heartbeat_interval);
             self.on_heartbeat_tick();
+            self.notify_obsolete_peers();
             self.resend_token();
         }
     }
@@ -376,6 +388,7 @@ impl Cluster {
             Some(self.next_heartbeat_at),
             by_role,
             report,
+            self.listens_until(),
             self.silence_deadline(),
             self.reads.deadline(),
             self.repair.deadline(),
@@ -477,7 +490,7 @@ impl Cluster {
     #[must_use]
     pub fn sender(&self) -> SenderIdentity {
         SenderIdentity {
-            cluster: self.cluster_id().filter(|_| self.formed() || self.joined.is_some()).unwrap_or(ClusterId(0)),
+            cluster: self.cluster_id().filter(|_| self.formed() || self.join.told.is_some()).unwrap_or(ClusterId(0)),
             members: self.members_digest,
             server: self.me,
             directory: self.directory,
@@ -537,6 +550,7 @@ fn group_of(message: &ClusterMessage) -> Option<GroupId> {
     match message {
         ClusterMessage::Ping
         | ClusterMessage::Removed { .. }
+        | ClusterMessage::Obsolete { .. }
         | ClusterMessage::Form { .. }
         | ClusterMessage::Hello { .. } => None,
         ClusterMessage::PreVote { group, .. }

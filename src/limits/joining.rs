@@ -6,10 +6,12 @@ use crate::types::tick::Span;
 /// completely different set.
 pub(crate) const UNLISTED_LINKS_MAX: usize = super::SERVERS_MAX;
 const _: () = assert!(UNLISTED_LINKS_MAX + super::SERVERS_MAX <= super::PEERS_MAX);
-/// How long a lone server with a secret and an empty data directory waits for members to dial it before it forms a
+/// How long a server with a secret and an empty data directory waits for members to dial it before it forms a
 /// cluster, unless two heartbeats take longer. It covers their longest delay between dials, and delays only the very
 /// first start.
 pub(crate) const FORMATION_LISTEN: Span = Span(super::DIAL_BACKOFF_MAX.0 * 3 / 2);
+/// How long a server of another cluster is reported after its last handshake. It covers a few missed dials.
+pub(crate) const OTHER_CLUSTER_MEMORY: Span = Span(super::DIAL_BACKOFF_MAX.0 * 5);
 /// Timeout for each step of connecting to a `--join` address.
 pub(crate) const JOIN_CONNECT_TIMEOUT: Span = Span::from_ms(3_000);
 /// Timeout for the response to a join, which has to be committed first.

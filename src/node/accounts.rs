@@ -184,7 +184,7 @@ impl AccountService {
         let validity = handlers::validate_request(&request);
         let checked = match &request {
             AccountRequest::Login { .. } | AccountRequest::Register { .. } => validity,
-            AccountRequest::Administer(AdminRequest::Add { .. }) if !has_unknown_key(cx, conn) => {
+            AccountRequest::Administer(AdminRequest::Add { .. }) if !cx.has_unknown_key(conn) => {
                 cx.authorize(conn, Permission::Administer).and(validity)
             }
             AccountRequest::RemoveKey { .. }
@@ -196,7 +196,9 @@ impl AccountService {
                 | AdminRequest::Configure { .. },
             ) if validity.is_ok() => Ok(()),
             // The key may come from a login at another server, which this server has not applied yet.
-            _ if has_unknown_key(cx, conn) && validity.is_ok() => Ok(()),
+            _ if cx.has_unknown_key(conn) && validity.is_ok() => Ok(()),
+            // The state may show an account as it was long ago.
+            _ if cx.provisional_reason().is_some() && cx.key_of(conn).is_some() && validity.is_ok() => Ok(()),
             _ => {
                 self.handle(cx, requester, request);
                 return None;
@@ -242,10 +244,6 @@ impl AccountService {
         match response {
             Ok(Some(told)) => cx.reply(requester.conn, Response::Account { id: requester.id, told }),
             Ok(None) => {}
-            // The key may have been issued while this server was without a quorum.
-            Err(ErrorCode::LoginNeeded) if !cx.is_serving() && has_unknown_key(cx, requester.conn) => {
-                cx.reject(requester.conn, requester.id, ErrorCode::Busy)
-            }
             Err(code) => reject_change(cx, requester, code),
         }
     }
@@ -393,10 +391,4 @@ fn credential_of(view: &View, conn: ConnId) -> Option<Caller> {
 fn reject_change(cx: &mut Context<'_>, AccountCaller { conn, id, ticket, .. }: AccountCaller, code: ErrorCode) {
     let text = abort_message(cx, Requester::Ticket(ticket)).unwrap_or_else(|| code.to_string());
     cx.reply(conn, Response::Refused { id, code, text });
-}
-
-/// Returns whether the connection has a key that this server knows neither as valid nor as an invalid token.
-fn has_unknown_key(view: &View, conn: ConnId) -> bool {
-    let is_invalid_token = |key| view.state.accounts().is_revoked_or_expired_token(&key, view.now.wall_ms);
-    view.principal_of(conn) == Principal::Guest && view.key_of(conn).is_some_and(|key| !is_invalid_token(key))
 }

@@ -2,15 +2,19 @@
 
 use super::peers::forget_removed;
 use super::{Effect, LogLevel, Node};
+use crate::consensus::JoinStage;
 use crate::model::AuthMode;
 use crate::protocol::wire::peer::{ANNOUNCES_AUTH, PeerMessage};
 use crate::types::{LogIndex, ServerId};
 
 impl Node {
-    /// Enforces at least `auth` until this server has caught up, including the entry at `index`. Before that, its state
-    /// shows only how open the cluster once was, and its file may not mention `auth` at all.
-    pub(crate) fn require_auth_until_caught_up(&mut self, auth: AuthMode, index: LogIndex) {
-        self.view.auth_policy.at_startup = Some((auth, index));
+    /// Enforces at least the `known` mode until this server has caught up, including the entry at that index. Before
+    /// that, its state shows only how open the cluster once was. The file of a joining server may not mention `auth` at
+    /// all, so it assumes the strictest mode if it knows none.
+    pub(super) fn require_auth_until_caught_up(&mut self, known: Option<(AuthMode, LogIndex)>) {
+        let policy = &mut self.view.auth_policy;
+        policy.is_assumed = known.is_none() && self.view.cluster.join_stage() == JoinStage::Requesting;
+        policy.at_startup = known.or(policy.is_assumed.then_some((AuthMode::Closed, LogIndex(0))));
         self.refresh_config();
     }
 
@@ -40,10 +44,14 @@ impl Node {
     /// Logs any change of the effective mode. If the mode became stricter, rechecks the open connections.
     pub(super) fn enforce_auth(&mut self) {
         if self.view.auth_policy.at_startup.is_some_and(|(_, index)| self.view.state.applied() >= index)
-            && self.view.is_serving()
+            && self.view.is_current()
         {
-            self.view.auth_policy.at_startup = None;
+            (self.view.auth_policy.at_startup, self.view.auth_policy.is_assumed) = (None, false);
             self.refresh_config();
+        }
+        // An assumed mode applies from the start, so no connection predates it.
+        if self.view.auth_policy.is_assumed {
+            return;
         }
         let auth = self.view.auth();
         let before = self.view.auth_policy.enforced.replace(auth).unwrap_or(self.view.config.chat.auth);

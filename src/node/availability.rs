@@ -11,8 +11,6 @@ use crate::limits;
 use crate::model::{ErrorCode, Response};
 use crate::types::{ConnId, Span};
 
-const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
-const EMPTY: &str = "this server has not received the cluster's data yet: use another server, or retry later";
 const STALE: &str =
     "this server has had no quorum for longer than read_without_quorum allows: use another server, or retry later";
 
@@ -20,14 +18,26 @@ impl Node {
     /// Rejects a read if this server lacks the data, is replaying its log or has been without a quorum for too long.
     /// Returns true if the read was rejected.
     pub(super) fn reject_if_stale(&mut self, conn: ConnId, id: u64) -> bool {
-        // Proxy sessions are exempt, because they look up rooms only to post messages.
-        let is_client = self.view.connections.get(conn).is_some_and(|connection| connection.codec.is_some());
-        let text = match is_client {
-            true if self.view.is_replaying() => REPLAYING,
-            true if self.view.is_stale() => STALE,
-            true if self.view.lacks_data() => EMPTY,
-            _ => return false,
+        let reason = match self.view.is_stale() {
+            true if !self.view.is_replaying() => Some(STALE),
+            _ if self.view.is_replaying() || self.view.lacks_data() => self.view.provisional_reason(),
+            _ => None,
         };
+        reason.is_some_and(|reason| self.send_elsewhere(conn, id, reason))
+    }
+
+    /// Rejects a read that is not authorized, and makes the client fail over if another server may allow it.
+    pub(super) fn deny_read(&mut self, conn: ConnId, id: u64, code: ErrorCode) {
+        if !self.view.doubt_about(conn, code).is_some_and(|reason| self.send_elsewhere(conn, id, reason)) {
+            self.reject(conn, id, code);
+        }
+    }
+
+    /// Rejects a read with `busy`. Returns false for a proxy session, which looks up rooms only to post messages.
+    fn send_elsewhere(&mut self, conn: ConnId, id: u64, text: &str) -> bool {
+        if self.view.connections.get(conn).is_none_or(|connection| connection.codec.is_none()) {
+            return false;
+        }
         self.reply(conn, Response::Refused { id, code: ErrorCode::Busy, text: text.to_string() });
         // Close the connection to make the client fail over. After a `busy` error alone, it would retry on this server.
         if self.view.is_quorum_lost() {

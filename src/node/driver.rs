@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
-use super::Node;
+use super::context::context;
 use super::fairness::{extra_weight, query_cost};
 use super::rejections::CredentialKind;
+use super::{JoinEvent, Node};
 use crate::chat::State;
 use crate::consensus::message::SenderIdentity;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
 use crate::model::{AuthMode, CertificateStatus, ClusterHistory, Operation, Request};
 use crate::protocol::http::RejectedRequest;
-use crate::types::{AccountId, ConnId, FeatureLevel, LogIndex, Origin, RoomId, ServerId, Tick};
+use crate::types::{AccountId, ConnId, FeatureLevel, LogIndex, Now, Origin, RoomId, ServerId, Tick};
 
 impl Node {
     /// Returns the next complete encoded events for a connection. The caller sends as much as it can, and then calls
@@ -98,6 +99,30 @@ impl Node {
     #[must_use]
     pub fn auth(&self) -> AuthMode {
         self.view.auth()
+    }
+
+    /// Returns why this server cannot deny access for good yet, as an error message for clients.
+    pub(crate) fn provisional_reason(&self) -> Option<&'static str> {
+        self.view.provisional_reason()
+    }
+
+    /// Returns whether plaintext may be rejected only because this server does not know the cluster's mode yet.
+    pub(crate) fn is_tls_requirement_assumed(&self) -> bool {
+        self.view.auth_policy.is_assumed && self.view.config.tls.plain != self.view.file.tls.plain
+    }
+
+    pub(crate) fn on_join_event(&mut self, now: Now, event: JoinEvent) {
+        (self.view.now, self.dirty) = (now, true);
+        match event {
+            JoinEvent::Accepted(told, auth) => {
+                let index = told.0;
+                self.view.cluster.join_accepted(now, told);
+                self.require_auth_until_caught_up(Some((auth, index)));
+            }
+            JoinEvent::Failed(reason) => self.joining.on_failure(reason),
+            JoinEvent::ClusterHeard => self.view.cluster.expect_members(),
+            JoinEvent::OtherCluster(sender) => self.joining.on_other_cluster(context!(self), sender),
+        }
     }
 
     /// Returns whether the client's network is banned.

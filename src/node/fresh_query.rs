@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::accounts::DeferredRequest;
 use crate::chat::command::{KeyId, OpenCommand};
-use crate::model::{EventMark, FileRequest, MemberChange, MessageQuery, Search, StartAt};
+use crate::model::{EventMark, FileRequest, MemberChange, MessageQuery, Request, Search, StartAt};
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId, Span};
 
 /// How long to wait before retrying a query for which no leader could be confirmed.
@@ -36,6 +36,11 @@ pub(super) enum FreshQuery {
     /// checked again.
     Open(Box<OpenCommand>),
     Identify(KeyId),
+    /// A request that waits for the connection's `Identify`.
+    AfterIdentify {
+        id: u64,
+        request: Box<Request>,
+    },
     BackupHead {
         id: u64,
     },
@@ -97,6 +102,7 @@ impl FreshQuery {
             | FreshQuery::Attach { .. }
             | FreshQuery::Open(_)
             | FreshQuery::Identify(_)
+            | FreshQuery::AfterIdentify { .. }
             | FreshQuery::BackupHead { .. }
             | FreshQuery::Account(_)
             | FreshQuery::ChangeMembers { .. } => None,

@@ -153,13 +153,16 @@ impl MemberRequests {
             self.on_change(cx, files, (cx.me, token), base, &change, &author);
         }
         self.finish_proposed_change(cx);
-        if cx.cluster.role() != ReplicaRole::Leader || cx.state.level() < FeatureLevel::MEMBERSHIP {
+        if cx.cluster.role() != ReplicaRole::Leader {
             return false;
         }
         if let Some(audit) = unaudited_membership(cx).and_then(audit_command) {
-            return cx.propose_alone(audit);
+            return cx.state.level() >= FeatureLevel::MEMBERSHIP && cx.propose_alone(audit);
         }
-        let (Ok(base), Some(change)) = (last_audited_membership(cx), cx.cluster.due_change()) else {
+        // Until the servers first change, only admissions are due, and they work at any feature level.
+        let fixed = cx.cluster.membership().filter(|(_, active)| !active.is_dynamic()).map(|(index, _)| index);
+        let (Some(base), Some(change)) = (fixed.or_else(|| last_audited_membership(cx).ok()), cx.cluster.due_change())
+        else {
             return false;
         };
         matches!(files.change_members(cx, base, &change, ""), Ok(Some(_)))
@@ -315,7 +318,7 @@ fn audit_command((entry, membership): (LogIndex, &Membership)) -> Option<LeaderC
 }
 
 /// Runs the checks that do not depend on the members. They also bound the size of a waiting request.
-fn check_member_change(change: &MemberChange) -> Result<(), ChangeError> {
+pub(super) fn check_member_change(change: &MemberChange) -> Result<(), ChangeError> {
     let checked = match change {
         MemberChange::Join { address, .. } | MemberChange::SetAddress { address, .. } => address.validate(),
         MemberChange::Promote(ids) | MemberChange::Remove(ids) if ids.len() > limits::SERVERS_MAX => {

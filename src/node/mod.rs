@@ -29,6 +29,7 @@
 //! - `files`: uploads, downloads and the copies of files.
 //! - `homes`: ordering by the home of a room, and two-phase commit.
 //! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
+//! - `joining`: what keeps a server from being a member.
 //! - `presence`: who is connected.
 
 mod accounts;
@@ -58,6 +59,7 @@ mod history;
 mod homes;
 mod inbox;
 mod interface;
+mod joining;
 mod lane;
 mod maintenance;
 mod members;
@@ -86,17 +88,18 @@ mod watchers;
 
 pub use crate::types::LogLevel;
 pub use interface::{Effect, HashJob, HashResult, Input, LogEvent, Setup};
+pub(crate) use joining::JoinEvent;
 pub(crate) use rejections::CredentialKind;
 pub use revocation::BANNED_MESSAGE;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::consensus::message::{Datagram, Record};
-use crate::consensus::{Cluster, ClusterOutput, ReplicaIdentity, ReplicaRole};
+use crate::consensus::message::{ClusterMessage, Datagram, Record};
+use crate::consensus::{Cluster, ClusterOutput, JoinPlan, ReplicaIdentity, ReplicaRole};
 use crate::limits;
-use crate::model::{Ack, ErrorCode, Membership, Response, SequencedOperation, StopAt};
-use crate::protocol::wire::peer::PeerMessage;
+use crate::model::{Ack, AuthMode, ErrorCode, Membership, Response, SequencedOperation, StopAt};
+use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
 use crate::storage::log::{EventRef, ReadRequest, ReadResponse};
 use crate::types::{ConnId, FeatureLevel, GroupId, LogIndex, Now, ServerId, Tick};
 use context::context;
@@ -131,6 +134,7 @@ pub struct Node {
     history: history::HistoryRecorder,
     homes: homes::HomeService,
     inboxes: inbox::Inboxes,
+    joining: joining::JoinMonitor,
     maintenance: maintenance::MaintenanceState,
     members: members::MemberRequests,
     presence: presence::Presence,
@@ -149,7 +153,7 @@ impl Node {
     /// # Errors
     /// Returns a description of the difference if the members in the log do not match the configuration.
     pub fn new(setup: Setup, now: Now) -> Result<Node, String> {
-        Node::start(setup, None, now)
+        Node::start(setup, JoinPlan::default(), None, now)
     }
 
     /// Creates the node of a server that joins a cluster. `joined` is the committed membership entry that lists it, with
@@ -158,14 +162,20 @@ impl Node {
     /// # Errors
     /// Fails if the recovered log belongs to another cluster.
     pub fn joining(setup: Setup, joined: (LogIndex, Membership), now: Now) -> Result<Node, String> {
-        Node::start(setup, Some(joined), now)
+        Node::start(setup, JoinPlan { told: Some(joined), ..JoinPlan::default() }, None, now)
     }
 
-    fn start(setup: Setup, joined: Option<(LogIndex, Membership)>, now: Now) -> Result<Node, String> {
+    /// `auth` is the cluster's mode as of a log index, if it is known other than from the log.
+    pub(crate) fn start(
+        setup: Setup,
+        plan: JoinPlan,
+        auth: Option<(AuthMode, LogIndex)>,
+        now: Now,
+    ) -> Result<Node, String> {
         let Setup { config, me, directory, boot, recovered, state, replaced, seed } = setup;
         let touch_at = now.tick.after(config.chat.touch_interval);
         let identity = ReplicaIdentity { server: me, directory, boot, replaced };
-        let mut cluster = Cluster::start(Arc::clone(&config), identity, recovered, joined, now, seed)?;
+        let mut cluster = Cluster::with_plan(Arc::clone(&config), identity, recovered, plan, now, seed)?;
         cluster.applied(state.applied());
         let mut node = Node {
             view: View::new(config, me, now, cluster, state),
@@ -187,6 +197,7 @@ impl Node {
             history: history::HistoryRecorder::default(),
             homes: homes::HomeService::default(),
             inboxes: inbox::Inboxes::default(),
+            joining: joining::JoinMonitor::default(),
             maintenance: maintenance::MaintenanceState::default(),
             members: members::MemberRequests::default(),
             presence: presence::Presence::default(),
@@ -198,7 +209,7 @@ impl Node {
             settings: settings::SettingsMonitor::default(),
             watchers: watchers::Watchers::default(),
         };
-        node.refresh_config();
+        node.require_auth_until_caught_up(auth);
         node.update_quorum();
         Ok(node)
     }
@@ -390,7 +401,6 @@ impl Node {
             self.output.route_commands(&self.view);
             let mut quiet = !self.output.proposer.propose_pending(&mut self.view);
             quiet &= !self.members.advance(context!(self), &mut self.files);
-            quiet &= !self.files.admit_directory(context!(self));
             quiet &= !propose_file_decision(context!(self));
             quiet &= !self.homes.propose_setup(context!(self));
             while let Some(output) = self.view.cluster.poll() {
@@ -443,6 +453,8 @@ impl Node {
 
     fn on_cluster_output(&mut self, output: ClusterOutput, records: &mut Vec<Record>, iteration: &mut Iteration) {
         match output {
+            ClusterOutput::Send(to, ClusterMessage::Obsolete { .. })
+                if self.view.peers.levels.get(&to).is_none_or(|level| level.0 < OBSOLETE_SINCE) => {}
             ClusterOutput::Send(to, message) => {
                 iteration.deferred.push_back(Effect::Peer(to, PeerMessage::Cluster(message)))
             }

@@ -82,7 +82,8 @@ impl Output {
     }
 
     /// Sends a response to a client, and counts it.
-    pub fn reply(&mut self, view: &View, conn: ConnId, response: Response) {
+    pub fn reply(&mut self, view: &View, conn: ConnId, mut response: Response) {
+        view.soften_denial(conn, &mut response);
         self.counters.count_response(&response, view.is_native(conn));
         if let Some(kind) = rejected_credential(view, conn, &response) {
             self.record_rejection(view.now.tick, kind, view.connections.get(conn).map(|connection| connection.origin));

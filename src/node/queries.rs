@@ -57,6 +57,12 @@ impl PendingQueries {
         self.cancel_confirmed(is_outdated);
     }
 
+    /// Returns whether the connection has presented a key that is still being looked up.
+    pub fn is_identifying(&self, conn: ConnId) -> bool {
+        let mut waiting = self.unconfirmed.values().chain(self.confirmed.values());
+        waiting.any(|(owner, query)| *owner == conn && matches!(query, FreshQuery::Identify(_)))
+    }
+
     pub fn cancel_confirmed(&mut self, is_cancelled: impl Fn(&(ConnId, FreshQuery)) -> bool) {
         for ((_, token), _) in self.confirmed.extract_if(.., |_, waiting| is_cancelled(waiting)) {
             self.slots.release(token);
@@ -71,7 +77,7 @@ impl Node {
         // Validate the name first, so that a waiting query never stores an oversized name.
         let folded = if is_audit_log { Ok(Name::from(AUDIT_ROOM)) } else { admission::fold_room(name) };
         if let Err(code) = self.view.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
-            return self.reject(conn, id, code);
+            return self.deny_read(conn, id, code);
         }
         // An HTTP stream counts as open from this point, even if its room does not exist yet, so revoking its key must
         // close it.
@@ -90,7 +96,7 @@ impl Node {
         self.queries.forget_subscribe(conn, room);
         self.continuity.forget_subscribe(conn, room);
         if let Err(code) = self.view.authorize_any_read(conn) {
-            return self.reject(conn, id, code);
+            return self.deny_read(conn, id, code);
         }
         // A lagging server may not know the newest rooms and events, so catch up before reporting one as missing. Do the
         // same for a hidden private room, because a faster response would reveal that it exists.
@@ -213,6 +219,8 @@ impl Node {
                 self.files.handle_request(context!(self), conn, id, request, Some(fresh));
             }
             FreshQuery::BackupHead { id } => send_backup_head(context!(self), conn, id, fresh),
+            FreshQuery::AfterIdentify { request, .. } if fresh => self.handle_request(conn, *request),
+            FreshQuery::AfterIdentify { id, .. } => self.reject(conn, id, ErrorCode::Busy),
             FreshQuery::Identify(key) => {
                 let is_http_codec = |codec: Option<Codec>| matches!(codec, Some(Codec::Web(_)));
                 let codec = self.view.connections.get(conn).map(|connection| connection.codec);

@@ -3,7 +3,7 @@
 use super::connections::Caller;
 use super::context::context;
 use super::fresh_query::FreshQuery;
-use super::members::{list_members, request_member_change};
+use super::members::{check_member_change, list_members, request_member_change};
 use super::rooms::{list_own_rooms, list_rooms};
 use super::{Effect, Node, search};
 use crate::chat::admission;
@@ -32,10 +32,26 @@ fn immediate_read(request: &Request) -> Option<u64> {
     }
 }
 
+/// Returns the request's id if it is about the cluster, and small enough to wait. Tools send these right after their key.
+fn cluster_request(request: &Request) -> Option<u64> {
+    match request {
+        Request::Status { id }
+        | Request::Usage { id }
+        | Request::Past { id, .. }
+        | Request::Members { id }
+        | Request::HandOver { id, .. } => Some(*id),
+        Request::ChangeMembers { id, change, .. } if check_member_change(change).is_ok() => Some(*id),
+        _ => None,
+    }
+}
+
 impl Node {
     pub(super) fn handle_request(&mut self, conn: ConnId, request: Request) {
         if immediate_read(&request).is_some_and(|id| self.reject_if_stale(conn, id)) {
             return;
+        }
+        if let Some(id) = cluster_request(&request).filter(|_| self.queries.is_identifying(conn)) {
+            return self.start_fresh_query(conn, FreshQuery::AfterIdentify { id, request: request.into() });
         }
         if let Some(query) = self.dispatch(conn, request) {
             self.start_fresh_query(conn, query);
@@ -94,7 +110,7 @@ impl Node {
             }
             // Load balancers and monitors use the HTTP API, which has its own tokens.
             Request::Status { id } | Request::Usage { id } | Request::Past { id, .. }
-                if let Err(code) = self.view.authorize(conn, Permission::ViewCluster) =>
+                if let Err(code) = self.view.authorize_status(conn) =>
             {
                 self.reject(conn, id, code)
             }

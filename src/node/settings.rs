@@ -122,7 +122,8 @@ impl Node {
                 self.output.log_event(LogLevel::Info, format!("{} is now {new} instead of {old}", new.key()));
             }
         }
-        let known_warnings = old.warnings();
+        // What follows from an assumed mode is not worth a warning.
+        let known_warnings = if self.view.auth_policy.is_assumed { config.warnings() } else { old.warnings() };
         for warning in config.warnings().into_iter().filter(|warning| !known_warnings.contains(warning)) {
             self.output.log_event(LogLevel::Warn, warning);
         }

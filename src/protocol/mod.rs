@@ -146,6 +146,15 @@ impl ClientProtocol {
         }
     }
 
+    /// Like [`ClientProtocol::reject_plaintext`], for a server that may accept plaintext once it has joined.
+    pub(crate) fn reject_until_joined(&mut self, out: &mut Vec<u8>) {
+        let text = "this server is waiting to join its cluster: use another server, or retry later";
+        match self {
+            ClientProtocol::Native(native) => native.write_response(&Response::Fatal { text: text.to_string() }, out),
+            ClientProtocol::Web(web) => web.reject_as_busy(text, out),
+        }
+    }
+
     /// Appends the response to a metrics request.
     pub fn write_metrics(&mut self, metrics: &str, out: &mut Vec<u8>) {
         match self {

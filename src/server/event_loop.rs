@@ -14,6 +14,7 @@ use super::acceptor::Acceptor;
 use super::clients::{Clients, LocalRequest, SendBudget};
 use super::clock::Clock;
 use super::http_settings::HttpSettings;
+use super::joining::Joiner;
 use super::loop_stats::LoopStats;
 use super::membership::MembershipRecorder;
 use super::peer_network::PeerNetwork;
@@ -104,6 +105,7 @@ pub struct Server {
     secrets: SecretReloader,
     logging: Logging,
     membership: MembershipRecorder,
+    joiner: Joiner,
     /// Holds the data directory lock while the server runs.
     data: DataDir,
     scratch: Vec<u8>,
@@ -139,6 +141,7 @@ pub(super) struct ServerParts {
     pub(super) secrets: SecretReloader,
     pub(super) logging: Logging,
     pub(super) membership: MembershipRecorder,
+    pub(super) joiner: Joiner,
     pub(super) data: DataDir,
 }
 
@@ -180,6 +183,7 @@ impl Server {
             secrets: parts.secrets,
             logging: parts.logging,
             membership: parts.membership,
+            joiner: parts.joiner,
             data: parts.data,
             scratch: vec![0; SCRATCH_BYTES],
             loop_stats: LoopStats::new(),
@@ -384,7 +388,8 @@ impl Server {
             self.node.step(self.now, Input::Reload(file));
         }
         self.network.collect_lookups(context!(self));
-        Ok(())
+        let sender = self.node.sender();
+        self.joiner.advance((&mut self.node, &mut self.network.links), &mut self.membership, context!(self, sender))
     }
 
     /// Applies reloaded secrets and tokens. Peer links stay up, but streams that depend on a removed token are closed.

@@ -135,9 +135,16 @@ impl MembershipRecorder {
         }
         let auth = node.auth();
         let is_due = self.recorded.map_or(membership.is_dynamic(), |recorded| recorded != (index, auth));
-        // If the writer is busy, the next iteration tries again.
-        if is_due && self.writer.try_send(LastMembership { index, membership: membership.clone(), auth }).is_ok() {
-            self.recorded = Some((index, auth));
+        if is_due {
+            self.record(LastMembership { index, membership: membership.clone(), auth });
+        }
+    }
+
+    /// Updates the file. If the writer is busy, a later call of `observe` makes up for it.
+    pub fn record(&mut self, last: LastMembership) {
+        let recorded = (last.index, last.auth);
+        if self.writer.try_send(last).is_ok() {
+            self.recorded = Some(recorded);
         }
     }
 }

@@ -5,7 +5,7 @@ use super::peers::Peers;
 use super::peers::addresses::AddressBook;
 use super::peers::datagrams::{HeartbeatSocket, ReceivedDatagram};
 use crate::config::{Secret, ServerConfig};
-use crate::node::{Input, Node};
+use crate::node::{Input, JoinEvent, Node};
 use crate::types::Now;
 
 pub(super) struct PeerNetwork {
@@ -62,7 +62,13 @@ impl PeerNetwork {
             };
             self.links.on_datagram(server, context);
         }
+        if self.datagrams.take_cluster_hint() {
+            node.on_join_event(now, JoinEvent::ClusterHeard);
+        }
         self.links.read(scratch, context);
+        for sender in self.links.take_outsiders() {
+            node.on_join_event(now, JoinEvent::OtherCluster(sender));
+        }
         self.forward_inputs(node, now);
     }
 

@@ -17,7 +17,7 @@ use super::event_loop::{
     CLIENT_LISTENER, DATAGRAMS, HTTP_LISTENER, PEER_LISTENER, Restart, SIGNALS, Server, ServerParts, WAKER,
 };
 use super::http_settings::HttpSettings;
-use super::joining::{Admission, Joining};
+use super::joining::{Joiner, PriorKnowledge};
 use super::listener::{Listener, Listeners, connections_max};
 use super::local_clients::LocalClients;
 use super::loopback::add_loopback;
@@ -39,13 +39,13 @@ use super::{ServerError, system_error};
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::config::{Config, JoinOptions, ServerConfig};
 use crate::limits;
-use crate::node::{Node, Setup};
+use crate::node::Setup;
 use crate::storage::files::FileStore;
 use crate::storage::log::data_loss::WorstLoss;
 use crate::storage::log::disk::RealDisk;
 use crate::storage::log::threads;
 use crate::storage::maintenance::thread as maintenance_thread;
-use crate::types::{LogIndex, ServerId};
+use crate::types::ServerId;
 
 impl Server {
     /// Starts a server with the configuration loaded from `path`. The server is listening when this returns. With
@@ -53,7 +53,7 @@ impl Server {
     /// Returns `None` if that directory has been removed from the cluster, or if a stop signal arrived while waiting.
     ///
     /// # Errors
-    /// Returns the reason why the server cannot start or join.
+    /// Returns the reason why the server cannot start.
     pub(crate) fn open(
         config: Config,
         me: ServerId,
@@ -99,18 +99,17 @@ impl Server {
             return Ok(None);
         };
         log_recovery(&opened.report);
-        let (peer_listener, logged) = (&mut listeners.peer, logged_membership(&opened));
-        let joining = Joining { config: &config, own, dir: &dir, peer_listener, signals: &mut signals };
-        let Some(admission) = joining.decide(logged.as_ref(), join)? else { return Ok(None) };
+        let logged = logged_membership(&opened);
+        let Some(prior) = PriorKnowledge::gather((&config, own), &dir, logged.as_ref(), join)? else { return Ok(None) };
         let membership =
-            MembershipRecorder::spawn((&config, me), dir.path().into(), admission.last.as_ref(), join.is_some())
+            MembershipRecorder::spawn((&config, me), dir.path().into(), prior.last.as_ref(), join.is_some())
                 .map_err(system_error("cannot spawn membership thread"))?;
 
         let seed = getrandom::u64().map_err(system_error("cannot generate random bytes"))?;
         let (directory, boot, replaced) = (dir.directory, dir.boot, dir.replaced);
         let (recovered, state) = (opened.recovered, opened.state);
         let setup = Setup { config: Arc::clone(&config), me, directory, boot, recovered, state, replaced, seed };
-        let mut node = create_node(setup, admission, &clock)?;
+        let mut node = prior.create_node(setup, clock.now())?;
         if loss.is_some() {
             node.record_data_loss();
         }
@@ -126,12 +125,13 @@ impl Server {
         let files = FileWorker::spawn(store, notifier(&waker)).map_err(system_error("cannot spawn file thread"))?;
         let hashing =
             HashWorker::spawn(move || notify()).map_err(system_error("cannot spawn password hashing thread"))?;
-        let addresses = AddressBook::new(&config, own, hosts.by_host(&config), waker)
+        let addresses = AddressBook::new(&config, own, hosts.by_host(&config), Arc::clone(&waker))
             .map_err(system_error("cannot spawn resolver thread"))?;
-        let peers = Peers::new(&config.name, config.secrets.clone(), config.timing, addresses.peers());
+        let mut peers = Peers::new(&config.name, config.secrets.clone(), config.timing, addresses.peers());
         log_addresses(&config, own, &listeners)?;
         log::info!("data directory id {:016x}, boot {}, client limit {clients_max}", dir.directory.0, dir.boot);
         let http = HttpSettings::new(&config, addresses.unadvertised(), node.auth());
+        let joiner = Joiner::start((&config, own), join, (&node, &mut peers), notifier(&waker))?;
         Ok(Some(Server::new(ServerParts {
             poll,
             clock,
@@ -149,20 +149,10 @@ impl Server {
             secrets,
             logging,
             membership,
+            joiner,
             data: dir,
         })))
     }
-}
-
-fn create_node(setup: Setup, admission: Admission, clock: &Clock) -> Result<Node, ServerError> {
-    let setup = Setup { replaced: setup.replaced || admission.has_lost_log, ..setup };
-    let node = match admission.joined {
-        Some(joined) => Node::joining(setup, joined, clock.now()),
-        None => Node::new(setup, clock.now()),
-    };
-    let mut node = node.map_err(ServerError::Misconfigured)?;
-    node.require_auth_until_caught_up(admission.auth, admission.last.map_or(LogIndex(0), |last| last.index));
-    Ok(node)
 }
 
 /// Returns the callback with which worker threads wake the event loop.

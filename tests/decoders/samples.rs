@@ -430,6 +430,7 @@ fn messages() -> Vec<Vec<u8>> {
         ClusterMessage::Form { members: members() },
         ClusterMessage::Fetched { group, from: LogIndex(2), entries: vec![log_entry(2)] },
         ClusterMessage::Checkpoint { group, term, id, offset: 1, bytes: Blob::new(b"piece") },
+        ClusterMessage::Obsolete { directory: DirectoryId(7), at: position(2, 9), address: None },
     ];
     let mut messages: Vec<PeerMessage> = of_cluster.into_iter().map(PeerMessage::Cluster).collect();
     messages.push(PeerMessage::Forward { group, term, commands: commands().iter().map(command::encode).collect() });

@@ -8,29 +8,29 @@ use crate::support::cluster::{Cluster, Options, tcp_port};
 use crate::support::run::run;
 use crate::support::wait_until;
 
-fn options(single_server: bool) -> Options {
+pub fn options(single_server: bool) -> Options {
     Options { secret: true, unicast: true, single_server, ..Options::default() }
 }
 
-fn edit(cluster: &Cluster, file: &str, from: &str, to: &str) {
+pub fn edit(cluster: &Cluster, file: &str, from: &str, to: &str) {
     let text = fs::read_to_string(cluster.path(file)).unwrap();
     assert!(text.contains(from), "{from:?} is not in {text}");
     fs::write(cluster.path(file), text.replace(from, to)).unwrap();
 }
 
 #[track_caller]
-fn await_log(cluster: &Cluster, id: &str, text: &str) {
+pub fn await_log(cluster: &Cluster, id: &str, text: &str) {
     wait_until(&format!("{id} logs {text:?}"), || cluster.log(id).contains(text));
 }
 
 #[track_caller]
-fn assert_exits(cluster: &Cluster, id: &str, code: i32, reason: &str) {
+pub fn assert_exits(cluster: &Cluster, id: &str, code: i32, reason: &str) {
     let ran = run(cluster.server_command(id), "").code(code);
     assert!(ran.stderr.contains(reason), "{ran:?}");
 }
 
 /// Returns a cluster that has grown from one server to three, with one message in `ops`.
-fn grown() -> Cluster {
+pub fn grown() -> Cluster {
     let mut cluster = Cluster::start(options(true));
     cluster.syncnet(&["send", "ops"], "before\n").code(0);
     cluster.join("server2", "server1", &[]);
@@ -101,9 +101,11 @@ fn a_joiner_is_as_strict_as_the_cluster_before_it_has_any_data() {
         edit(&cluster, file, "host = \"127.0.0.1\"", "host = \"127.0.0.2\"\nlisten = \"127.0.0.1\"");
     }
     cluster.launch_all();
-    await_log(&cluster, "server2", "client limit");
+    await_log(&cluster, "server2", "joined a cluster");
     let response = cluster.http_request("server2", "GET /ops/json?poll=1 HTTP/1.0\r\n");
-    assert!(response.contains("authentication required"), "{response}");
+    assert!(response.starts_with("HTTP/1.1 503 "), "{response}");
+    let status = run(cluster.bare_command("syncnetctl", &["status", "-s", &cluster.address("server2")]), "");
+    assert!(status.stderr.contains("refused: ") && !status.stdout.contains("server1"), "{status:?}");
     assert!(!cluster.log("server2").contains("established"));
 }
 
@@ -118,7 +120,7 @@ fn a_server_joins_without_a_certificate_where_plaintext_is_rejected_and_rejects_
         edit(&cluster, file, &format!("host = \"{host}\""), &format!("host = \"10.77.0.4\"\nlisten = \"{host}\""));
     }
     cluster.launch_all();
-    await_log(&cluster, "server2", "client limit");
+    await_log(&cluster, "server2", "joined a cluster");
     let login = cluster.syncnet(&["tail", "--only", "--timeout", "2", "-s", &cluster.address("server2"), "ops"], "");
     assert!(login.stderr.contains("no TLS certificate"), "{login:?}");
 }

@@ -332,9 +332,17 @@ fn handshakes_that_are_forged_replayed_or_of_others_are_refused_and_without_effe
         assert_eq!(connection.expect_rejection(&proof), wrong, "reflected");
 
         let other = SenderIdentity { cluster: ClusterId(real.cluster.0 ^ 1), ..real };
+        let mut connection = PeerConnection::connect(port);
+        connection.greet(hello(VERSIONS, SenderIdentity { server: id(4), members: 0, ..other }));
+        let forged = connection.offer(&another);
+        assert_eq!(connection.expect_rejection(&forged), wrong, "another cluster without the secret raises no alarm");
+        let mut connection = PeerConnection::connect(port);
+        connection.greet(hello(VERSIONS, other));
+        let offer = connection.offer(&secret);
+        assert!(connection.expect_rejection(&offer).contains("another cluster"));
         let unknown_server = SenderIdentity { server: id(4), ..real };
         for (hello, reason) in [
-            (hello(VERSIONS, other), "another cluster"),
+            (hello(OLD_VERSIONS, other), "another cluster"),
             (hello(VERSIONS, unknown_server), "not listed in the configuration"),
             (hello((200, 201), real), "no common version"),
         ] {

@@ -136,8 +136,6 @@ fn serve(
     loop {
         let start = Server::open(config.clone(), me, (path, data), join, restart.as_ref(), logging.clone())?;
         let Some(server) = start else { break };
-        // Does nothing when not running under systemd.
-        let _ = sd_notify::notify(&[sd_notify::NotifyState::Ready]);
         restart = server.serve()?;
         if restart.is_none() {
             break;

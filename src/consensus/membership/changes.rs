@@ -12,7 +12,7 @@
 //! 2. The leader that proposes the entry must have been elected without the replaced server's vote. Any vote cast with
 //!    the old directory then belongs to an earlier term, so the server cannot vote twice in the same term.
 
-use crate::consensus::members::encode_membership;
+use crate::consensus::members::{cluster_members, encode_membership, fixed_membership};
 use crate::consensus::membership::peer::PeerState;
 use crate::consensus::membership::plan::{self, list};
 use crate::consensus::message::{EntryKind, LogPosition};
@@ -25,7 +25,8 @@ use crate::types::{Blob, DirectoryId, LogIndex, LogLevel, Now, ServerId};
 
 impl Cluster {
     /// On the leader, proposes a change to the membership entry at index `base`. Returns the index of the new entry, or
-    /// `None` if the membership is already as requested. Every server must support feature level 7.
+    /// `None` if the membership is already as requested. Except for an admission, every server must support feature
+    /// level 7.
     ///
     /// # Errors
     /// Returns why the change was not proposed.
@@ -69,12 +70,17 @@ impl Cluster {
         let unlisted: Vec<_> = unlisted.filter(|directory| !next.retired.contains(directory)).collect();
         next.retired.extend(unlisted);
         check(self, &next)?;
+        if matches!(change, MemberChange::Admit { .. }) && !active.is_dynamic() {
+            // The servers have never changed, so the entry keeps the format that earlier releases read.
+            next = fixed_membership(&cluster_members(&next));
+        } else {
+            next.change = Some(ChangeRecord { author: author.to_owned(), summary });
+        }
         if let MemberChange::Admit { id, directory } = *change
             && !self.prepare_admission(id, directory)
         {
             return Err(ChangeError::Busy);
         }
-        next.change = Some(ChangeRecord { author: author.to_owned(), summary });
         self.propose_members(next).map(Some).ok_or(ChangeError::Busy)
     }
 
@@ -82,7 +88,7 @@ impl Cluster {
     /// admit a new data directory, or to promote as many learners as make the number of voters odd.
     #[must_use]
     pub fn due_change(&self) -> Option<MemberChange> {
-        let (_, active) = self.changeable().ok().filter(|(_, active)| active.is_dynamic())?;
+        let (_, active) = self.changeable().ok()?;
         let with_role = |role| active.members.iter().filter(move |member| member.role == role).map(|member| member.id);
         let leaving: Vec<_> = with_role(MemberRole::Leaving).collect();
         if !leaving.is_empty() {
@@ -203,46 +209,6 @@ impl Cluster {
             self.become_candidate(true);
         }
         false
-    }
-
-    /// On the leader of a cluster whose servers have never changed, admits a server that has caught up. The entry keeps
-    /// the format that earlier releases read. Other clusters use [`due_change`](Cluster::due_change).
-    pub(in crate::consensus) fn check_admission(&mut self) {
-        if !self.is_admission_deferred {
-            // Fails only if the check does.
-            let _ = self.admit_if(|_, _| Ok(()));
-        }
-    }
-
-    /// Sets whether the timer leaves admissions to [`admit_if`](Cluster::admit_if).
-    pub(crate) fn defer_admission(&mut self, is_deferred: bool) {
-        self.is_admission_deferred = is_deferred;
-    }
-
-    /// Makes the admission that `check_admission` describes, if `check` accepts the resulting membership. Returns the
-    /// index of the new entry.
-    pub(crate) fn admit_if(
-        &mut self,
-        check: impl FnOnce(&Cluster, &Membership) -> Result<(), ChangeError>,
-    ) -> Result<Option<LogIndex>, ChangeError> {
-        let Some((_, active)) = self.changeable().ok().filter(|(_, active)| !active.is_dynamic()) else {
-            return Ok(None);
-        };
-        let Some((server, directory)) = self.due_admission() else {
-            return Ok(None);
-        };
-        let mut next = active.clone();
-        next.members.iter_mut().filter(|member| member.id == server).for_each(|member| member.directory = directory);
-        check(self, &next)?;
-        if self.prepare_admission(server, directory)
-            && let Some(index) = self.propose_members(next)
-        {
-            let text =
-                format!("{server} has caught up with its new data directory: admission proposed at index {index}");
-            self.log_event(LogLevel::Info, text);
-            return Ok(Some(index));
-        }
-        Ok(None)
     }
 }
 

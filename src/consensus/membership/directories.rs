@@ -15,6 +15,15 @@ impl Cluster {
         if server == self.me { Some(self.sender().directory) } else { self.link_directory(server) }
     }
 
+    /// Returns whether a server is connected with an empty or obsolete data directory instead of the listed one. Any
+    /// other directory may have been admitted by an entry that this server lacks.
+    pub(crate) fn has_lost_directory(&self, server: ServerId) -> bool {
+        let link = self.peer(server).and_then(|peer| peer.link.as_ref()).filter(|_| !self.is_link_known(server));
+        link.is_some_and(|link| {
+            self.roster.is_obsolete(link.directory) || link.hello.is_some_and(|it| it.cluster.0 == 0)
+        })
+    }
+
     /// Returns whether no member uses a data directory. An unlisted one may belong to a disconnected member that awaits
     /// its admission.
     pub(crate) fn has_departed(&self, directory: DirectoryId) -> bool {

@@ -10,7 +10,7 @@ use crate::consensus::members::{
 };
 use crate::consensus::membership::peer::PeerHello;
 use crate::consensus::message::{ClusterMember, ClusterMembers, ClusterMessage, Entry, EntryKind};
-use crate::consensus::{Cluster, ClusterOutput};
+use crate::consensus::{Cluster, ClusterOutput, JoinStage};
 use crate::limits;
 use crate::types::{Blob, ClusterId, LogIndex, LogLevel, ServerId, Term};
 
@@ -36,6 +36,15 @@ impl Cluster {
         }
         if let Some(link) = self.peers.get_mut(&from).and_then(|peer| peer.link.as_mut()) {
             link.hello = Some(PeerHello { cluster, digest, replaced });
+        }
+        // The files of the founders may still list only each other, so only a later member can tell that they have lost
+        // their disks.
+        if cluster.0 != 0 && self.is_empty() && !self.replaced && self.config.server(from).is_none() {
+            self.replaced = true;
+            let text =
+                format!("this server has no log, but {from} knows it as a member: it will not form a new cluster");
+            self.log_event(LogLevel::Warn, text);
+            self.links().collect::<Vec<_>>().into_iter().for_each(|server| self.send_hello(server));
         }
         self.send_first_entry(from);
         self.try_bootstrap();
@@ -70,7 +79,7 @@ impl Cluster {
 
     /// Returns whether this server has no log and is not joining an existing cluster.
     fn is_empty(&self) -> bool {
-        self.joined.is_none() && self.member_count() == 0 && self.log.last().index.0 == 0
+        self.join_stage() == JoinStage::Unformed
     }
 
     /// Lists the servers that block the bootstrap, each with the reason.
@@ -93,8 +102,29 @@ impl Cluster {
         }
         if self.replaced {
             blockers.push(format!("{} ({REPLACED_REASON})", self.me));
+        } else if blockers.is_empty() && self.listens_until().is_some() {
+            blockers.push("the members of an existing cluster, if there is one".to_owned());
         }
         blockers
+    }
+
+    /// Returns what an empty server waits for, and what its operator can do.
+    pub(crate) fn describe_formation(&self) -> (String, &'static str) {
+        let mut hellos = self.peers.values().filter_map(|peer| peer.link.as_ref()?.hello);
+        let remedy = if self.replaced {
+            "start the other members, whose leader then sends it the data; if most of them have lost theirs, see \
+             docs/recovery.md"
+        } else if hellos.any(|hello| hello.cluster.0 != 0) {
+            "a cluster exists already: to add this server, start it with --join and a member's address; if it is a member, \
+             check that the others have a leader"
+        } else {
+            "start all configured servers to form a cluster, or start this one with --join to add it to an existing one"
+        };
+        let blockers = self.bootstrap_blockers();
+        (
+            if blockers.is_empty() { "the other servers to form the cluster".to_owned() } else { blockers.join(", ") },
+            remedy,
+        )
     }
 
     /// Bootstraps the cluster if all servers are connected with empty logs and this one has the highest ring position.
@@ -164,6 +194,7 @@ impl Cluster {
 
     /// Notifies the peers immediately after this server has joined the cluster.
     pub(in crate::consensus) fn on_cluster_formed(&mut self) {
+        self.settle_join_request();
         self.heartbeat_due = true;
         let linked: Vec<_> = self.links().collect();
         for server in linked {
@@ -180,9 +211,9 @@ impl Cluster {
             return;
         }
         self.formation_report_at = self.now.tick.after(limits::FORMATION_REPORT_INTERVAL);
-        let blockers = self.bootstrap_blockers();
-        if !blockers.is_empty() && self.is_empty() {
-            self.log_event(LogLevel::Info, format!("cluster bootstrap is waiting for {}", blockers.join(", ")));
+        if self.is_empty() && self.listens_until().is_none() {
+            let (blockers, remedy) = self.describe_formation();
+            self.log_event(LogLevel::Info, format!("cluster bootstrap is waiting for {blockers}; {remedy}"));
         }
     }
 }

@@ -29,8 +29,15 @@ impl Cluster {
             self.link_lost(server, "its link was replaced");
         }
         let peer = self.peers.entry(server).or_insert(PeerState::new(RingPosition(0)));
-        peer.link =
-            Some(PeerLink { directory, boot, last_received_at: at, is_silent: false, is_busy: true, hello: None });
+        peer.link = Some(PeerLink {
+            directory,
+            boot,
+            last_received_at: at,
+            is_silent: false,
+            is_busy: true,
+            hello: None,
+            obsolete_round: None,
+        });
         peer.reset_at = None;
         self.heartbeat_due = true;
         self.report_peer(server, "");
@@ -338,7 +345,11 @@ impl Cluster {
             && !peer.unknown_directory_reported.is_some_and(is_suppressed)
         {
             peer.unknown_directory_reported = Some((directory, now));
-            let text = format!("{server} has a new data directory and cannot vote until it has caught up");
+            let text = if self.roster.is_obsolete(directory) {
+                format!("{server} has returned with an obsolete data directory and cannot vote")
+            } else {
+                format!("{server} has a new data directory and cannot vote until it has caught up")
+            };
             self.log_event(LogLevel::Warn, text);
         }
     }

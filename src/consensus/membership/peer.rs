@@ -47,6 +47,8 @@ pub(in crate::consensus) struct PeerLink {
     /// Whether we have sent anything on this link since our last heartbeat.
     pub(in crate::consensus) is_busy: bool,
     pub(in crate::consensus) hello: Option<PeerHello>,
+    /// The term and round in which this server, as the leader, first saw that the link's directory is obsolete.
+    pub(super) obsolete_round: Option<(Term, u64)>,
 }
 
 /// The contents of a peer's `Hello`.

@@ -21,6 +21,8 @@ pub(in crate::consensus) struct Roster {
     /// Data directories that were replaced while this process was running. A cluster sees only a handful in its
     /// lifetime.
     replaced_directories: BTreeSet<DirectoryId>,
+    /// The retired directories whose server this process saw being dropped. Its id may have been added again since.
+    dropped_directories: BTreeSet<DirectoryId>,
 }
 
 impl Roster {
@@ -38,7 +40,11 @@ impl Roster {
     }
 
     pub(in crate::consensus) fn latest_index(&self) -> LogIndex {
-        self.entries.last().map_or(LogIndex(0), |(at, _)| at.index)
+        self.latest_position().index
+    }
+
+    pub(in crate::consensus) fn latest_position(&self) -> LogPosition {
+        self.entries.last().map(|(at, _)| *at).unwrap_or_default()
     }
 
     /// Returns all memberships, oldest first.
@@ -77,7 +83,12 @@ impl Roster {
     }
 
     /// Returns whether a committed entry has removed the server with this data directory.
-    pub(in crate::consensus) fn is_retired(&self, directory: DirectoryId) -> bool {
+    pub(in crate::consensus) fn is_removed(&self, server: ServerId, directory: DirectoryId) -> bool {
+        let is_listed = self.active().is_some_and(|active| active.member(server).is_some());
+        self.is_retired(directory) && (!is_listed || self.dropped_directories.contains(&directory))
+    }
+
+    fn is_retired(&self, directory: DirectoryId) -> bool {
         self.active().is_some_and(|active| active.retired.contains(&directory))
     }
 
@@ -141,7 +152,12 @@ impl Roster {
     pub(in crate::consensus) fn activate_next(&mut self, commit: LogIndex) -> Option<Arc<Membership>> {
         self.entries.get(1).filter(|(at, _)| at.index <= commit)?;
         let (_, before) = self.entries.remove(0);
-        for member in &self.entries[0].1.members {
+        let active = &self.entries[0].1;
+        if before.members.iter().any(|member| active.member(member.id).is_none()) {
+            self.dropped_directories.retain(|directory| active.retired.contains(directory));
+            self.dropped_directories.extend(active.retired.iter().filter(|it| !before.retired.contains(it)));
+        }
+        for member in &active.members {
             if let Some(former) = before.member(member.id).filter(|former| former.directory != member.directory) {
                 self.replaced_directories.insert(former.directory);
                 self.replaced_directories.remove(&member.directory);

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use crate::config::{Config, ServerConfig};
 use crate::consensus::members::{ANY_SERVERS, config_mismatch, configured_digest, decode_membership};
+use crate::consensus::membership::joining::{JoinStage, OTHER_CLUSTER};
 use crate::consensus::membership::peer::PeerState;
 use crate::consensus::message::{ClusterMessage, Entry, EntryKind, LogPosition};
 use crate::consensus::replication::progress::FollowerProgress;
 use crate::consensus::role::RoleState;
 use crate::consensus::{Cluster, ClusterOutput};
 use crate::model::{Member, Membership};
-use crate::types::{ClusterId, DirectoryId, GroupId, LogIndex, LogLevel, RingPosition, ServerId};
+use crate::types::{DirectoryId, GroupId, LogIndex, LogLevel, RingPosition, ServerId};
 
 impl Cluster {
     /// Returns the last membership entry known to be committed, and its index.
@@ -30,12 +31,6 @@ impl Cluster {
     pub(crate) fn upcoming_voters(&self) -> Option<Vec<ServerId>> {
         let latest = self.roster.latest().filter(|_| self.last().term == self.term())?;
         Some(latest.voters().map(|voter| voter.id).collect())
-    }
-
-    /// Returns the membership that this server was told when it joined, until its own log has caught up with that.
-    pub(crate) fn membership_at_join(&self) -> Option<&Membership> {
-        let (index, membership) = self.joined.as_deref()?;
-        (*index > self.roster.latest_index()).then_some(membership)
     }
 
     /// Adopts the settings of `config`. The configured servers stay those that this server started with.
@@ -73,6 +68,7 @@ impl Cluster {
 
     /// Updates everything that is derived from the roster. Called after each change to it.
     pub(in crate::consensus) fn follow_roster(&mut self) {
+        self.settle_join_request();
         let mut rings = self.rings();
         self.ring = rings.remove(&self.me).unwrap_or(self.ring);
         // A server that is not listed stays until its link closes. It may be a leader whose entry we have yet to receive.
@@ -82,7 +78,8 @@ impl Cluster {
             let peer = self.peers.entry(server).or_insert(PeerState::new(ring));
             (peer.ring, peer.is_listed) = (ring, true);
         }
-        let follows_file = self.joined.is_none()
+        let follows_file = self.join.told.is_none()
+            && (self.member_count() > 0 || self.join_stage() != JoinStage::Requesting)
             && self.roster.latest().is_none_or(|it| !it.is_dynamic() && config_mismatch(it, &self.config).is_none());
         let digest = if follows_file { configured_digest(&self.config) } else { ANY_SERVERS };
         if std::mem::replace(&mut self.members_digest, digest) == ANY_SERVERS || digest == ANY_SERVERS {
@@ -93,7 +90,7 @@ impl Cluster {
         for server in self.links().collect::<Vec<_>>() {
             self.notify_if_removed(server);
         }
-        if self.roster.is_retired(self.directory) {
+        if self.roster.is_removed(self.me, self.directory) {
             self.on_removed(self.directory);
         }
     }
@@ -134,19 +131,6 @@ impl Cluster {
     /// Returns whether any membership entry in our log, committed or not, lists the server with this data directory.
     pub(in crate::consensus) fn is_known(&self, server: ServerId, directory: DirectoryId) -> bool {
         self.roster.listings(server).any(|member| member.directory == directory)
-    }
-
-    /// Returns whether the cluster does not accept this server's data directory, because it replaces a lost one.
-    pub(in crate::consensus) fn awaits_admission(&self) -> bool {
-        match self.membership_at_join() {
-            Some(told) => told.member(self.me).is_none_or(|member| member.directory != self.directory),
-            None => self.member_count() > 0 && !self.is_member(self.me, self.directory),
-        }
-    }
-
-    /// Returns the id of the cluster that this server belongs to or is joining.
-    pub(in crate::consensus) fn cluster_id(&self) -> Option<ClusterId> {
-        self.membership_at_join().or(self.roster.active()).map(|membership| membership.cluster)
     }
 
     pub(crate) fn link_directory(&self, server: ServerId) -> Option<DirectoryId> {
@@ -236,7 +220,9 @@ impl Cluster {
             self.log_event(LogLevel::Error, text);
             return false;
         };
-        if self.cluster_id().is_some_and(|ours| ours != found.cluster) && (entry.index.0 > 1 || self.joined.is_some()) {
+        if self.cluster_id().is_some_and(|ours| ours != found.cluster)
+            && (entry.index.0 > 1 || self.join.told.is_some())
+        {
             let text = format!("entry {} from the leader belongs to another cluster", entry.index);
             self.log_event(LogLevel::Error, text);
             return false;
@@ -253,7 +239,7 @@ impl Cluster {
     /// Warns that this server has a new data directory and cannot vote yet. `commit_members` logs a second message once
     /// the server can vote again.
     pub(in crate::consensus) fn report_catching_up(&mut self) {
-        if self.awaits_admission() && !self.is_known(self.me, self.directory) {
+        if self.join_stage() == JoinStage::AwaitingAdmission && !self.is_known(self.me, self.directory) {
             let text = format!(
                 "{} has a new data directory: it is copying data from its peers and cannot vote until it \
                      has caught up",
@@ -274,9 +260,8 @@ impl Cluster {
         let Some(latest) = self.roster.latest() else {
             return Ok(());
         };
-        let problem = match self.joined.as_deref() {
-            Some((_, told)) => (told.cluster != latest.cluster)
-                .then(|| "the data directory belongs to another cluster: join with an empty one".to_owned()),
+        let problem = match self.join.told.as_deref() {
+            Some((_, told)) => (told.cluster != latest.cluster).then(|| OTHER_CLUSTER.to_owned()),
             // A server that is still copying the log may not have reached the entry that its configuration describes.
             None => config_mismatch(latest, &self.config).filter(|_| self.is_known(self.me, self.directory)),
         };
@@ -287,7 +272,7 @@ impl Cluster {
 
     /// Tells a connected server if it has been removed. It no longer receives the log, so it would not find out.
     pub(in crate::consensus) fn notify_if_removed(&mut self, server: ServerId) {
-        if let Some(directory) = self.link_directory(server).filter(|&it| self.roster.is_retired(it)) {
+        if let Some(directory) = self.link_directory(server).filter(|&it| self.roster.is_removed(server, it)) {
             self.send(server, ClusterMessage::Removed { directory });
         }
     }

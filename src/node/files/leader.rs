@@ -31,23 +31,6 @@ impl FileService {
         result
     }
 
-    /// Admits a new data directory to a cluster that has files, and whose servers have never changed. Without files,
-    /// consensus does that by itself. Returns whether it proposed the admission.
-    pub fn admit_directory(&mut self, cx: &mut Context<'_>) -> bool {
-        let is_known = knows_durable_files(cx);
-        let is_deferred = !is_known || cx.state.files().len() > 0;
-        let (cluster, state) = cx.consensus();
-        cluster.defer_admission(is_deferred);
-        if !is_deferred {
-            return false;
-        }
-        let mut gate = FileGate::new(state, is_known);
-        let result = cluster.admit_if(|cluster, next| gate.check(cluster, next));
-        let unreachable = gate.unreachable;
-        self.log_gate(cx, unreachable, &result);
-        matches!(result, Ok(Some(_)))
-    }
-
     fn log_gate(&mut self, cx: &mut Context<'_>, unreachable: usize, result: &Result<Option<LogIndex>, ChangeError>) {
         match result {
             Ok(Some(_)) => {

@@ -14,6 +14,8 @@ pub(in crate::node) struct AuthPolicy {
     pub enforced: Option<AuthMode>,
     /// The cluster's mode as known at startup. It applies until this server serves clients and has reached the index.
     pub at_startup: Option<(AuthMode, LogIndex)>,
+    /// Whether `at_startup` is only the safest guess.
+    pub is_assumed: bool,
 }
 
 impl View {
@@ -37,6 +39,11 @@ impl View {
     /// Returns the mode from `Node::require_auth_until_caught_up` while it applies.
     pub fn auth_before_catch_up(&self) -> AuthMode {
         self.auth_policy.at_startup.map_or(AuthMode::Open, |(auth, _)| auth)
+    }
+
+    /// Returns whether the effective mode may relax once this server has caught up.
+    pub fn is_auth_provisional(&self) -> bool {
+        self.auth_before_catch_up() > self.state.auth().max(self.strictest_configured())
     }
 
     fn auth_at_startup(&self) -> AuthMode {

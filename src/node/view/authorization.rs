@@ -122,6 +122,15 @@ impl View {
         self.authorizer(conn)(permission)
     }
 
+    /// Checks that a connection may see this server's status. That of a server that has not reached its cluster yet
+    /// shows only its file, which therefore decides for clients on its machine.
+    pub fn authorize_status(&self, conn: ConnId) -> Result<(), ErrorCode> {
+        if self.auth_policy.is_assumed && self.cluster.last().index.0 == 0 && self.origin_of(conn) == Origin(0) {
+            return authorize(self.file.chat.auth, self.principal_of(conn), Permission::ViewCluster);
+        }
+        self.authorize(conn, Permission::ViewCluster)
+    }
+
     /// Returns the permission check of a connection, whose identity is looked up only once.
     fn authorizer(&self, conn: ConnId) -> impl Fn(Permission<'_>) -> Result<(), ErrorCode> {
         let principal = self.principal_of(conn);

@@ -1,6 +1,7 @@
 //! Decides whether this server can serve clients, and how far its state can be trusted.
 
 use super::View;
+use crate::consensus::JoinStage;
 use crate::limits;
 use crate::model::Condition;
 use crate::types::{LogIndex, Span, Tick};
@@ -44,9 +45,14 @@ impl View {
         if self.apply_progress.is_caught_up() {
             return false;
         }
-        let Some((index, membership)) = self.cluster.membership() else { return self.state.applied() == LogIndex(0) };
-        let directory = membership.member(self.me).map(|own| own.directory);
-        self.state.applied() < index || directory != Some(self.cluster.sender().directory)
+        let Some((index, _)) = self.cluster.membership() else { return self.state.applied() == LogIndex(0) };
+        self.state.applied() < index || self.cluster.join_stage() != JoinStage::Member
+    }
+
+    /// Returns whether this server is still applying what was committed before it started.
+    pub fn is_catching_up(&self) -> bool {
+        self.state.applied() < self.contact.recovered
+            || (self.cluster.leader().is_some() && !self.apply_progress.is_caught_up())
     }
 
     fn is_stuck(&self) -> bool {

@@ -3,6 +3,7 @@
 mod auth_mode;
 mod authorization;
 mod availability;
+mod certainty;
 mod members;
 
 pub(super) use availability::{APPLY_STALL_TIMEOUT, QuorumContact};

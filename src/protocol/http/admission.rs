@@ -96,6 +96,12 @@ pub(super) fn admit<'a>(
         && access.tokens.may_have_signed(request)
     {
         (Credential::UnverifiedSignature, None)
+    } else if guard.is_none()
+        && route.is_public(source.is_local, AuthMode::Open)
+        && !tokens::claims_account(request)
+        && let Some(reason) = gate.provisional_reason()
+    {
+        return Err(HttpError::new(503, "busy", reason));
     } else {
         if tokens::is_presented(request, sources) {
             gate.token_rejected(origin);

@@ -383,6 +383,10 @@ impl HttpProtocol {
         self.reject_unencrypted("this server requires TLS for remote clients: use https:// or wss://", out);
     }
 
+    pub(super) fn reject_as_busy(&mut self, text: &str, out: &mut Vec<u8>) {
+        self.stage = self.abort(Responder::without_request(self.now_ms), HttpError::new(503, "busy", text), out);
+    }
+
     pub(super) fn reject_unencrypted(&mut self, text: &str, out: &mut Vec<u8>) {
         self.stage = self.abort(Responder::without_request(self.now_ms), HttpError::new(403, "tls_only", text), out);
     }

@@ -34,6 +34,10 @@ pub(crate) trait Gate {
     fn requires_host(&self) -> bool;
     /// Returns whether an uploaded file is stored. Otherwise its message is posted with a note.
     fn stores_files(&self) -> bool;
+    /// Returns why the server cannot tell yet what guests may do.
+    fn provisional_reason(&self) -> Option<&'static str> {
+        None
+    }
     /// Records that a request carried a wrong cluster token or signature.
     fn token_rejected(&mut self, origin: Origin);
     /// Stores the reader of a large body, if the server has capacity. `client` is the sender's network, and whether it

@@ -27,6 +27,10 @@ pub(crate) const ANNOUNCES_AUTH: u16 = 6;
 pub(crate) const ANNOUNCES_SETTINGS: u16 = 7;
 /// The first version in which servers open file links.
 pub(crate) const FILE_LINK_SINCE: u16 = 7;
+/// The first version in which servers send [`ClusterMessage::Obsolete`].
+pub(crate) const OBSOLETE_SINCE: u16 = 8;
+/// The first version in which servers of different clusters prove the secret before they reject each other.
+pub(crate) const PROVES_TO_OTHER_CLUSTER: u16 = 8;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 /// Replaces [`MAGIC`] in the handshake of a file link.
@@ -235,6 +239,14 @@ mod tests {
             (ClusterMessage::LogLost { group, term, acknowledged: LogIndex(9) }, "0011000209"),
             (ClusterMessage::TransferChosen { group, term }, "00120002"),
             (ClusterMessage::Removed { directory: crate::types::DirectoryId(7) }, "001307"),
+            (
+                ClusterMessage::Obsolete {
+                    directory: crate::types::DirectoryId(7),
+                    at: LogPosition { term: Term(2), index: LogIndex(3) },
+                    address: None,
+                },
+                "001407020300",
+            ),
         ];
         for (message, golden) in messages {
             let mut out = Vec::new();

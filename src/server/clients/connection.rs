@@ -179,6 +179,11 @@ impl<S: Read + Write> Connection<S> {
         self.conversation.reject_remote(self.output.append_target());
     }
 
+    /// Queues the error for a plaintext client of a server that cannot tell yet whether TLS is required.
+    pub(super) fn queue_not_joined(&mut self) {
+        self.conversation.reject_until_joined(self.output.append_target());
+    }
+
     /// Passes the unconsumed input to the protocol parser.
     pub fn parse_next(&mut self, now: Now) -> DecodeResult<'_> {
         let mut output = Vec::new();

@@ -365,6 +365,7 @@ impl Clients {
                 Ok(ReadStatus::Drained | ReadStatus::Closed) => {}
                 Err(TlsRequired) => {
                     match self.certificates.encryption().identity {
+                        _ if node.is_tls_requirement_assumed() => self.with_output(id, Connection::queue_not_joined),
                         Some(_) => self.with_output(id, Connection::queue_tls_required),
                         None => self.with_output(id, Connection::queue_remote_rejected),
                     };

@@ -74,7 +74,11 @@ impl Gate for RequestGate<'_> {
     fn admit(&mut self, source: &RequestSource) -> Result<(), HttpError> {
         // This also rejects requests on a direct keep-alive connection that was opened before the ban.
         if self.node.is_banned(source.origin) || is_banned(source, self.node) {
-            return Err(HttpError::new(403, "banned", BANNED_MESSAGE));
+            // A server that replays its log passes through bans that were lifted.
+            return Err(match self.provisional_reason() {
+                Some(reason) => HttpError::new(503, "busy", reason),
+                None => HttpError::new(403, "banned", BANNED_MESSAGE),
+            });
         }
         self.proxied.enter(self.conn, source).map_err(|text| HttpError::new(503, "busy", &text))
     }
@@ -85,6 +89,10 @@ impl Gate for RequestGate<'_> {
 
     fn stores_files(&self) -> bool {
         self.node.stores_files()
+    }
+
+    fn provisional_reason(&self) -> Option<&'static str> {
+        self.node.provisional_reason()
     }
 
     fn token_rejected(&mut self, origin: Origin) {

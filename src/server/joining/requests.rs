@@ -1,10 +1,10 @@
-//! The requests of a joining server. They block, so they run on their own threads, and signals are still handled.
+//! The requests of a joining server. They block, so they run on their own threads.
 
 use std::collections::BTreeMap;
 use std::thread;
 use std::time::Duration;
 
-use crossbeam_channel::{Receiver, Sender, bounded};
+use crossbeam_channel::{Receiver, bounded};
 
 use crate::client::members::{self, JoinError};
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
@@ -15,8 +15,8 @@ use crate::server::ServerError;
 use crate::storage::maintenance::last_membership::LastMembership;
 
 pub(super) enum JoinProgress {
-    /// Every address has failed once more.
-    Retrying,
+    /// Every address has failed once more, the last one for this reason.
+    Retrying(String),
     Joined(LastMembership),
     Rejected(String),
 }
@@ -46,16 +46,24 @@ impl Contacts {
     }
 
     /// Starts requesting the join. The attempts end with a result, or when the receiver is dropped.
-    pub fn spawn_join(self, change: MemberChange) -> Result<Receiver<JoinProgress>, ServerError> {
+    pub fn spawn_join(
+        self,
+        change: MemberChange,
+        notify: impl Fn() + Send + 'static,
+    ) -> Result<Receiver<JoinProgress>, ServerError> {
         let (progress, receiver) = bounded(1);
-        spawn(move || drop(progress.send(self.join(&change, &progress))))?;
+        spawn(move || {
+            let report = |result| progress.send(result).map(|()| notify()).is_ok();
+            report(self.join(&change, report));
+        })?;
         Ok(receiver)
     }
 
-    fn join(mut self, change: &MemberChange, progress: &Sender<JoinProgress>) -> JoinProgress {
+    fn join(mut self, change: &MemberChange, report: impl Fn(JoinProgress) -> bool) -> JoinProgress {
         let mut rejection = "cannot join: --join has only this server's own address; specify a member's".to_owned();
         let mut logged = BTreeMap::new();
         loop {
+            let mut last_failure = String::new();
             for address in self.addresses.clone() {
                 let failure = |cause: &dyn std::fmt::Display| {
                     format!("cannot join through {address}: {cause}").replace(char::is_control, " ")
@@ -76,8 +84,9 @@ impl Contacts {
                     log::warn!("{text}");
                     let _ = sd_notify::notify(&[sd_notify::NotifyState::Status(&text)]);
                 }
+                last_failure = text;
             }
-            if self.addresses.is_empty() || progress.send(JoinProgress::Retrying).is_err() {
+            if self.addresses.is_empty() || !report(JoinProgress::Retrying(last_failure)) {
                 return JoinProgress::Rejected(rejection);
             }
             thread::sleep(Duration::from_micros(limits::JOIN_ROUND_DELAY.0));

@@ -93,7 +93,7 @@ impl HeartbeatSocket {
             route,
             alternatives: Vec::new(),
             ready: true,
-            filter: DatagramFilter { secrets, servers, windows: BTreeMap::new() },
+            filter: DatagramFilter { secrets, servers, windows: BTreeMap::new(), has_cluster_hint: false },
             sequence: 0,
             warnings: WarningLimiter::default(),
         })
@@ -126,6 +126,11 @@ impl HeartbeatSocket {
         if !self.filter.servers.contains(&server) {
             self.filter.windows.remove(&server);
         }
+    }
+
+    /// Returns whether this server, which belongs to no cluster, has heard from one since the last call.
+    pub(in crate::server) fn take_cluster_hint(&mut self) -> bool {
+        std::mem::take(&mut self.filter.has_cluster_hint)
     }
 
     /// Replaces the cluster secrets.
@@ -222,6 +227,7 @@ struct DatagramFilter {
     secrets: Vec<Secret>,
     servers: Vec<ServerId>,
     windows: BTreeMap<ServerId, ReplayWindow>,
+    has_cluster_hint: bool,
 }
 
 impl DatagramFilter {
@@ -244,6 +250,7 @@ impl DatagramFilter {
             }
             return Ok(None);
         }
+        self.has_cluster_hint |= ours.cluster.0 == 0 && sender.cluster.0 != 0;
         if !self.servers.contains(&server) {
             // A server that has just joined or left is not a mistake.
             return if follow_files(ours, &sender) {
@@ -293,7 +300,12 @@ mod tests {
 
     fn filter(secrets: &[&Secret]) -> DatagramFilter {
         let secrets = secrets.iter().map(|&secret| secret.clone()).collect();
-        DatagramFilter { secrets, servers: (1..=3).map(id).collect(), windows: BTreeMap::new() }
+        DatagramFilter {
+            secrets,
+            servers: (1..=3).map(id).collect(),
+            windows: BTreeMap::new(),
+            has_cluster_hint: false,
+        }
     }
 
     fn sealed(sender: SenderIdentity, sequence: u64, secret: Option<&Secret>) -> Vec<u8> {

@@ -26,7 +26,7 @@ use crate::protocol::wire::auth::{LinkSide, link_proof, verify_link};
 use crate::protocol::wire::encryption::{LinkCipher, NoiseOffers, accept};
 use crate::protocol::wire::frame::LENGTH_BYTES;
 use crate::protocol::wire::peer::{
-    ENCRYPTED_SINCE, FILE_LINK_MAGIC, Handshake, MAGIC, decode_handshake, encode_handshake,
+    ENCRYPTED_SINCE, FILE_LINK_MAGIC, Handshake, MAGIC, PROVES_TO_OTHER_CLUSTER, decode_handshake, encode_handshake,
 };
 use crate::protocol::wire::{Error, common_version};
 use crate::types::ServerId;
@@ -63,6 +63,8 @@ pub struct PeerHandshake {
     version: u16,
     /// The initiator's pending Noise handshakes, kept until the responder replies.
     offers: Option<NoiseOffers>,
+    /// Whether the peer has proved the secret but belongs to another cluster.
+    pub(super) is_outsider: bool,
 }
 
 /// The result of a successful handshake.
@@ -129,6 +131,7 @@ impl PeerHandshake {
             theirs: None,
             version: 0,
             offers: None,
+            is_outsider: false,
         }
     }
 
@@ -168,6 +171,10 @@ impl PeerHandshake {
             (Err(error), _) => return Err(reject(error.to_string())),
         };
         match (cipher, self.theirs()) {
+            (Some(_), Some(sender)) if let Err(text) = check_cluster_id(&identity.sender, &sender) => {
+                self.is_outsider = true;
+                Err(reject(text))
+            }
             (Some(cipher), Some(sender)) => Ok(Some(EstablishedLink { sender, version: self.version, seal: cipher })),
             _ => Err(reject(Error::NotAuthentic.to_string())),
         }
@@ -281,7 +288,10 @@ impl PeerHandshake {
         {
             return Err(reject(format!("expected {dialed} but reached {}", sender.server)));
         }
-        check_same_cluster(&identity.sender, &sender).map_err(reject)?;
+        // A second cluster raises an alarm, so it is rejected only after its proof, which makes the report credible.
+        if self.version < PROVES_TO_OTHER_CLUSTER || check_cluster_id(&identity.sender, &sender).is_ok() {
+            check_same_cluster(&identity.sender, &sender).map_err(reject)?;
+        }
         Ok(sender)
     }
 }
@@ -298,17 +308,23 @@ pub(super) fn follow_files(ours: &SenderIdentity, theirs: &SenderIdentity) -> bo
 /// Returns a description of the mismatch.
 pub fn check_same_cluster(ours: &SenderIdentity, theirs: &SenderIdentity) -> Result<(), String> {
     let (us, them) = (ours.server, theirs.server);
+    check_cluster_id(ours, theirs)?;
+    if follow_files(ours, theirs) && ours.members != theirs.members {
+        return Err(format!(
+            "{us} and {them} have different sets of servers: their configurations must list the same servers, \
+             unless a new server is started with --join"
+        ));
+    }
+    Ok(())
+}
+
+fn check_cluster_id(ours: &SenderIdentity, theirs: &SenderIdentity) -> Result<(), String> {
+    let (us, them) = (ours.server, theirs.server);
     if ours.cluster.0 != 0 && theirs.cluster.0 != 0 && ours.cluster != theirs.cluster {
         return Err(format!(
             "{us} belongs to cluster {:016x} but {them} belongs to {:016x}: one of them uses a data directory from \
                  another cluster",
             ours.cluster.0, theirs.cluster.0
-        ));
-    }
-    if follow_files(ours, theirs) && ours.members != theirs.members {
-        return Err(format!(
-            "{us} and {them} have different sets of servers: their configurations must list the same servers, \
-             unless a new server is started with --join"
         ));
     }
     Ok(())

@@ -64,6 +64,8 @@ pub struct Peers {
     unread: ReadyList,
     unsent: ReadyList,
     inputs: VecDeque<Input>,
+    outsiders: Vec<SenderIdentity>,
+    is_paused: bool,
     warnings: WarningLimiter,
 }
 
@@ -88,6 +90,8 @@ impl Peers {
             unread: ReadyList::default(),
             unsent: ReadyList::default(),
             inputs: VecDeque::new(),
+            outsiders: Vec::new(),
+            is_paused: false,
             warnings: WarningLimiter::default(),
         }
     }
@@ -104,6 +108,22 @@ impl Peers {
     /// Returns the next input for the node.
     pub fn take_input(&mut self) -> Option<Input> {
         self.inputs.pop_front()
+    }
+
+    /// Returns the servers of other clusters that have proved the secret since the last call.
+    pub(super) fn take_outsiders(&mut self) -> Vec<SenderIdentity> {
+        std::mem::take(&mut self.outsiders)
+    }
+
+    /// Neither dials nor accepts links until [`resume`](Peers::resume).
+    pub(super) fn pause(&mut self) {
+        self.is_paused = true;
+    }
+
+    pub(super) fn resume(&mut self, context: &mut LoopContext<'_>) {
+        if std::mem::take(&mut self.is_paused) {
+            self.dial_all(context);
+        }
     }
 
     /// Returns whether work is pending, in which case the next poll must not block.
@@ -176,7 +196,7 @@ impl Peers {
         let Some(peer) = self.peers.get_mut(&server) else {
             return;
         };
-        if peer.up.is_some() || peer.pending.is_some() || peer.addresses.is_empty() {
+        if self.is_paused || peer.up.is_some() || peer.pending.is_some() || peer.addresses.is_empty() {
             return;
         }
         let Some(&address) = peer.addresses.get(peer.next % peer.addresses.len()) else {
@@ -239,7 +259,7 @@ impl Peers {
     /// Registers an incoming connection on the peer port.
     pub fn accept(&mut self, stream: TcpStream, address: SocketAddr, context: &mut LoopContext<'_>) {
         self.evict_handshake(context);
-        let Some(nonce) = nonce() else { return };
+        let Some(nonce) = nonce().filter(|_| !self.is_paused) else { return };
         self.add(stream, address, LinkState::Shaking(None, PeerHandshake::respond(nonce)), context);
     }
 
@@ -377,6 +397,11 @@ impl Peers {
                     let mut response = Vec::new();
                     let mut result = handshake.receive(&identity, body, &mut response).map_err(|r| (r.text, r.tell));
                     let (theirs, is_file_link) = (handshake.theirs(), handshake.is_file_link());
+                    if handshake.is_outsider {
+                        self.outsiders.extend(theirs);
+                        // With our proof, the other side can report the problem too.
+                        link.output.extend(&response);
+                    }
                     link.input.consume(consumed);
                     if theirs.is_some_and(|theirs| self.loses_to_own_dial(id, theirs.server, context.sender.server)) {
                         return Err("both servers dialed at once".to_owned());
@@ -463,7 +488,7 @@ impl Peers {
         let old = peer.up.replace(id);
         peer.pending.take_if(|pending| *pending == id);
         peer.forget_failures();
-        if !peer.is_listed && sender.cluster.0 == 0 {
+        if !peer.is_listed && sender.cluster.0 == 0 && sender.members != ANY_SERVERS {
             let text = format!("{server} has no data and is not known as a member: to add it, start it with --join");
             self.warnings.warn(context.now.tick, &text);
         }

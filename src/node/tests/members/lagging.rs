@@ -1,7 +1,7 @@
-//! Tests of account requests at a server that has not applied the caller's login yet.
+//! Tests of requests at a server that has not applied the caller's login yet.
 
 use super::*;
-use crate::model::{AccountRequest, AdminRequest, KeySpec, SecretString};
+use crate::model::{AccountRequest, AdminRequest, KeySpec, SecretString, StartAt};
 
 fn key(n: u8) -> KeySpec {
     KeySpec { secret: KeySecret([n; 32]), label: "test".into(), ..KeySpec::default() }
@@ -43,4 +43,65 @@ fn a_new_login_is_valid_at_a_lagging_server() {
         assert_eq!(result_at_lagging_server(1, request.clone()), expected, "{request:?}");
         assert_eq!(result_at_lagging_server(9, request.clone()), Err(ErrorCode::LoginNeeded), "{request:?}");
     }
+}
+
+fn closed(me: u16) -> Setup {
+    let mut setup = setup(me, 1..=3);
+    Arc::make_mut(&mut setup.config).chat.auth = AuthMode::Closed;
+    setup
+}
+
+/// Returns a closed cluster in which ann has logged in with key 1, which server1 has not noticed.
+fn closed_with_unnoticed_login() -> Servers {
+    let mut servers = Servers::new(3, VERSIONS.1);
+    let (password, invitation) = (SecretString("ann-password".into()), SecretString::default());
+    let register = AccountRequest::Register { name: "ann".into(), password: password.clone(), key: key(2), invitation };
+    servers.send(2, ANN, account(register));
+    servers.run(100);
+    servers.inputs.extend((1..=3).map(|n| (id(n), Input::Reload(Some(closed(n).config)))));
+    servers.run(100);
+    servers.send(3, ANN, account(AccountRequest::Login { name: "ann".into(), password, key: key(1) }));
+    servers.run_with_loss(50, |_, to| to == id(1));
+    assert!(matches!(servers.response(), Response::Account { .. }));
+    servers
+}
+
+fn rejection_at_server1(servers: &mut Servers, key_number: u8, request: Request) -> Option<ErrorCode> {
+    servers.send(1, ANN, Request::Identify { key: key(key_number).secret });
+    servers.send(1, ANN, request);
+    if let Response::Refused { code, .. } = servers.response() { Some(code) } else { None }
+}
+
+#[test]
+fn a_status_query_waits_for_the_key_that_precedes_it() {
+    for (key_number, expected) in [(1, None), (9, Some(ErrorCode::LoginNeeded))] {
+        let servers = &mut closed_with_unnoticed_login();
+        assert_eq!(rejection_at_server1(servers, key_number, Request::Status { id: 1 }), expected);
+    }
+}
+
+#[test]
+fn a_server_that_cannot_know_a_key_is_busy() {
+    let (mut cut_off, mut empty) = (closed_with_unnoticed_login(), Servers::default());
+    (2..=3).for_each(|n| cut_off.kill(id(n)));
+    empty.start(Node::new(closed(1), empty.now).unwrap());
+    let subscribe = Request::Subscribe { id: 1, room: RoomId(1), from: StartAt::Last(1), until: StopAt::Forever };
+    let queries = [Request::Status { id: 1 }, Request::Members { id: 1 }, Request::OwnRooms { id: 1 }];
+    for request in [LOOKUP(), subscribe, account(AccountRequest::Whoami)].into_iter().chain(queries) {
+        for servers in [&mut cut_off, &mut empty] {
+            servers.run(3_000);
+            assert_eq!(rejection_at_server1(servers, 1, request.clone()), Some(ErrorCode::Busy), "{request:?}");
+        }
+    }
+}
+
+#[test]
+fn whoami_is_not_answered_from_a_state_that_is_being_replayed() {
+    let mut servers = closed_with_unnoticed_login();
+    (2..=3).for_each(|n| servers.kill(id(n)));
+    servers.run(3_000);
+    assert_eq!(rejection_at_server1(&mut servers, 2, account(AccountRequest::Whoami)), None);
+    let view = &mut servers.nodes.get_mut(&id(1)).unwrap().view;
+    view.contact = crate::node::view::QuorumContact::new(view.state.applied().next());
+    assert_eq!(rejection_at_server1(&mut servers, 2, account(AccountRequest::Whoami)), Some(ErrorCode::Busy));
 }

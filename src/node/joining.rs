@@ -1,0 +1,130 @@
+//! Tells operators what keeps a server from being a member, and notices a second cluster with the same name and secret.
+
+use std::collections::BTreeMap;
+
+use super::Effect;
+use super::context::Context;
+use super::view::View;
+use crate::consensus::JoinStage;
+use crate::consensus::members::ANY_SERVERS;
+use crate::consensus::message::SenderIdentity;
+use crate::limits;
+use crate::model::{AuthMode, Member, Membership, Problem, Severity};
+use crate::types::{LogIndex, ServerId, Tick};
+
+/// What the server has found out about its cluster other than through peer links.
+#[derive(Clone, Debug)]
+pub(crate) enum JoinEvent {
+    /// The leader has accepted the request to join with this committed membership, and the cluster has this mode.
+    Accepted((LogIndex, Membership), AuthMode),
+    /// The request has failed for this reason, and will be repeated.
+    Failed(String),
+    /// A heartbeat with the secret has arrived from a formed cluster.
+    ClusterHeard,
+    /// A server has proved the name and the secret in a handshake, but has another cluster id.
+    OtherCluster(SenderIdentity),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct JoinMonitor {
+    last_failure: Option<String>,
+    /// The servers of other clusters, each with the time until which it is reported.
+    outsiders: BTreeMap<ServerId, Tick>,
+}
+
+impl JoinMonitor {
+    pub fn on_failure(&mut self, reason: String) {
+        self.last_failure = Some(reason);
+    }
+
+    pub fn on_other_cluster(&mut self, cx: &mut Context<'_>, sender: SenderIdentity) {
+        // A lone server dials no one, so the sender's cluster lists it as a member.
+        if sender.members == ANY_SERVERS && is_unused_lone_founder(cx) {
+            return cx.output.emit(Effect::Renounce(format!(
+                "this server formed a new cluster, which is still unused, but {} knows it as a member of an existing one",
+                sender.server
+            )));
+        }
+        let now = cx.now.tick;
+        self.outsiders.retain(|server, until| *until > now && *server != sender.server);
+        if self.outsiders.len() < limits::SERVERS_MAX {
+            let memory = limits::OTHER_CLUSTER_MEMORY.max(cx.config.timing.heartbeat_interval.times(3));
+            self.outsiders.insert(sender.server, now.after(memory));
+        }
+    }
+
+    pub fn problems(&self, view: &View) -> impl Iterator<Item = Problem> {
+        let own = [lost_majority(view), self.other_cluster(view), self.own_stage(view)];
+        own.into_iter().flatten().chain(view.cluster.obsolete_peers().into_iter().map(obsolete_directory))
+    }
+
+    fn own_stage(&self, view: &View) -> Option<Problem> {
+        let me = view.me;
+        let wait = match view.cluster.leader() {
+            Some(_) => "wait until it has caught up",
+            None => "check that the other servers have a leader, and that they can reach its peer port",
+        };
+        let (code, cause, remedy) = match view.cluster.join_stage() {
+            JoinStage::Member => return None,
+            JoinStage::Obsolete => return Some(obsolete_directory(me)),
+            JoinStage::Unformed => {
+                let (blockers, remedy) = view.cluster.describe_formation();
+                ("not_formed", format!("{me} has no data, and is waiting for {blockers}"), remedy)
+            }
+            JoinStage::Requesting => {
+                let reason = self.last_failure.as_deref().unwrap_or("no response yet");
+                let remedy =
+                    "check that a --join address is that of a running member, and that the cluster has a leader";
+                ("joining", format!("{me} is waiting to join its cluster ({reason})"), remedy)
+            }
+            JoinStage::Copying => ("joining", format!("{me} has joined, and is waiting for the cluster's data"), wait),
+            JoinStage::AwaitingAdmission => {
+                ("not_admitted", format!("{me} has a new data directory that is not admitted yet"), wait)
+            }
+        };
+        Some(Problem::new(code, Severity::Warning, [me], cause, remedy))
+    }
+
+    fn other_cluster(&self, view: &View) -> Option<Problem> {
+        // A link shows that the server has changed sides.
+        let is_current = |server, until| until > view.now.tick && view.cluster.link_directory(server).is_none();
+        let servers = self.outsiders.iter().filter(|&(&server, &until)| is_current(server, until));
+        let servers: Vec<_> = servers.map(|(&server, _)| server).collect();
+        let cause = format!("a second cluster with the same name and secret runs on {}", list(&servers));
+        let remedy = "stop the servers of the cluster that you do not want, and start them with --join and an empty data \
+                      directory";
+        (!servers.is_empty()).then(|| Problem::new("other_cluster", Severity::Critical, servers, cause, remedy))
+    }
+}
+
+/// Returns whether this server has formed a cluster alone, and that cluster holds nothing that users would miss.
+fn is_unused_lone_founder(view: &View) -> bool {
+    let is_alone = view.cluster.memberships().all(|it| !it.is_dynamic() && it.members.len() == 1);
+    let is_applied = view.state.applied() == view.cluster.last().index;
+    let is_unused = view.state.messages() == 0 && view.state.accounts().is_unused();
+    is_alone && is_applied && is_unused && !view.config.secrets.is_empty()
+}
+
+fn obsolete_directory(server: ServerId) -> Problem {
+    let cause = format!("{server} runs with a data directory that the cluster has replaced, and does not vote");
+    let remedy = format!(
+        "start {server} with the directory that it used last or, while the cluster has a quorum, with an empty one"
+    );
+    Problem::new("obsolete_directory", Severity::Warning, [server], cause, remedy)
+}
+
+/// Reports that too many voters are empty. They cannot say so to an administrator, whose key they do not know.
+fn lost_majority(view: &View) -> Option<Problem> {
+    let (_, membership) = view.cluster.membership().filter(|_| view.is_quorum_lost() && !view.lacks_data())?;
+    let is_lost = |voter: &&Member| view.cluster.has_lost_directory(voter.id);
+    let lost: Vec<_> = membership.voters().filter(is_lost).map(|voter| voter.id).collect();
+    let cause = format!("the data of {} is lost, so the quorum cannot return", list(&lost));
+    let remedy = "put the data directories back, or stop all servers and run `syncnetctl restore --from DATA_DIR` on the \
+                  one with the most recent log; see docs/recovery.md";
+    (2 * lost.len() >= membership.voters().count())
+        .then(|| Problem::new("majority_lost", Severity::Critical, lost, cause, remedy))
+}
+
+fn list(servers: &[ServerId]) -> String {
+    servers.iter().map(ServerId::as_str).collect::<Vec<_>>().join(", ")
+}

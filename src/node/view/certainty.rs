@@ -1,0 +1,48 @@
+//! Decides whether this server knows enough to deny a request for good. If it does not, access is still denied, but with
+//! `busy`, so that the client tries again instead of dropping its message or its login.
+
+use super::View;
+use crate::chat::accounts::Principal;
+use crate::consensus::JoinStage;
+use crate::model::{ErrorCode, Response};
+use crate::types::ConnId;
+
+const JOINING: &str = "this server is waiting to join its cluster: use another server, or retry later";
+const EMPTY: &str = "this server has not received the cluster's data yet: use another server, or retry later";
+const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
+const UNKNOWN_KEY: &str = "this server has no quorum and cannot verify your key: use another server, or retry later";
+
+impl View {
+    /// Returns why this server's state is not the cluster's yet, as an error message for clients.
+    pub fn provisional_reason(&self) -> Option<&'static str> {
+        if self.lacks_data() {
+            return Some(if self.cluster.join_stage() == JoinStage::Requesting { JOINING } else { EMPTY });
+        }
+        (self.is_catching_up() || self.is_auth_provisional()).then_some(REPLAYING)
+    }
+
+    /// Returns whether the connection has a key that this server knows neither as valid nor as an invalid token.
+    pub fn has_unknown_key(&self, conn: ConnId) -> bool {
+        let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
+        self.principal_of(conn) == Principal::Guest && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
+    }
+
+    /// Returns why a server with the current state might not reject the connection's request with this code.
+    pub fn doubt_about(&self, conn: ConnId, code: ErrorCode) -> Option<&'static str> {
+        if !matches!(code, ErrorCode::LoginNeeded | ErrorCode::NotPermitted | ErrorCode::Suspended) {
+            return None;
+        }
+        // The key may have been issued while this server was without a quorum.
+        let may_be_new = code == ErrorCode::LoginNeeded && !self.is_current() && self.has_unknown_key(conn);
+        self.provisional_reason().or(may_be_new.then_some(UNKNOWN_KEY))
+    }
+
+    /// Turns a denial that is in doubt into `busy`.
+    pub fn soften_denial(&self, conn: ConnId, response: &mut Response) {
+        if let Response::Refused { code, text, .. } | Response::OpenRefused { code, text } = response
+            && let Some(reason) = self.doubt_about(conn, *code)
+        {
+            (*code, *text) = (ErrorCode::Busy, reason.to_owned());
+        }
+    }
+}
