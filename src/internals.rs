@@ -2,10 +2,29 @@
 //! module, and no release freezes it.
 
 use crate::cli::commands::chat::paste::PasteFilter;
+use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
-use crate::node::Node;
+use crate::model::{AuthMode, Membership};
+use crate::node::{JoinEvent, Node, Setup};
+use crate::types::{LogIndex, Now};
 
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
+
+/// Creates the node of a server that is started with `--join`. `told` is what a member has reported at startup.
+///
+/// # Errors
+/// Fails like [`Node::joining`].
+pub fn start_with_join(setup: Setup, told: Option<(LogIndex, Membership)>, now: Now) -> Result<Node, String> {
+    Node::start(setup, JoinPlan { told, requests: true, listens: false }, None, now)
+}
+
+pub fn is_requesting_join(node: &Node) -> bool {
+    node.cluster().join_stage() == JoinStage::Requesting
+}
+
+pub fn accept_join(node: &mut Node, now: Now, told: (LogIndex, Membership), auth: AuthMode) {
+    node.on_join_event(now, JoinEvent::Accepted(told, auth));
+}
 
 /// Returns what the line editor reads if the terminal sends `input` in reads of `read_bytes`.
 pub fn filter_terminal_input(input: &[u8], read_bytes: usize) -> Vec<u8> {

@@ -38,6 +38,7 @@ mod remembered;
 mod resize;
 mod restore;
 mod restored_history;
+mod returning;
 mod settings;
 mod setup;
 mod subscribers;

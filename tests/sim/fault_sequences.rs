@@ -61,6 +61,11 @@ pub enum Step {
     AttachOldDisk {
         at: usize,
     },
+    /// Swap the old disk in for good, once the new one has been admitted.
+    Remount {
+        at: usize,
+        tries: u32,
+    },
     /// Swap the new disk back in.
     AttachNewDisk {
         at: usize,
@@ -155,6 +160,12 @@ impl World {
                 }
             }
             Step::AttachOldDisk { at } => self.attach_old_disk(at),
+            Step::Remount { at, tries: 0 } => self.forget_detached_drive(at),
+            Step::Remount { at, tries } => {
+                if !self.remount_disk(at) && self.has_detached_drive(at) {
+                    self.schedule_step(300, 700, Step::Remount { at, tries: tries - 1 });
+                }
+            }
             Step::AttachNewDisk { at } => self.attach_new_disk(at),
             Step::VotesCut { except, until } => self.fault_sequences.votes_cut = Some((except, until)),
             Step::Burst { client, left } => self.burst(client, left),
@@ -277,21 +288,44 @@ impl World {
 
     // --- Admissions and former data directories -----------------------------------------------------------
 
-    /// Gives a server a new, empty disk and keeps the old one.
     fn replace_drive(&mut self, at: usize, fault: Fault) -> Option<usize> {
+        self.unmount_disk(at).then(|| {
+            self.fault_sequences.awaited = Some((at, fault, self.now.after(ADMISSION_TIMEOUT)));
+            at
+        })
+    }
+
+    /// Restarts a server with a new, empty disk and keeps the old one. Returns false if the cluster could lose data.
+    pub fn unmount_disk(&mut self, at: usize) -> bool {
         // The old directory must have been admitted, so skip learners.
         let votes = self.servers[at].node().is_some_and(|node| node.cluster().role() != ReplicaRole::Learner);
         let busy = self.fault_sequences.detached.is_some() || self.fault_sequences.awaited.is_some();
         if busy || !votes || !self.others_hold_everything(at) {
-            return None;
+            return false;
         }
         let drive = self.drive(at);
         let span = Span::from_ms(self.fault_sequences.rng.between(20, 300));
         let directory = DirectoryId(self.fault_sequences.rng.draw() | 1);
         self.lose_disk_for(at, directory, span);
         self.fault_sequences.detached = Some((at, drive));
-        self.fault_sequences.awaited = Some((at, fault, self.now.after(ADMISSION_TIMEOUT)));
-        Some(at)
+        true
+    }
+
+    /// Restarts a server with the disk that `unmount_disk` has kept, and discards the newer one. Returns false if that
+    /// one has not been admitted yet, or if the cluster could lose data.
+    pub fn remount_disk(&mut self, at: usize) -> bool {
+        let listed = self.oracle.members.current().and_then(|current| current.member(server_id(at)));
+        let is_admitted = listed.is_some_and(|member| member.directory == self.servers[at].directory);
+        if !self.has_detached_drive(at) || !is_admitted || !self.others_hold_everything(at) {
+            return false;
+        }
+        self.coverage.increment("obsolete disks returned");
+        self.log_trace(|| format!("{} returns to its old disk for good", server_id(at)));
+        self.exchange_drives(at);
+        self.forget_detached_drive(at);
+        self.mark_corrupted(at);
+        self.start(at);
+        true
     }
 
     fn drive(&self, at: usize) -> Drive {
@@ -353,10 +387,10 @@ impl World {
         let mut heals = Span::from_ms(self.fault_sequences.rng.between(400, 2_000));
         match fault {
             // The other followers do not receive the entry. Only the joining server acknowledges it, and that
-            // acknowledgment must not count toward the quorum.
+            // acknowledgment must not count toward the quorum. Later, the old disk returns for good.
             Fault::InterruptedAdmission => {
                 cuts.extend(others.iter().map(|&other| (leader, other)));
-                self.fault_sequences.detached = None;
+                self.schedule_step(1_000, 3_000, Step::Remount { at, tries: 8 });
             }
             // As above, but the server also gets its old disk back. An acknowledgment from the old disk must not count
             // either.

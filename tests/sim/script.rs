@@ -7,6 +7,7 @@
 //!   every combination.
 //! - Processes: `start|kill|power-cut|pause|resume|stop` with `all` or server names, `hang-disk server1 2s`, `fill-disk
 //!   server1 5s`, `clock server1 -1h`.
+//! - Disks: `unmount server1` restarts it with an empty one, and `remount server1` with the old one again.
 //! - Network: `partition server1 | server2 server3`, `cut server1 server2`, `one-way server1 -> server2`, `reset
 //!   server1 server2`, `multicast dead|works`, `heal`. `cut-link server1 server2` and `one-way-link server1 -> server2`
 //!   let datagrams through. `isolate both|in|out server1` cuts a server off from all others.
@@ -158,6 +159,11 @@ impl Script {
             ["spares", count] => {
                 self.plan.spares = count.parse().map_err(|_| "invalid number of spares")?;
                 Ok(())
+            }
+            [what @ ("unmount" | "remount"), name] => {
+                let (at, swap) =
+                    (self.server(name)?, if *what == "unmount" { World::unmount_disk } else { World::remount_disk });
+                swap(self.world(), at).then_some(()).ok_or("the disk cannot be swapped now".into())
             }
             ["member", rest @ ..] => self.member_command(rest),
             ["rings", rings @ ..] => {
@@ -380,7 +386,7 @@ impl Script {
     /// - `rejected TEXT …`: the reason for rejecting the last membership change contains the text.
     /// - `hops A B C A`: the ring election token of A took this path.
     /// - `role NAME ROLE`, `acked NAME N`, `shown NAME = a b c`, `read NAME fresh|stale`, `connected NAME SERVER`,
-    ///   `refused NAME Code`, `redirects`, `stopped NAME`, `healthy`.
+    ///   `refused NAME Code`, `redirects`, `quarantines N`, `stopped NAME`, `healthy`.
     ///
     /// Any expectation can end with `within TIME` to set its timeout, or with `for TIME` to require that it holds for
     /// that whole period.
@@ -505,6 +511,10 @@ impl Script {
             ["redirects"] => {
                 let redirects = self.world().coverage.get("redirects");
                 equal("a client to be redirected to the leader", redirects > 0, true, &redirects)
+            }
+            ["quarantines", count] => {
+                let actual = self.world().coverage.get("directories quarantined").to_string();
+                equal(&format!("{count} directories to be quarantined"), actual.as_str(), *count, &actual)
             }
             ["stopped", name] => {
                 let at = self.server(name)?;

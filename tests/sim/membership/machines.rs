@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use syncnet::config::{Config, ServerConfig};
+use syncnet::internals::{accept_join, is_requesting_join};
 use syncnet::model::{Member, MemberAddress, MemberChange, Membership};
 use syncnet::types::{DirectoryId, LogIndex, RingPosition};
 
@@ -16,8 +17,6 @@ use crate::sim::world::World;
 #[derive(Clone, Debug, Default)]
 pub struct JoinState {
     is_replica: bool,
-    /// The response to its request, until its node starts.
-    accepted: Option<(LogIndex, Membership)>,
 }
 
 impl World {
@@ -49,14 +48,14 @@ impl World {
         let file = Config { servers: vec![server_config(at, ring)], ..(*self.plan.config).clone() };
         let server = &mut self.servers[at];
         (server.file, server.corrupted) = (Some(Arc::new(file)), false);
-        server.join = Some(JoinState { is_replica, accepted: None });
+        server.join = Some(JoinState { is_replica });
         self.start(at);
     }
 
-    /// Asks the cluster to add a server whose log is empty. Its node starts after the response.
+    /// Asks the cluster to add a server, if its node wants that.
     pub fn request_join(&mut self, at: usize) {
         let server = &self.servers[at];
-        let (Some(own), Some(JoinState { is_replica, .. })) = (server.own_config(), &server.join) else { return };
+        let (Some(own), Some(JoinState { is_replica })) = (server.own_config(), &server.join) else { return };
         let change = MemberChange::Join {
             id: own.id,
             ring: own.ring,
@@ -64,16 +63,17 @@ impl World {
             address: MemberAddress::of(own),
             is_replica: *is_replica,
         };
-        self.servers[at].powered = true;
-        self.set_goal(Requester::Joiner(at), change);
+        if self.is_joining(at) {
+            self.set_goal(Requester::Joiner(at), change);
+        }
     }
 
     /// Returns the membership to start a server's node with, if it has `--join`. A server that already has a log asks a
     /// member for it, but does not wait if none responds.
     pub fn membership_at_start(&mut self, at: usize, has_log: bool) -> Option<(LogIndex, Membership)> {
-        let accepted = self.servers[at].join.as_mut()?.accepted.take();
-        if !has_log || !self.is_member(at) || self.is_retired(at) || self.membership.rng.chance(50) {
-            return accepted;
+        self.servers[at].join.as_ref()?;
+        if !has_log || !self.is_member(at) || self.membership.rng.chance(50) {
+            return None;
         }
         let current = self.oracle.members.current().filter(|current| current.is_dynamic())?;
         Some((self.oracle.members.current_index(), current.clone()))
@@ -84,11 +84,20 @@ impl World {
     }
 
     pub(super) fn on_joined(&mut self, at: usize, accepted: (LogIndex, Membership)) {
-        self.cancel_join(at);
-        if let Some(join) = &mut self.servers[at].join {
-            join.accepted = Some(accepted);
+        if !self.is_joining(at) || self.servers[at].paused {
+            return;
         }
-        self.start(at);
+        self.cancel_join(at);
+        let (now, auth) = (self.servers[at].now(self.now), self.oracle.model().auth());
+        if let Some(process) = &mut self.servers[at].process {
+            accept_join(&mut process.node, now, accepted, auth);
+        }
+        self.wake_server(at);
+    }
+
+    /// Returns true if the server is running and asks to be added.
+    pub fn is_joining(&self, at: usize) -> bool {
+        self.servers[at].node().is_some_and(is_requesting_join)
     }
 
     /// Prepares the restart of a server that has lost its disk, with or without `--join`.
@@ -96,7 +105,7 @@ impl World {
         let is_dynamic = self.oracle.members.current().is_some_and(Membership::is_dynamic);
         let server = &mut self.servers[at];
         if is_dynamic && self.membership.rng.chance(60) {
-            server.join.get_or_insert_default().accepted = None;
+            server.join.get_or_insert_default();
         } else if is_dynamic {
             // A server whose file lists no other server listens before it forms a cluster, and the members dial it.
             (server.join, server.replaced) = (None, server.file.as_ref().is_some_and(|file| file.servers.len() == 1));
@@ -133,7 +142,10 @@ impl World {
         }
         self.coverage.increment("removed servers that exited");
         self.end_process(at, true);
-        if !self.has_detached_drive(at) {
+        if self.is_member(at) {
+            // Its old disk has returned while its file has another address than the cluster lists.
+            self.move_to_listed_address(at);
+        } else if !self.has_detached_drive(at) {
             self.switch_off(at);
         }
     }
@@ -152,7 +164,7 @@ impl World {
             if !self.is_at_listed_address(at) {
                 self.move_to_listed_address(at);
             }
-            if self.oracle.members.current().is_none() || self.is_member(at) {
+            if self.oracle.members.current().is_none() || self.is_member(at) || self.is_joining(at) {
                 continue;
             }
             if !self.servers[at].is_in_service() {

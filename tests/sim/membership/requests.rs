@@ -25,7 +25,7 @@ const ATTEMPTS_MAX: u32 = 12;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Requester {
     Operator(u64),
-    /// The server with this index, before its node has started.
+    /// The server with this index, while it asks to be added.
     Joiner(usize),
 }
 
@@ -70,7 +70,10 @@ impl World {
         let Some(task) = self.membership.tasks.get(&requester).filter(|task| task.generation == generation) else {
             return;
         };
-        if let (Requester::Joiner(_), Some(join)) = (requester, task.goal.clone()) {
+        if let (Requester::Joiner(at), Some(join)) = (requester, task.goal.clone()) {
+            if !self.is_joining(at) {
+                return self.cancel_join(at);
+            }
             return self.send_change(requester, LogIndex(0), join);
         }
         if task.attempts >= ATTEMPTS_MAX {
@@ -112,7 +115,7 @@ impl World {
 
     /// Sends a request to a server that is reachable from machine `from`, if there is one.
     fn send_to_any_server(&mut self, request: Request, from: Option<usize>) -> Option<ConnId> {
-        let is_cut = |to| from.is_some_and(|from| self.net.is_cut(from, to) || self.net.is_cut(to, from));
+        let is_cut = |to| from.is_some_and(|from| from == to || self.net.is_cut(from, to) || self.net.is_cut(to, from));
         let reachable = (0..self.servers.len()).filter(|&to| self.servers[to].process.is_some() && !is_cut(to));
         let reachable: Vec<usize> = reachable.collect();
         let to = *self.membership.rng.pick(&reachable)?;

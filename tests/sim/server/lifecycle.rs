@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use syncnet::client::core::proxy_pool::ProxyPool;
+use syncnet::internals::start_with_join;
 use syncnet::node::{Node, Setup};
 use syncnet::storage::files::FileJob;
 use syncnet::storage::log::reader::queue::ReaderQueue;
@@ -45,10 +46,7 @@ impl World {
             Err(error) => return self.fail(format!("{} cannot start: {error}", server_id(at))),
         };
         let has_log = !opened.recovered.members.is_empty();
-        let accepted = self.membership_at_start(at, has_log);
-        if self.servers[at].join.is_some() && accepted.is_none() && !has_log {
-            return self.request_join(at);
-        }
+        let told = self.membership_at_start(at, has_log);
         if opened.report.cut_bytes > 0 {
             self.coverage.increment("torn writes truncated");
             self.coverage.add("torn bytes truncated", opened.report.cut_bytes);
@@ -86,8 +84,8 @@ impl World {
             replaced: server.replaced,
             seed: server.rng.draw(),
         };
-        let node = match accepted {
-            Some(accepted) => Node::joining(setup, accepted, server.now(self.now)),
+        let node = match server.join {
+            Some(_) => start_with_join(setup, told, server.now(self.now)),
             None => Node::new(setup, server.now(self.now)),
         };
         let node = match node {
@@ -121,6 +119,7 @@ impl World {
         self.coverage.increment("starts");
         self.log_trace(|| format!("{} starts, incarnation {incarnation}", server_id(at)));
         self.net_started(at);
+        self.request_join(at);
         let step = DiskStep::Prewrite;
         self.schedule_after(Span::from_ms(5), SimEvent::Disk { server: at, incarnation, step });
         self.schedule_maintenance(at, self.now.after(Span::from_ms(5)));

@@ -180,7 +180,7 @@ impl Server {
         self.process.is_some() && !self.paused
     }
 
-    fn now(&self, world: Tick) -> Now {
+    pub fn now(&self, world: Tick) -> Now {
         self.clock.now(world)
     }
 }
