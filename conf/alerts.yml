@@ -46,7 +46,7 @@ groups:
         # The excluded codes have rules of their own.
         expr: >-
           max by (code) (syncnet_problem{job="syncnet",
-          code!~"certificate|data_lost|disconnected|disk_low|files_.*|link_missing|no_commits"}) > 0
+          code!~"certificate|clock_skew|data_lost|disconnected|disk_low|files_.*|link_missing|no_commits|time_in_future"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -149,6 +149,20 @@ groups:
         annotations:
           summary: "Files use {{ $value | humanizePercentage }} of their quota"
           description: At 100%, uploads are rejected. Delete files, set `files.retention`, or raise `files.total_quota`.
+      - alert: SyncNetClockSkew
+        expr: abs(syncnet_clock_skew_seconds{job="syncnet"}) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the cluster's by {{ $value | humanizeDuration }}"
+          description: Synchronize the servers' clocks with NTP.
+      - alert: SyncNetTimeInFuture
+        expr: min(syncnet_log_time_ahead_seconds{job="syncnet"}) > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster's time is frozen {{ $value | humanizeDuration }} in the future"
+          description: Tokens expire early, and overdue backups go unnoticed. Correct the clocks, and run `syncnetctl reset-time`.
       - alert: SyncNetBackupOverdue
         expr: time() - (max(syncnet_backup_last_success_timestamp_seconds{job="syncnet"}) > 0) > 26 * 3600
         for: 10m

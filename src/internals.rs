@@ -6,6 +6,7 @@ use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::{AuthMode, Membership};
 use crate::node::{JoinEvent, Node, Setup};
+pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::types::{LogIndex, Now};
 
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;

@@ -237,10 +237,18 @@ fn promtool_accepts_the_metrics_and_alert_rules() {
         rules.display()
     );
     fs::write(cluster.path("test.yml"), test).unwrap();
-    let [health, backup, file] =
-        ["health", "backup", "file"].map(|it| package_dir().join(format!("tests/foreign/{it}_rules.yml")));
+    let [health, backup, file, clock] =
+        ["health", "backup", "file", "clock"].map(|it| package_dir().join(format!("tests/foreign/{it}_rules.yml")));
     promtool(
-        &["test", "rules", "test.yml", &health.to_string_lossy(), &backup.to_string_lossy(), &file.to_string_lossy()],
+        &[
+            "test",
+            "rules",
+            "test.yml",
+            &health.to_string_lossy(),
+            &backup.to_string_lossy(),
+            &file.to_string_lossy(),
+            &clock.to_string_lossy(),
+        ],
         "",
     );
 }

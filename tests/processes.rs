@@ -7,6 +7,7 @@ mod alerts;
 mod backup;
 mod bench;
 mod brute_force;
+mod clocks;
 mod completions;
 mod contract;
 mod corruption;

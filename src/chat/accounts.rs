@@ -301,6 +301,12 @@ impl Accounts {
         self.accounts.range(id.next()..).map(|(_, account)| account)
     }
 
+    /// Returns when the accounts and keys were created and used.
+    pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut u64> {
+        let keys = self.keys.values_mut().flat_map(|key| [&mut key.since_ms, &mut key.used_ms]);
+        self.accounts.values_mut().map(|account| &mut account.since_ms).chain(keys)
+    }
+
     /// Records that the key has opened a session.
     pub fn mark_used(&mut self, id: &KeyId, now_ms: u64) {
         if let Some(key) = self.keys.get_mut(id) {

@@ -62,6 +62,11 @@ impl Bans {
         Ok(true)
     }
 
+    /// Returns when the bans began.
+    pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut u64> {
+        self.by_network.values_mut().map(|ban| &mut ban.since_ms)
+    }
+
     /// Lifts a ban. Returns false if there was none.
     pub(super) fn remove(&mut self, network: &Network) -> bool {
         self.by_network.remove(network).is_some()

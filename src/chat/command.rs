@@ -34,7 +34,7 @@ released_paths!(chat::command);
 pub struct Stamp {
     /// One more than the highest Lamport time that the leader or the client has seen.
     pub lamport: Lamport,
-    /// The leader's wall clock, as Unix time in milliseconds. Never decreases within the log.
+    /// The cluster's wall clock, as Unix time in milliseconds. Decreases only after [`Change::ResetTime`].
     pub time_ms: u64,
     /// The log age: a timestamp in milliseconds on the log's monotonic clock. Session expiry and reminders use this
     /// clock.
@@ -173,6 +173,10 @@ pub enum Change {
     Configure(Setting),
     /// Moves or deletes a room. Requires feature level 7.
     Room(RoomId, RoomAction),
+    /// Sets the log's time back from the future. Requires feature level 8.
+    ResetTime {
+        to_ms: u64,
+    },
 }
 
 /// A key to be added to an account.
@@ -249,6 +253,7 @@ impl AccountCommand<'_> {
             Change::Uninvite { code } => format!("ended the invitation {}", code.short()),
             Change::Ban { network, .. } => format!("banned {network}"),
             Change::Unban { network } => format!("let {network} in again"),
+            Change::ResetTime { .. } => "set the cluster's time back to the servers' clocks".to_string(),
             Change::Configure(setting) => format!("set {} to {setting}", setting.key()),
             Change::Room(_, RoomAction::Move(to)) => format!("moved the room {name} to {to}"),
             Change::Room(_, RoomAction::Delete) => format!("deleted the room {name}"),

@@ -23,6 +23,10 @@ impl Editable {
         self.by_author.values().flatten().copied()
     }
 
+    pub fn times_mut(&mut self) -> impl Iterator<Item = &mut u64> {
+        self.by_author.values_mut().flatten().map(|(_, message)| &mut message.time_ms)
+    }
+
     pub fn push(&mut self, lamport: Lamport, message: RecentMessage) {
         if self.len >= limits::EDITABLE_MAX {
             self.shrink(message.time_ms);

@@ -44,6 +44,7 @@ released_paths!(chat);
 
 #[cfg(test)]
 mod tests;
+pub(crate) mod time_resets;
 mod versions;
 
 pub use applied::{Applied, OperationStatus, Reply};

@@ -26,6 +26,7 @@ mod reports;
 mod restore;
 mod rooms;
 mod settings;
+mod time;
 mod tokens;
 mod upgrade;
 
@@ -55,6 +56,7 @@ use super::restores::Restores;
 use super::rooms::{Room, Rooms};
 use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
+use super::time_resets::TimeResets;
 use super::versions::Versions;
 use crate::config::SettingSet;
 use crate::limits;
@@ -84,6 +86,7 @@ pub struct State {
     pub(super) bans: Bans,
     pub(super) member_audit: MemberAudit,
     pub(super) restores: Restores,
+    pub(super) time_resets: TimeResets,
     pub(super) rooms: Rooms,
     /// Deleted messages.
     pub(super) deleted: Deletions,
@@ -145,6 +148,7 @@ impl State {
             bans: Bans::default(),
             member_audit: MemberAudit::default(),
             restores: Restores::default(),
+            time_resets: TimeResets::default(),
             rooms,
             deleted: Deletions::default(),
             edited: SharedTable::default(),

@@ -14,6 +14,7 @@ mod rooms;
 mod settings;
 mod shares;
 mod snapshot;
+mod time;
 
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
 use crate::model::{ErrorCode, IdempotencyKey, Name, OperationHeader, Outcome};

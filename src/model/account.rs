@@ -244,6 +244,11 @@ pub enum AdminRequest {
         value: String,
         force: bool,
     },
+    /// Sets the log's time back to the servers' clocks if it is in the future. Without `force`, that is rejected with a
+    /// message that names both times. Requires feature level 8.
+    ResetTime {
+        force: bool,
+    },
 }
 
 /// A change that an administrator makes to an account.

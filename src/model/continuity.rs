@@ -33,7 +33,7 @@ pub struct ServerInfo {
     pub role: MemberRole,
 }
 
-/// When an event happened. It increases along the log and, because the wall clock is compared first, also from a
+/// When an event happened. The Lamport time increases along the log, and at least one of the two fields increases from a
 /// history to the one that replaces it. Two histories do not give the same value to different events, and neither edits
 /// nor deletions change it, so it serves as the event's fingerprint.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -42,6 +42,14 @@ pub struct EventTime {
     /// The leader's clock, as Unix time in milliseconds.
     pub time_ms: u64,
     pub lamport: Lamport,
+}
+
+impl EventTime {
+    /// Returns whether this event came after `other`. Either clock alone can go back: the wall time when it is reset, and the
+    /// Lamport time when servers start from old copies of their data.
+    pub(crate) fn follows(self, other: Option<EventTime>) -> bool {
+        other.is_none_or(|other| self.time_ms > other.time_ms || self.lamport > other.lamport)
+    }
 }
 
 /// An event that a client has seen. If the log has this event, it also has everything that preceded it, in any room.

@@ -161,6 +161,11 @@ impl AccountService {
             {
                 FeatureLevel::SETTINGS
             }
+            AccountRequest::Administer(AdminRequest::ResetTime { .. })
+                if cx.authorize(conn, Permission::Administer).is_ok() =>
+            {
+                FeatureLevel::TIME_RESET
+            }
             _ => ACCOUNTS_LEVEL,
         };
         if cx.state.level() < level {
@@ -192,6 +197,7 @@ impl AccountService {
             | AccountRequest::Administer(
                 AdminRequest::Change { .. }
                 | AdminRequest::Uninvite { .. }
+                | AdminRequest::ResetTime { .. }
                 | AdminRequest::Settings { .. }
                 | AdminRequest::Configure { .. },
             ) if validity.is_ok() => Ok(()),

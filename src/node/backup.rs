@@ -11,6 +11,7 @@ use super::output::PendingRead;
 use super::view::View;
 use crate::chat::authorization::Permission;
 use crate::chat::command::{Command, ServerCommand};
+use crate::chat::time_resets::is_in_future;
 use crate::consensus::message::{CheckpointId, Entry};
 use crate::limits;
 use crate::model::{BackupHead, BackupRequest, BackupResponse, ErrorCode, Response};
@@ -208,7 +209,10 @@ fn backup_head(view: &View) -> Result<BackupHead, &'static str> {
         index,
         chain,
         digest: view.state.digest(),
-        time_ms: view.now.wall_ms.max(view.state.clock().time_ms),
+        time_ms: match view.state.clock().time_ms {
+            log_ms if is_in_future(log_ms, view.now.wall_ms) => view.now.wall_ms,
+            log_ms => log_ms.max(view.now.wall_ms),
+        },
         messages: view.state.messages(),
         trimmed: view.state.trimmed(),
     })

@@ -1,6 +1,6 @@
 //! What the leader needs to know about an encoded command in order to stamp and batch it.
 
-use crate::chat::command::{Command, ServerCommand};
+use crate::chat::command::{Change, Command, ServerCommand};
 use crate::chat::{ServerHomeCommand, State};
 use crate::limits;
 use crate::model::{Operation, SequencedOperation};
@@ -16,6 +16,7 @@ pub(super) struct CommandMetadata {
     /// Whether the command can share a log entry with other commands.
     pub is_batchable: bool,
     pub creates_room: bool,
+    pub resets_time: bool,
     /// The number of commands.
     pub count: u8,
 }
@@ -52,6 +53,7 @@ impl CommandMetadata {
             seen,
             is_batchable,
             creates_room,
+            resets_time: matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })),
             count: 1,
         }
     }

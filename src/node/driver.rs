@@ -70,6 +70,17 @@ impl Node {
         query_cost(&self.view, request)
     }
 
+    /// Returns `local` with the wall time that the cluster uses. Inputs take the uncorrected time.
+    pub(crate) fn cluster_time(&self, local: Now) -> Now {
+        self.clocks.correct(&self.view, local)
+    }
+
+    /// Returns the problems with clocks, each as `code` or `code:server`.
+    #[cfg(feature = "internals")]
+    pub fn clock_problems(&self) -> Vec<String> {
+        self.clocks.problems().map(|it| it.servers.iter().fold(it.code, |text, id| format!("{text}:{id}"))).collect()
+    }
+
     /// Returns the replicated state.
     #[must_use]
     pub fn state(&self) -> &State {

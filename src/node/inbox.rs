@@ -107,7 +107,9 @@ impl Inboxes {
                     .filter(|_| last.items.len() == count as usize)
                     .map_or(Lamport(0), |(id, _)| id.previous())
             }
-            StartAt::Time(time_ms) => cx.state.inbox_cursor_at(account, time_ms),
+            StartAt::Time(time_ms) => {
+                cx.state.inbox_cursor_at(account, cx.state.time_resets().start_time(time_ms, cx.now.wall_ms))
+            }
             StartAt::Ago(ms) => cx.state.inbox_cursor_at(account, cx.now.wall_ms.saturating_sub(ms)),
             StartAt::Position(_) | StartAt::AfterSeq(_) => Lamport(0),
         };

@@ -82,6 +82,7 @@ impl Node {
         self.health.write_metrics(&self.view, &self.status_row(ConnId(0)), metrics);
         write_member_metrics(&self.view, metrics);
         self.files.write_metrics(&self.view, metrics);
+        self.clocks.write_metrics(&self.view, metrics);
         self.homes.write_metrics(&self.view, metrics);
         self.output.rejections.write_metrics(metrics);
     }
@@ -99,6 +100,7 @@ impl Node {
     fn problems(&self) -> Vec<Problem> {
         let mut problems = self.health.problems(&self.view);
         problems.extend(self.quorum.secret_problems(self.view.me));
+        problems.extend(self.clocks.problems());
         problems.extend(self.maintenance.low_space_problem(self.view.me));
         problems.extend(self.joining.problems(&self.view));
         problems

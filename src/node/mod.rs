@@ -30,6 +30,7 @@
 //! - `homes`: ordering by the home of a room, and two-phase commit.
 //! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
 //! - `joining`: what keeps a server from being a member.
+//! - `clocks`: which server's wall clock counts.
 //! - `presence`: who is connected.
 
 mod accounts;
@@ -40,6 +41,7 @@ mod apply_progress;
 mod auth_mode;
 mod availability;
 mod backup;
+mod clocks;
 mod command_metadata;
 mod commands;
 mod confusables;
@@ -126,6 +128,7 @@ pub struct Node {
     accounts: accounts::AccountService,
     appender: appender::Appender,
     backups: backup::Backups,
+    clocks: clocks::Clocks,
     continuity: continuity::Continuity,
     failed_proofs: secret_proofs::FailedProofs,
     fanout: fanout::Fanout,
@@ -189,6 +192,7 @@ impl Node {
             accounts: accounts::AccountService::new(seed),
             appender: appender::Appender::default(),
             backups: backup::Backups::default(),
+            clocks: clocks::Clocks::new(now),
             continuity: continuity::Continuity::default(),
             failed_proofs: secret_proofs::FailedProofs::default(),
             fanout: fanout::Fanout::default(),
@@ -216,7 +220,7 @@ impl Node {
 
     /// Handles one input.
     pub fn step(&mut self, now: Now, input: Input) {
-        self.view.now = now;
+        self.clocks.set_time(&mut self.view, now);
         self.dirty = true;
         match input {
             Input::ClientCame(conn, codec, origin) => self.on_client_connected(conn, Some(codec), origin),
@@ -226,6 +230,7 @@ impl Node {
             Input::ClientGone(conn) => self.on_client_disconnected(conn),
             Input::LinkUp { server, directory, boot, version } => {
                 self.view.peers.levels.insert(server, FeatureLevel(version));
+                clocks::Clocks::probe(context!(self), server);
                 self.view.cluster.link_up(now, server, directory, boot);
                 self.presence.send_all(context!(self), server);
                 self.members.on_link_changed(context!(self), server);
@@ -273,7 +278,7 @@ impl Node {
 
     /// Handles an operation from a client. `bytes` is the operation in its log encoding.
     pub fn submit_operation(&mut self, now: Now, conn: ConnId, operation: SequencedOperation<'_>, bytes: &[u8]) {
-        self.view.now = now;
+        self.clocks.set_time(&mut self.view, now);
         self.dirty = true;
         self.handle_operation(conn, operation, bytes);
     }
@@ -362,6 +367,7 @@ impl Node {
             }
             PeerMessage::Heartbeat(heartbeat) => self.view.cluster.link_heartbeat(now, from, heartbeat),
             PeerMessage::Presence { is_all, here, gone } => self.presence.on_message(from, is_all, here, &gone),
+            PeerMessage::Clock(message) => self.clocks.on_message(context!(self), from, message),
             PeerMessage::File(message) => self.files.on_message(context!(self), from, message),
             PeerMessage::Home(message) => {
                 self.view.cluster.link_activity(now, from);
@@ -396,6 +402,7 @@ impl Node {
     fn run_iteration(&mut self) {
         let mut records = Vec::new();
         let mut iteration = Iteration::default();
+        self.clocks.refresh(&mut self.view);
         loop {
             self.homes.advance(context!(self));
             self.output.route_commands(&self.view);
@@ -416,6 +423,7 @@ impl Node {
         self.update_quorum();
         self.enforce_access();
         self.output.counters.update(self.view.now.tick, &self.view.cluster);
+        self.clocks.update(context!(self));
         self.history.update(context!(self));
         self.health.update(context!(self));
         self.settings.update(context!(self));

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use super::command_metadata::CommandMetadata;
 use super::feature_levels::ACCOUNTS_LEVEL;
 use super::view::View;
-use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
+use crate::chat::command::{Change, Command, LeaderCommand, ServerCommand, Settings, Stamp};
 use crate::chat::{LeaderHomeCommand, State};
 use crate::config::{Config, Retention};
 use crate::consensus::message::EntryKind;
@@ -49,6 +49,9 @@ struct Stamper {
     aged_at: Tick,
     /// The index of the last leader-only command. No more are proposed until it is applied.
     proposed: LogIndex,
+    /// Whether that command may set the log's time back. Nothing is stamped until its result is known, because a stamp from
+    /// before the reset would undo it.
+    awaits_time_reset: bool,
 }
 
 impl Proposer {
@@ -87,6 +90,11 @@ impl Proposer {
             }
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
+            Ok(Command::Account(it))
+                if matches!(it.change, Change::ResetTime { .. }) && level < FeatureLevel::TIME_RESET =>
+            {
+                return;
+            }
             Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,
             Ok(Command::Leader(_)) | Err(_) => return,
             Ok(command) => CommandMetadata::of(&command),
@@ -115,13 +123,25 @@ impl Proposer {
             return false;
         }
         let clock = state.clock();
-        let stamper = self.stamper.get_or_insert(Stamper { stamp: clock, aged_at: now.tick, proposed: LogIndex(0) });
+        let stamper = self.stamper.get_or_insert(Stamper {
+            stamp: clock,
+            aged_at: now.tick,
+            proposed: LogIndex(0),
+            awaits_time_reset: false,
+        });
+        if stamper.awaits_time_reset {
+            if state.applied() < stamper.proposed {
+                return false;
+            }
+            (stamper.awaits_time_reset, stamper.stamp.time_ms) = (false, clock.time_ms);
+        }
         let mut proposed_any = false;
         // Stamp as many commands as fit into one buffer, with many commands per entry.
         let (capacity, mut used) = (cluster.proposal_budget(), 0);
         let mut open = OpenEntry::default();
         let bytes_max = entry_bytes_max(config);
         while used < capacity
+            && !stamper.awaits_time_reset
             && let Some((bytes, metadata)) = self.queue.pop_front()
         {
             self.queued_bytes -= bytes.len();
@@ -137,6 +157,7 @@ impl Proposer {
                 open = OpenEntry::default();
             }
             used += bytes.len();
+            stamper.awaits_time_reset = metadata.resets_time;
             stamper.stamp.lamport.0 = stamper.stamp.lamport.0.saturating_add(u64::from(metadata.count) - 1);
             if metadata.is_batchable {
                 open.commands += usize::from(metadata.count);
@@ -147,6 +168,9 @@ impl Proposer {
             proposed_any = true;
             for payload in self.stamped.take() {
                 cluster.propose(now, EntryKind::Command, payload);
+            }
+            if stamper.awaits_time_reset {
+                stamper.proposed = cluster.last().index;
             }
         }
         if cluster.can_propose() && state.applied() >= stamper.proposed {
@@ -168,7 +192,7 @@ impl Proposer {
         command: LeaderCommand<'_>,
     ) -> bool {
         let stamper = self.stamper.as_mut().filter(|stamper| state.applied() >= stamper.proposed);
-        let Some(stamper) = stamper.filter(|_| cluster.can_propose()) else { return false };
+        let Some(stamper) = stamper.filter(|it| cluster.can_propose() && !it.awaits_time_reset) else { return false };
         stamper.propose(now, cluster, &Command::Leader(command));
         true
     }

@@ -19,7 +19,7 @@ use crate::limits;
 use crate::model::{ErrorCode, Name, Response, StartAt, StopAt};
 use crate::protocol::Codec;
 use crate::storage::log::ReadFrom;
-use crate::types::{ConnId, Lamport, LogIndex, RoomId, Seq, SessionId, Tick};
+use crate::types::{ConnId, LogIndex, RoomId, Seq, SessionId, Tick};
 
 /// The queries that are waiting for a read index to be confirmed or applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -259,12 +259,14 @@ impl Node {
             return self.reject(conn, id, ErrorCode::Busy);
         }
         let Some(codec) = self.view.connections.get(conn).and_then(|connection| connection.codec) else { return };
+        let (resets, now_ms) = (self.view.state.time_resets(), self.view.now.wall_ms);
+        let since = |time_ms| ReadFrom::Since(resets.last_before(time_ms), time_ms);
         let from = match from {
             StartAt::Position(at) => ReadFrom::Position(at),
             StartAt::AfterSeq(after) => ReadFrom::AfterSeq(after.min(seq)),
             StartAt::After(lamport) => ReadFrom::Since(lamport, 0),
-            StartAt::Time(time_ms) => ReadFrom::Since(Lamport(0), time_ms),
-            StartAt::Ago(ms) => ReadFrom::Since(Lamport(0), self.view.now.wall_ms.saturating_sub(ms)),
+            StartAt::Time(time_ms) => since(resets.start_time(time_ms, now_ms)),
+            StartAt::Ago(ms) => since(now_ms.saturating_sub(ms)),
             StartAt::Last(0) => ReadFrom::Position(position.next()),
             StartAt::Last(count) => ReadFrom::AfterSeq(Seq(seq.0.saturating_sub(u64::from(count)))),
         };

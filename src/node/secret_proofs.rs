@@ -32,7 +32,7 @@ impl Node {
 
     /// Counts a failed proof like a wrong password. Each server enforces its share of the cluster-wide limit.
     pub(crate) fn record_wrong_secret(&mut self, now: Now, origin: Origin) {
-        self.view.now = now;
+        self.clocks.set_time(&mut self.view, now);
         let cost = limits::LOGIN_ATTEMPT_COST.times(self.view.config.servers.len() as u64);
         self.failed_proofs.0.spend(now.tick, origin, cost);
         self.output.record_rejection(self.view.now.tick, CredentialKind::ClusterSecret, Some(origin));

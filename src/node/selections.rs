@@ -147,7 +147,9 @@ impl Selections {
         let events = match (std::mem::replace(&mut active.step, Step::Locate), response) {
             (Step::ThreadStart(parents), Some(ReadResponse::Items { items, .. })) => {
                 let start = items.first().and_then(|first| entry::timestamps(&first.entry.payload, first.part));
-                let query = PreparedQuery::replies(active.room, parents, start.map_or(0, |(_, time_ms)| time_ms));
+                let resets = cx.state.time_resets();
+                let since_ms = start.map_or(0, |(lamport, time_ms)| resets.ordered_time(lamport, time_ms));
+                let query = PreparedQuery::replies(active.room, parents, since_ms).across(resets);
                 return self.search_replies(cx, conn, active, query.into(), cx.state.applied().next());
             }
             (Step::Replies(query), Some(ReadResponse::Found { found, next, .. })) => {

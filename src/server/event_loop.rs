@@ -414,7 +414,7 @@ impl Server {
             TimerKey::FileLink(server) => self.network.links.files.on_timer(server, context!(self)),
             TimerKey::RateLimit => self.clients.resume_throttled(),
             TimerKey::Keepalive => {
-                self.clients.keepalive(self.now);
+                self.clients.keepalive(self.node.cluster_time(self.now));
                 self.clients.close_banned(&self.node, context!(self));
                 self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
             }

@@ -158,6 +158,8 @@ impl FeatureLevel {
     pub(crate) const HOMES: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, messages can be pinned.
     pub(crate) const PINS: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, the log's time can be set back.
+    pub(crate) const TIME_RESET: FeatureLevel = FeatureLevel(8);
 }
 
 impl Lamport {

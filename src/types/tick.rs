@@ -68,8 +68,8 @@ impl Span {
 /// The current time, read once per loop iteration and passed down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Now {
-    /// The monotonic clock, which is used for all decisions.
+    /// The monotonic clock, which is used for all timeouts.
     pub tick: Tick,
-    /// The wall clock, in milliseconds since the Unix epoch. Used to timestamp messages, never for comparisons.
+    /// The wall clock, in milliseconds since the Unix epoch. Used for timestamps and expiry dates.
     pub wall_ms: u64,
 }

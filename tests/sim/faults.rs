@@ -202,7 +202,11 @@ impl World {
             }
             Fault::JumpClock => {
                 self.coverage.increment("wall clocks that jumped");
-                self.servers[at].clock.wall_skew_ms = self.fault_rng().between(0, 7_200_000) as i64 - 3_600_000;
+                let skew_ms = self.fault_rng().between(0, 7_200_000) as i64 - 3_600_000;
+                self.set_wall_clock(at, skew_ms);
+                if self.is_log_time_in_future() {
+                    self.reset_time(at);
+                }
             }
             _ => self.inject_more(fault, at, client, span),
         }

@@ -9,7 +9,7 @@
 //! - Network: `net` (peer links and datagrams), `streams` (client connections).
 //! - Workload: `clients`, `workload`, `client_hangs`, `http_clients` (clients without an outbox), `accounts`.
 //! - Fault injection: `faults`, `more_faults`, `fault_sequences`, `triggers` (faults at critical moments).
-//! - Invariants: `oracle`, `expiry`, `sequences`, `quorums`, `durability`.
+//! - Invariants: `oracle`, `expiry`, `sequences`, `quorums`, `durability`, `timestamps`.
 //! - Coverage: `coverage`, `coverage_minimums`.
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
 //! - `authorization` and `alerts` are mixes with their own clients and reference models.
@@ -111,6 +111,7 @@ pub mod server;
 pub mod shrink;
 pub mod storage_workers;
 pub mod streams;
+pub mod timestamps;
 pub mod triggers;
 pub mod workload;
 pub mod world;

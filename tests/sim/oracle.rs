@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use syncnet::chat::State;
-use syncnet::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
+use syncnet::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use syncnet::consensus::ReplicaRole;
 use syncnet::consensus::message::{AppendResult, ClusterMessage, Entry, EntryKind, Recovered};
 use syncnet::model::{EventKind, Notice, Operation, Outcome, RoomEvent};
@@ -66,6 +66,8 @@ pub struct Oracle {
     sessions: BTreeMap<SessionId, ClientSeq>,
     lamport: Lamport,
     leaders: BTreeMap<Term, usize>,
+    /// The last command that asked to set the log's time back.
+    time_reset: Lamport,
     votes: BTreeMap<(usize, Term), ServerId>,
     servers: Vec<ObservedServer>,
     /// The highest acknowledged position of each room.
@@ -94,6 +96,7 @@ impl Oracle {
             sessions: BTreeMap::new(),
             lamport: Lamport(0),
             leaders: BTreeMap::new(),
+            time_reset: Lamport(0),
             votes: BTreeMap::new(),
             servers: vec![ObservedServer::default(); servers],
             acked: BTreeMap::new(),
@@ -340,6 +343,11 @@ impl Oracle {
             return Err(format!("the Lamport time of entry {index} is {} after {}", stamp.lamport, self.lamport));
         }
         self.lamport = stamp.lamport;
+        ensure!(stamp.time_ms >= self.model.clock().time_ms, "the time of entry {index} is before the log's");
+        if matches!(command, Command::Account(it) if matches!(it.change, Change::ResetTime { .. })) {
+            coverage.increment("time resets");
+            self.time_reset = stamp.lamport;
+        }
         self.count(command, coverage);
         let before = self.expiry.before(command, &self.model);
         let has_session = SequenceChecker::has_session(command, &self.model);
@@ -416,6 +424,7 @@ impl Oracle {
         }
         if let Some(last) = items.last()
             && logged.stamp.time_ms < last.stamp.time_ms
+            && last.stamp.lamport > self.time_reset
         {
             return Err(format!("time went backward in room {room} at {position}"));
         }

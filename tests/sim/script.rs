@@ -16,7 +16,7 @@
 //!   ann ops`, `rename ann bea`.
 //! - Membership: `member add server4`, `member add server4 replica`, `member promote|remove server1 server2`, `member
 //!   replace server1 server4`, `switch-off server1` (for good).
-//! - Room homes: see `homes::script`.
+//! - Room homes: see `homes::script`. Wall clocks: see `timestamps`.
 //! - Expectations: see [`Script::expect`].
 
 use std::collections::BTreeMap;
@@ -74,7 +74,12 @@ pub fn run(name: &str, text: &str, trace: bool) -> Result<(), String> {
     Ok(())
 }
 
-fn parse_span(text: &str) -> Result<Span, String> {
+pub(super) fn parse_offset_ms(text: &str) -> Result<i64, String> {
+    let (sign, time) = text.strip_prefix('-').map_or((1, text), |rest| (-1, rest));
+    Ok(sign * parse_span(time)?.as_ms() as i64)
+}
+
+pub(super) fn parse_span(text: &str) -> Result<Span, String> {
     let number = |digits: &str| digits.parse::<u64>().map_err(|_| format!("invalid duration {text}"));
     if let Some(ms) = text.strip_suffix("ms") {
         return Ok(Span::from_ms(number(ms)?));
@@ -223,10 +228,11 @@ impl Script {
             }
             ["clock", name, skew] => {
                 let at = self.server(name)?;
-                let (sign, time) = skew.strip_prefix('-').map_or((1, *skew), |rest| (-1, rest));
-                self.world().servers[at].clock.wall_skew_ms = sign * parse_span(time)?.as_ms() as i64;
+                self.world().set_wall_clock(at, parse_offset_ms(skew)?);
                 Ok(())
             }
+            ["reset-time", "at", name] => self.server(name).map(|at| self.world().reset_time(at)),
+            ["read-since", name, room, period] => self.read_since(name, room, period),
             ["expect", rest @ ..] => self.expect(rest),
             _ => self.network(words).or_else(|unknown| match unknown {
                 None => self.home_command(words).unwrap_or_else(|| self.client_command(words)),
@@ -416,6 +422,8 @@ impl Script {
     fn evaluate(&mut self, words: &[&str]) -> Result<(), String> {
         match words {
             ["leader", name] => self.check_leader(name),
+            ["dated", text, offset] => self.check_dated(text, offset),
+            ["clock-problems", name, "=", codes @ ..] => self.check_clock_problems(name, codes),
             ["leads", name] => {
                 let at = self.server(name)?;
                 let leaders: Vec<_> = self.world().leaders().into_iter().map(server_id).collect();

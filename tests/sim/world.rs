@@ -145,6 +145,7 @@ pub struct World {
     /// What a client was last told about an aborted transaction.
     pub last_remark: String,
     pub quorums: QuorumChecker,
+    pub timestamps: super::timestamps::TimestampChecker,
     pub coverage: Coverage,
     pub sabotage: Option<Sabotage>,
     /// For `Sabotage::RestoredDisks`: a copy of each server's disk, and the end of its log.
@@ -202,6 +203,7 @@ impl World {
             homes: HomeWorkload::new(plan.seed),
             last_remark: String::new(),
             quorums: QuorumChecker::new(count),
+            timestamps: Default::default(),
             coverage: Coverage::default(),
             sabotage: None,
             backups: Vec::new(),

@@ -220,6 +220,15 @@ impl Alerts {
         Some(alert)
     }
 
+    /// Lowers the times that came from the log's wall clock to at most `max_ms`.
+    pub(super) fn cap_times(&mut self, max_ms: u64) {
+        self.overflow_ms = self.overflow_ms.map(|time_ms| time_ms.min(max_ms));
+        for alert in self.alerts.values_mut() {
+            (alert.first_ms, alert.last_ms) = (alert.first_ms.min(max_ms), alert.last_ms.min(max_ms));
+        }
+        self.unkeyed = self.unkeyed.iter().map(|&(owner, first_ms, id)| (owner, first_ms.min(max_ms), id)).collect();
+    }
+
     pub(super) fn forget_room(&mut self, room: RoomId) {
         for id in self.in_room(room).collect::<Vec<_>>() {
             self.remove(id);

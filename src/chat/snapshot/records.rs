@@ -16,6 +16,7 @@ use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
 use super::super::shares::{Entry, Owner};
 use super::super::state::{LastBackup, MemberAudit, State};
+use super::super::time_resets::TimeReset;
 use super::super::versions::{Slot, Tenure, Version};
 use super::{SnapshotError, chunks};
 use crate::limits;
@@ -63,6 +64,7 @@ enum Record {
     Transaction(Box<Transaction>),
     TransactionOutcomes(Outcomes),
     Pin((RoomId, Seq), Entry<()>),
+    TimeReset(TimeReset),
 }
 
 impl Records {
@@ -102,6 +104,7 @@ impl Records {
             .chain(Some(state.files.limits()).filter(|it| *it != FileLimits::default()).map(Record::FileLimits))
             .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())))
             .chain(homes.is_on().then_some(Record::Ordering(homes.ordering())))
+            .chain(state.time_resets.all().map(Record::TimeReset))
             .chain(each(homes.all(), Record::Home))
             .chain(each(homes.leases(), Record::Lease))
             .chain(homes.transactions.all().map(|transaction| Record::Transaction(transaction.clone().into())))
@@ -223,6 +226,9 @@ impl Record {
                 (std::mem::replace(&mut state.homes.transactions.outcomes, outcomes) == Outcomes::default())
                     .then_some(())
             }
+            Record::TimeReset(reset) => (state.level >= FeatureLevel::TIME_RESET
+                && reset.from.lamport <= state.clock.lamport)
+                .then(|| state.time_resets.add(reset)),
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;

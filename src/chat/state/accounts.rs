@@ -102,6 +102,7 @@ impl State {
             | Change::Uninvite { .. }
             | Change::Ban { .. }
             | Change::Unban { .. }
+            | Change::ResetTime { .. }
             | Change::Configure(_) => admin_check,
             Change::Room(room, action) => self.authorize_room_action(command.by, *room, *action),
         }
@@ -177,6 +178,7 @@ impl State {
                 self.bans.add(*network, Ban { since_ms: now_ms, expires_ms: *expires_ms })
             }
             Change::Unban { network } => Ok(self.bans.remove(network)),
+            Change::ResetTime { to_ms } => self.reset_time(*to_ms),
             Change::Configure(setting) => Ok(self.configure(*setting)),
             Change::Room(room, action) => self.apply_room_action(command.by, *room, *action),
         }

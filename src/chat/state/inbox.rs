@@ -101,7 +101,7 @@ impl State {
                 .filter_map(|audience| self.inbox.range(audience, Lamport(id)..=Lamport(u64::MAX)).next());
             next.any(|(.., item)| item.time_ms < time_ms)
         };
-        let (mut low, mut high) = (0, self.clock.lamport.0);
+        let (mut low, mut high) = (self.time_resets.last_before(time_ms).0, self.clock.lamport.0);
         while low < high {
             let middle = low + (high - low).div_ceil(2);
             if is_earlier(middle) { low = middle } else { high = middle - 1 }

@@ -112,6 +112,7 @@ pub static PROGRAMS: [&[&Table]; 3] = [
         &syncnetctl::READY,
         &syncnetctl::WATCH,
         &syncnetctl::LEAD,
+        &syncnetctl::RESET_TIME,
         &member::MEMBER,
         &member::SET_ADDRESS,
         &syncnetctl::DEMO,

@@ -30,6 +30,7 @@ pub static MAIN: Table = Table {
         "demo",
         "user|invite|token|ban|audit [OPTIONS]",
         "config get|set [OPTIONS] [KEY [VALUE]]",
+        "reset-time [--force] [OPTIONS]",
         "log verify|dump [OPTIONS] DIR",
         "backup create|verify|prune [OPTIONS] DIR",
         "restore --from BACKUP|DATA_DIR [OPTIONS]",
@@ -56,6 +57,7 @@ pub static MAIN: Table = Table {
         ("ban", "Block connections from IP addresses or networks"),
         ("audit", "Show the audit log"),
         ("config", "Show or change cluster-wide settings"),
+        ("reset-time", "Set the cluster's time back from the future"),
         ("log", "Inspect a server's data directory"),
         ("backup", "Create, verify or prune a backup"),
         ("restore", "Create a new cluster from a backup or a surviving data directory"),
@@ -142,6 +144,16 @@ pub static LEAD: Table = Table {
     subcommands: &[],
     notes: "Writes pause for a few milliseconds. With leader = \"preferred\", leadership moves back after a minute.\n\
             Exit codes: 0 SERVER is the leader, 1 request rejected, 2 usage error, 3 no server reachable.",
+    misuse: 2,
+};
+
+pub(super) static RESET_TIME: Table = Table {
+    name: "syncnetctl reset-time",
+    summary: "Set the cluster's time back to the servers' clocks, after a wrong clock moved it into the future",
+    usage: &["[--force] [OPTIONS]"],
+    options: &[&[Opt::flag("force", "Confirm that the servers' clocks are correct"), CONFIG], COMMON],
+    subcommands: &[],
+    notes: "Without --force, it only prints what it would do. The exit codes are those of syncnet.",
     misuse: 2,
 };
 
@@ -299,6 +311,11 @@ pub enum Command {
         /// The server from `--server-id`.
         server_id: Option<String>,
     },
+    /// Set the cluster's time back.
+    ResetTime {
+        /// Whether the operator has confirmed the clocks.
+        force: bool,
+    },
 }
 
 /// Output format of the cluster status.
@@ -346,6 +363,7 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         "set-address" if table == &member::MEMBER => Some(&member::SET_ADDRESS),
         "room" if table == &MAIN => Some(&rooms::ROOM),
         _ if table == &rooms::ROOM => rooms::table(word),
+        "reset-time" if table == &MAIN => Some(&RESET_TIME),
         "demo" if table == &MAIN => Some(&DEMO),
         "log" if table == &MAIN => Some(&LOG),
         "verify" if table == &LOG => Some(&VERIFY),
@@ -414,6 +432,8 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
             .and_then(ServerId::new)
             .ok_or_else(|| table.usage_error(format!("{name:?} is not a valid server ID")))?;
         Command::Lead { server }
+    } else if table == &RESET_TIME {
+        Command::ResetTime { force: matches.flag("force") }
     } else if table == &DEMO {
         Command::Demo
     } else if table == &CERT {

@@ -14,6 +14,7 @@ mod period;
 pub mod remembering;
 pub mod render;
 pub mod requester;
+pub(crate) mod reset_time;
 pub mod rooms;
 pub mod search;
 pub mod send;

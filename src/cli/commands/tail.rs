@@ -13,6 +13,7 @@ pub use super::tail_options::{StartPosition, TailOptions};
 use super::timeline::Timeline;
 use super::{STDOUT_CHECK_INTERVAL, inbox, json, listing};
 use crate::chat::authorization::AUDIT_ROOM;
+use crate::chat::time_resets::is_in_future;
 use crate::cli::args::syncnet::INBOX;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
@@ -332,7 +333,9 @@ impl TailReader {
     fn print_event(&mut self, room_event: &RoomEvent<'static>) -> Result<(), TailExit> {
         let message = room_event.what.is_message();
         if self.tail.until.is_some_and(|until| room_event.time_ms > until) {
-            return Err(TailExit::Code(commands::EXIT_OK));
+            // If a wrong clock dated this event, earlier times may follow it.
+            let is_misdated = !self.tail.follow && is_in_future(room_event.time_ms, commands::time::now_ms());
+            return if is_misdated { Ok(()) } else { Err(TailExit::Code(commands::EXIT_OK)) };
         }
         // Filter by time here too. Servers running the first release cannot seek by time and send the whole history.
         let is_early = matches!(self.tail.begin, StartPosition::Since(since) if room_event.time_ms < since);

@@ -13,7 +13,7 @@ use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, pars
 use crate::cli::args::{Parsed, UsageError};
 use crate::cli::commands::render::{Style, sanitize};
 use crate::cli::commands::time::{LocalClock, now_ms, rfc3339};
-use crate::cli::commands::{accounts, rooms, settings, stdout_is_closed, tail};
+use crate::cli::commands::{accounts, reset_time, rooms, settings, stdout_is_closed, tail};
 use crate::cli::setup;
 use crate::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use crate::cli::status::report::{ClusterReport, format_events};
@@ -69,6 +69,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
         | Command::Member(_)
         | Command::Config(_)
         | Command::Room(_)
+        | Command::ResetTime { .. }
         | Command::Admin { .. } => {}
     }
     let is_check = args.command == Command::Status { form: StatusFormat::Check };
@@ -84,10 +85,12 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     let mut warnings = operator.target.warnings.clone();
     // Some clusters report their status to guests, so only an administration command fails without a key.
     let key = operator.key().unwrap_or_else(|error| {
-        warnings.extend(
-            Some(error.0)
-                .filter(|_| !matches!(args.command, Command::Admin { .. } | Command::Config(_) | Command::Room(_))),
-        );
+        warnings.extend(Some(error.0).filter(|_| {
+            !matches!(
+                args.command,
+                Command::Admin { .. } | Command::Config(_) | Command::Room(_) | Command::ResetTime { .. }
+            )
+        }));
         None
     });
     if !is_check {
@@ -113,6 +116,12 @@ pub fn main(commit: Option<&str>) -> ExitCode {
             Ok(text) => print_with_warnings(&text, &[]),
             Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
         },
+        Command::ResetTime { force } => {
+            match reset_time::run(&operator, trust, force, Duration::from_micros(args.timeout.0)) {
+                Ok(text) => print_with_warnings(&text, &[]),
+                Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
+            }
+        }
         // Handled above.
         Command::Bench(_)
         | Command::Verify { .. }

@@ -61,7 +61,7 @@ impl Continuity {
         (self.server, self.request, self.retry_at) = (ServerStage::NotAsked, None, None);
         if is_settled {
             self.unverified.clone_from(&self.marks);
-            self.unverified.sort_by_key(|mark| mark.fingerprint);
+            self.unverified.sort_by_key(|mark| mark.fingerprint.lamport);
         }
         if !is_supported || self.is_disabled {
             self.server = ServerStage::Unsupported;
@@ -185,9 +185,9 @@ impl Continuity {
         let replaced = match at {
             Some(at) => self.marks.get_mut(at),
             None if self.marks.len() < limits::CLIENT_HISTORY_MARKS_MAX => return self.marks.push(mark),
-            None => self.marks.iter_mut().min_by_key(|other| other.fingerprint),
+            None => self.marks.iter_mut().min_by_key(|other| other.fingerprint.lamport),
         };
-        if let Some(older) = replaced.filter(|other| other.fingerprint < mark.fingerprint) {
+        if let Some(older) = replaced.filter(|other| other.fingerprint.lamport < mark.fingerprint.lamport) {
             *older = mark;
         }
     }

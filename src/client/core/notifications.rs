@@ -149,8 +149,8 @@ impl Progress {
                     return (None, Next::Retry);
                 }
                 (*from, self.has_cursor) = (StartAt::After(page.cursor), true);
-                page.items.retain(|item| Some(item.event_time()) > self.skip_until);
-                self.seen = self.seen.max(page.items.last().map(|item| item.event_time()));
+                page.items.retain(|item| item.event_time().follows(self.skip_until));
+                self.seen = page.items.last().map(|item| item.event_time()).or(self.seen);
                 let more = page.more;
                 (NotificationEvent::Inbox { ticket, page }, more)
             }

@@ -314,9 +314,11 @@ impl Subscriptions {
         // A lagging server starts after the last message that it has, which may be earlier than the requested start.
         // Drop the extra messages.
         let known = matches!(subscription.from, StartAt::AfterSeq(after) if Seq(0) < item.seq && item.seq <= after);
-        let time = Some(item.event_time());
-        subscription.seen = subscription.seen.max(time);
-        if !known && time > subscription.skip_until {
+        let is_new = item.event_time().follows(subscription.skip_until);
+        if is_new {
+            subscription.seen = Some(item.event_time());
+        }
+        if !known && is_new {
             events.push(Event::Item(item));
         }
         events

@@ -12,6 +12,7 @@ use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
     ErrorCode, InvitationInfo, KeyInfo, KeySpec, Response, RoomRequest, SecretString,
 };
+use crate::node::clocks::check_time_reset;
 use crate::node::context::Context;
 use crate::node::settings::{check_setting, describe_settings};
 use crate::node::view::View;
@@ -183,6 +184,19 @@ impl AccountService {
             AdminRequest::Configure { .. } if cx.state.level() < FeatureLevel::SETTINGS => {
                 return Err(ErrorCode::NotYet);
             }
+            AdminRequest::ResetTime { .. } if cx.state.level() < FeatureLevel::TIME_RESET => {
+                return Err(ErrorCode::NotYet);
+            }
+            AdminRequest::ResetTime { force } => match check_time_reset(cx, force) {
+                Ok(None) => return Ok(Some(AccountResponse::Done)),
+                Ok(Some(change)) => {
+                    let (by, author) = author(cx, conn);
+                    self.propose_change(cx, requester, by, &author, "", change)?;
+                }
+                Err(text) => {
+                    cx.reply(conn, Response::Refused { id: requester.id, code: ErrorCode::NotPermitted, text })
+                }
+            },
             AdminRequest::Configure { key, value, force } => match check_setting(cx, &key, &value, force) {
                 Ok(setting) => {
                     let (by, author) = author(cx, conn);
@@ -402,7 +416,11 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
         | AccountRequest::Logout
         | AccountRequest::Rooms(RoomRequest::List { .. })
         | AccountRequest::Administer(
-            AdminRequest::Invitations | AdminRequest::Ban { .. } | AdminRequest::Bans | AdminRequest::Unban { .. },
+            AdminRequest::Invitations
+            | AdminRequest::Ban { .. }
+            | AdminRequest::Bans
+            | AdminRequest::Unban { .. }
+            | AdminRequest::ResetTime { .. },
         ) => 0,
         AccountRequest::AddKey(key) => return new_key(key.clone()).map(drop),
     };

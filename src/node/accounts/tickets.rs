@@ -61,6 +61,7 @@ fn operation(request: &AccountRequest) -> String {
             AdminRequest::Uninvite { which } => format!("uninvite {which}"),
             AdminRequest::Ban { network, .. } => format!("ban {network}"),
             AdminRequest::Unban { network } => format!("unban {network}"),
+            AdminRequest::ResetTime { .. } => "reset-time".to_string(),
             AdminRequest::Configure { key, value, .. } => format!("configure {key} {value}"),
         },
     }

@@ -58,7 +58,7 @@ impl ClusterView {
 #[derive(Clone, Debug, Default)]
 pub(super) struct HistoryRecorder {
     since_ms: u64,
-    polled_at: Option<Tick>,
+    polled_at: Option<Now>,
     leader: Option<ServerId>,
     /// The most recent leader. Unlike `leader`, this stays set while the cluster has no leader.
     last_leader: Option<ServerId>,
@@ -139,7 +139,7 @@ enum ClusterEventKind {
 impl HistoryRecorder {
     /// Returns whether it is time to poll peer status.
     fn is_due(&self, now: Tick, leader: Option<ServerId>) -> bool {
-        leader != self.leader || self.polled_at.is_none_or(|at| now.since(at) >= POLL_INTERVAL)
+        leader != self.leader || self.polled_at.is_none_or(|at| now.since(at.tick) >= POLL_INTERVAL)
     }
 
     /// Starts timing an append, unless one is already being timed.
@@ -160,7 +160,8 @@ impl HistoryRecorder {
             self.since_ms = now.wall_ms;
             self.push(now, view.me, ClusterEventKind::Started);
         }
-        self.polled_at = Some(now.tick);
+        self.follow_clock_step(now);
+        self.polled_at = Some(now);
         self.explain_transfer(now, view);
         self.forget_removed(now, view);
         let servers = view.peers.iter().map(|peer| (peer.server, peer.is_here)).chain([(view.me, true)]);
@@ -188,6 +189,20 @@ impl HistoryRecorder {
                 peer.server,
                 if observed.unreachable_since.is_some() { otherwise } else { leads(peer.server, otherwise) },
             );
+        }
+    }
+
+    /// Moves the recorded times along if the wall time has jumped, as it does when a wrong clock is outvoted or corrected.
+    fn follow_clock_step(&mut self, now: Now) {
+        let Some(last) = self.polled_at else { return };
+        let expected_ms = last.wall_ms.saturating_add(now.tick.since(last.tick).as_ms());
+        if now.wall_ms.abs_diff(expected_ms) > limits::CLOCK_TOLERANCE.as_ms() {
+            let changes = self.changes.iter_mut().map(|change| &mut change.at_ms);
+            let events = self.events.iter_mut().map(|event| &mut event.at.wall_ms);
+            let samples = self.samples.iter_mut().map(|sample| &mut sample.at_ms);
+            for time_ms in changes.chain(events).chain(samples).chain([&mut self.since_ms]) {
+                *time_ms = time_ms.saturating_add(now.wall_ms).saturating_sub(expected_ms);
+            }
         }
     }
 

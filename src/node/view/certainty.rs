@@ -27,6 +27,15 @@ impl View {
         self.principal_of(conn) == Principal::Guest && self.key_of(conn).is_some_and(|key| !is_invalid_token(key))
     }
 
+    /// Returns whether the connection's key has expired only by a clock that the cluster has not confirmed.
+    fn has_doubtful_expiry(&self, conn: ConnId) -> bool {
+        let is_valid_in_log =
+            |key| self.state.accounts().principal(&key, self.state.clock().time_ms) != Principal::Guest;
+        (!self.is_current() || self.awaits_leader_clock)
+            && self.principal_of(conn) == Principal::Guest
+            && self.key_of(conn).is_some_and(is_valid_in_log)
+    }
+
     /// Returns why a server with the current state might not reject the connection's request with this code.
     pub fn doubt_about(&self, conn: ConnId, code: ErrorCode) -> Option<&'static str> {
         if !matches!(code, ErrorCode::LoginNeeded | ErrorCode::NotPermitted | ErrorCode::Suspended) {
@@ -34,7 +43,7 @@ impl View {
         }
         // The key may have been issued while this server was without a quorum.
         let may_be_new = code == ErrorCode::LoginNeeded && !self.is_current() && self.has_unknown_key(conn);
-        self.provisional_reason().or(may_be_new.then_some(UNKNOWN_KEY))
+        self.provisional_reason().or((may_be_new || self.has_doubtful_expiry(conn)).then_some(UNKNOWN_KEY))
     }
 
     /// Turns a denial that is in doubt into `busy`.

@@ -30,7 +30,10 @@ pub(super) struct View {
     pub config: Arc<Config>,
     pub me: ServerId,
     pub started: Tick,
+    /// The wall time is that of the clock that counts in the cluster, which may not be this machine's.
     pub now: Now,
+    /// Whether the first reading of the leader's clock is still on its way.
+    pub awaits_leader_clock: bool,
     pub cluster: Cluster,
     pub state: State,
     pub confusables: Confusables,
@@ -59,6 +62,7 @@ impl View {
             me,
             started: now.tick,
             now,
+            awaits_leader_clock: false,
             contact: QuorumContact::new(cluster.commit()),
             cluster,
             confusables: Confusables::of(&state),

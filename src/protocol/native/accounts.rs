@@ -53,6 +53,7 @@ fn write_admin_request(request: &AdminRequest, out: &mut FieldWriter<'_>) {
         AdminRequest::Unban { network } => out.field((16u8, network.to_string())),
         AdminRequest::Settings { key } => out.field((17u8, key)),
         AdminRequest::Configure { key, value, force } => out.field((18u8, key, value, force)),
+        AdminRequest::ResetTime { force } => out.field((20u8, force)),
     };
 }
 
@@ -102,6 +103,7 @@ fn read_admin_request(kind: u8, fields: &mut FieldReader<'_>) -> Result<AdminReq
         16 => AdminRequest::Unban { network: read_network(fields)? },
         17 => AdminRequest::Settings { key: fields.field()? },
         18 => AdminRequest::Configure { key: fields.field()?, value: fields.field()?, force: fields.field()? },
+        20 => AdminRequest::ResetTime { force: fields.field()? },
         other => return Err(unknown_tag("request", other)),
     })
 }

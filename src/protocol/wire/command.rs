@@ -635,6 +635,13 @@ mod tests {
     }
 
     #[test]
+    fn golden_bytes_of_a_time_reset() {
+        let command = account_command(Change::ResetTime { to_ms: 9 });
+        assert!(hex::encode(&*encode(&command)).ends_with("0f09"));
+        assert_eq!(decode(&encode(&command)), Ok(command));
+    }
+
+    #[test]
     fn golden_bytes_of_files() {
         use crate::chat::{LeaderFileCommand, ServerFileCommand};
         use crate::model::{FileContent, FileHash, FileLimits};

@@ -10,6 +10,7 @@ mod append;
 pub mod auth;
 pub mod backup;
 pub mod checkpoint;
+pub(crate) mod clocks;
 pub mod command;
 pub mod datagram;
 pub mod encryption;

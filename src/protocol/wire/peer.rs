@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::clocks::ClockMessage;
 use super::files::FilePeerMessage;
 use super::health::HealthMessage;
 use super::homes::HomeMessage;
@@ -31,6 +32,8 @@ pub(crate) const FILE_LINK_SINCE: u16 = 7;
 pub(crate) const OBSOLETE_SINCE: u16 = 8;
 /// The first version in which servers of different clusters prove the secret before they reject each other.
 pub(crate) const PROVES_TO_OTHER_CLUSTER: u16 = 8;
+/// The first version in which servers send [`PeerMessage::Clock`].
+pub(crate) const COMPARES_CLOCKS: u16 = 8;
 /// The magic number that starts a handshake.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"SYNP");
 /// Replaces [`MAGIC`] in the handshake of a file link.
@@ -124,6 +127,8 @@ pub enum PeerMessage {
     Home(HomeMessage),
     /// The health of the sender. Requires version 8.
     Health(Box<HealthMessage>),
+    /// A request for the wall clock, or its response. Requires version 8.
+    Clock(ClockMessage),
 }
 
 /// What a server tells the others about its cluster-wide settings.
@@ -162,6 +167,7 @@ pub fn encode_message(message: &PeerMessage, out: &mut Vec<u8>) {
             | PeerMessage::ChangeMembers { .. }
             | PeerMessage::MembersChanged { .. }
             | PeerMessage::ConfiguredAuth(_)
+            | PeerMessage::Clock(_)
             | PeerMessage::Settings(_)
             | PeerMessage::File(_)
             | PeerMessage::Home(_)

@@ -11,6 +11,7 @@ use unicode_normalization::UnicodeNormalization;
 
 use super::entry::{parse_commands, timestamps};
 use crate::chat::command::Command;
+use crate::chat::time_resets::TimeResets;
 use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation};
 use crate::types::{Lamport, Part, RoomId, Seq};
 
@@ -55,6 +56,7 @@ pub struct PreparedQuery {
     since_ms: u64,
     /// The exclusive upper bounds for a message's Lamport time and Unix time.
     before: (Lamport, u64),
+    time_resets: TimeResets,
     terms: Vec<SearchTerm>,
 }
 
@@ -71,7 +73,16 @@ impl PreparedQuery {
         words.iter().for_each(|word| word.add_terms(&mut terms));
         let before = (before.unwrap_or(Lamport(u64::MAX)), search.until_ms.unwrap_or(u64::MAX));
         let rooms = room.map(|room| vec![room]);
-        PreparedQuery { words, user, parents: Vec::new(), rooms, since_ms: search.since_ms, before, terms }
+        PreparedQuery {
+            words,
+            user,
+            parents: Vec::new(),
+            rooms,
+            since_ms: search.since_ms,
+            before,
+            time_resets: TimeResets::default(),
+            terms,
+        }
     }
 
     /// Prepares a query for the replies to any of `parents` since a Unix time in milliseconds.
@@ -82,6 +93,11 @@ impl PreparedQuery {
             query.terms = vec![thread_term(room, parent)];
         }
         PreparedQuery { parents, ..query }
+    }
+
+    /// Makes the time range work on a log whose time has been set back.
+    pub(crate) fn across(self, time_resets: &TimeResets) -> PreparedQuery {
+        PreparedQuery { time_resets: time_resets.clone(), ..self }
     }
 
     /// Limits the search to `rooms`, which must be in ascending order. Messages in other rooms are skipped without
@@ -103,14 +119,16 @@ impl PreparedQuery {
     /// Returns whether an entry is newer than the query's time range. If so, all later entries are too.
     #[must_use]
     pub fn is_too_new(&self, payload: &[u8]) -> bool {
-        timestamps(payload, Part(0))
-            .is_some_and(|(lamport, time_ms)| lamport >= self.before.0 || time_ms >= self.before.1)
+        timestamps(payload, Part(0)).is_some_and(|(lamport, time_ms)| {
+            lamport >= self.before.0 || self.time_resets.ordered_time(lamport, time_ms) >= self.before.1
+        })
     }
 
     /// Returns whether an entry is older than the query's time range. If so, all earlier entries are too.
     #[must_use]
     pub fn is_too_old(&self, payload: &[u8]) -> bool {
-        timestamps(payload, Part(0)).is_some_and(|(_, time_ms)| time_ms < self.since_ms)
+        timestamps(payload, Part(0))
+            .is_some_and(|(lamport, time_ms)| self.time_resets.ordered_time(lamport, time_ms) < self.since_ms)
     }
 
     /// Returns the matching commands in an entry, each as its index within the entry and its room.
@@ -121,7 +139,8 @@ impl PreparedQuery {
         for (part, (stamp, command)) in (0..).map(Part).zip(commands.map_while(Result::ok)) {
             let Some(content) = searchable(&command) else { continue };
             let is_match = stamp.lamport < self.before.0
-                && (self.since_ms..self.before.1).contains(&stamp.time_ms)
+                && (self.since_ms..self.before.1)
+                    .contains(&self.time_resets.ordered_time(stamp.lamport, stamp.time_ms))
                 && self.covers(content.room)
                 && self.user.as_ref().is_none_or(|user| *user == fold_author(content.user))
                 && (self.parents.is_empty() || content.reply_to.is_some_and(|parent| self.parents.contains(&parent)))

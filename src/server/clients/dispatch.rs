@@ -51,7 +51,7 @@ pub(super) fn dispatch_next(
     // It is safe to read the origin before parsing. Parsing an HTTP request may change the origin, but the resulting
     // message for the node is not returned until a later call.
     let origin = if let ClientProtocol::Web(http) = &conn.conversation { http.origin() } else { conn.origin };
-    let (message, consumed) = match conn.parse_next_gated(now, &mut gate) {
+    let (message, consumed) = match conn.parse_next_gated(gate.node.cluster_time(now), &mut gate) {
         protocol::DecodeResult::Incomplete => return Dispatch::Incomplete,
         protocol::DecodeResult::Busy => return Dispatch::Backpressure,
         protocol::DecodeResult::Invalid(text) => return Dispatch::Invalid(text),

@@ -194,7 +194,7 @@ impl Clients {
         context: &mut LoopContext<'_>,
     ) {
         if let ClientProtocol::Web(http) = &mut conversation {
-            http.set_time(context.now.wall_ms);
+            http.set_time(node.cluster_time(context.now).wall_ms);
         }
         if let Err(text) = self.admit((address.ip(), origin), node, context.now.tick) {
             log::debug!("rejected client {address}: {text}");

@@ -94,15 +94,15 @@ fn replace_manifest<D: Disk>(
     Ok(Pruned { files, bytes: backup.bytes().saturating_sub(manifest.bytes()), ..pruned })
 }
 
-/// Returns the last entry with a timestamp before `time_ms`, or the base if there is none. Timestamps never decrease.
+/// Returns the last entry with a timestamp before `time_ms`, or the base if there is none. Later timestamps
+/// before it come from a wrong clock.
 fn last_entry_before<D: Disk>(backup: &Backup<D>, time_ms: u64) -> Result<LogIndex, BackupError> {
     let mut last = backup.start();
     for entry in backup.entries() {
         let entry = entry?;
         match timestamps(&entry.payload, Part(0)).filter(|_| entry.kind == EntryKind::Command) {
-            Some((_, at_ms)) if at_ms >= time_ms => break,
-            Some(_) => last = entry.index,
-            None => {}
+            Some((_, at_ms)) if at_ms < time_ms => last = entry.index,
+            _ => {}
         }
     }
     Ok(last)

@@ -24,13 +24,14 @@ use super::log::disk::read_only::ReadOnlyDisk;
 use super::maintenance::import::{Import, ImportError};
 use crate::chat::LeaderFileCommand;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, Stamp};
+use crate::chat::time_resets::TimeResets;
 use crate::config::{LogConfig, ServerConfig, Setting};
 use crate::consensus::members::{encode_membership, restored_membership};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::wire::{command, entry};
-use crate::types::{Blob, ClusterId, LogIndex, Part};
+use crate::types::{Blob, ClusterId, LogIndex};
 use source::Source;
 
 /// What to restore, and where.
@@ -109,6 +110,7 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
     let target = UnfinishedDirectory::create(&path)?;
     let mut source = Source::open(plan.source).map_err(RestoreError::source)?;
     let end = plan.until_ms.map(|_| source.end());
+    let resets = end.as_ref().map(|end| end.time_resets.clone()).unwrap_or_default();
     let cluster = ClusterId(getrandom::u64().map_err(io::Error::other)?.max(1));
     let members = Blob::new(&encode_membership(&restored_membership(cluster, plan.server, target.id)));
 
@@ -117,11 +119,11 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         head.members.payload = members.clone();
     }
     let mut import = Import::new(target.disk.clone(), target.id, plan.log, base)?;
-    let (first, first_ms) = (import.last().index, import.state().clock().time_ms);
+    let (first, first_ms) = (import.last().index, resets.estimated_time(&import.state().clock()));
     if plan.until_ms.is_some_and(|until_ms| until_ms < first_ms) {
         return Err(RestoreError::TooEarly(first_ms));
     }
-    copy(&source, &mut import, members, plan.until_ms, &mut |done, total| progress(done, total, "entries"))?;
+    copy(&source, &mut import, members, (plan.until_ms, &resets), &mut |done, total| progress(done, total, "entries"))?;
 
     let state = import.state();
     let disks = (&ReadOnlyDisk::new(plan.source), &target.disk);
@@ -131,7 +133,7 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         cluster,
         is_from_backup: matches!(source, Source::Backup(_)),
         last: import.last(),
-        time_ms: state.clock().time_ms,
+        time_ms: resets.estimated_time(&state.clock()),
         messages: state.messages(),
         accounts: state.accounts().count(),
         files,
@@ -163,10 +165,10 @@ fn copy(
     source: &Source,
     import: &mut Import<RealDisk>,
     members: Blob,
-    until_ms: Option<u64>,
+    (until_ms, resets): (Option<u64>, &TimeResets),
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(), RestoreError> {
-    let (first, first_ms) = (import.last().index, import.state().clock().time_ms);
+    let (first, first_ms) = (import.last().index, resets.estimated_time(&import.state().clock()));
     let mut digests = source.digests().into_iter().filter(|(index, _)| *index > first).peekable();
     // A time limit ends the copy at the first later entry, so that entry has to be readable too.
     let (mut usable_until_ms, mut time_ms) = (None, first_ms);
@@ -177,7 +179,9 @@ fn copy(
         match entry.kind {
             EntryKind::Members if index == LogIndex(1) => entry.payload = members.clone(),
             EntryKind::Members => (entry.kind, entry.payload) = (EntryKind::Noop, Blob::new(&[])),
-            EntryKind::Command => time_ms = entry::timestamps(&entry.payload, Part(0)).map_or(time_ms, |(_, ms)| ms),
+            EntryKind::Command => {
+                time_ms = entry::first_stamp(&entry.payload).map_or(time_ms, |it| resets.estimated_time(&it))
+            }
             EntryKind::Noop => {}
         }
         if until_ms.is_some_and(|until_ms| time_ms > until_ms) {

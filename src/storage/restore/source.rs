@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::path::Path;
 
+use crate::chat::time_resets::TimeResets;
 use crate::consensus::message::Entry;
 use crate::model::AuthMode;
 use crate::storage::backup::{Backup, is_backup};
@@ -35,6 +36,7 @@ pub(crate) struct SourceEnd {
     /// The number of messages ever posted.
     pub messages: u64,
     pub auth: AuthMode,
+    pub time_resets: TimeResets,
     /// Why the entries after `index` cannot be read, if there are any.
     pub problem: Option<String>,
 }
@@ -73,7 +75,14 @@ impl Source {
         });
         let Replay { state, at, .. } = replay;
         let (time_ms, messages, auth) = (state.clock().time_ms, state.messages(), state.auth());
-        SourceEnd { index: at.index, time_ms, messages, auth, problem: replayed.err() }
+        SourceEnd {
+            index: at.index,
+            time_ms,
+            messages,
+            auth,
+            time_resets: state.time_resets().clone(),
+            problem: replayed.err(),
+        }
     }
 
     /// Loads the state from which to copy the history up to `until_ms`.

@@ -245,7 +245,14 @@ fn a_time_limit_cuts_later_entries_but_does_not_reopen_the_cluster() {
     old.checkpoint();
     old.stop();
     let restored = old.restore(("old", "new"), Some(22_000)).unwrap();
-    let end = SourceEnd { index: LogIndex(55), time_ms: 55_000, messages: 52, auth: AuthMode::Closed, problem: None };
+    let end = SourceEnd {
+        time_resets: Default::default(),
+        index: LogIndex(55),
+        time_ms: 55_000,
+        messages: 52,
+        auth: AuthMode::Closed,
+        problem: None,
+    };
     assert_eq!((restored.last.index, restored.end), (LogIndex(22), Some(end)));
     let (state, seqs) = old.inspect("new");
     assert_eq!((state.auth(), seqs), (AuthMode::Closed, Vec::from_iter(1..=18)));

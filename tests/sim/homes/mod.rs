@@ -164,7 +164,7 @@ impl World {
         Some(self.send_request(at, once, request))
     }
 
-    fn send_request(&mut self, at: usize, once: u64, request: AccountRequest) -> ConnId {
+    pub fn send_request(&mut self, at: usize, once: u64, request: AccountRequest) -> ConnId {
         if self.homes.connections.len() >= CONNECTIONS_MAX
             && let Some((conn, (server, _))) = self.homes.connections.pop_first()
         {

@@ -148,7 +148,7 @@ impl World {
         let result = self.oracle.observe(at, &process.node, in_flight, &mut self.coverage, &mut read_older);
         let counted = self.quorums.observe(at, process.node.cluster(), &mut self.coverage);
         let authorized = self.check_authorization();
-        self.check(authorized.and(result).and(counted));
+        self.check(authorized.and(result).and(counted).and(self.check_timestamps()));
         let has_membership_changed = self.oracle.members.current_index() != membership_index;
         self.check_committed_files(has_membership_changed);
         if has_membership_changed {
