@@ -48,4 +48,5 @@ mod tls;
 mod trust;
 mod untrusted_peers;
 mod version;
+mod watchdog;
 mod web;

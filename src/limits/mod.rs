@@ -524,6 +524,9 @@ pub const HTTP_TIMEOUT: Span = Span::from_ms(75_000);
 /// Timer interval for HTTP subscriptions. If a subscriber gains access to an existing room, for example by an
 /// invitation, delivery starts within this time.
 pub const KEEPALIVE_TICK: Span = Span::from_ms(5_000);
+/// How often the event loop's progress is checked within systemd's `WatchdogSec`. An idle loop runs at least once per
+/// [`KEEPALIVE_TICK`], so several checks in a row can find none without causing a restart.
+pub(crate) const WATCHDOG_CHECKS_PER_TIMEOUT: u32 = 6;
 /// Maximum rooms per HTTP subscription.
 pub const HTTP_ROOMS_MAX: usize = 64;
 const _: () = assert!(HTTP_ROOMS_MAX <= SUBSCRIPTIONS_PER_CONNECTION_MAX);

@@ -21,6 +21,7 @@ use super::peer_network::PeerNetwork;
 use super::shutdown::ShutdownStage;
 use super::signals::{SignalAction, Signals};
 use super::timers::Timers;
+use super::watchdog::Watchdog;
 use super::workers::files::FileWorker;
 use super::workers::hashing::HashWorker;
 use super::workers::logging::Logging;
@@ -197,8 +198,8 @@ impl Server {
     ///
     /// # Errors
     /// Returns the fatal error. The process must then exit without attempting further writes.
-    pub(crate) fn serve(mut self) -> Result<Option<Restart>, ServerError> {
-        let error = self.run_loop().err();
+    pub(crate) fn serve(mut self, watchdog: &Watchdog) -> Result<Option<Restart>, ServerError> {
+        let error = watchdog.supervise(|| self.run_loop(watchdog)).err();
         self.files.stop(WORKER_STOP_TIMEOUT);
         // A reader may stumble over deleted files first, so let the writer finish its last check.
         let last_error = self.disk.stop(WORKER_STOP_TIMEOUT).map(ServerError::Failed);
@@ -217,13 +218,15 @@ impl Server {
         }
     }
 
-    fn run_loop(&mut self) -> Result<(), ServerError> {
+    fn run_loop(&mut self, watchdog: &Watchdog) -> Result<(), ServerError> {
         let mut events = Events::with_capacity(limits::EVENTS_PER_ITERATION);
         self.timers.set(TimerKey::Keepalive, self.now.tick.after(limits::KEEPALIVE_TICK));
         // The node first reports the members, if they differ from the file.
         self.settle()?;
         self.network.links.dial_all(context!(self));
-        while self.run_iteration(&mut events)? {}
+        while self.run_iteration(&mut events)? {
+            watchdog.record_progress();
+        }
         Ok(())
     }
 

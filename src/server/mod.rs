@@ -33,6 +33,7 @@ pub mod signals;
 pub mod startup;
 pub mod timers;
 pub mod warnings;
+pub(crate) mod watchdog;
 pub mod workers;
 
 use std::fmt;

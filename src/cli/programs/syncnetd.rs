@@ -11,6 +11,7 @@ use crate::config::{self, Config, JoinOptions};
 use crate::model::RoomOrdering;
 use crate::server::ServerError;
 use crate::server::event_loop::Server;
+use crate::server::watchdog::Watchdog;
 use crate::server::workers::certificates;
 use crate::server::workers::logging::Logging;
 use crate::server::{membership, startup};
@@ -132,11 +133,13 @@ fn serve(
     let version = build::version();
     config.warnings().iter().for_each(|warning| log::warn!("{warning}"));
     log::info!("syncnetd {version} starting as {me}: configuration {}, data {}", path.display(), data.display());
+    let watchdog = Watchdog::from_environment()
+        .map_err(|error| ServerError::Failed(format!("cannot spawn watchdog thread: {error}")))?;
     let mut restart = None;
     loop {
         let start = Server::open(config.clone(), me, (path, data), join, restart.as_ref(), logging.clone())?;
         let Some(server) = start else { break };
-        restart = server.serve()?;
+        restart = server.serve(&watchdog)?;
         if restart.is_none() {
             break;
         }

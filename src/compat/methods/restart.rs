@@ -48,7 +48,9 @@ impl Server {
     }
 
     pub fn run(self) -> Result<ExitReason, ServerError> {
-        Ok(self.serve()?.map_or(ExitReason::Stopped, |restart| ExitReason::Renounced(restart.reason)))
+        Ok(self
+            .serve(&Default::default())?
+            .map_or(ExitReason::Stopped, |restart| ExitReason::Renounced(restart.reason)))
     }
 }
 
