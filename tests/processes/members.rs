@@ -117,6 +117,14 @@ fn a_promotion_reports_progress_and_outlives_the_leader() {
 }
 
 #[test]
+fn set_address_warns_about_an_unused_address() {
+    let cluster = start();
+    let set = |change: &str| operate(&cluster, &format!("member set-address {change}")).code(0).stderr;
+    assert!(!set("server1 127.0.0.1 --http-port none").contains("warning"));
+    assert_has(&set("server1 127.0.0.9"), "warning: nothing responds at 127.0.0.9:");
+}
+
+#[test]
 fn rejections_name_their_cause() {
     let mut cluster = start();
     for line in ["remove sevrer1", "remove server1 sevrer1", "replace sevrer1 server2", "promote sevrer1"] {

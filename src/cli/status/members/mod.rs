@@ -1,5 +1,6 @@
 //! `syncnetctl member`: lists the members, or repeats a change until the leader confirms that it is complete.
 
+mod address;
 mod output;
 
 use std::collections::VecDeque;
@@ -32,6 +33,11 @@ pub fn run(
     };
     change.check_ids(&before)?;
     let after = cluster.complete(change, progress)?;
+    if let RequestedChange::SetAddress(id, _) = change
+        && let Some(warning) = address::warning(*id, &after, timeout)
+    {
+        progress(&warning);
+    }
     let is_changed = !change.is_complete(&before);
     let health = cluster.health(&after);
     Ok(if command.json {
