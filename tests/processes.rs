@@ -32,6 +32,7 @@ mod local_clients;
 mod malformed_input;
 mod members;
 mod operator_channel;
+mod operator_messages;
 mod private_rooms;
 mod readiness;
 mod rejections;

@@ -177,6 +177,18 @@ pub enum Change {
     ResetTime {
         to_ms: u64,
     },
+    /// Like `RemoveKeys` for another user's account, but the audit entry names the keys. Requires feature level 8.
+    RevokeKeys {
+        account: AccountId,
+        keys: Vec<KeyId>,
+    },
+}
+
+impl Change {
+    /// Returns whether servers of feature level 7 cannot decode the change.
+    pub(crate) fn needs_level_8(&self) -> bool {
+        matches!(self, Change::ResetTime { .. } | Change::RevokeKeys { .. })
+    }
 }
 
 /// A key to be added to an account.
@@ -240,6 +252,10 @@ impl AccountCommand<'_> {
             Change::Register { rank, .. } => format!("made the account {name} ({})", rank.name()),
             Change::AddKey { key, .. } => format!("gave {name} the key \"{}\"", key.label),
             Change::RemoveKeys { keys, .. } => format!("took {} from {name}", pluralize(keys.len(), "key")),
+            Change::RevokeKeys { keys, .. } => {
+                let ids: Vec<String> = keys.iter().map(KeyId::short).collect();
+                format!("took {} from {name} ({})", pluralize(keys.len(), "key"), ids.join(", "))
+            }
             Change::Password { hash: Some(_), .. } => format!("gave {name} another password"),
             Change::Password { hash: None, .. } => format!("took the password from {name}"),
             Change::PasswordAndRevoke { .. } => format!("reset the password of {name} and revoked their keys"),

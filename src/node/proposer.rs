@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use super::command_metadata::CommandMetadata;
 use super::feature_levels::ACCOUNTS_LEVEL;
 use super::view::View;
-use crate::chat::command::{Change, Command, LeaderCommand, ServerCommand, Settings, Stamp};
+use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
 use crate::chat::{LeaderHomeCommand, State};
 use crate::config::{Config, Retention};
 use crate::consensus::message::EntryKind;
@@ -90,9 +90,7 @@ impl Proposer {
             }
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
-            Ok(Command::Account(it))
-                if matches!(it.change, Change::ResetTime { .. }) && level < FeatureLevel::TIME_RESET =>
-            {
+            Ok(Command::Account(it)) if it.change.needs_level_8() && level < FeatureLevel(8) => {
                 return;
             }
             Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,

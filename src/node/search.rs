@@ -9,10 +9,9 @@ use super::events::{encoded_len, visible_event};
 use super::fairness::{User, has_share, user_of};
 use super::output::PendingRead;
 use super::view::View;
-use crate::chat::Room;
 use crate::chat::admission::fold_room;
 use crate::limits::{SEARCH_HITS, SEARCH_RESPONSE_BYTES, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
-use crate::model::{ErrorCode, EventKind, Hit, Hits, Privacy, Response, Search};
+use crate::model::{ErrorCode, EventKind, Hit, Hits, Response, Search};
 use crate::protocol::wire::search::PreparedQuery;
 use crate::storage::log::{FoundEvent, ReadRequest};
 use crate::types::{ConnId, Lamport, LogIndex, RoomId};
@@ -122,11 +121,7 @@ impl Searches {
 
 /// Finds the room of `in:ROOM`. `#ops` means `ops`, unless a room has that very name.
 fn searched_room(view: &View, conn: ConnId, name: &str) -> Result<RoomId, ErrorCode> {
-    // The name of a direct message is not a valid room name, and each participant sees another one.
-    let account = view.account_on(conn);
-    let mut own = account.into_iter().flat_map(|account| view.state.rooms_of(account));
-    let is_named = |room: &&Room| room.privacy() == Privacy::Direct && *view.state.room_name(account, room) == *name;
-    if let Some(direct) = own.find(is_named) {
+    if let Some(direct) = view.direct_message_named(conn, name) {
         return view.room_for(conn, direct.id)?.map(|room| room.id).ok_or(ErrorCode::NoSuchRoom);
     }
     let folded = fold_room(name);

@@ -96,6 +96,7 @@ impl State {
             }
             Change::Rank { .. }
             | Change::PasswordAndRevoke { .. }
+            | Change::RevokeKeys { .. }
             | Change::Suspend { .. }
             | Change::Delete { .. }
             | Change::Invite { .. }
@@ -130,7 +131,9 @@ impl State {
                 self.register(account, command.by, key.as_ref(), invitation.as_ref(), events)
             }
             Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, events),
-            Change::RemoveKeys { account, keys } => self.remove_keys(*account, keys, FormerKey::RevokedLogin, events),
+            Change::RemoveKeys { account, keys } | Change::RevokeKeys { account, keys } => {
+                self.remove_keys(*account, keys, FormerKey::RevokedLogin, events)
+            }
             Change::LogOut { account } => match command.by {
                 Actor::Key(own) => self.remove_keys(*account, &[own], FormerKey::LoggedOut, events),
                 _ => Err(ErrorCode::LoginNeeded),

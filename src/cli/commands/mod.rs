@@ -112,9 +112,16 @@ fn open_failure(code: ErrorCode, text: &str) -> (u8, String) {
     (rejection_code(code), format!("{subject}{}{hint}", render::sanitize(text)))
 }
 
+static PROGRAM_NAME: std::sync::OnceLock<&str> = std::sync::OnceLock::new();
+
+/// Sets the prefix of [`print_error`] for a program other than `syncnet`.
+pub(crate) fn set_program_name(name: &'static str) {
+    PROGRAM_NAME.get_or_init(|| name);
+}
+
 /// Prints a line to stderr, ignoring write errors.
 pub fn print_error(text: &str) {
-    let _ = writeln!(io::stderr(), "syncnet: {text}");
+    let _ = writeln!(io::stderr(), "{}: {text}", PROGRAM_NAME.get().unwrap_or(&"syncnet"));
 }
 
 /// Delivers SIGINT and SIGTERM through a channel. If a repeated signal forces an exit, `cleanup` runs first.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::requester::{Failure, Requester};
-use super::{EXIT_USAGE, rejection_code};
+use super::{EXIT_AUTH, rejection_code};
 use crate::client::core::calls::Query;
 use crate::client::target::Operator;
 use crate::model::{AccountRequest, AdminRequest};
@@ -12,7 +12,7 @@ use crate::types::FeatureLevel;
 
 /// Returns the text to print.
 pub(crate) fn run(operator: &Operator, trust: TlsConnector, force: bool, timeout: Duration) -> Result<String, Failure> {
-    let options = operator.options().map_err(|error| (EXIT_USAGE, error.0))?;
+    let options = operator.options().map_err(|error| (EXIT_AUTH, error.0))?;
     let mut requester = Requester::start(options, trust, Some(timeout))?;
     requester.require_level(FeatureLevel::TIME_RESET, "syncnetctl reset-time")?;
     requester.reset_timeout(timeout);

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::json::to_json;
 use super::render::{columns, sanitize};
 use super::requester::{Failure, Requester};
-use super::{EXIT_USAGE, rejection_code};
+use super::{EXIT_AUTH, rejection_code};
 use crate::cli::args::rooms::RoomCommand;
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
@@ -25,7 +25,7 @@ pub fn run(
     RoomCommand { mut request, json }: RoomCommand,
     timeout: Duration,
 ) -> Result<String, Failure> {
-    let options = operator.options().map_err(|error| (EXIT_USAGE, error.0))?;
+    let options = operator.options().map_err(|error| (EXIT_AUTH, error.0))?;
     let mut requester = Requester::start(options, trust, Some(timeout))?;
     requester.require_level(FeatureLevel::HOMES, "syncnetctl room")?;
     let mut rooms = Vec::new();

@@ -13,10 +13,11 @@ use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, pars
 use crate::cli::args::{Parsed, UsageError};
 use crate::cli::commands::render::{Style, sanitize};
 use crate::cli::commands::time::{LocalClock, now_ms, rfc3339};
-use crate::cli::commands::{accounts, reset_time, rooms, settings, stdout_is_closed, tail};
+use crate::cli::commands::{accounts, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail};
 use crate::cli::setup;
 use crate::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use crate::cli::status::report::{ClusterReport, format_events};
+use crate::cli::status::watch::{EventFilter, wrap};
 use crate::cli::status::{demo, members, ready};
 use crate::cli::{backup, benchmark};
 use crate::client::settings::{Environment, ExplicitSettings};
@@ -38,6 +39,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
+    set_program_name("syncnetctl");
     let Invocation { args, config, .. } = match parse_invocation(std::env::args_os().skip(1)) {
         Ok(Parsed::Run(invocation)) => invocation,
         Ok(Parsed::Print(text)) => return exit_code(print(&text), 0),
@@ -325,7 +327,7 @@ fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: 
     }
     let terminal = std::io::stdout().is_terminal() && std::env::var_os("TERM").is_none_or(|term| term != "dumb");
     let mut previous: Option<ClusterReport> = None;
-    let mut last_event_ms = now_ms();
+    let mut filter = EventFilter::new(now_ms());
     loop {
         let started = Instant::now();
         let mut addresses = servers.clone();
@@ -336,14 +338,16 @@ fn watch(args: &Args, (servers, client): (Vec<String>, StatusClient), interval: 
             // Move the cursor home and clear below it, which redraws without flicker.
             let clear = if previous.is_none() { "\x1b[2J\x1b[H" } else { "\x1b[H\x1b[J" };
             let events = cluster_events(&report.survey, 0, args.timeout, &client);
-            clear.to_string() + &report.table(now_ms()) + &format_events(&events)
+            let size = rustix::termios::tcgetwinsize(std::io::stdout()).ok().filter(|size| size.ws_col > 0);
+            let columns = size.map_or(usize::MAX, |size| size.ws_col.into());
+            clear.to_string() + &wrap(&(report.table(now_ms()) + &format_events(&events)), columns)
         } else {
             let time = rfc3339(now_ms());
             let lines = report.changes(previous.as_ref()).into_iter();
-            let events = cluster_events(&report.survey, last_event_ms, args.timeout, &client);
-            last_event_ms = events.last().map_or(last_event_ms, |event| event.at_ms);
+            let events = cluster_events(&report.survey, filter.since_ms(), args.timeout, &client);
             let events = events
                 .iter()
+                .filter(|event| filter.admit(event))
                 .map(|event| format!("{} event {} {}\n", rfc3339(event.at_ms), event.server, sanitize(&event.text)));
             events.chain(lines.map(|line| format!("{time} {line}\n"))).collect()
         };

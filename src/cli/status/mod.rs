@@ -17,4 +17,5 @@ pub mod ready;
 pub mod report;
 mod rows;
 mod voters;
+pub(crate) mod watch;
 mod watchdog;

@@ -107,7 +107,12 @@ impl AccountService {
                     return Err(ErrorCode::NoSuchKey);
                 }
                 let (by, author) = author(cx, conn);
-                self.propose_change(cx, requester, by, &author, &name, Change::RemoveKeys { account, keys })?;
+                let change = if cx.account_on(conn) != Some(account) && cx.state.level() >= FeatureLevel::AUDITED_KEYS {
+                    Change::RevokeKeys { account, keys }
+                } else {
+                    Change::RemoveKeys { account, keys }
+                };
+                self.propose_change(cx, requester, by, &author, &name, change)?;
             }
             AccountRequest::Rooms(request) => return self.handle_room_request(cx, requester, request),
             AccountRequest::Administer(request) => {

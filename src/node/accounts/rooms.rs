@@ -26,7 +26,10 @@ impl AccountService {
             RoomRequest::Move { room, to } => (room, RoomAction::Move(to)),
             RoomRequest::Delete { room } => (room, RoomAction::Delete),
         };
-        let room = cx.room_named_for(conn, &admission::fold_room(&name)?.folded)?.ok_or(ErrorCode::NoSuchRoom)?;
+        let room = match cx.direct_message_named(conn, &name).and_then(|direct| cx.readable_room(conn, direct.id)) {
+            Some(direct) => direct,
+            None => cx.room_named_for(conn, &admission::fold_room(&name)?.folded)?.ok_or(ErrorCode::NoSuchRoom)?,
+        };
         let (by, author) = author(cx, conn);
         let obstacle = match action {
             RoomAction::Delete if !room.is_changeable() => {

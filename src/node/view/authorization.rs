@@ -5,7 +5,7 @@ use crate::chat::Room;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
 use crate::chat::command::KeyId;
-use crate::model::{AuthMode, ErrorCode, Operation};
+use crate::model::{AuthMode, ErrorCode, Operation, Privacy};
 use crate::node::connections::Caller;
 use crate::protocol::Codec;
 use crate::types::{AccountId, ConnId, Origin, RoomId, SessionId};
@@ -85,6 +85,14 @@ impl View {
             Principal::Account(account, _) => Some(account.id),
             Principal::Operator | Principal::Proxy | Principal::Guest => None,
         }
+    }
+
+    /// Finds one of the account's direct messages. Its name is not a valid room name, and each participant sees another one.
+    /// The caller must still authorize the access.
+    pub fn direct_message_named(&self, conn: ConnId, name: &str) -> Option<&Room> {
+        let account = self.account_on(conn)?;
+        let mut direct = self.state.rooms_of(account).filter(|room| room.privacy() == Privacy::Direct);
+        direct.find(|room| *self.state.room_name(Some(account), room) == *name)
     }
 
     /// Returns the key that a connection authenticates with.

@@ -635,10 +635,13 @@ mod tests {
     }
 
     #[test]
-    fn golden_bytes_of_a_time_reset() {
-        let command = account_command(Change::ResetTime { to_ms: 9 });
-        assert!(hex::encode(&*encode(&command)).ends_with("0f09"));
-        assert_eq!(decode(&encode(&command)), Ok(command));
+    fn golden_bytes_of_level_8_changes() {
+        let revoke = Change::RevokeKeys { account: AccountId(9), keys: Vec::new() };
+        for (change, end) in [(Change::ResetTime { to_ms: 9 }, "0f09"), (revoke, "100900")] {
+            let command = account_command(change);
+            assert!(hex::encode(&*encode(&command)).ends_with(end));
+            assert_eq!(decode(&encode(&command)), Ok(command));
+        }
     }
 
     #[test]

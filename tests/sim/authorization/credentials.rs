@@ -59,9 +59,10 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
         }
         (AccountRequest::AddKey(offer), Change::AddKey { key, .. }) => is_key(offer, key),
         (AccountRequest::Logout, Change::LogOut { .. }) => true,
-        (AccountRequest::RemoveKey { which, .. }, Change::RemoveKeys { keys, .. }) => {
-            keys.iter().all(|id| id.short() == *which)
-        }
+        (
+            AccountRequest::RemoveKey { which, .. },
+            Change::RemoveKeys { keys, .. } | Change::RevokeKeys { keys, .. },
+        ) => keys.iter().all(|id| id.short() == *which),
         (AccountRequest::Password { new, .. }, Change::Password { hash, .. }) => is_hash(new, hash),
         (
             AccountRequest::Administer(AdminRequest::Add { name, password, rank }),
@@ -137,8 +138,8 @@ fn authorize(
         (AccountRequest::AddKey(_), Change::AddKey { account, .. }) => require(Permission::ManageAccount(*account))?,
         // Any key may remove itself.
         (_, Change::LogOut { .. }) => {}
-        (_, Change::RemoveKeys { keys, .. }) if is_only_key(keys, credential) => {}
-        (AccountRequest::RemoveKey { .. }, Change::RemoveKeys { account, .. }) => {
+        (_, Change::RemoveKeys { keys, .. } | Change::RevokeKeys { keys, .. }) if is_only_key(keys, credential) => {}
+        (AccountRequest::RemoveKey { .. }, Change::RemoveKeys { account, .. } | Change::RevokeKeys { account, .. }) => {
             require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
         }
         (AccountRequest::Password { old, .. }, Change::Password { account, .. }) => {
@@ -198,7 +199,7 @@ fn execute(
         (AccountRequest::Login { key, .. } | AccountRequest::AddKey(key), Change::AddKey { account, .. }) => {
             issue(model, *account, key, credential)?
         }
-        (_, Change::RemoveKeys { account, keys }) => {
+        (_, Change::RemoveKeys { account, keys } | Change::RevokeKeys { account, keys }) => {
             for id in keys {
                 model.remove_key(*account, key_number(*id)?, false);
             }
