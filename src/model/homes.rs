@@ -110,6 +110,9 @@ pub struct HomeStatus {
     pub servers: Vec<ServerRooms>,
     pub transactions: TransactionCounts,
     pub last_abort: Option<Abort>,
+    /// Unix time in milliseconds. It is sent at the end of the status, where earlier clients skip it.
+    #[serde(skip)]
+    pub(crate) last_abort_ms: Option<u64>,
 }
 
 /// The number of public rooms that a server is responsible for. Private rooms are left out, so that they stay hidden.
@@ -140,10 +143,17 @@ pub(crate) struct HomesJson<'a> {
     servers: &'a [ServerRooms],
     transactions: TransactionCounts,
     last_abort: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_abort_ms: Option<u64>,
 }
 
 impl HomesJson<'_> {
-    pub fn of(HomeStatus { servers, transactions, last_abort }: &HomeStatus) -> HomesJson<'_> {
-        HomesJson { servers, transactions: *transactions, last_abort: last_abort.map(|abort| abort.to_string()) }
+    pub fn of(HomeStatus { servers, transactions, last_abort, last_abort_ms }: &HomeStatus) -> HomesJson<'_> {
+        HomesJson {
+            servers,
+            transactions: *transactions,
+            last_abort: last_abort.map(|abort| abort.to_string()),
+            last_abort_ms: *last_abort_ms,
+        }
     }
 }

@@ -160,6 +160,8 @@ impl FeatureLevel {
     pub(crate) const PINS: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, the log's time can be set back.
     pub(crate) const TIME_RESET: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, the state has the time of the last aborted transaction.
+    pub(crate) const ABORT_TIMES: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, the audit log names the keys that an administrator revokes.
     pub(crate) const AUDITED_KEYS: FeatureLevel = FeatureLevel(8);
 }

@@ -149,6 +149,8 @@ fn an_abort_names_the_server_and_a_deletion_reaches_all_servers() {
     cluster.kill("server2");
     assert_eq!(describe(&cluster, "ops")["home"], "server1");
     assert_eq!(metric(&cluster, "server1", "syncnet_room_transactions_total{outcome=\"aborted\"}"), 1);
+    let time_ms = cluster.status(&["--json"]).json()[0]["homes"]["last_abort_ms"].as_i64().unwrap();
+    assert!((0..600_000).contains(&(jiff::Timestamp::now().as_millisecond() - time_ms)));
     for (args, cause) in [
         (&["move", "ops", "server9"][..], "choose one of server1, server2, server3"),
         (&["move", "nothing", "server1"], "no such room"),

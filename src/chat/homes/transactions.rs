@@ -48,6 +48,8 @@ pub(crate) struct Outcomes {
 pub(crate) struct Transactions {
     open: BTreeMap<RoomId, Transaction>,
     pub(in crate::chat) outcomes: Outcomes,
+    /// When the last abort happened, as Unix time in milliseconds. Recorded from feature level 8 on.
+    pub last_abort_ms: Option<u64>,
 }
 
 impl Transactions {

@@ -65,6 +65,7 @@ enum Record {
     TransactionOutcomes(Outcomes),
     Pin((RoomId, Seq), Entry<()>),
     TimeReset(TimeReset),
+    AbortTime(u64),
 }
 
 impl Records {
@@ -105,6 +106,7 @@ impl Records {
             .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())))
             .chain(homes.is_on().then_some(Record::Ordering(homes.ordering())))
             .chain(state.time_resets.all().map(Record::TimeReset))
+            .chain(homes.transactions.last_abort_ms.map(Record::AbortTime))
             .chain(each(homes.all(), Record::Home))
             .chain(each(homes.leases(), Record::Lease))
             .chain(homes.transactions.all().map(|transaction| Record::Transaction(transaction.clone().into())))
@@ -229,6 +231,9 @@ impl Record {
             Record::TimeReset(reset) => (state.level >= FeatureLevel::TIME_RESET
                 && reset.from.lamport <= state.clock.lamport)
                 .then(|| state.time_resets.add(reset)),
+            Record::AbortTime(time_ms) => {
+                state.homes.transactions.last_abort_ms.replace(time_ms).is_none().then_some(())
+            }
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;

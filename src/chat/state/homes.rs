@@ -10,7 +10,7 @@ use super::super::shares::Owner;
 use super::{OperationStatus, Reply, State};
 use crate::limits;
 use crate::model::{Abort, ErrorCode, OperationHeader, Outcome, Privacy};
-use crate::types::{LogIndex, RoomId, SessionId};
+use crate::types::{FeatureLevel, LogIndex, RoomId, SessionId};
 
 impl State {
     pub(crate) fn homes(&self) -> &Homes {
@@ -186,7 +186,11 @@ impl State {
 
     /// Aborts a transaction, and makes that the result of its requester's command, which can then no longer commit.
     fn abort(&mut self, room: RoomId, id: LogIndex, abort: Abort) -> Reply {
-        match self.homes.transactions.abort(room, id, abort) {
+        let requester = self.homes.transactions.abort(room, id, abort);
+        if requester.is_some() && self.level >= FeatureLevel::ABORT_TIMES {
+            self.homes.transactions.last_abort_ms = Some(self.clock.time_ms);
+        }
+        match requester {
             // Released clients know this code, and report it as a reason to try again.
             Some(Requester::Operation(session, seq)) => {
                 self.skip_operation(&OperationHeader { session, seq, ..OperationHeader::default() }, ErrorCode::Busy)

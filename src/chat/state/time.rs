@@ -23,7 +23,10 @@ impl State {
         self.alerts.cap_times(to_ms);
         let own = [&mut self.clock.time_ms, &mut self.last_backup.time_ms];
         let tables = self.accounts.times_mut().chain(self.bans.times_mut()).chain(self.editable.times_mut());
-        tables.chain(own).for_each(|time_ms| *time_ms = to_ms.min(*time_ms));
+        tables
+            .chain(own)
+            .chain(&mut self.homes.transactions.last_abort_ms)
+            .for_each(|time_ms| *time_ms = to_ms.min(*time_ms));
         Ok(true)
     }
 }

@@ -1,6 +1,7 @@
 //! Describes the rooms per server and the transactions, with `ordering = "home"`.
 
 use super::health::ServerRow;
+use crate::cli::commands::time::rfc3339;
 use crate::model::{HomeStatus, ServerRooms, TransactionCounts};
 
 /// Returns the report of the server that is most up to date.
@@ -11,10 +12,11 @@ pub(super) fn latest(rows: &[ServerRow]) -> Option<&HomeStatus> {
 
 /// Returns the label and the text of each line. There are none if the leader orders all rooms.
 pub(super) fn summary(rows: &[ServerRow]) -> Vec<(&'static str, String)> {
-    let Some(HomeStatus { servers, transactions, last_abort }) = latest(rows) else { return Vec::new() };
+    let Some(HomeStatus { servers, transactions, last_abort, last_abort_ms }) = latest(rows) else { return Vec::new() };
     let TransactionCounts { committed, aborted, open } = transactions;
     let mut outcomes = format!("{committed} committed, {aborted} aborted, {open} open");
-    outcomes.extend(last_abort.map(|abort| format!(" (last abort: {abort})")));
+    let time = last_abort_ms.map(|time_ms| format!(", at {}", rfc3339(time_ms))).unwrap_or_default();
+    outcomes.extend(last_abort.map(|abort| format!(" (last abort: {abort}{time})")));
     vec![("Rooms", servers.iter().map(describe).collect::<Vec<_>>().join(", ")), ("Transactions", outcomes)]
 }
 

@@ -59,5 +59,6 @@ pub(in crate::node) fn home_status(view: &View) -> Option<HomeStatus> {
         servers: servers.collect(),
         transactions: homes.transactions.counts(),
         last_abort: homes.transactions.last_abort().map(|(_, abort)| abort),
+        last_abort_ms: homes.transactions.last_abort_ms,
     })
 }

@@ -493,6 +493,9 @@ fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {
         let ServerHealth { files, homes, problems, quorum, cluster, has_served_recently, .. } = &*row.health;
         if quorum.is_some() {
             out.field((files, homes, problems, quorum, cluster, has_served_recently));
+            if let Some(time_ms) = homes.as_ref().and_then(|homes| homes.last_abort_ms) {
+                out.field(Some(time_ms));
+            }
         } else if homes.is_some() {
             out.field((files, homes));
         } else if files.is_some() {
@@ -526,6 +529,8 @@ fn read_status(fields: &mut FieldReader<'_>) -> Result<StatusRow, Error> {
     if fields.version >= RECORDS_VERSION {
         (health.files, health.homes) = (fields.field()?, fields.field()?);
         (health.problems, health.quorum, health.cluster, health.has_served_recently) = fields.field()?;
+        let last_abort_ms = fields.field()?;
+        health.homes.iter_mut().for_each(|homes| homes.last_abort_ms = last_abort_ms);
     }
     Ok(StatusRow {
         id,

@@ -5,7 +5,7 @@ import { make } from "../base/dom.js";
 /**
  * @typedef {{server: string, home_rooms: number, ordered_rooms: number, is_active: boolean}} ServerRooms
  * @typedef {{committed: number, aborted: number, open: number}} Transactions
- * @typedef {{servers: ServerRooms[], transactions: Transactions, last_abort: string | null}} Homes
+ * @typedef {{servers: ServerRooms[], transactions: Transactions, last_abort: string | null, last_abort_ms?: number}} Homes
  */
 
 const COLUMNS = ["Home of", "Orders now", "State"];
@@ -22,7 +22,8 @@ export function homes_section(statuses) {
   const homes = latest[0]?.homes;
   if (!homes) return [];
   const { committed, aborted, open } = homes.transactions;
-  const cause = homes.last_abort ? ` Last abort: ${homes.last_abort}.` : "";
+  const time = homes.last_abort_ms ? ` It happened on ${new Date(homes.last_abort_ms).toLocaleString()}.` : "";
+  const cause = homes.last_abort ? ` Last abort: ${homes.last_abort}.${time}` : "";
   const heading = make("tr", {}, ...["Server", ...COLUMNS].map((name) => make("th", { scope: "col" }, name)));
   return [
     make("h2", {}, "Public rooms per server"),
