@@ -23,6 +23,12 @@ pub(super) fn list_rooms(cx: &mut Context<'_>, conn: ConnId, id: u64, after: Roo
 }
 
 pub(super) fn list_own_rooms(cx: &mut Context<'_>, conn: ConnId, id: u64) {
+    // A guest has no rooms, but this caller may only look like one.
+    if let Err(code) = cx.authorize_any_read(conn)
+        && cx.doubt_about(conn, code).is_some()
+    {
+        return cx.reject(conn, id, code);
+    }
     let rooms = cx.account_on(conn).into_iter().flat_map(|account| cx.state.rooms_of(account));
     let rooms = rooms.filter(|room| cx.readable_room(conn, room.id).is_some());
     let rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE).map(|room| room_info(cx, conn, room)).collect();
