@@ -88,6 +88,7 @@ fn wrong_secrets_are_counted_and_limited() {
     let tries = (0..100).take_while(|_| connect(&cluster, "test", &wrong).unwrap_err() == ChannelError::WrongSecret);
     assert!((5..30).contains(&tries.count()));
     assert_eq!(connect(&cluster, "test", &wrong).unwrap_err(), ChannelError::TooManyTries);
+    connect(&cluster, "test", SECRET).expect("the right secret is not throttled");
     wait_until("the rejection is logged", || cluster.log("server1").contains("kind=cluster_secret"));
 }
 

@@ -37,14 +37,14 @@ pub(super) fn handshake(conn: &mut Connection<TcpStream>, node: &mut Node, now: 
     let (cluster, secrets) = node.cluster_credentials();
     let accepted = if secrets.is_empty() {
         Err(Rejection::NoSecret)
-    } else if !node.may_prove_secret(now.tick, conn.origin) {
-        Err(Rejection::TooManyTries)
+    } else if let Some(cipher) = operator::accept(cluster, secrets, body, &mut response) {
+        // A secret is too long to guess, so failures from the same network need not keep its holder out.
+        Ok(cipher)
+    } else if node.may_prove_secret(now.tick, conn.origin) {
+        node.record_wrong_secret(now, conn.origin);
+        Err(Rejection::WrongSecret)
     } else {
-        let cipher = operator::accept(cluster, secrets, body, &mut response);
-        if cipher.is_none() {
-            node.record_wrong_secret(now, conn.origin);
-        }
-        cipher.ok_or(Rejection::WrongSecret)
+        Err(Rejection::TooManyTries)
     };
     conn.input.consume(conn.input.len());
     let dispatch = match accepted {
