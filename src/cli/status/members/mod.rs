@@ -40,10 +40,18 @@ pub fn run(
     }
     let is_changed = !change.is_complete(&before);
     let health = cluster.health(&after);
+    // A removal waits for the files of a running server, but cannot for those of a stopped one.
+    let is_needed = |id: &ServerId| health.may_lack_files && before.state(*id).is_none_or(|state| state.lag.is_none());
+    let needed: Vec<ServerId> = change.ids().1.iter().copied().filter(is_needed).collect();
+    for id in &needed {
+        progress(&format!(
+            "warning: if `syncnetctl status` names lost files, copy them from {id}; see docs/recovery.md"
+        ));
+    }
     Ok(if command.json {
         output::json(&after, &health, Some(is_changed))
     } else {
-        output::result(change, &after, &health, is_changed)
+        output::result(change, &after, &health, is_changed, &needed)
     })
 }
 

@@ -17,6 +17,8 @@ use crate::types::ServerId;
 pub(super) struct ListHealth {
     quorum: QuorumStatus,
     tolerated_failures: usize,
+    /// Whether a file may have no copy. Until the server has counted again after a removal, it may only seem incomplete.
+    pub may_lack_files: bool,
 }
 
 impl ListHealth {
@@ -34,7 +36,10 @@ impl ListHealth {
         });
         let quorum = QuorumStatus { members: members.collect(), ..reported };
         let tolerated_failures = list.leader.map_or(0, |_| quorum.tolerated_failures(health.missing_links));
-        ListHealth { quorum, tolerated_failures }
+        let may_lack_files = health
+            .files
+            .is_some_and(|it| it.is_checking || [it.lost, it.under_replicated, it.missing, it.corrupt] != [0; 4]);
+        ListHealth { quorum, tolerated_failures, may_lack_files }
     }
 
     fn condition(&self, id: ServerId) -> Condition {
@@ -103,15 +108,24 @@ fn summary(list: &MemberList, health: &ListHealth) -> String {
     describe_voters(list.membership.members.iter().map(|member| (member.id, member.role)), health.tolerated_failures)
 }
 
-/// Describes a change that is complete.
-pub(super) fn result(change: &RequestedChange, list: &MemberList, health: &ListHealth, is_changed: bool) -> String {
+/// Describes a change that is complete. `needed` lists the removed servers whose data must be kept.
+pub(super) fn result(
+    change: &RequestedChange,
+    list: &MemberList,
+    health: &ListHealth,
+    is_changed: bool,
+    needed: &[ServerId],
+) -> String {
     let (is, was) = if is_changed { ("is now", "was") } else { ("is already", "was already") };
     let (staying, going) = change.ids();
     let staying = staying.iter().map(|&id| match (change, list.state(id)) {
         (RequestedChange::SetAddress(..), Some(state)) => format!("{id} {is} at {}\n", client_address(&state.address)),
         _ => format!("{id} {is} a voter\n"),
     });
-    let going = going.iter().map(|id| format!("{id} {was} removed, and can be switched off\n"));
+    let going = going.iter().map(|id| match needed.contains(id) {
+        true => format!("{id} {was} removed, but keep its data directory: it may have the last copy of a file\n"),
+        false => format!("{id} {was} removed, and can be switched off\n"),
+    });
     staying.chain(going).collect::<String>() + &summary(list, health) + "\n"
 }
 
