@@ -174,7 +174,7 @@ impl StateDirectory {
         OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(self.file(name))
     }
 
-    fn replace(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+    pub fn replace(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         let temporary = format!("new-{}-{:x}", std::process::id(), getrandom::u64().unwrap_or(0));
         let replaced = self.create(&temporary).and_then(|mut file| {
             file.write_all(bytes)?;

@@ -2,6 +2,7 @@
 //! comes from the first source that has it: the user's [`Settings`], a remembered login, the cluster configuration on
 //! this machine, the defaults.
 
+mod cluster_ids;
 mod login;
 mod operator;
 mod refresh;
@@ -10,6 +11,7 @@ mod tests;
 
 use std::path::{Path, PathBuf};
 
+pub(crate) use cluster_ids::ClusterIds;
 pub use operator::{ChannelTarget, Operator};
 pub(crate) use refresh::RememberedEntry;
 

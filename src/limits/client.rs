@@ -83,6 +83,8 @@ pub(crate) const CLIENT_HISTORY_MARKS_MAX: usize = 8;
 pub(crate) const CLIENT_RELEARNED_ROOMS_MAX: usize = 2 * super::ROOMS_MAX;
 /// Maximum clusters that a client remembers. Every command reads all of them. The oldest login is forgotten first.
 pub(crate) const CLIENT_REMEMBERED_CLUSTERS_MAX: usize = 64;
+/// Maximum addresses whose cluster id a client remembers. Each takes about 40 bytes in a file that every command reads.
+pub(crate) const CLIENT_CLUSTER_IDS_MAX: usize = 512;
 /// Maximum tokens whose cluster is remembered, per cluster. Each takes 36 bytes in a file that every command reads.
 pub(crate) const CLIENT_REMEMBERED_TOKENS_MAX: usize = 256;
 /// Maximum bytes that are read from a key file. A key has 32, and a token in a text file about 55.

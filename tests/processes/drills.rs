@@ -205,6 +205,7 @@ impl Site {
 
     /// Checks that every server has the contents, that guests are kept out, and that the cluster tolerates a failure.
     fn assert_recovered(&mut self, contents: &[String], restored: usize) {
+        assert!(self.user("eve", "syncnet tail --no-follow ops").stderr.contains("the cluster has changed"));
         for host in HOSTS {
             assert_eq!(self.contents(host), contents, "at {host}");
         }

@@ -168,10 +168,9 @@ impl ConnectionStatus {
         Ok(())
     }
 
-    /// Like [`ConnectionStatus::watch`], but returns the report of an outage instead of printing it.
+    /// Like [`ConnectionStatus::watch`], but returns a warning instead of printing it.
     fn check(&mut self, event: &Event) -> Result<Option<String>, (u8, String)> {
-        remembering::observe(event);
-        let warning = self.update(event);
+        let warning = self.update(event).or(remembering::observe(event));
         if self.servers.is_untrusted() { Err(self.failure()) } else { Ok(warning) }
     }
 

@@ -1,29 +1,70 @@
-//! Lets every command refresh the servers of the remembered cluster. A process talks to one cluster, and the commands'
-//! signatures are fixed, so the entry is registered for the whole process.
+//! Lets every command refresh what is remembered about its cluster, and notice that it has reached another one. A process
+//! talks to one cluster, and the commands' signatures are fixed, so the state is registered for the whole process.
 
 use std::sync::Mutex;
 
+use super::render::sanitize;
 use crate::client::core::calls::Event;
-use crate::client::target::{RememberedEntry, Target};
+use crate::client::target::{ClusterIds, RememberedEntry, Target};
+use crate::model::ClusterInfo;
 
-/// The entry, and the address of the connected server if it has a quorum. One without may have an outdated list.
-static REMEMBERED: Mutex<Option<(RememberedEntry, Option<String>)>> = Mutex::new(None);
+static REMEMBERED: Mutex<Option<Remembered>> = Mutex::new(None);
 
-/// Makes the commands of this process keep the target's entry in `clusters.toml` up to date, if it has one.
+#[derive(Default)]
+struct Remembered {
+    login: Option<RememberedEntry>,
+    ids: Option<ClusterIds>,
+    /// The address of the connected server.
+    address: String,
+    /// A server without a quorum may have an outdated list.
+    has_quorum: bool,
+    /// Whether a server has identified its cluster to this process.
+    is_identified: bool,
+}
+
+/// Makes the commands of this process keep the target's files in the state directory up to date.
 pub fn keep_up_to_date(target: &Target) {
     if let Ok(mut remembered) = REMEMBERED.lock() {
-        *remembered = target.remembered_entry().map(|entry| (entry, None));
+        let (login, ids) = (target.remembered_entry(), ClusterIds::of(target));
+        *remembered = Some(Remembered { login, ids, ..Remembered::default() });
     }
 }
 
-pub(super) fn observe(event: &Event) {
-    if !matches!(event, Event::Connected { .. } | Event::Cluster(_)) {
-        return;
+/// Returns a warning if the event shows another cluster than earlier commands have used.
+pub(super) fn observe(event: &Event) -> Option<String> {
+    match event {
+        Event::Connected { address, quorum, .. } => {
+            let mut guard = REMEMBERED.lock().ok()?;
+            let remembered = guard.as_mut()?;
+            (remembered.address, remembered.has_quorum) = (address.clone(), *quorum);
+            None
+        }
+        Event::Cluster(info) => REMEMBERED.lock().ok()?.as_mut()?.on_cluster(info),
+        _ => None,
     }
-    let Ok(mut remembered) = REMEMBERED.lock() else { return };
-    match (&mut *remembered, event) {
-        (Some((_, server)), Event::Connected { address, quorum, .. }) => *server = quorum.then(|| address.clone()),
-        (Some((entry, Some(server))), Event::Cluster(info)) => entry.refresh(server, info),
-        _ => {}
+}
+
+impl Remembered {
+    fn on_cluster(&mut self, info: &ClusterInfo) -> Option<String> {
+        let address = &self.address;
+        let other_id = |login: &RememberedEntry| login.contradicted_id(address, info);
+        let of_login = self.login.as_ref().and_then(other_id);
+        let is_login_outdated = self.login.as_mut().filter(|_| self.has_quorum).is_some_and(|login| {
+            login.refresh(address, info);
+            other_id(login).is_some()
+        });
+        let expected = self.ids.as_ref().and_then(|ids| ids.record(address, info)).or(of_login);
+        // A change while the process runs is reported as a changed history.
+        let is_first = !std::mem::replace(&mut self.is_identified, true);
+        let expected = expected.filter(|_| is_first)?;
+        let advice = "; if the change is intended, run `syncnet login` to update the remembered servers";
+        Some(format!(
+            "warning: the cluster has changed: {} belongs to cluster {:016x}, but earlier commands used cluster {:016x}. \
+             It was restored or replaced, or two clusters are running, which `syncnetctl check` would show{}",
+            sanitize(address),
+            info.id.0,
+            expected.0,
+            if is_login_outdated { advice } else { "" }
+        ))
     }
 }

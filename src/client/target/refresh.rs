@@ -9,6 +9,7 @@ use crate::client::settings::host_port;
 use crate::limits;
 use crate::model::ClusterInfo;
 use crate::tls::trust::TlsMode;
+use crate::types::ClusterId;
 
 /// The entry of the cluster that a command talks to.
 pub(crate) struct RememberedEntry {
@@ -26,6 +27,15 @@ impl Target {
 }
 
 impl RememberedEntry {
+    /// Returns the id of the login's cluster if the server at one of its addresses reports another id and other servers.
+    pub fn contradicted_id(&self, address: &str, info: &ClusterInfo) -> Option<ClusterId> {
+        let id = ClusterId(u64::from_str_radix(self.cluster.id.as_ref()?, 16).ok()?);
+        let mut followed = RememberedCluster { id: None, ..self.cluster.clone() };
+        let known = &self.cluster.advertised;
+        let is_same = |listed: &[String]| listed.len() == known.len() && listed.iter().all(|it| contains(known, it));
+        (id != info.id && apply(&mut followed, &[], address, info) && !is_same(&followed.advertised)).then_some(id)
+    }
+
     /// Stores what the server at `address` has reported. The file is written only if that changes the entry.
     pub fn refresh(&mut self, address: &str, info: &ClusterInfo) {
         let mut expected = self.cluster.clone();
@@ -74,7 +84,7 @@ fn apply(cluster: &mut RememberedCluster, others: &[RememberedCluster], address:
 mod tests {
     use super::*;
     use crate::model::{MemberRole, ServerInfo};
-    use crate::types::{ClusterId, ServerId};
+    use crate::types::ServerId;
 
     fn strings(list: &[&str]) -> Vec<String> {
         list.iter().map(ToString::to_string).collect()

@@ -285,7 +285,7 @@ impl TerminalChat {
                 recv(events) -> event => match event {
                     Ok(event) => {
                         self.names.record(&event);
-                        commands::remembering::observe(&event);
+                        if let Some(warning) = commands::remembering::observe(&event) { self.model.note(&warning); }
                         if let Event::HistoryChanged(_) = event {
                             // A transfer that has not connected yet would not notice that its ids are void.
                             self.transfers.cancel_all();

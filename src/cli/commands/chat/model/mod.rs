@@ -529,7 +529,7 @@ impl ChatModel {
         self.note(&format!("✗ not sent: {}: {reason}{hint}", render::excerpt(text)));
     }
 
-    fn note(&mut self, text: &str) {
+    pub(super) fn note(&mut self, text: &str) {
         let line = self.style.dim(&format!("-- {text}"));
         self.print(line);
     }
