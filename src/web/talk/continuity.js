@@ -43,6 +43,12 @@ export class Continuity {
     return this.#server === "unsupported";
   }
 
+  /** @returns {boolean} Whether the connected server is left over from the cluster that the known one has replaced. */
+  get #is_survivor() {
+    const id = this.#cluster_id;
+    return !this.#chat.has_quorum && id !== this.#known.id && id === always.get("replaced_cluster", null);
+  }
+
   /** @returns {History} */
   get known() {
     return this.#known;
@@ -77,10 +83,10 @@ export class Continuity {
     }
     if (type !== "cluster") return false;
     this.#log_mark = mark;
-    this.#known.id ||= cluster_id ?? "";
     [this.#server, this.#cluster_id] = ["answered", cluster_id ?? ""];
+    if (!this.#is_survivor) this.#known.id ||= this.#cluster_id;
     this.#on_answer();
-    if (servers.length && (version >= this.#version || cluster_id !== this.#known.id)) {
+    if (servers.length && !this.#is_survivor && (version >= this.#version || cluster_id !== this.#known.id)) {
       [this.#version, this.#members] = [version, servers];
     }
     // This also corrects the list in the welcome of a server that lags behind.
@@ -130,7 +136,7 @@ export class Continuity {
       if (result === "intact" || result === "changed") return result;
       if (result === "unknown") marks.shift();
       if (result) continue;
-      if (!this.#chat.has_quorum) on_no_quorum?.();
+      if (!this.#chat.has_quorum && !this.#is_survivor) on_no_quorum?.();
       await new Promise((done) => setTimeout(done, RETRY_MS));
     }
     return "disconnected";
@@ -138,6 +144,7 @@ export class Continuity {
 
   /** Forgets the previous history. */
   reset() {
+    if (this.#known.id && this.#known.id !== this.#cluster_id) always.set("replaced_cluster", this.#known.id);
     [this.#known, this.#version] = [{ id: "", marks: [] }, 0];
     this.#save();
   }
@@ -149,7 +156,7 @@ export class Continuity {
    */
   async #check(id, mark) {
     if (this.#server === "unsupported") return "intact";
-    if (this.#server === "asked" || !this.#cluster_id) return "";
+    if (this.#server === "asked" || !this.#cluster_id || this.#is_survivor) return "";
     if (id && id !== this.#cluster_id) return "changed";
     if (!mark) return "intact";
     return (await this.#chat.ask({ type: "check_history", ...mark })).result ?? "";
