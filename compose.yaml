@@ -47,7 +47,7 @@ services:
   backup:
     <<: *server
     profiles: [backup]
-    command: [syncnetctl, backup, create, --every, 1h, backup]
+    command: [syncnetctl, backup, create, --verify, --every, 1h, backup]
     healthcheck: { disable: true }
     volumes: ["backup:/var/lib/syncnet", "secret:/run/syncnet:ro"]
 

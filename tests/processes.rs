@@ -41,6 +41,7 @@ mod resize;
 mod restore;
 mod restored_history;
 mod returning;
+mod second_cluster;
 mod settings;
 mod setup;
 mod subscribers;

@@ -292,6 +292,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         &[
             "cli::args",
             "server::startup::check",
+            "storage::log::data_directory::restored",
             "server::workers::certificates",
             "cli::commands::meter",
             "cli::commands::time",

@@ -25,6 +25,16 @@ pub(crate) const BACKUP_RESPONSE_TIMEOUT: Span = Span::from_ms(5_000);
 pub(crate) const BACKUP_RETRY_DELAY: Span = Span::from_ms(250);
 /// Maximum delay before `--every` repeats a failed run, so that a short outage does not cost a whole interval.
 pub(crate) const BACKUP_REPEAT_DELAY_MAX: Span = Span::from_ms(300_000);
+/// Bytes of packs per byte of checkpoint, so that the checkpoints add about 6% to a backup at most.
+pub(crate) const BACKUP_BYTES_PER_CHECKPOINT_BYTE: u64 = 16;
+/// Checkpoints are at least this fraction of the preceding packs apart, so that a terabyte has fewer than 200. Skipping a
+/// corrupt block loses the history before it in any case.
+pub(crate) const BACKUP_CHECKPOINT_DISTANCE_DIVISOR: u64 = 8;
+
+/// Returns the space that posted files leave free on a backup's disk of this size, for the manifest and later messages.
+pub(crate) fn backup_disk_reserve(disk_bytes: u64) -> u64 {
+    (disk_bytes / 20).min(BACKUP_PACK_BYTES)
+}
 
 // An entry's term, kind and length take at most 15 bytes.
 const _: () = assert!(BACKUP_READ_BYTES_MAX + 15 * READ_ENTRIES_MAX + 64 <= CLIENT_FRAME_BYTES_MAX);

@@ -1,5 +1,7 @@
 //! Limits for restoring a cluster.
 
+use crate::types::tick::Span;
+
 /// Maximum restores that the state remembers, at 16 bytes each. Forgetting one only affects how ids from before the next
 /// restore compare with log indexes, which can hide old inbox items.
 pub(crate) const RESTORES_MAX: usize = 256;
@@ -11,3 +13,7 @@ pub(crate) const ID_OFFSET_MAX: u64 = 1 << 52;
 pub(crate) const RESTORE_STEP_MIN: u64 = 1 << 32;
 /// Bytes of log that a restore writes per byte of checkpoint, so that a large state does not dominate its duration.
 pub(crate) const IMPORT_LOG_BYTES_PER_CHECKPOINT_BYTE: u64 = 4;
+/// How long a restored server looks for a running cluster before its first start. It covers an election.
+pub(crate) const RESTORED_PROBE_TIMEOUT: Span = Span::from_ms(3_000);
+/// Delay before it asks a server without a quorum again.
+pub(crate) const RESTORED_PROBE_INTERVAL: Span = Span::from_ms(200);

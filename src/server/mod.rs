@@ -15,6 +15,7 @@ pub mod buffer;
 pub mod clients;
 pub mod clock;
 pub mod event_loop;
+pub(crate) mod first_start;
 mod http_settings;
 mod joining;
 pub mod listener;

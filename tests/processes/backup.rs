@@ -112,9 +112,31 @@ fn a_backup_is_private_and_incremental_and_verify_names_a_corrupt_file() {
     assert_fails(&cluster, "backup create --config cluster.toml server1", 1, "but no manifest");
 
     fs::write(&pack, intact).unwrap();
-    let pruned = syncnetctl(&cluster, "backup prune --keep 0s copy").code(0);
+    assert_fails(&cluster, "backup prune --keep 0s copy", 1, "--force");
+    let planned = syncnetctl(&cluster, "backup prune --keep 0s --dry-run --force --json copy").code(0).json().remove(0);
+    assert!(planned["dropped_messages"] == 3 && planned["needs_force"] == true, "{planned}");
+    syncnetctl(&cluster, "backup prune --keep 1d copy").code(0);
+    assert_eq!(verify(&cluster)["readable_messages"], 3);
+    let pruned = syncnetctl(&cluster, "backup prune --keep 0s --force copy").code(0);
     assert!(pruned.stdout.contains("(3 messages, until "), "{pruned:?}");
     assert!(verify(&cluster)["bytes"].as_u64().unwrap() < 10_000);
+    assert_eq!(syncnetctl(&cluster, "backup create --config cluster.toml copy").code(0).stderr, "");
+    assert_eq!(verify(&cluster)["readable_messages"], 0);
+    let restored = syncnetctl(&cluster, "restore --config cluster.toml --from copy --keep-credentials").code(0);
+    assert!(restored.stdout.contains("readable messages: 0;"), "{restored:?}");
+}
+
+#[test]
+fn the_shipped_unit_fails_and_records_nothing_if_an_old_block_is_corrupt() {
+    let cluster = Cluster::start(single_server(""));
+    let unit = include_str!("../../conf/syncnet-backup.service");
+    let line = unit.lines().find_map(|line| line.strip_prefix("ExecStart=/usr/local/bin/syncnetctl ")).unwrap();
+    let line = line.replace("/etc/syncnet/", "").replace("${SYNCNET_BACKUP_DIR}", "--json copy");
+    post(&cluster, 3, 100);
+    assert_eq!(syncnetctl(&cluster, &line).code(0).json()[0]["recorded"], true);
+    crate::support::data::flip(&cluster.path("copy/00000001.pack"), 50);
+    let failed = syncnetctl(&cluster, &line).code(1);
+    assert!(failed.stderr.contains("00000001.pack: SHA-256") && failed.json()[0]["recorded"] == false, "{failed:?}");
 }
 
 #[test]

@@ -131,7 +131,7 @@ fn a_backup_copies_each_file_once_and_keeps_it_until_it_is_pruned() {
     back_up(&cluster, 0);
     assert_eq!(ctl(&cluster, "backup prune --json backup").code(0).json()[0]["dropped_files"], 0);
     assert_eq!(copies(&cluster, "backup"), [large, empty, small]);
-    assert_eq!(ctl(&cluster, "backup prune --keep 0s --json backup").code(0).json()[0]["dropped_files"], 1);
+    assert_eq!(ctl(&cluster, "backup prune --keep 0s --force --json backup").code(0).json()[0]["dropped_files"], 1);
     assert_eq!(copies(&cluster, "backup"), [empty, small]);
     ctl(&cluster, "backup verify backup").code(0);
 }
@@ -252,4 +252,30 @@ fn a_lost_file_degrades_the_cluster_and_fails_the_backup_until_it_is_put_back() 
     assert_eq!(metric(&cluster, "server2", "syncnet_file_repairs_total"), Some(1));
     assert_eq!(back_up(&cluster, 0)["added_files"], 1);
     ctl(&cluster, "backup verify backup").code(0);
+}
+
+#[test]
+fn removing_a_stopped_server_with_the_last_copy_says_to_keep_its_data() {
+    let mut cluster = Cluster::start(Options { secret: true, ..Options::default() });
+    let file = post(&cluster, "last", 100);
+    wait_until("all have the file", || {
+        ["server1", "server2", "server3"].iter().all(|id| copies(&cluster, id) == [file])
+    });
+    cluster.await_applied();
+    cluster.kill_all();
+    for id in ["server2", "server3"] {
+        fs::remove_file(cluster.path(&format!("{id}/files/{file}"))).unwrap();
+        cluster.launch(id);
+    }
+    wait_until("the copies are missed", || {
+        let status = cluster.status(&[]).stdout;
+        status.contains("no majority of the voters has") || status.contains("no server has")
+    });
+    for _ in 0..2 {
+        let removed = ctl(&cluster, "member remove server1 --config cluster.toml").code(0);
+        assert!(
+            removed.stdout.contains("keep its data directory") && !removed.stdout.contains("switched off"),
+            "{removed:?}"
+        );
+    }
 }

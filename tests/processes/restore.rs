@@ -165,3 +165,60 @@ fn a_failed_or_killed_restore_leaves_nothing_to_start_from() {
     cluster.launch("server1");
     assert_eq!(cluster.history("server1", "ops").len(), 1);
 }
+
+#[test]
+fn a_backup_with_an_empty_manifest_or_a_corrupt_block_is_restored_on_request() {
+    let mut cluster = start("");
+    for text in ["old", "new"] {
+        send(&cluster, "ops", text);
+        ctl(&cluster, "backup create backup").code(0);
+    }
+    let line = "restore --from backup --data-dir other --keep-credentials";
+    fs::write(cluster.path("backup/manifest"), "").unwrap();
+    assert!(ctl(&cluster, line).code(1).stderr.contains("--skip-corrupt"));
+    assert_eq!(restore(&mut cluster, "--keep-credentials --skip-corrupt")["readable_messages"], 2);
+
+    fs::copy(cluster.path("backup/manifest.copy"), cluster.path("backup/manifest")).unwrap();
+    crate::support::data::flip(&cluster.path("backup/00000001.pack"), 50);
+    assert!(ctl(&cluster, line).code(1).stderr.contains("--skip-corrupt"));
+    let restored = restore(&mut cluster, "--keep-credentials --skip-corrupt");
+    assert!(restored["warnings"].to_string().contains("is lost (messages: 1)"), "{restored}");
+    send(&cluster, "ops", "later");
+    let lines = cluster.messages("server1", "ops").json();
+    assert_eq!(Vec::from_iter(lines.iter().filter_map(|line| line["text"].as_str())), ["new", "later"]);
+}
+
+#[test]
+fn no_server_starts_empty_one_level_from_restored_data() {
+    let mut cluster = start("");
+    ctl(&cluster, "backup create backup").code(0);
+    cluster.kill("server1");
+    ctl(&cluster, "restore --from backup --data-dir root/var/lib/syncnet --keep-credentials").code(0);
+    fs::create_dir(cluster.path("root/etc")).unwrap();
+    fs::write(cluster.path("root/etc/passwd"), "syncnet:x:1:1::/:/bin/false\n").unwrap();
+    let install = run(cluster.command("syncnetctl", &["install", "--root", "root", "."]), "").code(1);
+    assert!(install.stderr.contains("would start empty") && !cluster.path("root/etc/syncnet").exists(), "{install:?}");
+    for data in ["root/var/lib/syncnet/server1", "root/var/lib"] {
+        let started = run(cluster.command("syncnetd", &["--config", "cluster.toml", "--data-dir", data]), "").code(2);
+        assert!(started.stderr.contains("would start empty"), "{started:?}");
+    }
+}
+
+#[test]
+fn a_login_without_a_pin_is_told_how_to_follow_the_restored_cluster() {
+    let mut cluster = start("[chat]\nauth = \"closed\"");
+    ctl(&cluster, "user add ann --password-file password").code(0);
+    let login = |cluster: &Cluster| cluster.syncnet(&["login", "ann", "--password-file", "password"], "").code(0);
+    let warning =
+        |cluster: &Cluster| run(cluster.bare_command("syncnet", &["send", "ops", "hello"]), "").code(0).stderr;
+    login(&cluster);
+    warning(&cluster);
+    ctl(&cluster, "backup create backup").code(0);
+    restore(&mut cluster, "--keep-credentials");
+    assert!(warning(&cluster).contains("the cluster has changed"));
+    assert_eq!(warning(&cluster), "", "the remembered addresses are still right");
+    cluster.join("server2", "server1", &["--replica"]);
+    (0..2).for_each(|_| assert!(warning(&cluster).contains("run `syncnet login`")));
+    login(&cluster);
+    assert_eq!(warning(&cluster), "");
+}

@@ -267,6 +267,10 @@ impl State {
         }
     }
 
+    pub(crate) fn audit_room(&self) -> Option<RoomId> {
+        self.accounts.audit_room
+    }
+
     /// Appends a message to the audit log room, creating the room on first use.
     pub(super) fn append_audit_entry(&mut self, index: LogIndex, events: &mut EventLocations) {
         let id = *self.accounts.audit_room.get_or_insert(RoomId(self.restores.id_at(index)));

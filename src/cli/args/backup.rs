@@ -15,7 +15,7 @@ const INTERVAL_MIN: Span = Span::from_ms(1_000);
 pub static BACKUP: Table = Table {
     name: "syncnetctl backup",
     summary: "Back up the cluster, and check or shrink a backup",
-    usage: &["create [OPTIONS] DIR", "verify [--json] DIR", "prune [--keep DURATION] [--json] DIR"],
+    usage: &["create [OPTIONS] DIR", "verify [--json] DIR", "prune [OPTIONS] DIR"],
     options: &[],
     subcommands: &[
         ("create", "Create a backup, or add what is new to it"),
@@ -36,6 +36,7 @@ pub static CREATE: Table = Table {
         Opt::value("server", "HOST[:PORT]", "Server to try first (repeatable) [default: those in the configuration]")
             .or('s'),
         Opt::value("every", "DURATION", "Repeat at this interval, such as 15m or 1h, until SIGTERM or Ctrl-C"),
+        Opt::flag("verify", "Also verify the whole backup, and record a success only if it is intact"),
         Opt::value("timeout", "SECS", "Give up after this many seconds without progress [default: 30]"),
         JSON,
     ]],
@@ -60,9 +61,11 @@ pub static VERIFY: Table = Table {
 pub static PRUNE: Table = Table {
     name: "syncnetctl backup prune",
     summary: "Drop old data from a backup",
-    usage: &["[--keep DURATION] [--json] DIR"],
+    usage: &["[OPTIONS] DIR"],
     options: &[&[
         Opt::value("keep", "DURATION", "Keep this much history, such as 90d, and drop all older messages"),
+        Opt::flag("dry-run", "Print what would be dropped, and change nothing"),
+        Opt::flag("force", "Prune even if no message would remain"),
         JSON,
     ]],
     subcommands: &[],
@@ -82,9 +85,9 @@ pub struct BackupCommand {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BackupAction {
-    Create { every: Option<Span> },
+    Create { every: Option<Span>, verifies: bool },
     Verify,
-    Prune { keep: Option<Span> },
+    Prune { keep: Option<Span>, is_dry_run: bool, is_forced: bool },
 }
 
 /// Returns the table of the subcommand `word` of `syncnetctl backup`.
@@ -109,12 +112,16 @@ pub(super) fn parse(table: &Table, matches: &mut Matches) -> Result<Option<Backu
     let action = if table == &CREATE {
         match duration("every")? {
             Some(every) if every < INTERVAL_MIN => return Err(table.usage_error("--every must be at least 1s")),
-            every => BackupAction::Create { every },
+            every => BackupAction::Create { every, verifies: matches.flag("verify") },
         }
     } else if table == &VERIFY {
         BackupAction::Verify
     } else if table == &PRUNE {
-        BackupAction::Prune { keep: duration("keep")? }
+        BackupAction::Prune {
+            keep: duration("keep")?,
+            is_dry_run: matches.flag("dry-run"),
+            is_forced: matches.flag("force"),
+        }
     } else if table == &BACKUP {
         return Err(table.usage_error(match matches.positional.first() {
             Some(word) => format!("unknown command {word:?}; available commands are create, verify and prune"),

@@ -17,6 +17,7 @@ pub static RESTORE: Table = Table {
         SERVER_ID,
         Opt::value("data-dir", "DIR", "New, empty data directory [default: as for syncnetd]"),
         Opt::value("until", "TIME", "Leave out everything after TIME, such as 02:10, 2026-12-20T02:10 or 10m"),
+        Opt::flag("skip-corrupt", "Continue from the checkpoint after a corrupt record, without the older messages"),
         Opt::flag("json", "Print one JSON object"),
     ]],
     subcommands: &[],
@@ -43,6 +44,7 @@ pub struct RestoreOptions {
     pub revokes_credentials: bool,
     /// Print JSON.
     pub json: bool,
+    pub(crate) skips_corrupt: bool,
 }
 
 pub(super) fn parse(matches: &Matches) -> Result<RestoreOptions, UsageError> {
@@ -67,6 +69,7 @@ pub(super) fn parse(matches: &Matches) -> Result<RestoreOptions, UsageError> {
         data_dir: path("data-dir")?,
         until: text("until")?,
         revokes_credentials: revokes_credentials.map_err(|text| RESTORE.usage_error(text))?,
+        skips_corrupt: matches.flag("skip-corrupt"),
         json: matches.flag("json"),
     })
 }

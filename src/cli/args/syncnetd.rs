@@ -32,6 +32,7 @@ pub static TABLE: Table = Table {
         Opt::value("data-dir", "DIR", "Data directory [default: data/ID; /var/lib/syncnet/ID with the system config]"),
         JOIN,
         REPLICA,
+        Opt::flag("allow-second-cluster", "Start after a restore even if the old cluster still has a quorum"),
         Opt::flag("init", "If there is no configuration, create one for a single closed server in ./conf"),
         Opt::flag("check-config", "Validate the configuration and exit"),
         Opt::value("log-level", "LEVEL", "Log level: error, warn, info, debug or trace [default: info]"),
@@ -82,6 +83,23 @@ pub fn parse_with_join(
     args: impl IntoIterator<Item = OsString>,
     variable: impl Fn(&str) -> Option<OsString>,
 ) -> Result<Parsed<(Args, Option<JoinOptions>)>, UsageError> {
+    Ok(match parse_all(args, variable)? {
+        Parsed::Print(text) => Parsed::Print(text),
+        Parsed::Run(CommandLine { args, join, .. }) => Parsed::Run((args, join)),
+    })
+}
+
+/// All options, including those that the released [`Args`] lacks.
+pub(crate) struct CommandLine {
+    pub args: Args,
+    pub join: Option<JoinOptions>,
+    pub allows_second_cluster: bool,
+}
+
+pub(crate) fn parse_all(
+    args: impl IntoIterator<Item = OsString>,
+    variable: impl Fn(&str) -> Option<OsString>,
+) -> Result<Parsed<CommandLine>, UsageError> {
     let (table, line) = TABLE.scan(args, |_, _| None)?;
     let matches = match line {
         Parsed::Print(text) => return Ok(Parsed::Print(text)),
@@ -120,8 +138,9 @@ pub fn parse_with_join(
     let join = join_options(table, &matches, variable)?;
     // The container image always passes `--init`, but a joiner must never get the configuration of a new cluster.
     let args = Args { init: args.init && join.is_none(), ..args };
+    let allows_second_cluster = matches.flag("allow-second-cluster");
     table.reject_extra(matches.positional.into_iter())?;
-    Ok(Parsed::Run((args, join)))
+    Ok(Parsed::Run(CommandLine { args, join, allows_second_cluster }))
 }
 
 /// Parses `--join` and `--replica`, or else their environment variables. An empty variable counts as unset.

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::Receiver;
+use crossbeam_channel::{Receiver, Select, TryRecvError, bounded};
 
-use super::{Failure, Meter};
+use super::{Failure, Meter, add_redundancy, require_intact};
 use crate::cli::commands::{EXIT_REJECTED, EXIT_UNREACHABLE, EXIT_USAGE};
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
@@ -30,14 +30,24 @@ pub(super) struct Job<'a> {
     pub servers: &'a [String],
     /// How long to keep trying without progress.
     pub timeout: Duration,
+    /// Whether a run succeeds only if the whole backup passes verification.
+    pub verifies: bool,
     /// Holds a message once a signal has arrived.
     pub stop: &'a Receiver<()>,
 }
 
+/// The result of a run that has added to the backup.
+pub(super) struct Outcome {
+    pub created: Created,
+    /// Fails if the backup turned out to be corrupt.
+    pub checked: Result<(), Failure>,
+    /// Whether the cluster has recorded the success. `None` if the backup is corrupt or lacks a file, which is no success.
+    pub recorded: Option<Result<(), Failure>>,
+}
+
 impl Job<'_> {
-    /// Updates the backup. The second result says whether the cluster has recorded the success, and is `None` if the
-    /// backup lacks a file, which is no success.
-    pub fn run(&self) -> Result<(Created, Option<Result<(), Failure>>), Failure> {
+    /// Updates the backup.
+    pub fn run(&self) -> Result<Outcome, Failure> {
         // Each run reads the files again, so that `--every` follows a change of the secret.
         let mut servers = Servers::load(self).map_err(|error| Failure { code: EXIT_USAGE, text: error.0 })?;
         let failure = |error| Failure::of(self.directory, &error);
@@ -52,9 +62,37 @@ impl Job<'_> {
                 Err(CopyError::Backup(error)) => Err(Attempt::Abort(failure(error))),
             }
         })?;
+        drop((run, meter));
+        let checked = self.check(lock);
         let record = || servers.try_each(|connection| connection.record(created.head.index));
-        let recorded = created.unavailable.is_empty().then(record);
-        Ok((created, recorded))
+        let recorded = (checked.is_ok() && created.unavailable.is_empty()).then(record);
+        Ok(Outcome { created, checked, recorded })
+    }
+
+    /// Adds the redundancy, and verifies if requested. That can take long and is safe to abandon, so a signal does not wait
+    /// for it.
+    fn check(&self, lock: WriteLock) -> Result<(), Failure> {
+        let (directory, verifies) = (self.directory.to_path_buf(), self.verifies);
+        let (sender, result) = bounded(1);
+        let work = move || {
+            let added = add_redundancy(&directory, &lock);
+            let checked = added.and_then(|()| if verifies { require_intact(&directory) } else { Ok(()) });
+            drop(lock);
+            let _ = sender.send(checked);
+        };
+        let failure = |text| Failure { code: EXIT_REJECTED, text };
+        std::thread::Builder::new().spawn(work).map_err(|error| failure(format!("cannot spawn thread: {error}")))?;
+        // This leaves the signal in its channel.
+        let mut select = Select::new();
+        select.recv(&result);
+        select.recv(self.stop);
+        loop {
+            select.ready();
+            match result.try_recv() {
+                Err(TryRecvError::Empty) if !self.is_stopped() => {}
+                received => return received.unwrap_or_else(|_| Err(failure("interrupted".to_owned()))),
+            }
+        }
     }
 
     pub fn is_stopped(&self) -> bool {

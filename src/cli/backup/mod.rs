@@ -18,10 +18,12 @@ use super::commands::{EXIT_OK, EXIT_REJECTED, EXIT_USAGE, interrupts};
 use crate::limits;
 use crate::model::format_bytes;
 use crate::model::{count_files, list_files};
-use crate::storage::backup::{self, Absence, Backup, BackupError, Created, Pruned, WriteLock};
+use crate::storage::backup::{
+    self, Absence, Backup, BackupError, CHECKPOINT_EXTENSION, Created, Pruned, Verified, WriteLock,
+};
 use crate::storage::files::{CopyKind, FILES_DIR};
 use crate::types::{FileId, Span};
-use create::Job;
+use create::{Job, Outcome};
 
 /// Exit code of `verify` if it cannot tell whether the backup is intact.
 const EXIT_UNREADABLE: u8 = 3;
@@ -43,29 +45,43 @@ impl Failure {
 #[must_use]
 pub fn run(command: &BackupCommand, args: &Args, config: Option<&Path>) -> u8 {
     let result = match command.action {
-        BackupAction::Create { every } => match interrupts(|| ()) {
+        BackupAction::Create { every, verifies } => match interrupts(|| ()) {
             Ok(stop) => {
                 let timeout = Duration::from_micros(args.timeout.0);
-                let job = Job { directory: &command.directory, config, servers: &args.servers, timeout, stop: &stop };
+                let job = Job {
+                    directory: &command.directory,
+                    config,
+                    servers: &args.servers,
+                    timeout,
+                    verifies,
+                    stop: &stop,
+                };
                 every.map_or_else(|| create_once(command, &job), |every| repeat(command, &job, every, &stop))
             }
             Err(error) => Err(Failure { code: EXIT_REJECTED, text: format!("cannot install signal handler: {error}") }),
         },
         BackupAction::Verify => verify(command),
-        BackupAction::Prune { keep } => prune(command, keep),
+        BackupAction::Prune { keep, is_dry_run, is_forced } => prune(command, keep, is_dry_run, is_forced),
     };
     result.map_or_else(|failure| report(&failure), |()| EXIT_OK)
 }
 
 fn create_once(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
-    let (Created { head, start, superseded, entries, bytes, files, deleted, unavailable }, recorded) = job.run()?;
+    let Outcome { created, checked, recorded } = job.run()?;
+    let Created { head, start, superseded, entries, bytes, files, deleted, mut unavailable, too_large, .. } = created;
     if let Some(end) = superseded {
         warn(&format!(
             "retention has removed the entries after {end}, where the backup ended, so it continues from a new base at \
              entry {start}; back up more often to avoid such gaps"
         ));
     }
-    if entries == head.index.0 - start.0 && start > head.trimmed {
+    if created.is_unconfirmed {
+        warn(
+            "the cluster has no record of the previous run, so its history may differ, for example because copies of its \
+             data directories were put back; the superseded generation stays until `prune --keep` drops it",
+        );
+    }
+    if created.lacks_history {
         warn(&format!("the backup has no messages up to entry {start}, because no server that responded has them"));
     }
     warn_of_deleted(&deleted);
@@ -87,7 +103,12 @@ fn create_once(command: &BackupCommand, job: &Job<'_>) -> Result<(), Failure> {
         "unavailable_files": unavailable,
     });
     print(command, &text, &fields)?;
-    check_complete(&unavailable)
+    checked?;
+    unavailable.retain(|file| too_large.binary_search(file).is_err());
+    check_complete(&[
+        (&unavailable, "which no server could provide (see `syncnetctl status`)"),
+        (&too_large, "for which the backup's disk has no space"),
+    ])
 }
 
 fn warn_of_deleted(files: &[FileId]) {
@@ -96,15 +117,16 @@ fn warn_of_deleted(files: &[FileId]) {
     }
 }
 
-/// Fails if the backup lacks files that the cluster should have had.
-fn check_complete(unavailable: &[FileId]) -> Result<(), Failure> {
-    if unavailable.is_empty() {
+/// Fails if the backup lacks files that the cluster should have had. Each list comes with its cause.
+fn check_complete(lists: &[(&[FileId], &str)]) -> Result<(), Failure> {
+    let lists = lists.iter().filter(|(files, _)| !files.is_empty());
+    let parts: Vec<String> =
+        lists.map(|(files, cause)| format!("{}, {cause}", list_files(files.len() as u64, files))).collect();
+    if parts.is_empty() {
         return Ok(());
     }
-    let text = format!(
-        "the backup has everything except {}, which no server could provide; see `syncnetctl status`, and back up again",
-        list_files(unavailable.len() as u64, unavailable)
-    );
+    let text =
+        format!("the backup has everything except {}; back up again when that is resolved", parts.join(", and "));
     Err(Failure { code: EXIT_REJECTED, text })
 }
 
@@ -131,15 +153,39 @@ fn repeat(command: &BackupCommand, job: &Job<'_>, every: Span, stop: &Receiver<(
     }
 }
 
+/// Verifies a backup, and fails with its problems.
+fn examine(directory: &Path) -> Result<(Backup, Verified), Vec<BackupError>> {
+    let (backup, mut meter) = (Backup::open(directory).map_err(|problem| vec![problem])?, Meter::new("verifying"));
+    let verified = backup::verify(&backup, &mut |done, total, unit| meter.show(done, total, unit));
+    if verified.problems.is_empty() { Ok((backup, verified)) } else { Err(verified.problems) }
+}
+
+/// Verifies a backup as a part of a run.
+fn require_intact(directory: &Path) -> Result<(), Failure> {
+    let Err(problems) = examine(directory) else { return Ok(()) };
+    problems.iter().for_each(|problem| _ = report(&Failure::of(directory, problem)));
+    let text = format!("the verification failed, so this run is not recorded as a success; {}", remedy(&problems));
+    Err(Failure { code: EXIT_REJECTED, text })
+}
+
+fn remedy(problems: &[BackupError]) -> String {
+    let has = |is_kind: fn(&str) -> bool| {
+        problems.iter().any(|it| matches!(it, BackupError::Corrupt { file, .. } if is_kind(file)))
+    };
+    let mut text = "replace these files with copies, or back up to a new directory".to_owned();
+    if has(|file| file.starts_with(FILES_DIR)) {
+        text += "; if you delete a corrupt copy in files/, the next run fetches it again, unless it was deleted from the chat";
+    }
+    if has(|file| file.ends_with(CHECKPOINT_EXTENSION)) {
+        text += &format!("; a corrupt {CHECKPOINT_EXTENSION} file can be deleted");
+    }
+    text
+}
+
 fn verify(command: &BackupCommand) -> Result<(), Failure> {
-    let checked = Backup::open(&command.directory).map(|backup| {
-        let mut meter = Meter::new("verifying");
-        (backup::verify(&backup, &mut |done, total, unit| meter.show(done, total, unit)), backup)
-    });
-    let problems = match checked {
-        Ok((problems, backup)) if problems.is_empty() => return print_intact(command, &backup),
-        Ok((problems, _)) => problems,
-        Err(problem) => vec![problem],
+    let problems = match examine(&command.directory) {
+        Ok((backup, verified)) => return print_intact(command, &backup, &verified),
+        Err(problems) => problems,
     };
     let (mut lines, mut files) = (Vec::new(), Vec::new());
     for problem in &problems {
@@ -154,17 +200,10 @@ fn verify(command: &BackupCommand) -> Result<(), Failure> {
         return Err(Failure { code: EXIT_UNREADABLE, text: "cannot verify the backup".to_owned() });
     }
     print(command, &lines.join("\n"), &json!({"intact": false, "problems": files}))?;
-    let mut text = "the backup is corrupt; replace these files with copies, or back up to a new directory".to_owned();
-    if problems
-        .iter()
-        .any(|problem| matches!(problem, BackupError::Corrupt { file, .. } if file.starts_with(FILES_DIR)))
-    {
-        text += "; if you delete a corrupt copy in files/, the next run fetches it again, unless it was deleted from the chat";
-    }
-    Err(Failure { code: EXIT_REJECTED, text })
+    Err(Failure { code: EXIT_REJECTED, text: format!("the backup is corrupt; {}", remedy(&problems)) })
 }
 
-fn print_intact(command: &BackupCommand, backup: &Backup) -> Result<(), Failure> {
+fn print_intact(command: &BackupCommand, backup: &Backup, verified: &Verified) -> Result<(), Failure> {
     let (head, start, superseded) = (backup.end(), backup.start(), backup.generations() as u64 - 1);
     let (deleted, unavailable) = (backup.absent(Absence::Deleted), backup.absent(Absence::Unavailable));
     let mut text = format!(
@@ -174,8 +213,9 @@ fn print_intact(command: &BackupCommand, backup: &Backup) -> Result<(), Failure>
         format_utc(head.time_ms),
         format_bytes(backup.bytes())
     );
+    text += &format!("; it has {}", count_readable(verified.readable_messages));
     if backup.posted_files() > 0 {
-        text += &format!("; it has {}", count_files(backup.posted_files() as u64));
+        text += &format!(" and {}", count_files(backup.posted_files() as u64));
     }
     if start.0 > 0 {
         text += &format!("; its message history starts after entry {start}");
@@ -184,26 +224,74 @@ fn print_intact(command: &BackupCommand, backup: &Backup) -> Result<(), Failure>
         text += &format!("; it also has {}", count(superseded, "superseded generation", "superseded generations"));
     }
     let lacking =
-        |file: &FileId| json!({"file": CopyKind::Complete.path(*file), "problem": "no server could provide it"});
+        |file: &FileId| json!({"file": CopyKind::Complete.path(*file), "problem": "the last run could not copy it"});
     let fields = json!({
         "intact": unavailable.is_empty(), "problems": unavailable.iter().map(lacking).collect::<Vec<_>>(),
         "cluster": format!("{:016x}", head.cluster.0), "index": head.index,
         "time": rfc3339(head.time_ms), "base": start, "bytes": backup.bytes(), "generations": backup.generations(),
         "messages_posted": head.messages, "files": backup.posted_files(), "deleted_files": deleted,
+        "readable_messages": verified.readable_messages,
     });
     warn_of_deleted(&deleted);
+    if let files @ [_, ..] = &verified.missing_deleted[..] {
+        let files = list_files(files.len() as u64, files);
+        warn(&format!("deleted from the chat and missing here, which affects only `restore --until`: {files}"));
+    }
     print(command, &text, &fields)?;
-    check_complete(&unavailable)
+    check_complete(&[(&unavailable, "which no server could provide, or for which the disk had no space")])
 }
 
-fn prune(command: &BackupCommand, keep: Option<Span>) -> Result<(), Failure> {
+/// Adds the copy of the manifest and the checkpoints. The backup is valid without them, so only corruption is a failure.
+fn add_redundancy(directory: &Path, lock: &WriteLock) -> Result<(), Failure> {
+    let mut meter = Meter::new("checkpointing");
+    let added = backup::add_redundancy(lock.disk.clone(), &mut |done, total| meter.show(done, total, "entries"));
+    drop(meter);
+    match added {
+        Err(error @ BackupError::Corrupt { .. }) => return Err(Failure::of(directory, &error)),
+        Err(error) => warn(&format!("cannot update the files that `restore --skip-corrupt` needs: {error}")),
+        Ok(()) => {}
+    }
+    Ok(())
+}
+
+fn prune(command: &BackupCommand, keep: Option<Span>, is_dry_run: bool, is_forced: bool) -> Result<(), Failure> {
+    const EMPTIES: &str = "this would leave no message in the backup, although the cluster had some at the last run, and \
+                           later runs do not fetch them again; check --keep, which counts from now and in which m means \
+                           minutes, or specify --force";
     let keep_from_ms = keep.map(|keep| now_ms().saturating_sub(keep.as_ms()));
-    let pruned = WriteLock::for_prune(&command.directory).and_then(|lock| {
-        let mut meter = Meter::new("pruning");
-        backup::prune(lock.disk.clone(), keep_from_ms, &mut |done, total| meter.show(done, total, "entries"))
-    });
-    let Pruned { start, entries, messages, until_ms, generations, files, bytes } =
-        pruned.map_err(|error| Failure::of(&command.directory, &error))?;
+    let failure = |error| Failure::of(&command.directory, &error);
+    let mut meter = Meter::new("pruning");
+    let progress = &mut |done, total| meter.show(done, total, "entries");
+    if is_dry_run {
+        let preview = Backup::open(&command.directory).and_then(|it| backup::preview(&it, keep_from_ms, progress));
+        let preview = preview.map_err(failure)?;
+        drop(meter);
+        if preview.empties && !is_forced {
+            warn(EMPTIES);
+        }
+        let (dropped, mut fields) = describe_pruned(preview.pruned);
+        (fields["readable_messages"], fields["needs_force"]) = (preview.kept_messages.into(), preview.empties.into());
+        let (bytes, kept) = (format_bytes(preview.pruned.bytes), count_readable(preview.kept_messages));
+        return print(command, &format!("would drop {dropped}, free about {bytes} and keep {kept}"), &fields);
+    }
+    let lock = WriteLock::for_prune(&command.directory).map_err(failure)?;
+    // Without a time, only messages that the cluster no longer had are dropped.
+    if keep.is_some() && !is_forced {
+        let preview = Backup::on(lock.disk.clone()).and_then(|it| backup::preview(&it, keep_from_ms, progress));
+        if preview.map_err(failure)?.empties {
+            return Err(Failure { code: EXIT_REJECTED, text: format!("nothing was dropped: {EMPTIES}") });
+        }
+    }
+    let pruned = backup::prune(lock.disk.clone(), keep_from_ms, progress).map_err(failure)?;
+    drop(meter);
+    add_redundancy(&command.directory, &lock)?;
+    let (dropped, fields) = describe_pruned(pruned);
+    print(command, &format!("dropped {dropped}; freed {}", format_bytes(pruned.bytes)), &fields)
+}
+
+fn describe_pruned(
+    Pruned { start, entries, messages, until_ms, generations, files, bytes }: Pruned,
+) -> (String, Value) {
     let mut dropped = Vec::new();
     if entries > 0 {
         let (messages, until) = (count(messages, "message", "messages"), format_utc(until_ms));
@@ -220,7 +308,11 @@ fn prune(command: &BackupCommand, keep: Option<Span>) -> Result<(), Failure> {
         "base": start, "dropped_entries": entries, "dropped_messages": messages, "dropped_generations": generations,
         "dropped_until": (entries > 0).then(|| rfc3339(until_ms)), "freed_bytes": bytes, "dropped_files": files,
     });
-    print(command, &format!("dropped {dropped}; freed {}", format_bytes(bytes)), &fields)
+    (dropped, fields)
+}
+
+fn count_readable(messages: u64) -> String {
+    count(messages, "readable message", "readable messages")
 }
 
 fn count(number: u64, singular: &str, plural: &str) -> String {

@@ -14,7 +14,7 @@ use crate::server::event_loop::Server;
 use crate::server::watchdog::Watchdog;
 use crate::server::workers::certificates;
 use crate::server::workers::logging::Logging;
-use crate::server::{membership, startup};
+use crate::server::{first_start, membership, startup};
 use crate::types::ServerId;
 use crate::util::build;
 
@@ -23,8 +23,8 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
-    let (args, join) = match syncnetd::parse_with_join(std::env::args_os().skip(1), |name| std::env::var_os(name)) {
-        Ok(Parsed::Run(args)) => args,
+    let line = match syncnetd::parse_all(std::env::args_os().skip(1), |name| std::env::var_os(name)) {
+        Ok(Parsed::Run(line)) => line,
         Ok(Parsed::Print(text)) => {
             return exit_code(print(&text));
         }
@@ -33,7 +33,7 @@ pub fn main(commit: Option<&str>) -> ExitCode {
             return ExitCode::from(usage_error.code);
         }
     };
-    exit_code(run(&args, join.as_ref()))
+    exit_code(run(&line))
 }
 
 fn exit_code(result: Result<(), ServerError>) -> ExitCode {
@@ -52,7 +52,8 @@ fn print_error(text: &str) {
     let _ = writeln!(std::io::stderr(), "syncnetd: {text}");
 }
 
-fn run(args: &syncnetd::Args, join: Option<&JoinOptions>) -> Result<(), ServerError> {
+fn run(line: &syncnetd::CommandLine) -> Result<(), ServerError> {
+    let (args, join) = (&line.args, line.join.as_ref());
     if args.init {
         let instructions = setup::ensure_configuration().map_err(|error| match error {
             SetupError::Invalid(text) => ServerError::Misconfigured(text),
@@ -104,7 +105,8 @@ fn run(args: &syncnetd::Args, join: Option<&JoinOptions>) -> Result<(), ServerEr
         let file = args.log_file.as_deref().unwrap_or(Path::new("standard error"));
         ServerError::Taken(format!("cannot write the log to {}: {error}", file.display()))
     })?;
-    let result = serve(config, me, (&path, &data), join, logging.clone());
+    let result = first_start::check(&config, me, &data, line.allows_second_cluster)
+        .and_then(|()| serve(config, me, (&path, &data), join, logging.clone()));
     if let (Err(failure), true) = (&result, args.log_file.is_some()) {
         log::error!("{failure}");
     }

@@ -14,6 +14,7 @@ use crate::cli::args::setup::InstallOptions;
 use crate::config::{self, Config, JoinOptions, ParsedConfig, SYSTEM_CONFIG};
 use crate::server::startup::check;
 use crate::server::workers::certificates;
+use crate::storage::log::data_directory::restored::check_level;
 use crate::tls::issue::AUTHORITY_KEY;
 use crate::types::ServerId;
 use crate::util::{machine, shell};
@@ -51,6 +52,11 @@ pub(super) fn install(options: &InstallOptions) -> Result<Report, SetupError> {
     let mut warnings = config.warnings();
     warnings.extend(certificates::warnings(&config, Some(me)).map_err(|error| SetupError::Invalid(error.to_string()))?);
     let owner = service_user(root)?;
+    let data = config::data_dir(Path::new(SYSTEM_CONFIG), None, me);
+    // The operator may have given the service another data directory.
+    if !fs::read_to_string(root.join(DEFAULTS)).is_ok_and(|defaults| defaults.contains("--data-dir")) {
+        check_level(&root.join(data.strip_prefix("/").unwrap_or(&data))).map_err(SetupError::Failed)?;
+    }
 
     let directory = root.join(DIRECTORY);
     let mut items = server_files(&options.directory, &directory)?;

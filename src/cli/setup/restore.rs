@@ -32,6 +32,7 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
         log: &config.log,
         until_ms,
         revokes_credentials: options.revokes_credentials,
+        skips_corrupt: options.skips_corrupt,
         owner: rustix::process::geteuid().is_root().then(|| owner(&target, secret_file.as_deref())).flatten(),
         now_ms: now_ms(),
         format_time: format_utc,
@@ -68,12 +69,14 @@ fn owner(target: &Path, secret: Option<&Path>) -> Option<(u32, u32)> {
 fn describe(plan: &Plan<'_>, error: &RestoreError) -> String {
     let source = plan.source.display();
     match error {
-        RestoreError::Source { problem, usable_until_ms: None } => format!("cannot restore from {source}: {problem}"),
-        RestoreError::Source { problem, usable_until_ms: Some(until_ms) } => format!(
-            "cannot restore from {source}: {problem}; use another source, or restore the part before that with \
-             --until {}",
-            rfc3339(*until_ms)
-        ),
+        RestoreError::Source(problem) => format!("cannot restore from {source}: {problem}"),
+        RestoreError::Corrupt { problem, usable_until_ms } => {
+            let skip =
+                if plan.skips_corrupt { "" } else { ", or restore the latest readable state with --skip-corrupt" };
+            let until = usable_until_ms
+                .map(|ms| format!(", or restore the part before the corruption with --until {}", rfc3339(ms)));
+            format!("cannot restore from {source}: {problem}; use another source{skip}{}", until.unwrap_or_default())
+        }
         RestoreError::TooEarly(first_ms) => {
             format!("cannot restore from {source}: its oldest state is from {}, after --until", rfc3339(*first_ms))
         }
@@ -110,7 +113,25 @@ fn warnings(plan: &Plan<'_>, restored: &Restored, config: &Config) -> Vec<String
         ));
     }
     if let Some(first_ms) = restored.history_from_ms {
-        warnings.push(format!("the source has no message history from before {}", format_utc(first_ms)));
+        let (first, count) = (format_utc(first_ms), restored.earlier_messages);
+        warnings.push(match plan.skips_corrupt && !restored.problems.is_empty() {
+            true => format!(
+                "the message history up to {first} is lost (messages: {count}), but not the accounts, rooms, settings and \
+                 open alerts; keep the source, because --until can restore the part before the corruption elsewhere"
+            ),
+            false => format!("the source has no message history from before {first} (messages: {count})"),
+        });
+    }
+    if restored.lost_entries > 0 {
+        warnings.push(format!(
+            "everything after {time} is lost (entries: {}), because no usable checkpoint follows the corruption; check \
+             the setting auth, which may have been stricter",
+            restored.lost_entries
+        ));
+    }
+    let of_service = config::data_dir(Path::new(SYSTEM_CONFIG), None, plan.server.id);
+    if of_service.parent() == Some(plan.target) {
+        warnings.push(format!("the installed service expects its data one level lower, in {}", of_service.display()));
     }
     if restored.auth > config.chat.auth {
         let (kept, file) = (restored.auth.name(), config.chat.auth.name());
@@ -161,10 +182,10 @@ fn next_steps(plan: &Plan<'_>, path: &Path, config: &Config) -> Vec<(&'static st
 }
 
 fn to_text(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)]) -> String {
-    let Restored { last, messages, accounts, .. } = restored;
+    let Restored { last, readable_messages, accounts, .. } = restored;
     let mut text = format!(
         "Restored {} into {}, as a new cluster with the server {}.\n\
-         State: {} (entry {}, term {}); messages: {messages}; accounts: {accounts}; credentials {}.\n",
+         State: {} (entry {}, term {}); readable messages: {readable_messages}; accounts: {accounts}; credentials {}.\n",
         plan.source.display(),
         plan.target.display(),
         plan.server.id,
@@ -216,6 +237,9 @@ fn to_json(plan: &Plan<'_>, restored: &Restored, steps: &[(&str, Vec<String>)], 
         "term": restored.last.term.0,
         "time": rfc3339(restored.time_ms),
         "messages": restored.messages,
+        "readable_messages": restored.readable_messages,
+        "history_from": restored.history_from_ms.map(rfc3339),
+        "lost_entries": restored.lost_entries,
         "accounts": restored.accounts,
         "files": restored.files.count,
         "file_bytes": restored.files.bytes,

@@ -1,11 +1,11 @@
 //! One run of `backup create`: copies what a server has after the end of the backup, and commits it.
 
-use super::base::BaseWriter;
+use super::base::SnapshotWriter;
 use super::files::{self, FileCopier};
 use super::manifest::{Absence, FileInfo, FileKind, Generation, Manifest};
 use super::pack::{self, PackWriter};
 use super::source::{CopyError, Source, unexpected_response};
-use super::{BackupError, directory};
+use super::{Backup, BackupError, Progress, checkpoints, directory};
 use crate::consensus::chain::chain;
 use crate::limits;
 use crate::model::{BackupHead, BackupRequest, BackupResponse};
@@ -22,6 +22,10 @@ pub(crate) struct Created {
     pub start: LogIndex,
     /// The end of the previous generation, if this run had to start a new one.
     pub superseded: Option<LogIndex>,
+    /// Whether the cluster may have another history than that generation.
+    pub is_unconfirmed: bool,
+    /// Whether this run had to start at a base that leaves out messages which retention has not removed.
+    pub lacks_history: bool,
     /// The number of entries that this run has added.
     pub entries: u64,
     /// The number of bytes that this run has added, including those of files.
@@ -30,8 +34,10 @@ pub(crate) struct Created {
     pub files: u64,
     /// The files that were deleted before they could be copied.
     pub deleted: Vec<FileId>,
-    /// The files that no server could provide. The next run tries them again.
+    /// The files that could not be copied. The next run tries them again.
     pub unavailable: Vec<FileId>,
+    /// Those of them that did not fit on the disk.
+    pub too_large: Vec<FileId>,
 }
 
 /// A run in progress. Dropping it removes everything that it has not committed, except for complete copies of files.
@@ -101,7 +107,7 @@ impl<D: Disk> Run<D> {
         source: &mut impl Source,
         progress: &mut dyn FnMut(u64, u64, &str),
     ) -> Result<Created, CopyError> {
-        let BackupResponse::Head { head, first, .. } =
+        let BackupResponse::Head { head, first, recorded } =
             source.request(BackupRequest::Head).map_err(CopyError::Source)?
         else {
             return Err(unexpected_response());
@@ -137,13 +143,14 @@ impl<D: Disk> Run<D> {
             )));
         }
         self.files.copy(source, &listing, &mut |done, total| progress(done, total, "bytes of files"))?;
-        Ok(self.commit(head)?)
+        Ok(self.commit(head, recorded)?)
     }
 
     /// Replaces the draft with a new generation that starts at the server's checkpoint. A checkpoint after `latest` would
     /// leave out messages that the cluster still has. A server offers one if its older checkpoints are corrupt.
     fn copy_base(&mut self, source: &mut impl Source, latest: LogIndex) -> Result<(), CopyError> {
-        let mut writer = BaseWriter::create(&self.disk, next_number(&mut self.last_number))?;
+        let number = next_number(&mut self.last_number);
+        let mut writer = SnapshotWriter::create(&self.disk, FileKind::Base.file_name(number))?;
         let (mut offset, mut header) = (0, None);
         loop {
             let response = source.request(BackupRequest::Checkpoint { offset }).map_err(CopyError::Source)?;
@@ -159,7 +166,7 @@ impl<D: Disk> Run<D> {
             writer.write(&chunk)?;
             offset += chunk.len() as u64;
             if offset >= size {
-                let base = Some(writer.finish(header.at.index)?);
+                let base = Some(writer.finish_base(number, header.at.index)?);
                 self.draft = Generation { head: self.draft.head, base, ..Generation::default() };
                 (self.continues, self.chain, self.pack) = (false, header.chain, None);
                 return Ok(());
@@ -193,11 +200,18 @@ impl<D: Disk> Run<D> {
         Ok(())
     }
 
-    fn commit(&mut self, head: BackupHead) -> Result<Created, BackupError> {
+    /// `recorded` is the end of the latest backup that the cluster knows of.
+    fn commit(&mut self, head: BackupHead, recorded: LogIndex) -> Result<Created, BackupError> {
         self.pack.take().map_or(Ok(()), |pack| pack.sync())?;
         (self.draft.head, self.draft.absent) = (head, self.files.absent.clone());
         let mut manifest = Manifest { posted_files: self.files.stored.clone(), ..self.committed.clone() };
         let superseded = manifest.generations.last().map(Generation::last).filter(|_| !self.continues);
+        // The chain checksum cannot be followed across the gap. But a history that has lost the end of the backup has also
+        // lost the record of it.
+        let is_unconfirmed = superseded.is_some_and(|end| recorded < end);
+        if let Some(last) = manifest.generations.last_mut() {
+            last.is_unconfirmed = is_unconfirmed;
+        }
         let previous = manifest.generations.pop_if(|_| self.continues);
         manifest.generations.push(self.draft.clone());
         directory::commit(&self.disk, &manifest)?;
@@ -209,6 +223,9 @@ impl<D: Disk> Run<D> {
             head,
             start,
             superseded,
+            is_unconfirmed,
+            lacks_history: !self.continues && start > head.trimmed,
+            too_large: self.files.too_large.clone(),
             entries: head.index.0 - previous.as_ref().map_or(start, Generation::last).0,
             bytes: bytes(&self.draft) - previous.as_ref().map_or(0, bytes) + self.files.added.values().sum::<u64>(),
             files: self.files.added.len() as u64,
@@ -224,6 +241,14 @@ impl<D: Disk> Drop for Run<D> {
         let _ = directory::remove_unlisted(&self.disk);
         let _ = files::remove_copies(&self.disk, |_| true);
     }
+}
+
+/// Updates what a restore needs if a part of the backup becomes corrupt: the copy of the manifest, and the checkpoints. The
+/// caller must hold the write lock.
+pub(crate) fn add_redundancy(disk: impl Disk, progress: Progress<'_>) -> Result<(), BackupError> {
+    let backup = Backup::on(disk)?;
+    directory::write_manifest_copy(&backup.disk, &backup.manifest)?;
+    checkpoints::update(&backup.disk, backup.generation(), progress).map_err(with_advice)
 }
 
 pub(super) fn next_number(last: &mut u32) -> u32 {

@@ -10,17 +10,18 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsE
 use std::path::Path;
 
 use super::manifest::{FILE_NAME, FileKind, Manifest};
-use super::{BackupError, files};
+use super::{BackupError, checkpoints, files};
 use crate::limits;
 use crate::storage::log::checked_file::{commit_file, create_or_replace};
 use crate::storage::log::disk::{Disk, DiskFile, RealDisk, read_with_retry};
 
 const LOCK: &str = "lock";
+const COPY: &str = "manifest.copy";
 const TEMPORARY: &str = "manifest.tmp";
 
 /// Returns whether a directory is meant to be a backup, which does not mean that it is intact.
 pub(crate) fn is_backup(path: &Path) -> bool {
-    path.join(FILE_NAME).exists()
+    path.join(FILE_NAME).exists() || path.join(COPY).exists()
 }
 
 /// The right to change a backup directory, until this is dropped.
@@ -123,21 +124,42 @@ fn lock_directory(path: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> R
 
 /// Reads the manifest. Returns `None` if there is none, and no other file of a backup either.
 pub(super) fn read_manifest(disk: &impl Disk) -> Result<Option<Manifest>, BackupError> {
-    let file = match disk.open(FILE_NAME) {
+    read_manifest_from(disk, FILE_NAME).map_err(|error| match error {
+        BackupError::Corrupt { file, problem } if read_manifest_copy(disk).is_ok_and(|copy| copy.is_some()) => {
+            BackupError::Corrupt { file, problem: format!("{problem} ({COPY} is intact)") }
+        }
+        other => other,
+    })
+}
+
+pub(super) fn read_manifest_copy(disk: &impl Disk) -> Result<Option<Manifest>, BackupError> {
+    read_manifest_from(disk, COPY)
+}
+
+fn read_manifest_from(disk: &impl Disk, name: &str) -> Result<Option<Manifest>, BackupError> {
+    let file = match disk.open(name) {
         Err(error) if error.kind() == io::ErrorKind::NotFound && data_files(disk)?.is_empty() => return Ok(None),
-        file => file.map_err(BackupError::read(FILE_NAME))?,
+        file => file.map_err(BackupError::read(name))?,
     };
-    let size = file.size().map_err(BackupError::read(FILE_NAME))?;
+    let size = file.size().map_err(BackupError::read(name))?;
     if size > limits::BACKUP_MANIFEST_BYTES_MAX {
-        return Err(BackupError::corrupt(FILE_NAME, "the file is too large"));
+        return Err(BackupError::corrupt(name, "the file is too large"));
     }
     let mut bytes = vec![0; size as usize];
-    read_with_retry(&file, &mut bytes, 0).map_err(BackupError::read(FILE_NAME))?;
-    Manifest::parse(&bytes).map(Some).map_err(|problem| BackupError::corrupt(FILE_NAME, problem))
+    read_with_retry(&file, &mut bytes, 0).map_err(BackupError::read(name))?;
+    Manifest::parse(&bytes).map(Some).map_err(|problem| BackupError::corrupt(name, problem))
 }
 
 /// Replaces the manifest. The contents of the files that it lists must be durable.
 pub(super) fn commit(disk: &impl Disk, manifest: &Manifest) -> Result<(), BackupError> {
+    write_manifest_to(disk, manifest, FILE_NAME)
+}
+
+pub(super) fn write_manifest_copy(disk: &impl Disk, manifest: &Manifest) -> Result<(), BackupError> {
+    write_manifest_to(disk, manifest, COPY)
+}
+
+fn write_manifest_to(disk: &impl Disk, manifest: &Manifest, name: &str) -> Result<(), BackupError> {
     let text = manifest.encode();
     if text.len() as u64 > limits::BACKUP_MANIFEST_BYTES_MAX {
         return Err(BackupError::Unusable(
@@ -148,9 +170,9 @@ pub(super) fn commit(disk: &impl Disk, manifest: &Manifest) -> Result<(), Backup
         disk.sync_dir("")?;
         let file = create_or_replace(disk, TEMPORARY)?;
         file.write_at(text.as_bytes(), 0)?;
-        commit_file(disk, &file, TEMPORARY, FILE_NAME)
+        commit_file(disk, &file, TEMPORARY, name)
     };
-    write().map_err(BackupError::io(FILE_NAME))
+    write().map_err(BackupError::io(name))
 }
 
 fn data_files(disk: &impl Disk) -> Result<Vec<String>, BackupError> {
@@ -165,14 +187,20 @@ pub(super) fn remove_unlisted_copies(disk: &impl Disk) -> Result<u64, BackupErro
     files::remove_copies(disk, |file| manifest.posted_files.contains_key(&file))
 }
 
-/// Removes the bases, packs and ends of packs that the manifest does not list, and returns their size. It reads the
-/// manifest again, because a commit that reports an error may still have replaced it.
+/// Removes the bases, packs and ends of packs that the manifest does not list, with their checkpoints, and returns their
+/// size. It reads the manifest again, because a commit that reports an error may still have replaced it.
 pub(super) fn remove_unlisted(disk: &impl Disk) -> Result<u64, BackupError> {
     let Some(manifest) = read_manifest(disk)? else { return Ok(0) };
     // An interrupted commit may not be durable yet, and the previous manifest may need these files.
     disk.sync_dir("").map_err(directory_error("sync"))?;
     let listed: BTreeMap<String, u64> = manifest.files().map(|file| (file.name(), file.bytes)).collect();
     let mut freed = 0;
+    // Usually there is none.
+    let _ = disk.remove(checkpoints::TEMPORARY);
+    for checkpoint in checkpoints::list(disk, |it| !manifest.generations.iter().any(|other| it.is_in(other)))? {
+        freed += checkpoint.size(disk);
+        checkpoint.remove(disk)?;
+    }
     for name in data_files(disk)? {
         let mut shrink = || {
             let file = disk.open(&name)?;

@@ -7,11 +7,12 @@ use std::io::{self, ErrorKind};
 use super::manifest::{Absence, Manifest};
 use super::source::unexpected_response;
 use super::{BackupError, CopyError, Progress, Source};
+use crate::limits;
 use crate::model::{BackupHead, BackupRequest, BackupResponse, FileContent};
 use crate::storage::files::copy::CopyWriter;
 use crate::storage::files::{CopyKind, FILES_DIR, StoreError, VerifiedReader, is_corruption};
 use crate::storage::log::checked_file::create_or_replace;
-use crate::storage::log::disk::{Disk, DiskFile};
+use crate::storage::log::disk::{Disk, DiskFile, is_full};
 use crate::types::FileId;
 
 /// The files that are posted at the end of a backup, without content if they have been deleted since.
@@ -46,6 +47,8 @@ pub(super) struct FileCopier<D: Disk> {
     pub added: BTreeMap<FileId, u64>,
     /// The listed files that could not be copied.
     pub absent: BTreeMap<FileId, Absence>,
+    /// Those of them that did not fit on the disk.
+    pub too_large: Vec<FileId>,
     /// The copy that is being written.
     partial: Option<(FileId, CopyWriter<D::File>)>,
     /// The number of bytes that servers have sent.
@@ -54,8 +57,8 @@ pub(super) struct FileCopier<D: Disk> {
 
 impl<D: Disk> FileCopier<D> {
     pub fn new(disk: D, manifest: &Manifest) -> FileCopier<D> {
-        let (added, absent) = Default::default();
-        FileCopier { disk, stored: manifest.posted_files.clone(), added, absent, partial: None, received: 0 }
+        let (added, absent, too_large) = Default::default();
+        FileCopier { disk, stored: manifest.posted_files.clone(), added, absent, too_large, partial: None, received: 0 }
     }
 
     /// Copies the listed files that the backup lacks, and makes them durable. The progress is in bytes.
@@ -66,6 +69,7 @@ impl<D: Disk> FileCopier<D> {
         progress: Progress<'_>,
     ) -> Result<(), CopyError> {
         self.absent.clear();
+        self.too_large.clear();
         if listing.is_empty() {
             return Ok(());
         }
@@ -86,12 +90,23 @@ impl<D: Disk> FileCopier<D> {
         let total = wanted.iter().fold(0u64, |sum, (_, content)| sum.saturating_add(content.size));
         let mut done = 0u64;
         for (file, content) in wanted {
-            match self.fetch(source, file, content, &mut |length| progress(done.saturating_add(length), total))? {
-                Ok(()) => {
+            match self.fetch(source, file, content, &mut |length| progress(done.saturating_add(length), total)) {
+                Ok(Ok(())) => {
                     self.stored.insert(file, content.size);
                     self.added.insert(file, content.size);
                 }
-                Err(absence) => _ = self.absent.insert(file, absence),
+                Ok(Err(absence)) => _ = self.absent.insert(file, absence),
+                // One file must not keep the messages and the smaller files out of the backup.
+                Err(CopyError::Backup(BackupError::Io { error, .. }))
+                    if is_full(&error) || error.kind() == ErrorKind::FileTooLarge =>
+                {
+                    self.partial = None;
+                    // The copy may not have been created.
+                    let _ = self.disk.remove(&CopyKind::Partial.path(file));
+                    self.absent.insert(file, Absence::Unavailable);
+                    self.too_large.push(file);
+                }
+                Err(error) => return Err(error),
             }
             done = done.saturating_add(content.size);
         }
@@ -107,6 +122,12 @@ impl<D: Disk> FileCopier<D> {
         }
     }
 
+    fn has_space_for(&self, content: &FileContent) -> bool {
+        // Some network file systems report no size.
+        let space = self.disk.space().ok().filter(|space| space.all > 0);
+        space.is_none_or(|space| content.size.saturating_add(limits::backup_disk_reserve(space.all)) <= space.free)
+    }
+
     fn fetch(
         &mut self,
         source: &mut impl Source,
@@ -118,6 +139,7 @@ impl<D: Disk> FileCopier<D> {
         let failed = BackupError::io(&name);
         let mut writer = match self.partial.take_if(|(partial, _)| *partial == file) {
             Some((_, writer)) => writer,
+            None if !self.has_space_for(content) => return Err(failed(ErrorKind::StorageFull.into()).into()),
             None => CopyWriter::new(file, create_or_replace(&self.disk, &name).map_err(&failed)?),
         };
         let absence = loop {
@@ -126,6 +148,7 @@ impl<D: Disk> FileCopier<D> {
                     Ok(_) => {
                         return Ok(Ok(self.disk.rename(&name, &CopyKind::Complete.path(file)).map_err(&failed)?));
                     }
+                    Err(StoreError::Full { .. }) => return Err(failed(ErrorKind::StorageFull.into()).into()),
                     Err(StoreError::Mismatch) => break Absence::Unavailable,
                     Err(error) => return Err(failed(io::Error::other(error.to_string())).into()),
                 }

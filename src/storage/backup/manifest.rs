@@ -5,13 +5,14 @@
 //! generation cluster=HEX index=N chain=HEX digest=HEX time_ms=N messages=N trimmed=N
 //! base number=N last=N bytes=N sha256=HEX
 //! pack number=N last=N bytes=N sha256=HEX
+//! unconfirmed
 //! deleted id=N
 //! unavailable id=N
 //! file id=N size=N
 //! end sha256=HEX
 //! ```
 //!
-//! The lines with an id are about posted files. Only a manifest that has such lines has version 2.
+//! The lines with an id are about posted files. They need version 2, and `unconfirmed` needs version 3.
 //!
 //! The last line is the hash of all earlier lines. File names are derived from numbers, so a manifest cannot refer to a
 //! file outside its directory.
@@ -26,8 +27,8 @@ use crate::types::{ClusterId, FileId, LogIndex};
 
 pub(super) const FILE_NAME: &str = "manifest";
 const MAGIC: &str = "syncnet backup ";
-/// The versions without and with posted files.
-const VERSIONS: [&str; 2] = ["1", "2"];
+/// A manifest has the lowest version that can express it.
+const VERSIONS: [&str; 3] = ["1", "2", "3"];
 const TRAILER: &str = "end sha256=";
 
 /// The contents of a backup. It has no generations until the first run completes.
@@ -47,6 +48,8 @@ pub(super) struct Generation {
     pub packs: Vec<FileInfo>,
     /// The files that are posted at `head.index`, but that the last run could not copy.
     pub absent: BTreeMap<FileId, Absence>,
+    /// Whether it was superseded by a cluster that did not know of its last run, and so may have another history.
+    pub is_unconfirmed: bool,
 }
 
 /// Why a backup has no copy of a posted file.
@@ -54,7 +57,7 @@ pub(super) struct Generation {
 pub(crate) enum Absence {
     /// It was deleted during the run.
     Deleted,
-    /// No server had an intact copy.
+    /// No server had an intact copy, or it did not fit on the disk.
     Unavailable,
 }
 
@@ -155,7 +158,8 @@ impl Manifest {
     #[must_use]
     pub fn encode(&self) -> String {
         let has_files = !self.posted_files.is_empty() || self.generations.iter().any(|it| !it.absent.is_empty());
-        let mut text = format!("{MAGIC}{}\n", VERSIONS[usize::from(has_files)]);
+        let has_unconfirmed = self.generations.iter().any(|it| it.is_unconfirmed);
+        let mut text = format!("{MAGIC}{}\n", VERSIONS[if has_unconfirmed { 2 } else { usize::from(has_files) }]);
         for generation in &self.generations {
             let BackupHead { cluster, index, chain, digest, time_ms, messages, trimmed } = generation.head;
             text += &format!(
@@ -167,6 +171,7 @@ impl Manifest {
                 let (kind, sha256) = (kind.name(), hex::encode(sha256));
                 text += &format!("{kind} number={number} last={last} bytes={bytes} sha256={sha256}\n");
             }
+            text.extend(generation.is_unconfirmed.then_some("unconfirmed\n"));
             text.extend(generation.absent.iter().map(|(file, absence)| format!("{} id={file}\n", absence.name())));
         }
         text.extend(self.posted_files.iter().map(|(file, size)| format!("file id={file} size={size}\n")));
@@ -219,6 +224,7 @@ impl Manifest {
                 };
                 self.generations.push(Generation { head, ..Generation::default() });
             }
+            "unconfirmed" => self.generations.last_mut()?.is_unconfirmed = true,
             "file" => {
                 self.posted_files.insert(FileId(words.number("id")?), words.number("size")?);
             }

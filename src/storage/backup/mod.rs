@@ -7,28 +7,32 @@
 //! ignore whatever the manifest does not list. syncnet-protocol(7) specifies the formats.
 //!
 //! Suggested reading order: [`manifest`], `pack`, `base`, `reader`, `directory`, `source`, `create`, `files`,
-//! `verify`, `prune`.
+//! `checkpoints`, `readable`, `verify`, `prune`.
 
 mod base;
+mod checkpoints;
 mod create;
 mod directory;
 mod files;
 pub mod manifest;
 mod pack;
 mod prune;
+mod readable;
 mod reader;
 mod source;
 #[cfg(test)]
 mod tests;
 mod verify;
 
-pub(crate) use create::{Created, Run};
+pub(crate) use checkpoints::EXTENSION as CHECKPOINT_EXTENSION;
+pub(crate) use create::{Created, Run, add_redundancy};
 pub(crate) use directory::{WriteLock, is_backup};
 pub(crate) use manifest::Absence;
-pub(crate) use prune::{Pruned, prune};
+pub(crate) use prune::{Pruned, preview, prune};
+pub(crate) use readable::ReadableMessages;
 pub(crate) use reader::Backup;
 pub(crate) use source::{CopyError, Source};
-pub(crate) use verify::verify;
+pub(crate) use verify::{Verified, verify};
 
 use std::fmt;
 use std::io;

@@ -10,7 +10,7 @@
 use sha2::{Digest, Sha256};
 
 use super::BackupError;
-use super::manifest::{FileInfo, FileKind};
+use super::manifest::{FileInfo, FileKind, Generation};
 use crate::consensus::message::Entry;
 use crate::limits;
 use crate::protocol::wire::backup::decode_entries;
@@ -102,6 +102,13 @@ impl<F: DiskFile> PackReader<F> {
         Ok(PackReader { file, info, offset: 0, next: first, hash: seed(cluster, first) })
     }
 
+    /// Continues after the block that ends at `offset` with the entry `last`.
+    fn seek(&mut self, last: LogIndex, offset: u64) -> Result<(), BackupError> {
+        (self.next, self.offset) = (last.next(), offset);
+        let read = read_with_retry(&self.file, &mut self.hash, offset.saturating_sub(HASH_BYTES as u64));
+        read.map_err(BackupError::read(&self.info.name()))
+    }
+
     /// Returns the verified entries of the next block, or `None` at the end of the pack.
     pub fn next_block(&mut self) -> Result<Option<Vec<Entry>>, BackupError> {
         let (name, offset) = (self.info.name(), self.offset);
@@ -131,4 +138,35 @@ impl<F: DiskFile> PackReader<F> {
         (self.offset, self.hash) = (end, hash);
         Ok(Some(entries))
     }
+}
+
+/// The entries of a block, with the number of its pack and the offset at which it ends.
+pub(super) type Block = (Vec<Entry>, (u32, u64));
+
+/// Returns the blocks of a generation, or those after the one with this last entry and end offset. The first error ends the
+/// iteration.
+pub(super) fn blocks<'a, D: Disk>(
+    disk: &'a D,
+    generation: &'a Generation,
+    after: Option<(LogIndex, u64)>,
+) -> impl Iterator<Item = Result<Block, BackupError>> + 'a {
+    let (last, offset) = after.unwrap_or_default();
+    let mut packs = generation.packs_with_first().filter(move |(_, pack)| pack.last > last);
+    let mut current: Option<PackReader<D::File>> = None;
+    let mut next_block = move || loop {
+        if let Some(reader) = &mut current
+            && let Some(entries) = reader.next_block()?
+        {
+            return Ok(Some((entries, (reader.info.number, reader.offset))));
+        }
+        let Some((first, pack)) = packs.next() else { return Ok(None) };
+        let reader = current.insert(PackReader::open(disk, *pack, (generation.head.cluster, first))?);
+        if first <= last {
+            reader.seek(last, offset)?;
+        }
+    };
+    let mut has_failed = false;
+    std::iter::from_fn(
+        move || if has_failed { None } else { next_block().inspect_err(|_| has_failed = true).transpose() },
+    )
 }

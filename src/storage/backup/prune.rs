@@ -1,19 +1,20 @@
 //! Drops the old part of a backup by replaying it into a new base. A base holds no message history, so the messages in
 //! the replayed entries are lost. So are the files that had been deleted by then.
 
-use super::base::BaseWriter;
+use std::collections::BTreeMap;
+
+use super::base::{self, SnapshotWriter};
 use super::create::next_number;
-use super::manifest::{self, FileInfo, Generation, Manifest};
+use super::manifest::{FileInfo, FileKind, Generation, Manifest};
 use super::pack::{PackReader, PackWriter};
 use super::verify::{NeededFiles, verify_generation};
-use super::{Backup, BackupError, Progress, directory};
+use super::{Backup, BackupError, Progress, ReadableMessages, directory};
 use crate::consensus::message::EntryKind;
 use crate::protocol::wire::backup::encode_entry;
-use crate::protocol::wire::checkpoint::{self, TransferHeader};
 use crate::protocol::wire::entry::timestamps;
 use crate::storage::log::disk::Disk;
 use crate::storage::maintenance::replay::Replay;
-use crate::types::{ClusterId, GroupId, LogIndex, Part};
+use crate::types::{ClusterId, FileId, LogIndex, Part};
 
 /// What pruning has dropped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,8 +35,8 @@ pub(crate) struct Pruned {
     pub bytes: u64,
 }
 
-/// Drops everything before `keep_from_ms`, a Unix time in milliseconds. Without a time, drops the superseded generations
-/// and the entries that the cluster's retention has trimmed. Nothing is dropped unless what remains passes verification.
+/// Drops everything before `keep_from_ms`, a Unix time in milliseconds. Without a time, drops what the cluster's retention
+/// has trimmed, including superseded generations. Nothing is dropped unless what remains passes verification.
 /// The caller must hold the write lock.
 pub(crate) fn prune<D: Disk>(
     disk: D,
@@ -55,39 +56,121 @@ pub(crate) fn prune<D: Disk>(
     Ok(Pruned { bytes: pruned.bytes + leftovers, ..pruned })
 }
 
-fn replace_manifest<D: Disk>(
+/// What pruning would do.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Preview {
+    /// Its `bytes` are an estimate.
+    pub pruned: Pruned,
+    /// The number of readable messages that would remain.
+    pub kept_messages: u64,
+    /// Whether none would remain of the messages that the cluster had at the last run.
+    pub empties: bool,
+}
+
+/// Works out the result of [`prune`] without writing anything.
+pub(crate) fn preview<D: Disk>(
     backup: &Backup<D>,
     keep_from_ms: Option<u64>,
     progress: Progress<'_>,
-) -> Result<Pruned, BackupError> {
+) -> Result<Preview, BackupError> {
+    let (mut pruned, mut generations) = select(backup, keep_from_ms)?;
+    let (start, trimmed) = (pruned.start, backup.end().trimmed);
+    let (mut before, mut after) = (ReadableMessages::after(trimmed), ReadableMessages::after(trimmed.max(start)));
+    let (mut needed, mut at_base, mut base_bytes) = (NeededFiles::default(), None, 0);
+    let mut observe = |replay: &Replay| {
+        let state = &replay.state;
+        let messages = state.messages() - *at_base.get_or_insert(state.messages());
+        before.observe(state);
+        after.observe(state);
+        if replay.at.index >= start {
+            needed.observe(state);
+        }
+        if replay.at.index == start && pruned.entries > 0 {
+            (pruned.messages, pruned.until_ms) = (messages, state.clock().time_ms);
+            // A failure only makes the estimate less exact.
+            let _ = base::encode(replay, |bytes| {
+                base_bytes += bytes.len() as u64;
+                Ok(())
+            });
+        }
+    };
+    let end = verify_generation(backup, backup.generation(), &mut observe, progress).map_err(first_problem)?;
+    needed.finish(&end);
+    if pruned.entries > 0 || pruned.generations > 0 {
+        let posted_files = kept_files(backup, &generations, needed)?;
+        pruned.files = backup.posted_files() - posted_files.len();
+        let current = backup.generation();
+        generations.push(Generation { base: current.base.filter(|_| pruned.entries == 0), ..current.clone() });
+        let mut freed = backup.bytes().saturating_sub(Manifest { generations, posted_files }.bytes());
+        for (_, entry) in (0..pruned.entries).zip(backup.entries()) {
+            freed += entry?.payload.len() as u64;
+        }
+        pruned.bytes = freed.saturating_sub(base_bytes);
+    }
+    let kept_messages = after.count(&end);
+    Ok(Preview { pruned, kept_messages, empties: kept_messages == 0 && before.count(&end) > 0 })
+}
+
+/// Decides where the latest generation will start, and returns the superseded generations that stay.
+fn select<D: Disk>(backup: &Backup<D>, keep_from_ms: Option<u64>) -> Result<(Pruned, Vec<Generation>), BackupError> {
     let start = match keep_from_ms {
         Some(time_ms) => last_entry_before(backup, time_ms)?,
         None => backup.end().trimmed.max(backup.start()),
     };
     let superseded = &backup.manifest.generations[..backup.generations() - 1];
-    let is_kept = |generation: &&Generation| keep_from_ms.is_some_and(|time_ms| generation.head.time_ms >= time_ms);
-    let mut generations: Vec<Generation> = superseded.iter().filter(is_kept).cloned().collect();
-    let mut pruned = Pruned { start, generations: superseded.len() - generations.len(), ..Pruned::default() };
+    let is_kept = |it: &&Generation| keep_from_ms.map_or(it.is_unconfirmed, |time_ms| it.head.time_ms >= time_ms);
+    let kept: Vec<Generation> = superseded.iter().filter(is_kept).cloned().collect();
+    let (entries, generations) = (start.0 - backup.start().0, superseded.len() - kept.len());
+    Ok((Pruned { start, entries, generations, ..Pruned::default() }, kept))
+}
+
+/// Returns the copies that are in `needed`, or that one of the superseded generations needs.
+fn kept_files<D: Disk>(
+    backup: &Backup<D>,
+    superseded: &[Generation],
+    mut needed: NeededFiles,
+) -> Result<BTreeMap<FileId, u64>, BackupError> {
+    let mut files = backup.manifest.posted_files.clone();
+    for generation in superseded.iter().filter(|_| !files.is_empty()) {
+        add_needed(backup, generation, &mut needed, &mut |_, _| ())?;
+    }
+    files.retain(|file, _| needed.hashes.contains_key(file));
+    Ok(files)
+}
+
+/// Verifies a generation. Only its replay tells which files it needs.
+fn add_needed<D: Disk>(
+    backup: &Backup<D>,
+    generation: &Generation,
+    needed: &mut NeededFiles,
+    progress: Progress<'_>,
+) -> Result<(), BackupError> {
+    let end = verify_generation(backup, generation, &mut |replay| needed.observe(&replay.state), progress);
+    end.map(|end| needed.finish(&end)).map_err(first_problem)
+}
+
+fn first_problem(mut problems: Vec<BackupError>) -> BackupError {
+    problems.swap_remove(0)
+}
+
+fn replace_manifest<D: Disk>(
+    backup: &Backup<D>,
+    keep_from_ms: Option<u64>,
+    progress: Progress<'_>,
+) -> Result<Pruned, BackupError> {
+    let (mut pruned, mut generations) = select(backup, keep_from_ms)?;
     let total = backup.end().index.0 - backup.start().0;
-    let current = if start > backup.start() {
+    let current = if pruned.entries > 0 {
         rebase(backup, &mut pruned, &mut |done, _| progress(done, total))?
     } else if pruned.generations > 0 {
         backup.generation().clone()
     } else {
         return Ok(pruned);
     };
-    let mut report = |done, _| progress(pruned.entries + done, total);
-    let (mut posted_files, mut needed) = (backup.manifest.posted_files.clone(), NeededFiles::default());
-    let mut problems = verify_generation(backup, &current, &mut needed, &mut report);
-    // Only a replay tells which files a superseded generation needs.
-    for generation in generations.iter().filter(|_| !posted_files.is_empty()) {
-        problems.extend(verify_generation(backup, generation, &mut needed, &mut |_, _| ()));
-    }
-    if let Some(problem) = problems.into_iter().next() {
-        return Err(problem);
-    }
+    let mut needed = NeededFiles::default();
+    add_needed(backup, &current, &mut needed, &mut |done, _| progress(pruned.entries + done, total))?;
+    let posted_files = kept_files(backup, &generations, needed)?;
     generations.push(current);
-    posted_files.retain(|file, _| needed.hashes.contains_key(file));
     let files = backup.posted_files() - posted_files.len();
     let manifest = Manifest { generations, posted_files };
     directory::commit(&backup.disk, &manifest)?;
@@ -111,8 +194,6 @@ fn last_entry_before<D: Disk>(backup: &Backup<D>, time_ms: u64) -> Result<LogInd
 /// Writes the files with which the latest generation can start after `pruned.start`, and counts what it loses.
 fn rebase<D: Disk>(backup: &Backup<D>, pruned: &mut Pruned, progress: Progress<'_>) -> Result<Generation, BackupError> {
     let (start, old) = (pruned.start, backup.generation());
-    let invalid = |problem: &str| BackupError::corrupt(manifest::FILE_NAME, problem);
-    pruned.entries = start.0 - old.start().0;
     let mut replay = Replay::from_base(backup.base()?);
     let messages_before = replay.state.messages();
     for (done, entry) in (1..=pruned.entries).zip(backup.entries()) {
@@ -121,13 +202,11 @@ fn rebase<D: Disk>(backup: &Backup<D>, pruned: &mut Pruned, progress: Progress<'
     }
     (pruned.messages, pruned.until_ms) = (replay.state.messages() - messages_before, replay.state.clock().time_ms);
 
-    let members = replay.members.clone().ok_or_else(|| invalid("the backup has no membership entry"))?;
-    let (at, chain, digest) = (replay.at, replay.chain, replay.state.digest());
     let mut last_number = backup.manifest.last_number();
-    let mut writer = BaseWriter::create(&backup.disk, next_number(&mut last_number))?;
-    let header = TransferHeader { group: GroupId::ROOT, at, chain, digest, members };
-    checkpoint::write(&header, &replay.state, |bytes| writer.write(bytes))?;
-    let base = Some(writer.finish(start)?);
+    let number = next_number(&mut last_number);
+    let mut writer = SnapshotWriter::create(&backup.disk, FileKind::Base.file_name(number))?;
+    base::encode(&replay, |bytes| writer.write(bytes))?;
+    let base = Some(writer.finish_base(number, start)?);
 
     let mut packs = Vec::new();
     for (first, pack) in old.packs_with_first().filter(|(_, pack)| pack.last > start) {
@@ -137,7 +216,7 @@ fn rebase<D: Disk>(backup: &Backup<D>, pruned: &mut Pruned, progress: Progress<'
             copy_after(&backup.disk, pack, (old.head.cluster, first), start, next_number(&mut last_number))?
         });
     }
-    Ok(Generation { head: old.head, base, packs, absent: old.absent.clone() })
+    Ok(Generation { base, packs, ..old.clone() })
 }
 
 /// Copies a pack's entries after `start` into a new pack.

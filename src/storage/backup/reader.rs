@@ -3,9 +3,9 @@
 use std::fs::File;
 use std::path::Path;
 
+use super::checkpoints::{self, Checkpoint};
 use super::manifest::{Absence, Generation, Manifest};
-use super::pack::PackReader;
-use super::{BackupError, base, directory};
+use super::{BackupError, base, directory, pack};
 use crate::chat::State;
 use crate::consensus::message::Entry;
 use crate::model::BackupHead;
@@ -19,6 +19,8 @@ use crate::types::{FileId, LogIndex};
 pub(crate) struct Backup<D = ReadOnlyDisk> {
     pub(super) disk: D,
     pub(super) manifest: Manifest,
+    /// The checkpoints of all generations, oldest first.
+    pub(super) checkpoints: Vec<Checkpoint>,
     /// The index of the generation that is read.
     selected: usize,
     _lock: Option<File>,
@@ -30,17 +32,29 @@ impl Backup {
         let lock = directory::lock_for_reading(path)?;
         Ok(Backup { _lock: Some(lock), ..Backup::on(ReadOnlyDisk::new(path))? })
     }
+
+    /// Like [`Backup::open`], but reads the copy of the manifest.
+    pub fn open_by_copy(path: &Path) -> Result<Backup, BackupError> {
+        let (lock, disk) = (directory::lock_for_reading(path)?, ReadOnlyDisk::new(path));
+        let manifest = directory::read_manifest_copy(&disk)?;
+        Ok(Backup { _lock: Some(lock), ..Backup::with_manifest(disk, manifest)? })
+    }
 }
 
 impl<D: Disk> Backup<D> {
-    pub(super) fn on(disk: D) -> Result<Backup<D>, BackupError> {
+    pub fn on(disk: D) -> Result<Backup<D>, BackupError> {
         let manifest = directory::read_manifest(&disk)?;
+        Backup::with_manifest(disk, manifest)
+    }
+
+    fn with_manifest(disk: D, manifest: Option<Manifest>) -> Result<Backup<D>, BackupError> {
         let manifest =
             manifest.ok_or_else(|| BackupError::Unusable("not a backup: there is no manifest".to_owned()))?;
         let Some(selected) = manifest.generations.len().checked_sub(1) else {
             return Err(BackupError::Unusable("the backup is empty, because no run has completed yet".to_owned()));
         };
-        Ok(Backup { disk, manifest, selected, _lock: None })
+        let checkpoints = checkpoints::list(&disk, |it| manifest.generations.iter().any(|other| it.is_in(other)))?;
+        Ok(Backup { disk, manifest, checkpoints, selected, _lock: None })
     }
 
     pub(super) fn generation(&self) -> &Generation {
@@ -94,28 +108,31 @@ impl<D: Disk> Backup<D> {
         self.generation().base.map(|info| base::load(&self.disk, &info)).transpose()
     }
 
+    /// Loads the oldest intact checkpoint that covers the entry `covered`, or without one, the newest.
+    pub fn checkpoint(&self, covered: Option<LogIndex>) -> Result<Option<(TransferHeader, State)>, BackupError> {
+        let mut candidates: Vec<_> = self.checkpoints().filter(|it| Some(it.last) >= covered).collect();
+        if covered.is_none() {
+            candidates.reverse();
+        }
+        let mut loaded = candidates.into_iter().filter_map(|it| it.load(&self.disk).transpose());
+        loaded.find(|result| !matches!(result, Err(BackupError::Corrupt { .. }))).transpose()
+    }
+
+    fn checkpoints(&self) -> impl Iterator<Item = &Checkpoint> {
+        self.checkpoints.iter().filter(|it| it.is_in(self.generation()))
+    }
+
     /// Returns the entries after the base, each verified before it is returned. The first error ends the iteration.
     pub fn entries(&self) -> impl Iterator<Item = Result<Entry, BackupError>> + '_ {
-        let (mut packs, mut reader) = (self.generation().packs_with_first(), None);
-        let mut next_block = move || loop {
-            if let Some(entries) = reader.as_mut().map(PackReader::next_block).transpose()?.flatten() {
-                return Ok(Some(entries));
-            }
-            let Some((first, pack)) = packs.next() else { return Ok(None) };
-            reader = Some(PackReader::open(&self.disk, *pack, (self.end().cluster, first))?);
-        };
-        let (mut block, mut has_failed) = (Vec::new().into_iter(), false);
-        std::iter::from_fn(move || {
-            if block.len() == 0 && !has_failed {
-                match next_block() {
-                    Ok(entries) => block = entries?.into_iter(),
-                    Err(error) => {
-                        has_failed = true;
-                        return Some(Err(error));
-                    }
-                }
-            }
-            block.next().map(Ok)
+        self.entries_after(self.start())
+    }
+
+    /// Like [`Backup::entries`], for the base or checkpoint that ends with the entry `index`.
+    pub fn entries_after(&self, index: LogIndex) -> impl Iterator<Item = Result<Entry, BackupError>> + '_ {
+        let after = self.checkpoints().find(|it| it.last == index).map(|it| (it.last, it.offset));
+        pack::blocks(&self.disk, self.generation(), after).flat_map(|block| {
+            let (entries, error) = block.map_or_else(|error| (Vec::new(), Some(error)), |(entries, _)| (entries, None));
+            entries.into_iter().map(Ok).chain(error.map(Err))
         })
     }
 }

@@ -1,6 +1,7 @@
 //! Tests of backups on simulated disks, with a server that is only a list of entries.
 
 mod files;
+mod redundancy;
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt, chown};
@@ -29,6 +30,8 @@ struct Server {
     /// How much later than `base` its checkpoint is.
     checkpoint_offset: usize,
     operations: u64,
+    /// The end of the last backup that the server knows of.
+    recorded: u64,
     /// The server fails after this many requests.
     requests_left: usize,
 }
@@ -42,6 +45,7 @@ impl Server {
             base: 0,
             checkpoint_offset: 0,
             operations: 0,
+            recorded: 0,
             requests_left: usize::MAX,
         };
         server.push(&Command::Open(OpenCommand { name: "ann".into(), ..OpenCommand::default() }));
@@ -89,7 +93,7 @@ impl Source for Server {
                 let (digest, messages, trimmed) = (state.digest(), state.messages(), state.trimmed());
                 let (cluster, index, time_ms) = (self.cluster, at.index, state.clock().time_ms);
                 let head = BackupHead { cluster, index, chain, digest, time_ms, messages, trimmed };
-                BackupResponse::Head { head, first: LogIndex(self.base as u64 + 1), recorded: LogIndex(0) }
+                BackupResponse::Head { head, first: LogIndex(self.base as u64 + 1), recorded: LogIndex(self.recorded) }
             }
             BackupRequest::Entries { from, to } => {
                 assert!(from.0 > self.base as u64);
@@ -126,7 +130,8 @@ fn create(disk: &SimDisk, server: &mut Server) -> Result<Created, CopyError> {
 }
 
 fn problems(disk: &SimDisk) -> Vec<String> {
-    let problems = Backup::on(disk.clone()).map_or_else(|error| vec![error], |it| verify(&it, &mut |_, _, _| ()));
+    let problems =
+        Backup::on(disk.clone()).map_or_else(|error| vec![error], |it| verify(&it, &mut |_, _, _| ()).problems);
     problems.iter().map(ToString::to_string).collect()
 }
 
@@ -148,7 +153,7 @@ fn files(disk: &SimDisk) -> Vec<(String, Vec<u8>)> {
 /// Returns a backup up to entry 13, and a server that has 34 entries and has trimmed 20 of them.
 fn outdated_backup() -> (SimDisk, Server) {
     let (disk, mut server) = (SimDisk::new(), Server::with_messages(10));
-    create(&disk, &mut server).unwrap();
+    server.recorded = create(&disk, &mut server).unwrap().head.index.0;
     server.post(20, "more");
     server.trim(20);
     (disk, server)
@@ -404,7 +409,7 @@ fn a_manifest_that_cannot_be_read_names_the_cause() {
     for (text, cause) in [
         (text.replace('\n', "\r\n"), "CRLF"),
         (format!("\u{feff}{text}"), "byte order mark"),
-        (text.replace("backup 1", "backup 3"), "upgrade this program"),
+        (text.replace("backup 1", "backup 4"), "upgrade this program"),
         (text.replace("end", "\nend"), "SHA-256"),
         (String::new(), "not the manifest"),
     ] {
@@ -469,9 +474,9 @@ fn a_base_with_a_valid_hash_must_also_match_its_digest_and_the_manifest() {
     let load = |digest, last| {
         let disk = SimDisk::new();
         let header = TransferHeader { group: GroupId::ROOT, at, chain, digest, members: server.log[0].clone() };
-        let mut writer = base::BaseWriter::create(&disk, 1).unwrap();
+        let mut writer = base::SnapshotWriter::create(&disk, "00000001.base".into()).unwrap();
         checkpoint::write(&header, &state, |bytes| writer.write(bytes)).unwrap();
-        base::load(&disk, &writer.finish(last).unwrap()).map(|(_, loaded)| loaded.digest())
+        base::load(&disk, &writer.finish_base(1, last).unwrap()).map(|(_, loaded)| loaded.digest())
     };
     assert_eq!(load(state.digest(), at.index).unwrap(), state.digest());
     for (result, expected) in [
@@ -483,4 +488,40 @@ fn a_base_with_a_valid_hash_must_also_match_its_digest_and_the_manifest() {
             "{result:?}"
         );
     }
+}
+
+#[test]
+fn a_generation_that_the_cluster_does_not_know_is_pruned_only_by_time() {
+    let (disk, _) = outdated_backup();
+    let mut forked = Server { base: 20, ..Server::with_messages(5) };
+    forked.post(25, "other");
+    forked.trim(20);
+    assert!(create(&disk, &mut forked).unwrap().is_unconfirmed);
+    assert!(!create(&disk, &mut forked).unwrap().is_unconfirmed);
+    let manifest = String::from_utf8(disk.contents("manifest").unwrap()).unwrap();
+    assert!(
+        manifest.starts_with("syncnet backup 3\n") && manifest.contains("\nunconfirmed\ngeneration "),
+        "{manifest}"
+    );
+    assert_eq!(prune(disk.clone(), None, &mut |_, _| ()).unwrap().generations, 0);
+    assert_eq!(prune(disk.clone(), Some(14_000), &mut |_, _| ()).unwrap().generations, 1);
+}
+
+#[test]
+fn a_preview_matches_pruning_and_notices_the_loss_of_the_last_message() {
+    let (disk, mut server) = outdated_backup();
+    let check = |time_ms| {
+        let (before, copy) = (files(&disk), disk.copy());
+        let expected = preview(&Backup::on(disk.clone()).unwrap(), time_ms, &mut |_, _| ()).unwrap();
+        let pruned = prune(copy.clone(), time_ms, &mut |_, _| ()).unwrap();
+        assert_eq!((Pruned { bytes: pruned.bytes, ..expected.pruned }, before), (pruned, files(&disk)));
+        assert_eq!(verify(&Backup::on(copy).unwrap(), &mut |_, _, _| ()).readable_messages, expected.kept_messages);
+        (expected.kept_messages, expected.empties)
+    };
+    create(&disk, &mut server).unwrap();
+    let times = [None, Some(0), Some(33_000), Some(34_000), Some(u64::MAX)];
+    assert_eq!(times.map(check), [(13, false), (13, false), (1, false), (0, true), (0, true)]);
+    server.trim(34);
+    create(&disk, &mut server).unwrap();
+    assert_eq!(times.map(check), [(0, false); 5], "the cluster has no message either");
 }

@@ -85,7 +85,7 @@ fn copy_file(
     let unusable = |error: io::Error| match error.kind() {
         ErrorKind::NotFound => Ok(Err("the source has no copy".to_owned())),
         _ if is_corruption(&error) => Ok(Err(format!("the copy is corrupt: {error}"))),
-        _ => Err(RestoreError::source(format!("{path}: {error}"))),
+        _ => Err(RestoreError::Source(format!("{path}: {error}"))),
     };
     let open = |kind| VerifiedReader::open(source, id, kind, Some(content.hash));
     // A server also calls a copy corrupt if its disk has failed to read it once.

@@ -5,12 +5,15 @@
 //! empty entries. The state machine skips both kinds. A final command ends the sessions and moves the ids.
 //! Further commands remove the files of which the source has no intact copy.
 
+mod error;
 mod files;
 mod ids;
+mod salvage;
 mod source;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use error::RestoreError;
 pub(crate) use files::{RemovedFile, RestoredFiles};
 pub(crate) use source::SourceEnd;
 
@@ -18,13 +21,15 @@ use std::borrow::Cow;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use super::backup::ReadableMessages;
 use super::log::data_directory::unfinished::UnfinishedDirectory;
 use super::log::disk::RealDisk;
 use super::log::disk::read_only::ReadOnlyDisk;
 use super::maintenance::import::{Import, ImportError};
-use crate::chat::LeaderFileCommand;
+use super::maintenance::replay::Replay;
 use crate::chat::command::{AccountCommand, Actor, Change, Command, LeaderCommand, Stamp};
 use crate::chat::time_resets::TimeResets;
+use crate::chat::{LeaderFileCommand, State};
 use crate::config::{LogConfig, ServerConfig, Setting};
 use crate::consensus::members::{encode_membership, restored_membership};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
@@ -32,6 +37,7 @@ use crate::limits;
 use crate::model::AuthMode;
 use crate::protocol::wire::{command, entry};
 use crate::types::{Blob, ClusterId, LogIndex};
+use salvage::Range;
 use source::Source;
 
 /// What to restore, and where.
@@ -45,6 +51,8 @@ pub(crate) struct Plan<'a> {
     /// Entries after this Unix time in milliseconds are left out.
     pub until_ms: Option<u64>,
     pub revokes_credentials: bool,
+    /// Whether to give up what corruption makes unreadable, instead of failing.
+    pub skips_corrupt: bool,
     /// The user and group id for the new files, if they are not for the calling user.
     pub owner: Option<(u32, u32)>,
     pub now_ms: u64,
@@ -63,6 +71,11 @@ pub(crate) struct Restored {
     pub time_ms: u64,
     /// The number of messages ever posted, including those that retention has removed.
     pub messages: u64,
+    pub readable_messages: u64,
+    /// The number of messages that were posted before the restored history starts.
+    pub earlier_messages: u64,
+    /// The number of entries at the end of the source that were given up because of corruption.
+    pub lost_entries: u64,
     pub accounts: usize,
     pub files: RestoredFiles,
     pub auth: AuthMode,
@@ -70,33 +83,8 @@ pub(crate) struct Restored {
     pub end: Option<SourceEnd>,
     /// If the source lacks history that retention had not removed, the time at which its history starts.
     pub history_from_ms: Option<u64>,
-    /// Corruption in parts of the source that were not needed.
+    /// Corruption in parts of the source that were not needed, or were skipped.
     pub problems: Vec<String>,
-}
-
-/// Why a restore failed. The target is then as it was, or marked as unfinished.
-#[derive(Debug)]
-pub(crate) enum RestoreError {
-    /// The source cannot be used. `usable_until_ms` is a time limit with which the problem would not be reached.
-    Source {
-        problem: String,
-        usable_until_ms: Option<u64>,
-    },
-    /// The time limit precedes the oldest state in the source, which has this time.
-    TooEarly(u64),
-    Target(io::Error),
-}
-
-impl RestoreError {
-    fn source(problem: impl Into<String>) -> RestoreError {
-        RestoreError::Source { problem: problem.into(), usable_until_ms: None }
-    }
-}
-
-impl From<io::Error> for RestoreError {
-    fn from(error: io::Error) -> RestoreError {
-        RestoreError::Target(error)
-    }
 }
 
 /// Writes the new data directory. `progress` receives the amount that is copied, the total amount, and their unit.
@@ -108,22 +96,29 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         return Err(io::Error::other(text).into());
     }
     let target = UnfinishedDirectory::create(&path)?;
-    let mut source = Source::open(plan.source).map_err(RestoreError::source)?;
+    let mut source = Source::open(plan.source, plan.skips_corrupt)?;
     let end = plan.until_ms.map(|_| source.end());
     let resets = end.as_ref().map(|end| end.time_resets.clone()).unwrap_or_default();
     let cluster = ClusterId(getrandom::u64().map_err(io::Error::other)?.max(1));
     let members = Blob::new(&encode_membership(&restored_membership(cluster, plan.server, target.id)));
 
-    let mut base = source.start(plan.until_ms).map_err(RestoreError::source)?;
-    if let Some((head, _)) = &mut base {
-        head.members.payload = members.clone();
-    }
+    source.select(plan.until_ms)?;
+    let range = if plan.skips_corrupt {
+        salvage::readable_range(&mut source, plan.until_ms, &resets)?
+    } else {
+        Range::default()
+    };
+    let mut base = source.base(range.covered)?;
+    let base_members = base.as_mut().map(|(head, _)| std::mem::replace(&mut head.members.payload, members.clone()));
     let mut import = Import::new(target.disk.clone(), target.id, plan.log, base)?;
     let (first, first_ms) = (import.last().index, resets.estimated_time(&import.state().clock()));
     if plan.until_ms.is_some_and(|until_ms| until_ms < first_ms) {
         return Err(RestoreError::TooEarly(first_ms));
     }
-    copy(&source, &mut import, members, (plan.until_ms, &resets), &mut |done, total| progress(done, total, "entries"))?;
+    let (earlier_messages, last) = (import.state().messages(), range.last.unwrap_or(source.last()));
+    let mut report = |done, total| progress(done, total, "entries");
+    let former_members =
+        copy(&source, &mut import, members, last, (plan.until_ms, &resets), &mut report)?.or(base_members);
 
     let state = import.state();
     let disks = (&ReadOnlyDisk::new(plan.source), &target.disk);
@@ -131,22 +126,36 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
     let files = files::copy_files(state, disks, plan.log.segment_size, &mut report)?;
     let restored = Restored {
         cluster,
-        is_from_backup: matches!(source, Source::Backup(_)),
+        is_from_backup: matches!(source, Source::Backup { .. }),
         last: import.last(),
         time_ms: resets.estimated_time(&state.clock()),
         messages: state.messages(),
+        readable_messages: count_readable(&mut source, &range, state)?,
+        earlier_messages,
+        lost_entries: source.last().0.saturating_sub(last.0),
         accounts: state.accounts().count(),
         files,
         // Going back in time must not open a cluster that was closed later.
         auth: end.iter().map(|end| end.auth).fold(state.auth(), AuthMode::max),
         end,
         history_from_ms: (first > state.trimmed()).then_some(first_ms),
-        problems: source.into_problems(),
+        problems: [source.into_problems(), range.problems].concat(),
     };
     append_final_commands(&mut import, plan, &restored)?;
     let log_end = import.finish()?;
-    target.finish(plan.server.id, log_end, plan.owner)?;
+    target.finish(plan.server.id, log_end, former_members.as_deref().unwrap_or_default(), plan.owner)?;
     Ok(restored)
+}
+
+/// Counts the readable messages. Only the end says how far retention hides them, so that part is replayed again.
+fn count_readable(source: &mut Source, range: &Range, end: &State) -> Result<u64, RestoreError> {
+    let (mut readable, mut replay) =
+        (ReadableMessages::after(end.trimmed()), Replay::from_base(source.base(range.covered)?));
+    for (_, entry) in (replay.at.index.0..end.trimmed().0).zip(source.entries_after(replay.at.index)) {
+        replay.apply_unindexed(&entry?).map_err(RestoreError::Source)?;
+    }
+    readable.observe(&replay.state);
+    Ok(readable.count(end))
 }
 
 /// Returns the absolute path without symbolic links of a directory that may not exist yet.
@@ -160,21 +169,31 @@ fn resolve(path: &Path) -> io::Result<PathBuf> {
     }
 }
 
-/// Copies the entries up to `until_ms`. `members` is the payload of the new membership.
+/// Copies the entries up to `last` and `until_ms`. `members` is the payload of the new membership. Returns that of the last
+/// one that it has replaced.
 fn copy(
     source: &Source,
     import: &mut Import<RealDisk>,
     members: Blob,
+    last: LogIndex,
     (until_ms, resets): (Option<u64>, &TimeResets),
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<(), RestoreError> {
+) -> Result<Option<Blob>, RestoreError> {
     let (first, first_ms) = (import.last().index, resets.estimated_time(&import.state().clock()));
     let mut digests = source.digests().into_iter().filter(|(index, _)| *index > first).peekable();
     // A time limit ends the copy at the first later entry, so that entry has to be readable too.
     let (mut usable_until_ms, mut time_ms) = (None, first_ms);
+    let mut former_members = None;
     for entry in source.entries_after(first) {
-        let unusable = |problem| RestoreError::Source { problem, usable_until_ms };
-        let mut entry = entry.map_err(unusable)?;
+        let unusable = |problem| RestoreError::Corrupt { problem, usable_until_ms };
+        let mut entry = match entry {
+            Err(_) if import.last().index == last && last < source.last() => break,
+            Err(RestoreError::Corrupt { problem, .. }) => return Err(unusable(problem)),
+            entry => entry?,
+        };
+        if entry.kind == EntryKind::Members {
+            former_members = Some(entry.payload.clone());
+        }
         let (index, before_ms) = (entry.index, time_ms);
         match entry.kind {
             EntryKind::Members if index == LogIndex(1) => entry.payload = members.clone(),
@@ -185,7 +204,7 @@ fn copy(
             EntryKind::Noop => {}
         }
         if until_ms.is_some_and(|until_ms| time_ms > until_ms) {
-            return if before_ms == 0 { Err(RestoreError::TooEarly(time_ms)) } else { Ok(()) };
+            return if before_ms == 0 { Err(RestoreError::TooEarly(time_ms)) } else { Ok(former_members) };
         }
         match import.push(entry) {
             Ok(()) => {}
@@ -194,7 +213,7 @@ fn copy(
         }
         if digests.next_if(|(at, _)| *at == index).is_some_and(|(_, digest)| digest != import.state().digest()) {
             let problem = format!("replaying the log up to entry {index} does not give the state that the server had");
-            return Err(RestoreError::source(problem));
+            return Err(RestoreError::Source(problem));
         }
         if time_ms > before_ms && before_ms > 0 {
             usable_until_ms = Some(time_ms - 1);
@@ -202,9 +221,9 @@ fn copy(
         progress(index.0 - first.0, source.last().0 - first.0);
     }
     if import.last().index <= LogIndex(1) {
-        return Err(RestoreError::source("the log is empty, so this server has none of the cluster's data"));
+        return Err(RestoreError::Source("the log is empty, so this server has none of the cluster's data".into()));
     }
-    Ok(())
+    Ok(former_members)
 }
 
 /// Appends the commands that end a restore, in a new term.

@@ -3,10 +3,12 @@
 use std::fs::File;
 use std::path::Path;
 
+use super::error::RestoreError;
 use crate::chat::time_resets::TimeResets;
 use crate::consensus::message::Entry;
 use crate::model::AuthMode;
-use crate::storage::backup::{Backup, is_backup};
+use crate::storage::backup::{Backup, BackupError, is_backup};
+use crate::storage::log::CORRUPTION_PREFIX;
 use crate::storage::log::data_directory::unfinished::check_finished;
 use crate::storage::log::data_directory::{DirError, lock_for_reading, read_identity};
 use crate::storage::log::disk::read_only::ReadOnlyDisk;
@@ -15,11 +17,15 @@ use crate::storage::maintenance::offline::stored_log::{Base, StoredLog};
 use crate::storage::maintenance::replay::Replay;
 use crate::types::LogIndex;
 
-type Entries<'a> = Box<dyn Iterator<Item = Result<Entry, String>> + 'a>;
+type Entries<'a> = Box<dyn Iterator<Item = Result<Entry, RestoreError>> + 'a>;
 
 #[derive(Debug)]
 pub(super) enum Source {
-    Backup(Box<Backup>),
+    Backup {
+        backup: Box<Backup>,
+        /// Why the copy of the manifest is used.
+        problem: Option<String>,
+    },
     Directory {
         log: Box<StoredLog<ReadOnlyDisk>>,
         /// Keeps a server from starting on the directory. A copy may have no lock file.
@@ -42,11 +48,26 @@ pub(crate) struct SourceEnd {
 }
 
 impl Source {
-    pub fn open(path: &Path) -> Result<Source, String> {
-        std::fs::read_dir(path).map_err(|error| error.to_string())?;
-        if is_backup(path) {
-            return Ok(Source::Backup(Backup::open(path).map_err(|error| error.to_string())?.into()));
+    pub fn open(path: &Path, skips_corrupt: bool) -> Result<Source, RestoreError> {
+        std::fs::read_dir(path).map_err(|error| RestoreError::Source(error.to_string()))?;
+        if !is_backup(path) {
+            let (offline, lock) = Source::lock_directory(path).map_err(RestoreError::Source)?;
+            let log = StoredLog::open_with(&offline, skips_corrupt).map_err(log_error)?;
+            return Ok(Source::Directory { log: log.into(), _lock: lock });
         }
+        match Backup::open(path) {
+            Err(error @ BackupError::Corrupt { .. }) => match Backup::open_by_copy(path) {
+                Ok(backup) if skips_corrupt => {
+                    Ok(Source::Backup { backup: backup.into(), problem: Some(error.to_string()) })
+                }
+                Ok(_) => Err(error.into()),
+                Err(_) => Err(RestoreError::Source(error.to_string())),
+            },
+            opened => Ok(Source::Backup { backup: opened?.into(), problem: None }),
+        }
+    }
+
+    fn lock_directory(path: &Path) -> Result<(OfflineDirectory<ReadOnlyDisk>, Option<File>), String> {
         let describe = |error| match error {
             DirError::Taken { .. } => "a server is using this data directory; stop it first".to_owned(),
             other => other.to_string(),
@@ -59,54 +80,67 @@ impl Source {
              `identity`"
                 .to_owned()
         })?;
-        Ok(Source::Directory { log: StoredLog::open(&OfflineDirectory { disk, identity })?.into(), _lock: lock })
+        Ok((OfflineDirectory { disk, identity }, lock))
     }
 
-    /// Replays the source to its end, or as far as it is readable. Must precede [`Source::start`].
+    /// Replays the source to its end, or as far as it is readable. Must precede [`Source::select`].
     pub fn end(&mut self) -> SourceEnd {
         let base = match self {
-            Source::Backup(backup) => backup.base().map_err(|error| error.to_string()),
-            Source::Directory { log, .. } => log.newest_base(),
+            Source::Backup { backup, .. } => match backup.checkpoint(None) {
+                Ok(None) | Err(_) => backup.base().map_err(RestoreError::from),
+                Ok(newest) => Ok(newest),
+            },
+            Source::Directory { log, .. } => log.newest_base().map_err(log_error),
         };
         let mut replay = Replay::new();
         let replayed = base.and_then(|base| {
             replay = Replay::from_base(base);
-            self.entries_after(replay.at.index).try_for_each(|entry| replay.apply_unindexed(&entry?))
+            let mut entries = self.entries_after(replay.at.index);
+            entries.try_for_each(|entry| replay.apply_unindexed(&entry?).map_err(RestoreError::Source))
         });
+        let problem = match replayed {
+            Err(RestoreError::Source(problem) | RestoreError::Corrupt { problem, .. }) => Some(problem),
+            _ => None,
+        };
         let Replay { state, at, .. } = replay;
         let (time_ms, messages, auth) = (state.clock().time_ms, state.messages(), state.auth());
-        SourceEnd {
-            index: at.index,
-            time_ms,
-            messages,
-            auth,
-            time_resets: state.time_resets().clone(),
-            problem: replayed.err(),
+        SourceEnd { index: at.index, time_ms, messages, auth, time_resets: state.time_resets().clone(), problem }
+    }
+
+    /// Selects the generation of a backup that has the history up to `until_ms`.
+    pub fn select(&mut self, until_ms: Option<u64>) -> Result<(), RestoreError> {
+        let (Source::Backup { backup, .. }, Some(until_ms)) = (self, until_ms) else { return Ok(()) };
+        match backup.select(until_ms) {
+            // The generation with the corrupt base stays selected, and loading that reports it.
+            Err(BackupError::Corrupt { .. }) => Ok(()),
+            selected => Ok(selected?),
         }
     }
 
-    /// Loads the state from which to copy the history up to `until_ms`.
-    pub fn start(&mut self, until_ms: Option<u64>) -> Result<Base, String> {
-        match self {
-            Source::Backup(backup) => {
-                let selected = until_ms.map_or(Ok(()), |until_ms| backup.select(until_ms));
-                selected.and_then(|()| backup.base()).map_err(|error| error.to_string())
-            }
-            Source::Directory { log, .. } => log.oldest_base(),
+    /// Loads the oldest state that includes the entry `covered`, or else the one that precedes all history.
+    pub fn base(&mut self, covered: Option<LogIndex>) -> Result<Base, RestoreError> {
+        match (self, covered) {
+            (Source::Backup { backup, .. }, None) => Ok(backup.base()?),
+            (Source::Backup { backup, .. }, Some(index)) => match backup.checkpoint(covered)? {
+                None => Err(RestoreError::corrupt(format!("no readable checkpoint covers entry {index}"))),
+                found => Ok(found),
+            },
+            (Source::Directory { log, .. }, None) => log.oldest_base().map_err(log_error),
+            (Source::Directory { log, .. }, Some(index)) => log.base_from(index).map_err(log_error),
         }
     }
 
     /// Returns the entries after a base that ends with the entry `index`.
     pub fn entries_after(&self, index: LogIndex) -> Entries<'_> {
         match self {
-            Source::Backup(backup) => Box::new(backup.entries().map(|entry| entry.map_err(|error| error.to_string()))),
-            Source::Directory { log, .. } => Box::new(log.entries_after(index)),
+            Source::Backup { backup, .. } => Box::new(backup.entries_after(index).map(|entry| Ok(entry?))),
+            Source::Directory { log, .. } => Box::new(log.entries_after(index).map(|entry| entry.map_err(log_error))),
         }
     }
 
     pub fn last(&self) -> LogIndex {
         match self {
-            Source::Backup(backup) => backup.end().index,
+            Source::Backup { backup, .. } => backup.end().index,
             Source::Directory { log, .. } => log.last(),
         }
     }
@@ -114,7 +148,7 @@ impl Source {
     /// Returns the digests that the original state had at some entries, in ascending order.
     pub fn digests(&self) -> Vec<(LogIndex, u64)> {
         match self {
-            Source::Backup(backup) => vec![(backup.end().index, backup.end().digest)],
+            Source::Backup { backup, .. } => vec![(backup.end().index, backup.end().digest)],
             Source::Directory { log, .. } => log.digests(),
         }
     }
@@ -122,8 +156,12 @@ impl Source {
     /// Returns the corruption that did not prevent the restore.
     pub fn into_problems(self) -> Vec<String> {
         match self {
-            Source::Backup(_) => Vec::new(),
+            Source::Backup { problem, .. } => problem.into_iter().collect(),
             Source::Directory { log, .. } => log.problems,
         }
     }
+}
+
+fn log_error(text: String) -> RestoreError {
+    if text.starts_with(CORRUPTION_PREFIX) { RestoreError::corrupt(text) } else { RestoreError::Source(text) }
 }

@@ -6,7 +6,6 @@ use std::fs;
 use tempfile::TempDir;
 
 use super::*;
-use crate::chat::State;
 use crate::chat::command::{KeyId, OpenCommand, SecretHash};
 use crate::config::{self, Config};
 use crate::consensus::chain::chain;
@@ -47,13 +46,14 @@ struct Survivor {
     running: Option<(DataDir, OpenedData<RealDisk>)>,
     state: State,
     chain: u32,
+    skips_corrupt: bool,
 }
 
 impl Survivor {
     fn new() -> Survivor {
         let root = tempfile::tempdir().unwrap();
         let running = Some(open(&root.path().join("old")));
-        let mut survivor = Survivor { root, running, state: State::new(), chain: 0 };
+        let mut survivor = Survivor { root, running, state: State::new(), chain: 0, skips_corrupt: false };
         survivor.append(EntryKind::Members, Blob::new(b"the first members"));
         let (name, key, secret) = (Name::new("ann", "ann"), KeyId([1; 16]), SecretHash([1; 16]));
         survivor.command(&Command::Open(OpenCommand { name, key, secret, ..OpenCommand::default() }));
@@ -143,6 +143,7 @@ impl Survivor {
             log: &config.log,
             until_ms,
             revokes_credentials: false,
+            skips_corrupt: self.skips_corrupt,
             owner: None,
             now_ms: NOW_MS,
             format_time: |ms| ms.to_string(),
@@ -216,7 +217,8 @@ fn restores_a_trimmed_log_despite_corruption_that_retention_has_hidden() {
     old.maintain(MaintenanceJob::Trim { index: checkpoints[2] });
     old.stop();
     assert!(!old.path("old/log/00000000000000000000.seg").exists());
-    assert!(old.restore(("old", "new"), None).unwrap().history_from_ms.is_none());
+    let restored = old.restore(("old", "new"), None).unwrap();
+    assert_eq!((restored.history_from_ms, restored.messages, restored.readable_messages), (None, 240, 60));
     assert_eq!(old.inspect("new").1, Vec::from_iter(181..=240));
     let too_early = old.restore(("old", "early"), Some(5000));
     assert!(matches!(too_early, Err(RestoreError::TooEarly(ms)) if ms == 1000 * checkpoints[1].0), "{too_early:?}");
@@ -265,7 +267,7 @@ fn corruption_is_named_with_a_time_limit_that_avoids_it() {
     old.post(100);
     old.stop();
     old.corrupt("seg", b"message 0070");
-    let Err(RestoreError::Source { problem, usable_until_ms }) = old.restore(("old", "a/new"), None) else { panic!() };
+    let Err(RestoreError::Corrupt { problem, usable_until_ms }) = old.restore(("old", "a/new"), None) else { panic!() };
     assert!(problem.contains(".seg") && problem.contains("entry 72 "), "{problem}");
     assert!(!old.path("a").exists(), "a failed restore should leave nothing");
     let restored = old.restore(("old", "a/new"), usable_until_ms).unwrap();
@@ -295,4 +297,50 @@ fn rejects_a_running_or_empty_source_and_an_unsuitable_target() {
     assert!(old.files() == before && !old.path("new").exists() && old.path("wiped/identity").exists());
     fs::create_dir_all(old.path("mount/lost+found")).unwrap();
     old.restore(("old", "mount"), None).unwrap();
+}
+
+/// Returns a stopped server with 260 messages, and checkpoints after 100 and 200 of them.
+fn survivor_to_salvage() -> Survivor {
+    let mut old = Survivor { skips_corrupt: true, ..Survivor::new() };
+    for _ in 0..2 {
+        old.post(100);
+        old.checkpoint();
+    }
+    old.post(60);
+    old.stop();
+    old
+}
+
+#[test]
+fn skipping_continues_from_the_next_checkpoint_or_ends_before_the_corruption() {
+    let old = survivor_to_salvage();
+    assert_eq!(old.restore(("old", "intact"), None).unwrap().readable_messages, 260);
+    for (corrupt, until_ms, first, last) in
+        [(10, None, 101, 260), (150, Some(180_000), 101, 149), (160, None, 201, 260), (230, None, 201, 229)]
+    {
+        let name = format!("message {corrupt:04}");
+        old.corrupt("seg", name.as_bytes());
+        let restored = old.restore(("old", &name), until_ms).unwrap();
+        assert_eq!(old.inspect(&name).1, Vec::from_iter(first..=last));
+        let counts = [restored.earlier_messages, restored.readable_messages, restored.lost_entries];
+        assert_eq!(counts, [first - 1, last - first + 1, 260 - last]);
+    }
+}
+
+#[test]
+fn skipping_gets_past_an_old_segment_that_is_zeroed_short_or_missing() {
+    let old = survivor_to_salvage();
+    let segments = old.files().into_iter().filter(|(path, _)| path.extension().is_some_and(|it| it == "seg"));
+    for (n, (path, intact)) in segments.take(2).enumerate() {
+        let headless = [&[0; 200], &intact[200..]].concat();
+        let cases = [Some(vec![0; intact.len()]), Some(headless), Some(intact[..5000].to_vec()), None];
+        for (case, bytes) in cases.into_iter().enumerate() {
+            bytes.map_or_else(|| fs::remove_file(&path), |bytes| fs::write(&path, bytes)).unwrap();
+            let name = format!("new-{n}-{case}");
+            let restored = old.restore(("old", &name), None).unwrap_or_else(|error| panic!("{name}: {error:?}"));
+            assert!(restored.readable_messages >= 160, "{name}: {restored:?}");
+            assert_eq!(old.inspect(&name).1, Vec::from_iter(261 - restored.readable_messages..=260), "{name}");
+        }
+        fs::write(path, intact).unwrap();
+    }
 }

@@ -177,3 +177,29 @@ fn pruning_keeps_a_file_while_any_remaining_entry_has_it() {
         assert_eq!((copies(&disk), problems(&disk)), (kept.to_vec(), vec![]), "from entry {start}");
     }
 }
+
+#[test]
+fn a_file_that_does_not_fit_keeps_nothing_else_out() {
+    let (mut server, [large, small]) = FileServer::with_files([30_000, 10]);
+    let disk = SimDisk::new();
+    disk.set_space(Some(20_000));
+    server.log.post(1, "new");
+    let created = server.back_up(&disk).unwrap();
+    assert_eq!((created.too_large, created.unavailable, copies(&disk)), (vec![large], vec![large], vec![small]));
+    assert_eq!(range(&disk, &server.log), (0, server.log.log.len()));
+    disk.set_space(None);
+    assert_eq!((server.back_up(&disk).unwrap().unavailable, copies(&disk)), (vec![], vec![large, small]));
+}
+
+#[test]
+fn a_missing_copy_is_a_problem_only_until_its_file_is_deleted() {
+    let (mut server, [file]) = FileServer::with_files([10]);
+    let disk = SimDisk::new();
+    server.back_up(&disk).unwrap();
+    disk.remove(&CopyKind::Complete.path(file)).unwrap();
+    assert_eq!(problems(&disk).len(), 1);
+    server.delete(file);
+    server.back_up(&disk).unwrap();
+    let verified = verify(&Backup::on(disk).unwrap(), &mut |_, _, _| ());
+    assert!(verified.problems.is_empty() && verified.missing_deleted == [file], "{verified:?}");
+}

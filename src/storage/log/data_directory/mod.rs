@@ -4,6 +4,7 @@
 
 mod identity;
 pub(crate) mod quarantine;
+pub(crate) mod restored;
 pub(crate) mod unfinished;
 
 pub use identity::DirectoryIdentity;

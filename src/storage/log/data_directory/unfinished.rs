@@ -7,6 +7,7 @@ use std::os::unix::fs::lchown;
 use std::path::{Path, PathBuf};
 
 use super::identity::replace_file;
+use super::restored::FORMER_MEMBERS;
 use super::{DirError, DirectoryIdentity, IDENTITY, LOCK, create_and_lock, random_id};
 use crate::storage::files::FILES_DIR;
 use crate::storage::log::disk::{Disk, RealDisk};
@@ -15,7 +16,15 @@ use crate::types::{Boot, DirectoryId, Lsn, ServerId};
 
 const MARKER: &str = "restore-unfinished";
 /// Everything that a restore writes while the marker exists.
-const CONTENTS: [&str; 5] = [IDENTITY, "identity.tmp", segment::DIR_NAME, checkpoint::DIR_NAME, FILES_DIR];
+const CONTENTS: [&str; 7] = [
+    IDENTITY,
+    "identity.tmp",
+    FORMER_MEMBERS,
+    "former-members.tmp",
+    segment::DIR_NAME,
+    checkpoint::DIR_NAME,
+    FILES_DIR,
+];
 /// Names that a directory can have and still count as empty. A new ext4 file system has the second one.
 const IGNORED: [&str; 2] = [LOCK, "lost+found"];
 
@@ -64,8 +73,15 @@ impl UnfinishedDirectory {
 
     /// Completes the directory, whose log must be durable. If `owner` is given, all new files and directories get that
     /// user and group id.
-    pub fn finish(mut self, server: ServerId, log_end: Lsn, owner: Option<(u32, u32)>) -> io::Result<()> {
+    pub fn finish(
+        mut self,
+        server: ServerId,
+        log_end: Lsn,
+        former_members: &[u8],
+        owner: Option<(u32, u32)>,
+    ) -> io::Result<()> {
         let identity = DirectoryIdentity { server, directory: self.id, boot: Boot(0), log_end, replaced: false };
+        replace_file(&self.disk, FORMER_MEMBERS, former_members)?;
         replace_file(&self.disk, IDENTITY, identity.to_text().as_bytes())?;
         if let Some((user, group)) = owner {
             // Each directory comes after its contents, so that the new owner cannot swap them for links meanwhile.
@@ -75,7 +91,8 @@ impl UnfinishedDirectory {
                 paths.extend(self.disk.list(dir)?.iter().map(|name| self.path.join(dir).join(name)));
                 paths.push(self.path.join(dir));
             }
-            paths.extend([self.path.join(IDENTITY), self.path.join(LOCK), self.path.canonicalize()?]);
+            paths.extend([IDENTITY, FORMER_MEMBERS, LOCK].map(|name| self.path.join(name)));
+            paths.push(self.path.canonicalize()?);
             paths.iter().chain(&self.created).try_for_each(|path| lchown(path, Some(user), Some(group)))?;
         }
         self.disk.remove(MARKER)?;

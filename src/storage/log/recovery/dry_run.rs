@@ -41,17 +41,18 @@ pub fn dry_run<D: Disk>(
     reached: Lsn,
     checkpoint: Option<LogPosition>,
 ) -> Result<DryRun, OpenError> {
-    open_read_only(disk, directory, reached, checkpoint).map(|(examined, _)| examined)
+    open_read_only(disk, directory, reached, checkpoint, 0).map(|(examined, _)| examined)
 }
 
-/// Like [`dry_run`], but also returns a reader for the entries that were found.
+/// Like [`dry_run`], but also returns a reader for the entries that were found. Ignores the first `skipped` segments.
 pub(crate) fn open_read_only<D: Disk>(
     disk: &D,
     directory: DirectoryId,
     reached: Lsn,
     checkpoint: Option<LogPosition>,
+    skipped: usize,
 ) -> Result<(DryRun, LogReader<D>), OpenError> {
-    let segments = segments(disk)?;
+    let segments: Vec<Segment> = segments(disk)?.into_iter().skip(skipped).collect();
     if segments.is_empty() {
         return Err(missing(Lsn(0)));
     }

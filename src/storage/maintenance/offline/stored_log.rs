@@ -8,7 +8,8 @@ use crate::protocol::wire::checkpoint::TransferHeader;
 use crate::storage::log::checkpoint::{CheckpointInfo, Checkpoints, DIR_NAME, file_name};
 use crate::storage::log::disk::Disk;
 use crate::storage::log::reader::LogReader;
-use crate::storage::log::recovery::dry_run::open_read_only;
+use crate::storage::log::recovery::OpenError;
+use crate::storage::log::recovery::dry_run::{open_read_only, segments};
 use crate::storage::log::{CORRUPTION_PREFIX, ReadRequest, ReadResponse};
 use crate::storage::maintenance::replay::decode_snapshot;
 use crate::types::{GroupId, LogIndex};
@@ -31,6 +32,11 @@ pub(crate) struct StoredLog<D: Disk> {
 impl<D: Disk> StoredLog<D> {
     /// Reads all records. Fails if corruption makes the end of the log unknown.
     pub fn open(offline: &OfflineDirectory<D>) -> Result<StoredLog<D>, String> {
+        StoredLog::open_with(offline, false)
+    }
+
+    /// With `skips_segments`, starts after any segments whose corruption makes the log as a whole unusable.
+    pub fn open_with(offline: &OfflineDirectory<D>, skips_segments: bool) -> Result<StoredLog<D>, String> {
         let OfflineDirectory { disk, identity } = offline;
         let checkpoints = Checkpoints::open_read_only(disk.clone(), identity.directory)
             .map_err(|error| format!("{DIR_NAME}: {error}"))?;
@@ -38,8 +44,19 @@ impl<D: Disk> StoredLog<D> {
             return Err(format!("{file}: written by a newer version of this program; upgrade to read it"));
         }
         let newest = checkpoints.list().last().copied();
-        let (examined, reader) = open_read_only(disk, identity.directory, identity.log_end, newest.map(|it| it.id.at))
-            .map_err(|error| error.to_string())?;
+        let (mut skipped, mut causes) = (0, Vec::new());
+        let (examined, reader) = loop {
+            let opened = open_read_only(disk, identity.directory, identity.log_end, newest.map(|it| it.id.at), skipped);
+            if let (true, Err(OpenError::Untrusted { file, offset, text })) = (skips_segments, &opened) {
+                let all = segments(disk).map_err(|error| error.to_string())?;
+                skipped = all.partition_point(|segment| segment.file() < *file).max(skipped + 1);
+                if skipped < all.len() {
+                    causes.push((file.clone(), *offset, text.clone()));
+                    continue;
+                }
+            }
+            break opened.map_err(|error| error.to_string())?;
+        };
         let root = examined.groups.into_iter().find(|(group, _)| *group == GroupId::ROOT);
         let mut recovered = root.map(|(_, recovered)| recovered).unwrap_or_default();
         if let Some(info) = newest.filter(|_| examined.behind) {
@@ -53,7 +70,7 @@ impl<D: Disk> StoredLog<D> {
             recovered = Recovered { base: info.id.at, last: info.id.at, ..Recovered::default() };
         }
         let usable = checkpoints.list().iter().filter(|info| info.id.at.index >= recovered.base.index);
-        let problems = checkpoints.bad().iter().chain(&examined.report.damaged);
+        let problems = checkpoints.bad().iter().chain(&causes).chain(&examined.report.damaged);
         Ok(StoredLog {
             usable: usable.copied().collect(),
             problems: problems.map(|(file, offset, text)| format!("{file} at offset {offset}: {text}")).collect(),
@@ -95,7 +112,7 @@ impl<D: Disk> StoredLog<D> {
     }
 
     /// Loads the oldest state that includes the entry `first`.
-    fn base_from(&mut self, first: LogIndex) -> Result<Base, String> {
+    pub fn base_from(&mut self, first: LogIndex) -> Result<Base, String> {
         let first = first.max(self.recovered.base.index);
         if first == LogIndex(0) {
             return Ok(None);
