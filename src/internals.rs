@@ -9,6 +9,8 @@ use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::types::{LogIndex, Now};
 
+pub use crate::chat::retention::RetentionCommand;
+
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 
 /// Creates the node of a server that is started with `--join`. `told` is what a member has reported at startup.

@@ -259,6 +259,7 @@ const LAYERS: &[(&str, &[&str])] = &[
             "storage::maintenance::MaintenanceReport",
             "storage::maintenance::RetentionStatus",
             "storage::maintenance::RetainedCheckpoint",
+            "storage::maintenance::survey_job",
         ],
     ),
     ("protocol", &["protocol::wire"]),

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
+use super::retention::RetentionCommand;
 use crate::config::{Setting, SettingSet};
 use crate::limits;
 use crate::model::{
@@ -352,6 +353,8 @@ pub enum LeaderCommand<'a> {
     Files(LeaderFileCommand),
     /// Concerns the homes of rooms. Requires feature level 7.
     Homes(LeaderHomeCommand),
+    /// A step of retention by age. Requires feature level 8.
+    Retention(RetentionCommand),
 }
 
 impl<'a> Command<'a> {
@@ -418,6 +421,7 @@ impl<'a> Command<'a> {
                 | LeaderCommand::Settings(_)
                 | LeaderCommand::RecordSettings(_)
                 | LeaderCommand::Trim { .. }
+                | LeaderCommand::Retention(_)
                 | LeaderCommand::Raise { .. }
                 | LeaderCommand::Admit { .. },
             )

@@ -33,6 +33,7 @@ pub mod read_markers;
 pub mod recent;
 pub mod reminders;
 mod restores;
+pub(crate) mod retention;
 mod room;
 pub mod rooms;
 pub mod sessions;

@@ -53,6 +53,7 @@ use super::read_markers::ReadMarkers;
 use super::recent::RecentMessages;
 use super::reminders::Reminders;
 use super::restores::Restores;
+use super::retention::RetentionState;
 use super::rooms::{Room, Rooms};
 use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
@@ -87,6 +88,7 @@ pub struct State {
     pub(super) member_audit: MemberAudit,
     pub(super) restores: Restores,
     pub(super) time_resets: TimeResets,
+    pub(super) retention: RetentionState,
     pub(super) rooms: Rooms,
     /// Deleted messages.
     pub(super) deleted: Deletions,
@@ -149,6 +151,7 @@ impl State {
             member_audit: MemberAudit::default(),
             restores: Restores::default(),
             time_resets: TimeResets::default(),
+            retention: RetentionState::default(),
             rooms,
             deleted: Deletions::default(),
             edited: SharedTable::default(),
@@ -351,6 +354,10 @@ impl State {
 
     pub(crate) fn last_backup(&self) -> LastBackup {
         self.last_backup
+    }
+
+    pub(crate) fn retention(&self) -> &RetentionState {
+        &self.retention
     }
 
     pub(crate) fn rooms(&self) -> &Rooms {

@@ -54,7 +54,9 @@ impl Config {
         if value.len() > limits::SETTING_TEXT_BYTES_MAX || value.contains(|c: char| c == '\'' || c.is_control()) {
             return Err(format!("invalid value for {key}: it is too long, or has a quote or a control character"));
         }
-        let is_integer = !value.is_empty() && value.bytes().all(|b| b.is_ascii_digit() || b == b'_');
+        let is_integer = matches!(current, Setting::MessagesPerSecond(_))
+            && !value.is_empty()
+            && value.bytes().all(|b| b.is_ascii_digit() || b == b'_');
         let mut text = if is_integer { format!("{key} = {value}\n") } else { format!("{key} = '{value}'\n") };
         // Add the values that this one is validated against.
         if current.is_timing() {
@@ -66,7 +68,9 @@ impl Config {
             "log.segment_size = '{segment_size}'\ncluster.name = 'x'\n[[server]]\nid = 'x'\nring_position = 0\n\
              host = 'localhost'\nclient_port = 1\nheartbeat_port = 2\npeer_port = 3\n"
         );
-        let parsed = parse(&text, Path::new("")).map_err(|error| format!("invalid value for {key}: {}", error.text))?;
+        // Only the file needs quotes.
+        let parsed = parse(&text, Path::new(""))
+            .map_err(|error| format!("invalid value for {key}: {}", error.text.replace("a quoted ", "a ")))?;
         parsed.config.find_setting(key)
     }
 }
@@ -382,7 +386,7 @@ impl Validator<'_> {
             _ => self.error(
                 at,
                 format!(
-                    "retention = {text:?} must be \"forever\", an age such as \"90d\", or a size such as \"20GiB\""
+                    "retention = {text:?} must be \"forever\", or an age or a size with a unit, such as \"90d\" or \"20GiB\""
                 ),
             ),
         }

@@ -15,6 +15,7 @@ mod members;
 mod messages;
 mod requests;
 mod restore;
+mod retention;
 mod users;
 mod webhooks;
 
@@ -33,6 +34,7 @@ pub(crate) use members::*;
 pub(crate) use messages::*;
 pub(crate) use requests::*;
 pub(crate) use restore::*;
+pub(crate) use retention::*;
 pub use users::*;
 pub(crate) use webhooks::*;
 

@@ -11,9 +11,11 @@ use super::fanout::Channel;
 use super::files::explain_file_limit;
 use super::homes::explain_abort;
 use super::output::PendingRead;
+use super::retention::policy::AgePolicy;
 use super::rooms::room_info;
 use super::{Effect, Iteration, LogLevel, Node};
 use crate::chat::command::{Change, Command, LeaderCommand, Stamp};
+use crate::chat::retention::RetentionCommand;
 use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
 use crate::consensus::message::{Entry, EntryKind};
@@ -93,6 +95,7 @@ impl Node {
 
     fn apply_entry(&mut self, entry: &Entry, iteration: &mut Iteration) {
         let (index, before, auth) = (entry.index, iteration.applied, self.view.state.auth());
+        let trimmed = self.view.state.trimmed();
         match entry.kind {
             EntryKind::Noop | EntryKind::Members => {
                 self.view.state.skip(index);
@@ -111,13 +114,19 @@ impl Node {
                 }
             }
         }
-        if index.0.is_multiple_of(self.view.config.log.digest_every) {
+        // Segments are deleted only after a comparison, which must not depend on the traffic.
+        let step = entry::retention_command(entry);
+        let is_timed_trim =
+            self.view.state.trimmed() > trimmed && AgePolicy::enforced(&self.view.config, &self.view.state).is_some();
+        if index.0.is_multiple_of(self.view.config.log.digest_every) || step.is_some() || is_timed_trim {
             self.view.cluster.digest(index, self.view.state.digest());
         }
         // If only the log restricts access, a restart must not pass through the states before that.
         let is_restricted = self.view.state.auth() > auth.max(self.view.file.chat.auth) && !self.view.follows_files();
-        if self.maintenance.is_due(iteration.applied - before, self.view.config.log.checkpoint_every) || is_restricted {
-            self.maintenance.checkpoint_due(index, self.view.state.digest());
+        let is_boundary = matches!(step, Some(RetentionCommand::Roll | RetentionCommand::Checkpoint));
+        let is_due = self.maintenance.is_due(iteration.applied - before, self.view.config.log.checkpoint_every);
+        if is_due || is_restricted || is_boundary {
+            self.maintenance.checkpoint_due(index, self.view.state.digest(), is_boundary);
         }
     }
 

@@ -1,10 +1,11 @@
 //! The node's side of log maintenance: it issues jobs to the maintenance worker and handles the results. This covers
 //! local checkpoints, checkpoints from the leader, retention, and unreadable entries in the log.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::context::{Context, context};
 use super::output::PendingRead;
+use super::retention::policy::AgePolicy;
 use super::{Effect, LogLevel, Node};
 use crate::chat::State;
 use crate::consensus::message::{CheckpointId, Entry, Hole};
@@ -24,13 +25,21 @@ pub(super) enum ChunkRecipient {
     Backup(ConnId),
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct DueCheckpoint {
+    index: LogIndex,
+    /// The digest of the state at that entry.
+    digest: u64,
+    is_boundary: bool,
+}
+
 /// The state of log maintenance.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct MaintenanceState {
     /// Commands applied since the last checkpoint was due.
     commands: u64,
-    /// The checkpoint that is due: its entry, and the digest of the state at that entry.
-    due: Option<(LogIndex, u64)>,
+    /// The checkpoints to create, oldest first. At most `limits::CHECKPOINTS_DUE_MAX`.
+    due: VecDeque<DueCheckpoint>,
     /// Set when only one checkpoint exists and the log no longer starts at entry 1. A second checkpoint is then created
     /// at the next entry, in case the first one gets corrupted.
     needs_spare_checkpoint: bool,
@@ -84,9 +93,13 @@ impl MaintenanceState {
     }
 
     /// Schedules a checkpoint at `index`, where the state's digest is `digest`. While a checkpoint is being created,
-    /// only the latest request is kept.
-    pub fn checkpoint_due(&mut self, index: LogIndex, digest: u64) {
-        self.due = Some((index, digest));
+    /// only the latest request is kept, and those at retention boundaries.
+    pub fn checkpoint_due(&mut self, index: LogIndex, digest: u64, is_boundary: bool) {
+        self.due.pop_back_if(|due| !due.is_boundary);
+        if self.due.len() >= limits::CHECKPOINTS_DUE_MAX {
+            self.due.pop_front();
+        }
+        self.due.push_back(DueCheckpoint { index, digest, is_boundary });
     }
 
     /// Handles a change of the retained log and checkpoints.
@@ -128,7 +141,7 @@ impl Node {
     /// Issues the maintenance jobs that became due in this iteration.
     pub(super) fn issue_maintenance_jobs(&mut self) {
         if !self.maintenance.is_checkpointing
-            && let Some((index, digest)) = self.maintenance.due.take()
+            && let Some(DueCheckpoint { index, digest, .. }) = self.maintenance.due.pop_front()
         {
             self.maintenance.is_checkpointing = true;
             self.output.emit(Effect::Keep(MaintenanceJob::Make { index, digest }));
@@ -139,6 +152,17 @@ impl Node {
             self.maintenance.requested_trim = index;
             self.update_first_offered_entry();
             self.output.emit(Effect::Keep(MaintenanceJob::Trim { index }));
+        }
+        self.survey_log();
+    }
+
+    fn survey_log(&mut self) {
+        let view = &mut self.view;
+        let policy = AgePolicy::enforced(&view.config, &view.state).filter(|_| view.is_serving());
+        view.survey.update(view.now.tick, &view.state, view.holdings.first, policy);
+        if let Some(query) = view.survey.next_query(view.now.tick, &view.state, view.cluster.leader() == Some(view.me))
+        {
+            self.output.emit(Effect::Keep(MaintenanceJob::Survey(query)));
         }
     }
 
@@ -158,6 +182,10 @@ impl Node {
             MaintenanceReport::Made { id } => {
                 self.maintenance.is_checkpointing = false;
                 self.output.log_event(LogLevel::Debug, format!("created a checkpoint at entry {}", id.at.index));
+                // While a server catches up, a trim can precede the checkpoints that it needs.
+                if id.at.index <= self.maintenance.requested_trim {
+                    self.output.emit(Effect::Keep(MaintenanceJob::Trim { index: self.maintenance.requested_trim }));
+                }
             }
             MaintenanceReport::Unmade { index, why } => {
                 self.maintenance.is_checkpointing = false;
@@ -187,6 +215,7 @@ impl Node {
                 self.view.holdings = holdings;
                 self.update_first_offered_entry();
             }
+            MaintenanceReport::Surveyed(result) => self.view.survey.on_result(now.tick, result),
             MaintenanceReport::Damaged { holes, what, .. } => self.report_corruption(&holes, what),
             MaintenanceReport::Space(space) => self.on_disk_space(space),
             MaintenanceReport::Said { level, text } => self.output.log_event(level, text),
@@ -286,7 +315,7 @@ impl Node {
         self.output.emit(Effect::Keep(MaintenanceJob::Begun { index, taken }));
         // Reset the command count, as the leader did at this checkpoint. All servers then create checkpoints at the
         // same entries, so a different server can resume an interrupted checkpoint transfer.
-        (self.maintenance.due, self.maintenance.commands) = (None, 0);
+        (self.maintenance.due, self.maintenance.commands) = (VecDeque::new(), 0);
         self.output.emit(Effect::Seed(rooms));
         self.output.emit(Effect::Trim(self.view.state.trimmed()));
         // The new state contains the outcomes of the skipped commands.

@@ -101,6 +101,7 @@ impl Node {
         let mut problems = self.health.problems(&self.view);
         problems.extend(self.quorum.secret_problems(self.view.me));
         problems.extend(self.clocks.problems());
+        problems.extend(super::retention::problems::overdue_history(&self.view));
         problems.extend(self.maintenance.low_space_problem(self.view.me));
         problems.extend(self.joining.problems(&self.view));
         problems

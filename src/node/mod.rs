@@ -26,6 +26,7 @@
 //! - `accounts`, `rooms`, `search`, `selections`, `alerts`, `inbox`, `members`: requests on these topics.
 //! - `continuity`: what clients learn about new servers and a restored history.
 //! - `backup`: copying the log to a client.
+//! - `retention`: deleting history by age.
 //! - `files`: uploads, downloads and the copies of files.
 //! - `homes`: ordering by the home of a room, and two-phase commit.
 //! - `history`, `health`, `quorum_monitor`: cluster history, problems to report to operators, and which members count.
@@ -77,6 +78,7 @@ pub mod rate_limiter;
 mod read_markers;
 mod rejections;
 mod requests;
+mod retention;
 mod revocation;
 mod rooms;
 mod search;

@@ -7,6 +7,8 @@ use std::collections::VecDeque;
 
 use super::command_metadata::CommandMetadata;
 use super::feature_levels::ACCOUNTS_LEVEL;
+use super::retention::leader::{due_steps, next_step};
+use super::retention::policy::AgePolicy;
 use super::view::View;
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Settings, Stamp};
 use crate::chat::{LeaderHomeCommand, State};
@@ -204,7 +206,7 @@ impl Proposer {
     pub fn deadline(&self, config: &Config, state: &State, holdings: &RetentionStatus) -> Option<Tick> {
         let stamper = self.stamper.as_ref().filter(|stamper| state.applied() >= stamper.proposed)?;
         let trim = next_trim(config.log.retention, holdings, state);
-        let due_ms = state.next_due().into_iter().chain(trim).min()?;
+        let due_ms = state.next_due().into_iter().chain(trim).chain(next_step(config, state)).min()?;
         let wait = Span::from_ms(due_ms.saturating_sub(stamper.stamp.age_ms));
         // The log age advances by at most `AGE_STEP_MAX` at a time, so wake up at least that often.
         Some(stamper.aged_at.after(wait.min(limits::AGE_STEP_MAX).max(Span::from_ms(10))))
@@ -259,7 +261,9 @@ fn due_commands(view: &View, age_ms: u64) -> Vec<Command<'static>> {
     if state.settings() != settings {
         due.push(Command::Leader(LeaderCommand::Settings(settings)));
     }
-    if let Some(index) = trim_due(config.log.retention, holdings, age_ms, state) {
+    due.extend(due_steps(view, age_ms).iter().map(|step| Command::Leader(LeaderCommand::Retention(*step))));
+    let expired = AgePolicy::enforced(config, state).and_then(|policy| view.survey.trim_due(policy, state));
+    if let Some(index) = trim_due(config.log.retention, holdings, age_ms, state).max(expired) {
         due.push(Command::Leader(LeaderCommand::Trim { index }));
     }
     if state.level() >= ACCOUNTS_LEVEL && state.auth() != auth {
@@ -299,8 +303,7 @@ fn trim_candidates<'a>(
     holdings.marks.iter().filter(fits)
 }
 
-/// Returns the index to trim to when the log's monotonic clock reads `age_ms`, or `None` if no further trim is due.
-/// Only entries covered by a checkpoint can be trimmed.
+/// Returns the checkpoint to trim to when the log's monotonic clock reads `age_ms`, or `None` if no further trim is due.
 pub(super) fn trim_due(
     retention: Retention,
     holdings: &RetentionStatus,

@@ -156,6 +156,8 @@ impl FeatureLevel {
     pub(crate) const FILES: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, rooms have homes.
     pub(crate) const HOMES: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, retention by age does not depend on the traffic.
+    pub(crate) const TIMED_RETENTION: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, messages can be pinned.
     pub(crate) const PINS: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, the log's time can be set back.

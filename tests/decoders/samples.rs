@@ -346,6 +346,7 @@ fn commands() -> Vec<Command<'static>> {
         Command::Leader(LeaderCommand::ForgetKeys),
         Command::Leader(LeaderCommand::Settings(Settings::default())),
         Command::Leader(LeaderCommand::Trim { index: LogIndex(9) }),
+        Command::Leader(LeaderCommand::Retention(syncnet::internals::RetentionCommand::Roll)),
     ]
 }
 

@@ -14,6 +14,7 @@ use super::super::inbox::{Audience, Reference};
 use super::super::notification_settings::EscalationPolicy;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Creator;
+use super::super::retention::RetentionState;
 use super::super::shares::{Entry, Owner};
 use super::super::state::{LastBackup, MemberAudit, State};
 use super::super::time_resets::TimeReset;
@@ -66,6 +67,7 @@ enum Record {
     Pin((RoomId, Seq), Entry<()>),
     TimeReset(TimeReset),
     AbortTime(u64),
+    Retention(RetentionState),
 }
 
 impl Records {
@@ -111,6 +113,7 @@ impl Records {
             .chain(each(homes.leases(), Record::Lease))
             .chain(homes.transactions.all().map(|transaction| Record::Transaction(transaction.clone().into())))
             .chain(outcomes.map(Record::TransactionOutcomes))
+            .chain(Some(state.retention.clone()).filter(|it| *it != RetentionState::default()).map(Record::Retention))
             .chain(each(state.pins.iter(), Record::Pin));
         // An alert can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
@@ -234,6 +237,10 @@ impl Record {
             Record::AbortTime(time_ms) => {
                 state.homes.transactions.last_abort_ms.replace(time_ms).is_none().then_some(())
             }
+            Record::Retention(retention) => (state.level >= FeatureLevel::TIMED_RETENTION
+                && retention.is_valid(state.applied, state.clock.age_ms)
+                && state.retention == RetentionState::default())
+            .then(|| state.retention = retention),
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;

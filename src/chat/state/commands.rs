@@ -66,6 +66,8 @@ impl State {
             }
             LeaderCommand::RecordSettings(settings) => self.record_missing(settings),
             LeaderCommand::Trim { index: until } => self.trim(index, *until),
+            LeaderCommand::Retention(_) if self.level < FeatureLevel::TIMED_RETENTION => {}
+            LeaderCommand::Retention(command) => self.retention.apply(*command, index, self.clock.age_ms),
             LeaderCommand::Raise { level } => self.raise_level(*level),
             LeaderCommand::AuditMembers { entry, members, .. } => self.audit_members(*entry, members, events),
             LeaderCommand::Admit { auth } => {

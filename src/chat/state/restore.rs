@@ -24,6 +24,8 @@ impl State {
             self.drop_session(id);
         }
         self.forget_holders();
+        // The restored log has no segments and checkpoints at them.
+        self.retention.boundaries.clear();
         if revokes {
             self.revoke_credentials(events);
         }

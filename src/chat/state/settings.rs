@@ -9,8 +9,14 @@ impl State {
         &self.recorded
     }
 
-    /// Records a setting that an administrator has chosen. Returns false if it was unchanged.
+    /// Records a setting that an administrator has chosen. Choosing a retention also confirms it. Returns false if nothing
+    /// has changed.
     pub(super) fn configure(&mut self, setting: Setting) -> bool {
+        let confirms = matches!(setting, Setting::Retention(_)) && std::mem::take(&mut self.retention.is_unconfirmed);
+        self.record_setting(setting) || confirms
+    }
+
+    fn record_setting(&mut self, setting: Setting) -> bool {
         let is_new = self.recorded.insert(setting);
         self.enforce_recorded();
         is_new
@@ -20,7 +26,7 @@ impl State {
     pub(super) fn record_missing(&mut self, settings: &SettingSet) {
         for setting in settings.iter() {
             if self.recorded.get(setting).is_none() {
-                self.configure(setting);
+                self.record_setting(setting);
             }
         }
     }

@@ -12,6 +12,9 @@ use crate::types::{FeatureLevel, Lamport, Origin, RoomId, SessionId};
 impl State {
     pub(super) fn raise_level(&mut self, level: FeatureLevel) {
         let was_hardened = self.is_hardened();
+        if self.level < FeatureLevel::TIMED_RETENTION && level >= FeatureLevel::TIMED_RETENTION {
+            self.retention.is_unconfirmed = self.messages > 0;
+        }
         self.level = self.level.max(level);
         if self.is_hardened() && !was_hardened {
             self.harden();

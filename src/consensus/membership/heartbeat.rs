@@ -278,7 +278,7 @@ impl Cluster {
     }
 
     /// Records the digest `value` of our state at `index`, so that it can be compared with the digests of the other
-    /// servers. `index` is a multiple of `limits::DIGEST_INTERVAL`.
+    /// servers. All servers must choose the same indexes.
     pub fn digest(&mut self, index: LogIndex, value: u64) {
         if self.digests.back().is_some_and(|&(last, _)| last >= index) {
             return;

@@ -4,7 +4,9 @@ use super::settings_of_members;
 use crate::config::{Config, Retention, Setting};
 use crate::model::{AuthMode, ErrorCode, SettingInfo};
 use crate::node::proposer::trim_due;
+use crate::node::retention::policy::AgePolicy;
 use crate::node::view::View;
+use crate::types::Span;
 
 /// An error code and its message.
 type Rejection = (ErrorCode, String);
@@ -47,18 +49,36 @@ pub(in crate::node) fn check_setting(view: &View, key: &str, value: &str, force:
                  configure one or set plain explicitly",
         ));
     }
-    let trim = |retention| trim_due(retention, &view.holdings, view.state.clock().age_ms, &view.state);
-    if !force && trim(new.log.retention) > trim(view.config.log.retention) {
-        return Err(rejection("older history would be deleted at once, on all servers; to do that, add --force"));
+    match deleted_at_once(view, setting).filter(|_| !force) {
+        Some(data) => {
+            Err(rejection(&format!("older {data} would be deleted at once, on all servers; to do that, add --force")))
+        }
+        None => Ok(setting),
     }
-    if let Setting::FileRetention(Some(span)) = setting
-        && let Some((_, oldest)) = view.state.files().posts().next()
-        && !force
-        && oldest.age_ms.saturating_add(span.as_ms()) <= view.state.clock().age_ms
-    {
-        return Err(rejection("older files would be deleted at once, on all servers; to do that, add --force"));
+}
+
+/// Names the data that a new retention would delete at once, and that the one in force would keep.
+fn deleted_at_once(view: &View, setting: Setting) -> Option<&'static str> {
+    let View { config, state, .. } = view;
+    let now_ms = view.survey.estimated_age(view.now, state);
+    let expires = |oldest_ms: Option<u64>, new: Span, old: Option<Span>| {
+        old.is_none_or(|old| new < old) && oldest_ms.is_some_and(|ms| ms.saturating_add(new.as_ms()) <= now_ms)
+    };
+    match setting {
+        Setting::Retention(Retention::Age(new)) => {
+            let old = AgePolicy::enforced(config, state).map(|policy| policy.age);
+            expires(view.survey.history_start(state), new, old).then_some("history")
+        }
+        Setting::Retention(new) => {
+            let trim = |retention| trim_due(retention, &view.holdings, state.clock().age_ms, state);
+            (trim(new) > trim(config.log.retention)).then_some("history")
+        }
+        Setting::FileRetention(Some(new)) => {
+            let oldest_ms = state.files().posts().next().map(|(_, post)| post.age_ms);
+            expires(oldest_ms, new, state.files().limits().retention).then_some("files")
+        }
+        _ => None,
     }
-    Ok(setting)
 }
 
 /// Returns the configuration with all recorded values, even those that this server's file overrides.

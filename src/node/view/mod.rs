@@ -14,6 +14,7 @@ use super::apply_progress::ApplyProgress;
 use super::confusables::Confusables;
 use super::connections::Connections;
 use super::peers::Announcements;
+use super::retention::survey::LogSurvey;
 use crate::chat::State;
 use crate::config::{Config, Setting, SettingSet};
 use crate::consensus::Cluster;
@@ -41,6 +42,7 @@ pub(super) struct View {
     pub peers: Announcements,
     /// The retained log range and checkpoints.
     pub holdings: RetentionStatus,
+    pub survey: LogSurvey,
     pub apply_progress: ApplyProgress,
     pub auth_policy: auth_mode::AuthPolicy,
     pub contact: QuorumContact,
@@ -70,6 +72,7 @@ impl View {
             connections: Connections::default(),
             peers: Announcements::default(),
             holdings: RetentionStatus::default(),
+            survey: LogSurvey::default(),
             apply_progress: ApplyProgress::default(),
             auth_policy: auth_mode::AuthPolicy::default(),
             unavailable_since: Some(now.tick),

@@ -49,6 +49,7 @@ command_kinds! {
     LEADER_HOMES = 49,
     SERVER_FILES = 51,
     LEADER_FILES = 52,
+    RETENTION = 53,
     ACCOUNT = 64,
 }
 
@@ -105,6 +106,7 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             LeaderCommand::ForgetKeys => write_command(FORGET_KEYS, (), out),
             LeaderCommand::Settings(settings) => write_command(SETTINGS, settings, out),
             LeaderCommand::RecordSettings(settings) => write_command(RECORD_SETTINGS, settings, out),
+            LeaderCommand::Retention(command) => write_command(RETENTION, command, out),
             LeaderCommand::Trim { index } => write_command(TRIM, index, out),
             LeaderCommand::Raise { level } => write_command(RAISE, level, out),
             LeaderCommand::Admit { auth } => write_command(ADMIT, auth, out),
@@ -205,6 +207,7 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         }
         SETTINGS => Command::Leader(LeaderCommand::Settings(read_body(body, "settings")?)),
         RECORD_SETTINGS => Command::Leader(LeaderCommand::RecordSettings(read_body(body, "recorded settings")?)),
+        RETENTION => Command::Leader(LeaderCommand::Retention(read_body(body, "retention step")?)),
         TRIM => Command::Leader(LeaderCommand::Trim { index: read_body(body, "trim")? }),
         RAISE => Command::Leader(LeaderCommand::Raise { level: read_body(body, "level")? }),
         SEEN => Command::Server(ServerCommand::Seen { marks: read_body(body, "seen")? }),
@@ -682,6 +685,16 @@ mod tests {
             let body = body.replace("HEAD", "fb2c010705fc70110100").replace("HASH", &"09".repeat(32)).replace(' ', "");
             let golden = format!("{kind:02x}000100{:02x}000000{body}", body.len() / 2);
             assert_eq!(hex::encode(&*encode(&command)), golden);
+            assert_eq!(decode(&encode(&command)), Ok(command));
+        }
+    }
+
+    #[test]
+    fn golden_bytes_of_retention_steps() {
+        use crate::chat::retention::RetentionCommand::{Checkpoint, Confirm, Roll, Tick};
+        for (step, body) in [(Roll, "00"), (Checkpoint, "01"), (Tick, "02"), (Confirm, "03")] {
+            let command = Command::Leader(LeaderCommand::Retention(step));
+            assert_eq!(hex::encode(&*encode(&command)), format!("3500010001000000{body}"));
             assert_eq!(decode(&encode(&command)), Ok(command));
         }
     }

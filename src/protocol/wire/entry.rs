@@ -4,7 +4,9 @@
 
 use super::Error;
 use super::command::{ENVELOPE_BYTES, decode};
-use crate::chat::command::{Command, Stamp};
+use crate::chat::command::{Command, LeaderCommand, Stamp};
+use crate::chat::retention::RetentionCommand;
+use crate::consensus::message::{Entry, EntryKind};
 use crate::limits::ENTRY_COMMANDS_MAX;
 use crate::types::{Blob, Lamport, Part};
 
@@ -39,6 +41,20 @@ pub fn timestamps(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
 /// Returns the stamp of an entry's first command.
 pub(crate) fn first_stamp(payload: &[u8]) -> Option<Stamp> {
     parse_commands(payload).ok().map(|commands| commands.stamp)
+}
+
+/// Returns the step of retention that an entry consists of. Almost all other entries are ruled out by their size.
+pub(crate) fn retention_command(entry: &Entry) -> Option<RetentionCommand> {
+    let bytes = entry.payload.get(STAMP_BYTES..).filter(|bytes| bytes.len() == ENVELOPE_BYTES + 1)?;
+    match (entry.kind, decode(bytes)) {
+        (EntryKind::Command, Ok(Command::Leader(LeaderCommand::Retention(command)))) => Some(command),
+        _ => None,
+    }
+}
+
+/// Returns whether an entry belongs at the start of a segment.
+pub(crate) fn starts_segment(entry: &Entry) -> bool {
+    retention_command(entry) == Some(RetentionCommand::Roll)
 }
 
 /// Parses an entry payload into an iterator over its commands.

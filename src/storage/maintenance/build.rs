@@ -79,7 +79,7 @@ impl Build {
             let entries = if live_entries.first().is_some_and(|entry| entry.index == next) {
                 live_entries
             } else {
-                worker.entries(next, stop)?
+                worker.entries(next, stop, limits::READ_BYTES_MAX)?
             };
             entries.iter().try_for_each(|entry| replay.apply(entry)).map_err(BuildError::Unavailable)?;
         }
@@ -116,9 +116,8 @@ impl Build {
 
 impl<D: Disk> MaintenanceWorker<D> {
     /// Reads a batch of the entries `from..=to` from disk.
-    fn entries(&mut self, from: LogIndex, to: LogIndex) -> Result<Vec<Entry>, BuildError> {
-        let request =
-            ReadRequest::Entries { token: 0, group: GroupId::ROOT, from, to, bytes_max: limits::READ_BYTES_MAX };
+    pub(super) fn entries(&mut self, from: LogIndex, to: LogIndex, bytes_max: usize) -> Result<Vec<Entry>, BuildError> {
+        let request = ReadRequest::Entries { token: 0, group: GroupId::ROOT, from, to, bytes_max };
         match self.reader.read(&request)? {
             ReadResponse::Entries { entries, .. } if !entries.is_empty() => Ok(entries),
             ReadResponse::Damaged { group, holes, what, .. } => {
@@ -251,7 +250,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         };
         let id = self.checkpoints.finish(writer, &summary, &replay.pending)?;
         self.search_indexing.on_checkpoint(&replay.state);
-        self.thin_checkpoints()?;
+        self.thin_checkpoints(replay.state.retention())?;
         self.report(MaintenanceReport::Made { id });
         Ok(())
     }

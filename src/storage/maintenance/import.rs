@@ -63,6 +63,8 @@ impl<D: Disk> Import<D> {
         let checkpoints = Checkpoints::open(disk.clone(), directory)?;
         let worker = MaintenanceWorker::new(disk, directory, opened.log.index(), opened.reader, checkpoints);
         let mut import = Import { log: opened.log, worker, replay: Replay::new(), term: Term(0), checkpointed: Lsn(0) };
+        // A backup can span thousands of expired boundaries.
+        import.log.rolls_at_boundaries = false;
         if let Some((head, state)) = base {
             import.replay = Replay::at(&head, state, head.at.index, Vec::new());
             import.checkpoint(true)?;

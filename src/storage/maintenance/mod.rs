@@ -7,7 +7,7 @@
 //!
 //! Suggested reading order: `worker` (scheduling), `progress` (state kept between steps), `replay` (applying the log on
 //! top of a checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
-//! `retention`, `scrub`, `transfer`, `search_index` and [`thread`]. [`open`] opens a data directory, `import` fills a new
+//! `retention`, `survey`, `scrub`, `transfer`, `search_index` and [`thread`]. [`open`] opens a data directory, `import` fills a new
 //! one, and [`offline`] supports the offline tools.
 //!
 //! Depends on `log`, `protocol::wire`, `chat` and the utility modules. From `consensus` it uses only the message types,
@@ -24,6 +24,8 @@ mod retention;
 mod scrub;
 mod search_index;
 mod segment_rescan;
+mod survey;
+pub(crate) mod survey_job;
 #[cfg(test)]
 mod tests;
 pub mod thread;
@@ -34,6 +36,7 @@ use crate::chat::State;
 use crate::consensus::message::{CheckpointId, Entry, Hole};
 use crate::storage::log::disk::Space;
 use crate::types::{Blob, GroupId, LogIndex};
+use survey_job::{SurveyQuery, SurveyResult};
 
 /// A job for the maintenance worker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -64,6 +67,8 @@ pub enum MaintenanceJob {
         id: Option<CheckpointId>,
         offset: u64,
     },
+    /// Searches the log on behalf of retention.
+    Survey(SurveyQuery),
 }
 
 /// A report from the maintenance worker.
@@ -113,6 +118,8 @@ pub enum MaintenanceReport {
     Space(Space),
     /// A log message for the operator.
     Said { level: crate::types::LogLevel, text: String },
+    /// The response to [`MaintenanceJob::Survey`].
+    Surveyed(SurveyResult),
 }
 
 /// The retained checkpoints and entries.

@@ -6,6 +6,7 @@ use std::io;
 
 use super::worker::MaintenanceWorker;
 use super::{RetainedCheckpoint, RetentionStatus};
+use crate::chat::retention::RetentionState;
 use crate::limits;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::EntryIndex;
@@ -101,14 +102,14 @@ impl<D: Disk> MaintenanceWorker<D> {
     }
 
     /// Removes surplus checkpoints while keeping the rest evenly spaced. Even spacing lets the log be trimmed in small
-    /// steps, and provides a nearby fallback if a checkpoint is corrupt.
+    /// steps, and provides a nearby fallback if a checkpoint is corrupt. Those at boundaries stay until they are trimmed.
     ///
     /// # Errors
     /// Returns any disk error.
-    pub(super) fn thin_checkpoints(&mut self) -> io::Result<()> {
+    pub(super) fn thin_checkpoints(&mut self, retention: &RetentionState) -> io::Result<()> {
         let log_bytes = self.shared.read().segments().iter().map(|segment| segment.size).sum();
         loop {
-            let list = self.checkpoints.list().iter();
+            let list = self.checkpoints.list().iter().filter(|info| !retention.is_boundary(info.id.at.index));
             let sizes: Vec<(LogIndex, u64)> = list.map(|info| (info.id.at.index, info.id.bytes)).collect();
             let Some(index) = surplus(&sizes, log_bytes) else {
                 return Ok(());

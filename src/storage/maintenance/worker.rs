@@ -194,6 +194,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             MaintenanceJob::Store { id, offset, bytes } => self.store(id, offset, &bytes)?,
             MaintenanceJob::Begun { index, taken } => self.finish_install(index, taken)?,
             MaintenanceJob::Read { token, id, offset } => self.read_chunk(token, id, offset)?,
+            MaintenanceJob::Survey(query) => self.survey(query)?,
         }
         Ok(())
     }

@@ -277,6 +277,7 @@ fn assemble<D: Disk>(
         accepted: None,
         written: None,
         interrupted: None,
+        rolls_at_boundaries: true,
         failed: None,
     };
     log.request_next();

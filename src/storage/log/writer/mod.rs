@@ -22,6 +22,7 @@ use super::writer::prewriter::Prewriter;
 use super::{Append, Record};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::limits::{BLOCK_BYTES, LOG_BATCH_BYTES_MAX, SEGMENT_BYTES_PER_EVENT};
+use crate::protocol::wire::entry::starts_segment;
 use crate::types::{AppendId, DirectoryId, GroupId, LogIndex, Lsn, Term};
 
 /// The write handle to a server's log.
@@ -33,6 +34,8 @@ use crate::types::{AppendId, DirectoryId, GroupId, LogIndex, Lsn, Term};
 pub struct Log<D: Disk> {
     pub(super) directory: DirectoryId,
     pub(super) segment_size: u64,
+    /// Whether a retention boundary starts a new segment.
+    pub(crate) rolls_at_boundaries: bool,
     pub(super) shared: SharedIndex,
     pub(super) prewriter: Prewriter<D>,
     pub(super) monitor: FileMonitor<D>,
@@ -300,6 +303,9 @@ impl<D: Disk> Log<D> {
             entry.index > LogIndex(0) && entry.index <= last.next(),
             "an entry must follow the group's last entry or overwrite an existing one"
         );
+        if self.rolls_at_boundaries && starts_segment(entry) && self.prewriter.has_spare_space(self.segment_size)? {
+            self.next_segment(None)?;
+        }
         let fields = HeaderFields::entry(RecordKind::Entry, group, entry, chain);
         let lsn = self.put(&fields, &entry.payload)?;
         let tail = self.tails.entry(group).or_default();

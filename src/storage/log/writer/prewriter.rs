@@ -7,7 +7,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 use super::monitor::name_change;
-use crate::limits::{DISK_RESERVED_BYTES, PREWRITE_STEP_BYTES, PREWRITE_SYNC_BYTES};
+use crate::limits::{
+    BOUNDARY_FREE_SEGMENTS_MIN, DISK_MARGIN_BYTES, DISK_RESERVED_BYTES, PREWRITE_STEP_BYTES, PREWRITE_SYNC_BYTES,
+};
 use crate::storage::log::disk::{Disk, DiskFile, is_full, sync_error};
 use crate::storage::log::segment::{DIR_NAME, Segment, temporary_name};
 
@@ -68,6 +70,11 @@ impl<D: Disk> Prewriter<D> {
     /// Reports how many bytes of the active segment are used.
     pub(in crate::storage::log) fn set_used(&self, bytes: u64) {
         self.shared.used.store(bytes, Ordering::Relaxed);
+    }
+
+    /// Returns whether the disk can afford to leave the rest of the active segment unused.
+    pub(super) fn has_spare_space(&self, segment_size: u64) -> io::Result<bool> {
+        Ok(self.shared.disk.space()?.free >= BOUNDARY_FREE_SEGMENTS_MIN * segment_size + DISK_MARGIN_BYTES)
     }
 
     /// Finishes the requested segment synchronously.

@@ -4,6 +4,7 @@ use super::OfflineDirectory;
 use super::fields::{FieldValue, Fields};
 use super::{file_commands, home_commands};
 use crate::chat::command::{Command, LeaderCommand, ServerCommand, Stamp};
+use crate::chat::retention::RetentionCommand;
 use crate::consensus::members::decode_membership;
 use crate::consensus::message::{EntryKind, LogPosition};
 use crate::model::{Amendment, Notice, Operation, OperationHeader, RoomChange, RoomRole, SequencedOperation};
@@ -344,6 +345,10 @@ fn command(command: &Command) -> Fields {
             }
             LeaderCommand::Expire { session } => of("expire").number("session", session.0),
             LeaderCommand::ForgetKeys => of("forget-keys"),
+            LeaderCommand::Retention(RetentionCommand::Roll) => of("retention-roll"),
+            LeaderCommand::Retention(RetentionCommand::Checkpoint) => of("retention-checkpoint"),
+            LeaderCommand::Retention(RetentionCommand::Tick) => of("retention-tick"),
+            LeaderCommand::Retention(RetentionCommand::Confirm) => of("retention-confirm"),
             LeaderCommand::Settings(settings) => of("settings")
                 .number("session_expiry_ms", settings.session_expiry_ms)
                 .number("name_release_ms", settings.name_release_ms),

@@ -1,0 +1,34 @@
+//! Decides which steps of retention the leader proposes, and when.
+
+use super::policy::AgePolicy;
+use crate::chat::State;
+use crate::chat::retention::RetentionCommand;
+use crate::config::{Config, Retention, Setting};
+use crate::node::view::View;
+
+/// Returns the commands that are due at this log age. They must become consecutive entries.
+pub(in crate::node) fn due_steps(view: &View, age_ms: u64) -> &'static [RetentionCommand] {
+    let state = &view.state;
+    match AgePolicy::enforced(&view.config, state) {
+        Some(policy) if policy.next_boundary(state) <= age_ms => {
+            &[RetentionCommand::Roll, RetentionCommand::Checkpoint]
+        }
+        Some(policy) if policy.next_tick(state) <= age_ms => &[RetentionCommand::Tick],
+        None if state.retention().is_unconfirmed && has_no_age(view) => &[RetentionCommand::Confirm],
+        _ => &[],
+    }
+}
+
+/// Returns the log age at which the next step is due.
+pub(in crate::node) fn next_step(config: &Config, state: &State) -> Option<u64> {
+    AgePolicy::enforced(config, state).map(|policy| policy.next_boundary(state).min(policy.next_tick(state)))
+}
+
+/// Returns whether it is certain that no server would apply an age as the leader.
+fn has_no_age(view: &View) -> bool {
+    let own = Setting::Retention(view.config.log.retention);
+    let is_no_age = |setting| !matches!(setting, Setting::Retention(Retention::Age(_)));
+    let peers = view.config.servers.iter().filter(|server| server.id != view.me);
+    let mut files = peers.map(|server| view.peers.settings.get(&server.id)?.file.get(own));
+    is_no_age(own) && (view.state.recorded().get(own).is_some() || files.all(|file| file.is_some_and(is_no_age)))
+}
