@@ -25,3 +25,6 @@ pub(crate) const PROXY_QUEUE_PER_OWNER_MAX: usize = SESSION_RESULTS_MAX;
 /// Maximum total size of those queued messages, in bytes. This is a quarter of what a server accepts from all clients
 /// before it stops reading.
 pub(crate) const PROXY_QUEUE_BYTES_PER_OWNER_MAX: usize = super::UNAPPLIED_BYTES_MAX / 4;
+/// How long a server may be unable to serve before it ends its live HTTP subscriptions, whose formats cannot report an
+/// outage. An election is much shorter, so it does not make every subscriber reconnect.
+pub(crate) const LIVE_STREAM_OUTAGE_MAX: Span = Span::from_ms(10_000);

@@ -156,6 +156,15 @@ impl Node {
         self.view.config.files.size_max > 0 && (has_level || !self.view.is_serving())
     }
 
+    /// Returns why live HTTP subscriptions must end and be rejected, if this server has been unable to serve for too long.
+    pub(crate) fn live_stream_outage(&self) -> Option<&'static str> {
+        let is_long = self.view.now.tick.since(self.view.unavailable_since?) >= limits::LIVE_STREAM_OUTAGE_MAX;
+        is_long.then_some(
+            "this server gets no new messages, because it has no quorum or cannot write to its disk: use another \
+             server, retry later, or read its history with poll=1",
+        )
+    }
+
     /// Returns the names of the users connected to the given server, as far as this server knows.
     #[must_use]
     pub fn present(&self, at: ServerId) -> Vec<Arc<str>> {

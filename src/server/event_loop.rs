@@ -114,6 +114,8 @@ pub struct Server {
     stage: ShutdownStage,
     /// Whether storage results may be left over for the next iteration.
     has_storage_results: bool,
+    /// Whether the current outage has ended the live HTTP subscriptions.
+    has_ended_streams: bool,
     /// The reason why the data directory must be quarantined. `None` unless the node has reported one.
     quarantine_reason: Option<String>,
 }
@@ -190,6 +192,7 @@ impl Server {
             loop_stats: LoopStats::new(),
             stage: ShutdownStage::Running,
             has_storage_results: false,
+            has_ended_streams: false,
             quarantine_reason: None,
         }
     }
@@ -350,6 +353,16 @@ impl Server {
         }
     }
 
+    /// Ends the live HTTP subscriptions once per outage. New ones are rejected when they are dispatched.
+    fn watch_outage(&mut self) {
+        let outage = self.node.live_stream_outage();
+        if !std::mem::replace(&mut self.has_ended_streams, outage.is_some())
+            && let Some(reason) = outage
+        {
+            self.clients.end_live_streams(reason, context!(self));
+        }
+    }
+
     fn reconfigure_http(&mut self) {
         self.http.apply(self.node.auth(), &mut self.clients, context!(self));
     }
@@ -437,6 +450,7 @@ impl Server {
                 self.apply_effect(effect)?;
             }
             self.sync_http_auth();
+            self.watch_outage();
             self.clients.wake_subscribers(&self.node);
             self.disk.submit_queued();
             self.files.submit_waiting();

@@ -6,11 +6,15 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
 
 use super::is_installed;
 use crate::support::cluster::{Cluster, Options, tcp_port};
+use crate::support::relay::relay;
 use crate::support::run::{RunOutput, Running, run, spawn};
 use crate::support::{TIMEOUT, package_dir, wait_until};
 
@@ -234,17 +238,22 @@ impl Example {
     }
 }
 
-fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
-    proxy_command(name)?;
+fn cluster_for_the_examples() -> Cluster {
     let settings = "[tls]\ncertificate_file = \"tls/server.crt\"\nkey_file = \"tls/server.key\"\n\
                     [http]\ntoken_file = \"http.tokens\"\nremote_page = true\nnames = [\"chat.example.org\"]\n\
                     public_url = \"https://www.example.org/chat/\"";
-    let mut cluster = Cluster::configured(Options { cluster: settings, ..Options::default() });
+    let cluster = Cluster::configured(Options { cluster: settings, ..Options::default() });
     fs::write(cluster.path("http.tokens"), TOKEN).unwrap();
     fs::set_permissions(cluster.path("http.tokens"), fs::Permissions::from_mode(0o600)).unwrap();
     for out in ["tls", "other"] {
         run(cluster.bare_command("syncnetctl", &["cert", "--config", "cluster.toml", "--out", out]), "").code(0);
     }
+    cluster
+}
+
+fn the_example_serves_the_cluster(name: &str) -> Option<(Cluster, Example)> {
+    proxy_command(name)?;
+    let mut cluster = cluster_for_the_examples();
     cluster.launch_all();
     cluster.await_leader("server3");
     let base = "https://www.example.org/chat";
@@ -306,6 +315,52 @@ fn the_haproxy_example_serves_the_cluster_even_without_a_quorum() {
     cluster.kill("server2");
     wait_until("the quorum is lost", || haproxy.status("https://chat.example.org/readyz") == "503");
     // Longer than the health checks need to take the last server out of the main backend.
-    std::thread::sleep(std::time::Duration::from_secs(3));
+    std::thread::sleep(Duration::from_secs(3));
     assert_eq!(haproxy.status("https://chat.example.org/app/main.js"), "200");
+}
+
+#[test]
+fn a_subscriber_behind_the_nginx_example_gets_a_message_within_30_seconds_of_a_partition() {
+    if proxy_command("nginx").is_none() {
+        return;
+    }
+    let (mut cluster, is_cut) = (cluster_for_the_examples(), Arc::new(AtomicBool::new(false)));
+    // Only server1, which dials the others, uses the relays.
+    let mut configuration = fs::read_to_string(cluster.path("cluster.toml")).unwrap();
+    for id in ["server2", "server3"] {
+        cluster.launch(id);
+        wait_until("the server has read its configuration", || cluster.log(id).contains("listening on"));
+        let port = cluster.server_mut(id).peer_port;
+        let [direct, relayed] = [port, relay(port, Arc::clone(&is_cut))].map(|port| format!("peer_port = {port}\n"));
+        configuration = configuration.replace(&direct, &relayed);
+    }
+    fs::write(cluster.path("cluster.toml"), configuration).unwrap();
+    cluster.launch("server1");
+    cluster.await_leader("server3");
+    let proxy = Example::start("nginx", &cluster, "tls/ca.crt");
+    let subscribe = |base: &str, since: &str| {
+        spawn(proxy.command(&["-fN", &format!("{base}/ops/json?since={since}&token={TOKEN}")]))
+    };
+    let post =
+        |text| curl(&["-f", "-d", text, &format!("http://{}/ops?token={TOKEN}", cluster.http("server3"))]).code(0);
+    let bases = ["https://www.example.org/chat", "https://chat.example.org"];
+    let last = post("before").texts("id").remove(0);
+    // nginx starts with the first server.
+    let stream = subscribe(bases[0], "all");
+    wait_until("the stream has the history", || stream.output().contains("before"));
+
+    let cut_at = Instant::now();
+    is_cut.store(true, Ordering::Relaxed);
+    post("during");
+    assert!(!stream.wait().stdout.contains("during"));
+    // Each server gets its turn, and no attempt may fail.
+    for base in bases.into_iter().flat_map(|base| [base; 3]) {
+        let resumed = subscribe(base, &last);
+        wait_until("the subscriber has a response", || {
+            resumed.output().contains("during") || !resumed.errors().is_empty()
+        });
+        assert_eq!(resumed.errors(), "");
+        assert!(!resumed.output().contains("before"));
+    }
+    assert!(cut_at.elapsed() < Duration::from_secs(30), "{:?}", cut_at.elapsed());
 }

@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::Command;
+use std::time::Instant;
 
 use serde_json::{Value, json};
 use syncnet::model::KeySecret;
@@ -170,4 +171,42 @@ fn the_ntfy_command_follows_an_inbox_and_resumes_after_a_crash() {
     post(&cluster, "ops", "two+@ann");
     let rest = run(subscribe(&["--poll", "--since", first["id"].as_str().unwrap()]), "").code(0);
     assert_eq!(rest.texts("message"), ["two @ann"]);
+}
+
+#[test]
+fn every_live_subscription_ends_without_a_quorum_but_history_stays_readable() {
+    let mut cluster = Cluster::start(Options::default());
+    cluster.kill("server2");
+    let Account { token, topic } = new_account(&cluster, "ann");
+    post(&cluster, "ops", "before");
+    let paths = ["ops/json", "ops/sse", "ops/raw", "missing/json", &format!("{topic}/json?token={token}")];
+    let subscribe = |cluster: &Cluster, path: &str| {
+        let mut socket = connect(cluster, "server1");
+        write!(socket, "GET /{path} HTTP/1.0\r\n\r\n").unwrap();
+        let mut lines = BufReader::new(socket).lines().map(Result::unwrap);
+        (lines.next().unwrap()[9..12].to_string(), lines)
+    };
+    let streams = paths.map(|path| subscribe(&cluster, path));
+    let mut socket = websocket(&cluster, "server1", "/ops/ws");
+
+    let lost_at = Instant::now();
+    cluster.kill("server3");
+    let check_time = || assert!(lost_at.elapsed().as_secs() < 30, "a stream is still open");
+    for (status, lines) in streams {
+        assert_eq!(status, "200");
+        lines.for_each(|_| check_time());
+        assert!(lost_at.elapsed().as_secs() >= 9, "an election must not end a stream");
+    }
+    while !socket.read().unwrap().is_close() {
+        check_time();
+    }
+    check_time();
+    for path in paths {
+        let (status, mut lines) = subscribe(&cluster, path);
+        assert!(status == "503" && lines.any(|line| line == "Retry-After: 1"), "{path}: {status}");
+    }
+    assert_eq!(cluster.get("server1", "/ops/raw?poll=1"), "before\n");
+
+    cluster.launch("server3");
+    wait_until("subscriptions work again", || subscribe(&cluster, "ops/json").0 == "200");
 }

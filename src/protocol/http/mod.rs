@@ -338,6 +338,11 @@ impl HttpProtocol {
         }
     }
 
+    /// Returns true if the current request is a subscription that waits for new messages.
+    pub(crate) fn is_live_subscription(&mut self) -> bool {
+        self.subscriber().is_some_and(|subscriber| !subscriber.is_poll())
+    }
+
     pub(crate) fn look_up_missing_rooms(&mut self) {
         let lookups = self.subscriber().map(HttpSubscriber::next_lookups).unwrap_or_default();
         self.outgoing.extend(lookups.into_iter().map(ClientMessage::Ask));

@@ -9,6 +9,7 @@ use super::outcome::Dispatch;
 use super::proxied::RequestGate;
 use super::rate_limit::{ClientRateLimiter, too_fast, weight, weight_of_text};
 use crate::limits;
+use crate::model::Response;
 use crate::node::Input;
 use crate::protocol::{self, ClientMessage, ClientProtocol};
 use crate::server::clients::connection::Connection;
@@ -23,6 +24,13 @@ pub(super) fn dispatch_next(
     quota: &ClientQuota,
     rate_limiter: &mut ClientRateLimiter,
 ) -> Dispatch {
+    // A new subscription gets here before its response starts, because it has requests for the node.
+    if let Some(text) = gate.node.live_stream_outage()
+        && conn.http().is_some_and(|http| http.is_live_subscription())
+    {
+        conn.queue_response(&Response::Fatal { text: text.to_string() });
+        return Dispatch::Consumed { cost: 1 };
+    }
     if conn.input.is_empty() && !conn.conversation.has_pending() {
         return if conn.ended && conn.conversation.expects_output(conn.is_flushed()) {
             Dispatch::Backpressure

@@ -525,6 +525,16 @@ impl Clients {
         }
     }
 
+    /// Ends all live HTTP subscriptions, so that their clients resume at another server.
+    pub(super) fn end_live_streams(&mut self, reason: &str, context: &mut LoopContext<'_>) {
+        let mut live: Vec<_> = self.table.keys().copied().collect();
+        live.retain(|id| self.table.get_mut(id).and_then(Connection::http).is_some_and(|it| it.is_live_subscription()));
+        if !live.is_empty() {
+            log::warn!("ending {} live HTTP subscription(s), because this server gets no new messages", live.len());
+        }
+        live.into_iter().for_each(|id| self.close_with_error(id, reason.to_string(), context));
+    }
+
     /// Applies new settings to all HTTP connections, and closes any stream that is no longer authorized.
     pub(super) fn reconfigure_http(
         &mut self,

@@ -1,40 +1,15 @@
 //! Breaks the link between the two followers.
 
 use std::fs;
-use std::io::{Read, Write};
-use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
 
 use super::{await_check, await_log, check, configure, metric};
 use crate::support::cluster::{Cluster, Options, SECRET};
+use crate::support::relay::relay;
 
 const WARNING: &str = "SYNCNET WARNING - no link between server1 and server2 |";
 const METRIC: &str = "syncnet_link_missing{servers=\"server1,server2\"}";
-
-/// Relays connections to a local port, and returns its own port. While `drops_replies` is set, nothing flows back.
-fn relay(port: u16, drops_replies: Arc<AtomicBool>) -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let own_port = listener.local_addr().unwrap().port();
-    let copy = |mut from: TcpStream, mut to: TcpStream, drops: Arc<AtomicBool>| {
-        thread::spawn(move || {
-            let mut bytes = [0; 4096];
-            while let Ok(n @ 1..) = from.read(&mut bytes)
-                && (drops.load(Ordering::Relaxed) || to.write_all(&bytes[..n]).is_ok())
-            {}
-            let _ = to.shutdown(Shutdown::Both);
-        })
-    };
-    thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            let Ok(server) = TcpStream::connect(("127.0.0.1", port)) else { continue };
-            copy(client.try_clone().unwrap(), server.try_clone().unwrap(), Arc::default());
-            copy(server, client, Arc::clone(&drops_replies));
-        }
-    });
-    own_port
-}
 
 #[test]
 fn a_one_way_link_between_followers_is_a_warning_until_it_works_again() {
