@@ -16,3 +16,6 @@ pub(crate) const PROXY_UPLOAD_RETRY_DELAY: Span = Span::from_ms(250);
 
 // A body that was buffered before it turned out to be a file is written at once.
 const _: () = assert!(HTTP_BODY_BYTES_MAX as u64 <= FILE_WINDOW_BYTES);
+/// How long the leader may lack a link to a server before it frees the reservations of that server's HTTP uploads. A link
+/// that was only reset is back sooner, and a client that retries for a few seconds still succeeds.
+pub(crate) const UPLOAD_RECEIVER_GRACE: Span = Span::from_ms(3_000);

@@ -3,7 +3,7 @@
 use super::Node;
 use super::connections::SequenceCheck;
 use super::context::context;
-use super::files::explain_file_limit;
+use super::files::{bind_uploads, explain_file_limit};
 use super::homes::explain_abort;
 use super::mentions::resolve_mentions;
 use super::view::View;
@@ -64,6 +64,9 @@ impl Node {
                     true => command::encode_into(&command, out),
                     false => out.extend_from_slice(bytes),
                 });
+                if let Command::Act(SequencedOperation { act: Operation::ReserveFile { .. }, .. }) = command {
+                    bind_uploads(context!(self), conn);
+                }
             }
         }
     }

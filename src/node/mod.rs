@@ -107,7 +107,6 @@ use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
 use crate::storage::log::{EventRef, ReadRequest, ReadResponse};
 use crate::types::{ConnId, FeatureLevel, GroupId, LogIndex, Now, ServerId, Tick};
 use context::context;
-use files::propose_file_decision;
 use output::{Output, PendingRead};
 use view::{APPLY_STALL_TIMEOUT, View};
 
@@ -410,7 +409,7 @@ impl Node {
             self.output.route_commands(&self.view);
             let mut quiet = !self.output.proposer.propose_pending(&mut self.view);
             quiet &= !self.members.advance(context!(self), &mut self.files);
-            quiet &= !propose_file_decision(context!(self));
+            quiet &= !self.files.propose_decision(context!(self));
             quiet &= !self.homes.propose_setup(context!(self));
             while let Some(output) = self.view.cluster.poll() {
                 quiet = false;

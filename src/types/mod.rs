@@ -154,6 +154,8 @@ impl FeatureLevel {
     pub(crate) const BACKUPS: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, messages can have files.
     pub(crate) const FILES: FeatureLevel = FeatureLevel(7);
+    /// Starting at this level, an HTTP upload ends with the server process that receives it.
+    pub(crate) const BOUND_UPLOADS: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, rooms have homes.
     pub(crate) const HOMES: FeatureLevel = FeatureLevel(7);
     /// Starting at this level, retention by age does not depend on the traffic.

@@ -7,6 +7,7 @@ use syncnet::chat::command::{
     AccountCommand, Actor, Change, Command, KeyId, LeaderCommand, NewKey, OpenCommand, PasswordHash, SecretHash,
     ServerCommand, Settings, Stamp,
 };
+use syncnet::chat::{LeaderFileCommand, ServerFileCommand};
 use syncnet::consensus::members::{decode_membership, encode_members, encode_membership, restored_membership};
 use syncnet::consensus::message::{
     AppendResult, CheckpointId, ClusterMember, ClusterMembers, ClusterMessage, Datagram, Entry, EntryKind,
@@ -347,6 +348,13 @@ fn commands() -> Vec<Command<'static>> {
         Command::Leader(LeaderCommand::Settings(Settings::default())),
         Command::Leader(LeaderCommand::Trim { index: LogIndex(9) }),
         Command::Leader(LeaderCommand::Retention(syncnet::internals::RetentionCommand::Roll)),
+        Command::Server(ServerCommand::Files(ServerFileCommand::Bind {
+            session: SessionId(7),
+            receiver: (id(1), DirectoryId(5), Boot(6)),
+        })),
+        Command::Leader(LeaderCommand::Files(LeaderFileCommand::Abandon {
+            receiver: (id(1), DirectoryId(5), Boot(6)),
+        })),
     ]
 }
 

@@ -13,7 +13,10 @@ use super::shares::Owner;
 use super::versions::Slot;
 use crate::limits;
 use crate::model::{Attachment, FileContent, FileHash, FileLimits};
-use crate::types::{DirectoryId, FileId, LogIndex, Origin, RoomId, Seq, SessionId};
+use crate::types::{Boot, DirectoryId, FileId, LogIndex, Origin, RoomId, Seq, ServerId, SessionId};
+
+/// The server process that receives an upload which cannot be resumed elsewhere.
+pub(crate) type Receiver = (ServerId, DirectoryId, Boot);
 
 /// What a server reports about its copies of files. Each report is idempotent, and names at most
 /// `limits::FILES_PER_COMMAND_MAX` files. The order of variants and fields is part of the log format.
@@ -27,6 +30,8 @@ pub enum ServerFileCommand {
     Lost { directory: DirectoryId, files: Vec<FileId> },
     /// These uploads are still in progress.
     Touch { files: Vec<FileId> },
+    /// The current uploads of this proxy session end with this process. Requires feature level 8.
+    Bind { session: SessionId, receiver: Receiver },
 }
 
 /// What the leader decides about files. The order of variants and fields is part of the log format.
@@ -49,6 +54,10 @@ pub enum LeaderFileCommand {
     /// Removes a data directory that has left the cluster from the holders of a batch of files.
     ForgetHolder {
         directory: DirectoryId,
+    },
+    /// Removes the uploads that are bound to a process that is gone. Requires feature level 8.
+    Abandon {
+        receiver: Receiver,
     },
 }
 

@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 use super::super::shares::Owner;
 use super::super::versions::Slot;
-use super::{FileRecord, FileStage, Post, Reservation};
+use super::{FileRecord, FileStage, Post, Receiver, Reservation};
 use crate::model::{FileContent, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
 use crate::util::rng::mix;
@@ -21,6 +21,8 @@ pub(crate) struct FileUsage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Files {
     pub(in crate::chat) limits: FileLimits,
+    /// The uploads that end with a server process. Each is in `uploads`.
+    receivers: BTreeMap<FileId, Receiver>,
     records: BTreeMap<FileId, FileRecord>,
     /// The files that are not posted yet. At most `limits::FILE_UPLOADS_MAX`.
     uploads: BTreeSet<FileId>,
@@ -75,6 +77,15 @@ impl Files {
         self.uploads().filter_map(|id| self.get(id).and_then(|record| Some((id, record, record.reservation()?))))
     }
 
+    pub fn receivers(&self) -> &BTreeMap<FileId, Receiver> {
+        &self.receivers
+    }
+
+    /// Binds an upload to a server process. Returns false if it is not an upload, or was already bound.
+    pub(in crate::chat) fn bind(&mut self, id: FileId, receiver: Receiver) -> bool {
+        self.uploads.contains(&id) && self.receivers.insert(id, receiver).is_none()
+    }
+
     /// Returns each distinct, sorted list of holders with the number of posted files that have it.
     pub fn holder_sets(&self) -> impl Iterator<Item = (&[DirectoryId], usize)> {
         self.holder_sets.iter().map(|(holders, count)| (&holders[..], *count))
@@ -123,6 +134,7 @@ impl Files {
         match &record.stage {
             FileStage::Uploading(_) => _ = self.uploads.insert(id),
             FileStage::Posted(post) => {
+                self.receivers.remove(&id);
                 self.by_message.insert((record.room, post.seq), id);
                 self.by_slot.extend(post.slots.map(|slot| (record.room, slot, id)));
                 self.by_age.insert((post.index, id));
@@ -137,6 +149,7 @@ impl Files {
     }
 
     pub(in crate::chat) fn remove(&mut self, id: FileId) {
+        self.receivers.remove(&id);
         if let Some(FileRecord { room, .. }) = self.take(id)
             && self.in_room(room).next().is_none()
         {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::super::accounts::FormerKey;
 use super::super::alerts::{Alert, AlertId};
 use super::super::command::KeyId;
-use super::super::files::{FileRecord, FileStage};
+use super::super::files::{FileRecord, FileStage, Receiver};
 use super::super::grants::{Grant, waiting_name};
 use super::super::homes::{Lease, Outcomes, Transaction};
 use super::super::inbox::{Audience, Reference};
@@ -68,6 +68,7 @@ enum Record {
     TimeReset(TimeReset),
     AbortTime(u64),
     Retention(RetentionState),
+    UploadReceiver(FileId, Receiver),
 }
 
 impl Records {
@@ -106,6 +107,7 @@ impl Records {
             .chain((state.member_audit.audited > LogIndex(0)).then(|| Record::MemberAudit(state.member_audit.clone())))
             .chain(Some(state.files.limits()).filter(|it| *it != FileLimits::default()).map(Record::FileLimits))
             .chain(state.files.after(FileId(0)).map(|(id, record)| Record::File(id, record.clone().into())))
+            .chain(state.files.receivers().iter().map(|(id, receiver)| Record::UploadReceiver(*id, *receiver)))
             .chain(homes.is_on().then_some(Record::Ordering(homes.ordering())))
             .chain(state.time_resets.all().map(Record::TimeReset))
             .chain(homes.transactions.last_abort_ms.map(Record::AbortTime))
@@ -211,6 +213,7 @@ impl Record {
                 (std::mem::replace(&mut state.files.limits, limits) == FileLimits::default()).then_some(())
             }
             Record::File(id, record) => restore_file(state, id, *record),
+            Record::UploadReceiver(id, receiver) => state.files.bind(id, receiver).then_some(()),
             Record::Ordering(ordering) => {
                 (ordering != state.homes.ordering() && !state.homes.is_on()).then(|| state.homes.set_ordering(ordering))
             }

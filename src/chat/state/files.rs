@@ -122,6 +122,13 @@ impl State {
             }
             ServerFileCommand::Lost { directory, files } => self.remove_holder(*directory, files),
             ServerFileCommand::Touch { files } => self.update_uploads(files, |_, upload| upload.active_ms = age_ms),
+            ServerFileCommand::Bind { .. } if self.level < FeatureLevel::BOUND_UPLOADS => {}
+            ServerFileCommand::Bind { session, receiver } => {
+                let own = self.files.reservations().filter(|(.., reservation)| reservation.session == *session);
+                for file in own.map(|(file, ..)| file).collect::<Vec<_>>() {
+                    self.files.bind(file, *receiver);
+                }
+            }
         }
     }
 
@@ -140,6 +147,10 @@ impl State {
             }),
             LeaderFileCommand::Remove { files } => self.remove_files(files.clone()),
             LeaderFileCommand::Expire => self.expire_files(),
+            LeaderFileCommand::Abandon { receiver } => {
+                let bound = self.files.receivers().iter().filter(|(_, bound_to)| *bound_to == receiver);
+                self.remove_files(bound.map(|(file, _)| *file).collect());
+            }
             LeaderFileCommand::ForgetHolder { directory } => {
                 let held = self.files.after(FileId(0)).filter(|(_, record)| record.holders.contains(directory));
                 let held: Vec<_> = held.map(|(file, _)| file).take(FILES_PER_COMMAND_MAX).collect();

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::calls::{Call, DeliveryStatus, Event, Input, Options, Output, Query, Ticket, room_name};
-use super::proxy_uploads::{ProxyUploads, ReservedFile, TransferEnd};
+use super::proxy_uploads::{ProxyUploads, RESERVATION_LOST, ReservedFile, TransferEnd};
 use super::{ClientCore, QUERY_ID_BASE};
 use crate::limits;
 use crate::model::proxy::{NewFile, UploadStep};
@@ -487,6 +487,9 @@ impl ProxySession {
         let Some(PendingMessage { requester, message, file, .. }) = self.take_waiting(ticket) else { return };
         if outcome == Outcome::Refused(ErrorCode::NoSuchRoom) {
             self.rooms.remove(&message.room);
+        }
+        if outcome == Outcome::Refused(ErrorCode::NoSuchFile) {
+            return self.respond_busy(requester, RESERVATION_LOST);
         }
         let response = match self.explanations.remove(&seq.0) {
             Some((code, text)) if file.is_some() && outcome == Outcome::Refused(code) => {

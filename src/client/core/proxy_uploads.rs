@@ -12,6 +12,10 @@ use crate::types::{Blob, ConnId, FileId, RoomId, Tick};
 /// The id of an upload's requests is this plus its requester, which is far above the ids of the client core.
 const ID_BASE: u64 = 1 << 62;
 
+/// The cluster frees a reservation if it loses contact with the server, so this error must invite a retry.
+pub(super) const RESERVATION_LOST: &str =
+    "the cluster has ended the upload before it was complete; send the file again";
+
 /// A file that has a reservation, and the message that it belongs to.
 #[derive(Clone, Debug)]
 pub(super) struct ReservedFile {
@@ -192,6 +196,7 @@ impl ProxyUploads {
             Err((ErrorCode::Busy, _)) if now.since(transfer.progress_at) < limits::PROXY_TIMEOUT => {
                 transfer.retry_later(now);
             }
+            Err((ErrorCode::NoSuchFile, _)) => self.fail(requester, ErrorCode::Busy, RESERVATION_LOST, actions),
             Err((code, text)) => self.fail(requester, code, text, actions),
         }
         true

@@ -2,7 +2,7 @@
 
 use crate::consensus::Cluster;
 use crate::model::{Member, Membership};
-use crate::types::{DirectoryId, ServerId};
+use crate::types::{Boot, DirectoryId, ServerId};
 
 impl Cluster {
     /// Returns the active membership, followed by those that are not known to be committed.
@@ -22,6 +22,11 @@ impl Cluster {
         link.is_some_and(|link| {
             self.roster.is_obsolete(link.directory) || link.hello.is_some_and(|it| it.cluster.0 == 0)
         })
+    }
+
+    /// Returns the boot number of this server or a connected one.
+    pub(crate) fn connected_boot(&self, server: ServerId) -> Option<Boot> {
+        if server == self.me { Some(self.sender().boot) } else { Some(self.peer(server)?.link.as_ref()?.boot) }
     }
 
     /// Returns whether no member uses a data directory. An unlisted one may belong to a disconnected member that awaits

@@ -48,15 +48,17 @@ impl FileService {
             Ok(None) | Err(_) => {}
         }
     }
-}
 
-/// Proposes the next decision about files, if one is due. Returns whether it proposed one.
-pub(in crate::node) fn propose_file_decision(cx: &mut Context<'_>) -> bool {
-    if cx.cluster.role() != ReplicaRole::Leader || cx.state.level() < FeatureLevel::FILES {
-        return false;
+    /// Proposes the next decision about files, if one is due. Returns whether it proposed one.
+    pub fn propose_decision(&mut self, cx: &mut Context<'_>) -> bool {
+        self.missing_receivers.update(cx);
+        if cx.cluster.role() != ReplicaRole::Leader || cx.state.level() < FeatureLevel::FILES {
+            return false;
+        }
+        let decision = durable_uploads(cx).or_else(|| changed_limits(cx)).or_else(|| departed_holder(cx));
+        let decision = decision.or_else(|| self.missing_receivers.due(cx));
+        decision.is_some_and(|decision| cx.propose_alone(LeaderCommand::Files(decision)))
     }
-    let decision = durable_uploads(cx).or_else(|| changed_limits(cx)).or_else(|| departed_holder(cx));
-    decision.is_some_and(|decision| cx.propose_alone(LeaderCommand::Files(decision)))
 }
 
 fn changed_limits(view: &View) -> Option<LeaderFileCommand> {

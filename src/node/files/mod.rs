@@ -1,7 +1,7 @@
 //! Moves the bytes of files between clients, this server's disk and other servers. The replicated file table says what
 //! should exist, and everything here works toward it, so any message may be lost and the process may restart at any time.
 //!
-//! - `uploads`, `downloads`: the requests of clients.
+//! - `uploads`, `downloads`: the requests of clients. `receivers`: uploads whose server has failed.
 //! - `transfers`: incomplete copies, which a client or other servers fill.
 //! - `pieces`: reading a piece from this server's disk or from another server.
 //! - `inventory`: comparing the disk with the table. `scrub`: finding corruption.
@@ -15,13 +15,14 @@ mod leader;
 mod messages;
 mod metrics;
 mod pieces;
+mod receivers;
 mod rejection;
 mod scrub;
 mod transfers;
 mod uploads;
 
-pub(super) use leader::propose_file_decision;
 pub(super) use messages::explain_file_limit;
+pub(super) use receivers::bind_uploads;
 
 use super::context::Context;
 use super::fresh_query::FreshQuery;
@@ -41,6 +42,7 @@ pub(super) struct FileService {
     transfers: transfers::Transfers,
     pieces: pieces::Pieces,
     uploads: uploads::Uploads,
+    missing_receivers: receivers::MissingReceivers,
     downloads: downloads::Downloads,
     scrubber: scrub::Scrubber,
     /// Whether the server log says that the next membership change waits for files.
@@ -56,6 +58,7 @@ impl FileService {
             transfers: transfers::Transfers::default(),
             pieces: pieces::Pieces::new(seed),
             uploads: uploads::Uploads::default(),
+            missing_receivers: receivers::MissingReceivers::default(),
             downloads: downloads::Downloads::default(),
             scrubber: scrub::Scrubber::new(now),
             has_logged_wait: false,

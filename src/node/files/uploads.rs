@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::FileService;
+use super::receivers::bind_uploads;
 use super::rejection::{Rejection, rejection_of};
 use crate::chat::ServerFileCommand;
 use crate::chat::authorization::Permission;
@@ -131,6 +132,10 @@ impl FileService {
             upload.touch_at = now.after(Span(timeout.0 / TOUCHES_PER_TIMEOUT));
             cx.output
                 .push_command(&Command::Server(ServerCommand::Files(ServerFileCommand::Touch { files: vec![file] })));
+            // The first command may have been lost, or have overtaken a reservation that waited for a room's home.
+            if !cx.state.files().receivers().contains_key(&file) {
+                bind_uploads(cx, conn);
+            }
         }
         if is_durable {
             return Ok(None);

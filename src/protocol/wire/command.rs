@@ -659,6 +659,7 @@ mod tests {
         let post = Operation::PostFile { room, notice, attachment: content.attachment(file, "n").into(), dedup: None };
         let (retention, upload_timeout) = (Some(Span(4)), Span(5));
         let limits = FileLimits { size_max: 1, user_quota: 2, total_quota: 3, retention, upload_timeout };
+        let receiver = (crate::types::ServerId::new("s").unwrap(), directory, crate::types::Boot(6));
         let report = |command| Command::Server(ServerCommand::Files(command));
         let decide = |command| Command::Leader(LeaderCommand::Files(command));
         for (command, kind, body) in [
@@ -681,6 +682,8 @@ mod tests {
             (decide(LeaderFileCommand::Remove { files: files() }), 52, "02 0102"),
             (decide(LeaderFileCommand::Expire), 52, "03"),
             (decide(LeaderFileCommand::ForgetHolder { directory }), 52, "04 03"),
+            (report(ServerFileCommand::Bind { session: SessionId(7), receiver }), 51, "03 07 0173 03 06"),
+            (decide(LeaderFileCommand::Abandon { receiver }), 52, "05 0173 03 06"),
         ] {
             let body = body.replace("HEAD", "fb2c010705fc70110100").replace("HASH", &"09".repeat(32)).replace(' ', "");
             let golden = format!("{kind:02x}000100{:02x}000000{body}", body.len() / 2);

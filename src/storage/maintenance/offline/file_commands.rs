@@ -35,6 +35,9 @@ pub(super) fn server_command(command: &ServerFileCommand) -> Fields {
             entry("files-lost").hex("directory", &directory.0.to_be_bytes()).with("files", ids(files))
         }
         ServerFileCommand::Touch { files } => entry("touch-files").with("files", ids(files)),
+        ServerFileCommand::Bind { session, receiver: (server, _, boot) } => {
+            entry("bind-uploads").number("session", session.0).text("server", server.as_str()).number("boot", boot.0)
+        }
     }
 }
 
@@ -53,6 +56,9 @@ pub(super) fn leader_command(command: &LeaderFileCommand) -> Fields {
         }
         LeaderFileCommand::Remove { files } => entry("remove-files").with("files", ids(files)),
         LeaderFileCommand::Expire => entry("expire-files"),
+        LeaderFileCommand::Abandon { receiver: (server, _, boot) } => {
+            entry("abandon-uploads").text("server", server.as_str()).number("boot", boot.0)
+        }
         LeaderFileCommand::ForgetHolder { directory } => {
             entry("forget-holder").hex("directory", &directory.0.to_be_bytes())
         }
