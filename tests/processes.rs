@@ -40,6 +40,7 @@ mod remembered;
 mod resize;
 mod restore;
 mod restored_history;
+mod retention;
 mod returning;
 mod second_cluster;
 mod settings;

@@ -16,6 +16,9 @@ mod scripts;
 mod support;
 mod syncnetctl;
 mod terminal;
+#[allow(dead_code)]
+#[path = "../src/util/test_length.rs"]
+mod test_length;
 
 /// Cargo does not discover test files here, so a file that nothing declares would never run.
 #[test]

@@ -47,7 +47,7 @@ fn retention(raw: &Spanned<String>) -> Result<Option<Span>, Invalid> {
         _ if text == "forever" => Ok(None),
         _ => {
             let min = format_duration(limits::FILE_RETENTION_MIN);
-            let problem = format!("must be \"forever\" or an age of at least {min}, such as \"30d\"");
+            let problem = format!("must be \"forever\" or an age of at least {min} with a unit, such as \"30d\"");
             Err((raw.span(), format!("retention = {text:?} {problem}")))
         }
     }

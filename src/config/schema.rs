@@ -333,7 +333,9 @@ impl Validator<'_> {
         match raw.get_ref().as_str() {
             "forever" => Ok(None),
             text => quantity::duration(text).map(Some).or_else(|_| {
-                let text = format!("read_without_quorum = {text:?} must be \"forever\" or a duration such as \"24h\"");
+                let text = format!(
+                    "read_without_quorum = {text:?} must be \"forever\" or a duration with a unit, such as \"24h\""
+                );
                 self.error(Some(raw.span()), text)
             }),
         }
@@ -386,7 +388,7 @@ impl Validator<'_> {
             _ => self.error(
                 at,
                 format!(
-                    "retention = {text:?} must be \"forever\", or an age or a size with a unit, such as \"90d\" or \"20GiB\""
+                    "retention = {text:?} must be \"forever\" or a number with a unit, such as \"90d\" or \"20GiB\""
                 ),
             ),
         }

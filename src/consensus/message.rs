@@ -292,7 +292,7 @@ pub struct GroupHeartbeat {
     pub last: LogPosition,
     pub commit: LogIndex,
     /// The sender's latest state digest and the log index at which it was computed. The index is a multiple of
-    /// `limits::DIGEST_INTERVAL`.
+    /// `limits::DIGEST_INTERVAL`, or that of a step of retention.
     pub digest: (LogIndex, u64),
 }
 

@@ -103,6 +103,7 @@ pub mod net;
 pub mod oracle;
 pub mod plan;
 pub mod quorums;
+pub mod retention;
 pub mod run;
 pub mod sabotage;
 pub mod script;

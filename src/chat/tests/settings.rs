@@ -5,7 +5,7 @@ use super::snapshot::build;
 use super::*;
 use crate::config::Setting;
 use crate::model::{AccountRole, AuthMode};
-use crate::types::Span;
+use crate::types::{FeatureLevel, Span};
 
 const CLOSED: Setting = Setting::Auth(AuthMode::Closed);
 const EXPIRY: Setting = Setting::SessionExpiry(Span::from_ms(90_000));
@@ -41,4 +41,28 @@ fn values_from_a_leaders_file_never_replace_recorded_ones() {
     assert_eq!(log.state.settings().session_expiry_ms, 90_000);
     log.apply(&Command::Leader(LeaderCommand::RecordSettings(vec![Setting::Auth(AuthMode::Open), rate].into())));
     assert_eq!(log.state.recorded().iter().collect::<Vec<_>>(), [CLOSED, EXPIRY, rate]);
+}
+
+#[test]
+fn only_setting_the_retention_at_level_8_confirms_it() {
+    use crate::chat::retention::RetentionCommand;
+    let retention = Setting::Retention(crate::config::Retention::Age(Span::from_ms(60_000)));
+    for is_recorded in [false, true] {
+        let mut log = TestLog::new();
+        log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel(7) }));
+        // The audit entry is a message.
+        let first = if is_recorded { retention } else { EXPIRY };
+        assert_eq!(log.change(Actor::Operator, "", Change::Configure(first)), (Ok(()), 1));
+        log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel(8) }));
+        log.apply(&Command::Leader(LeaderCommand::RecordSettings(vec![retention].into())));
+        assert_eq!(log.change(Actor::Operator, "", Change::Configure(CLOSED)).0, Ok(()));
+        assert!(build(log.state.rows()).unwrap().retention().is_unconfirmed);
+
+        assert_eq!(log.change(Actor::Operator, "", Change::Configure(retention)), (Ok(()), 1));
+        assert!(!log.state.retention().is_unconfirmed);
+        for _ in 0..=limits::BOUNDARIES_MAX {
+            log.apply(&Command::Leader(LeaderCommand::Retention(RetentionCommand::Checkpoint)));
+        }
+        assert_eq!(build(log.state.rows()), Ok(log.state));
+    }
 }

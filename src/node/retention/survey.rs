@@ -96,7 +96,7 @@ impl LogSurvey {
 
     /// Returns a log age that no readable message precedes, or `None` if it is certain that there is none.
     pub fn history_start(&self, state: &State) -> Option<u64> {
-        (self.readable.index <= state.applied()).then_some(self.readable.age_ms)
+        (state.messages() > 0 && self.readable.index <= state.applied()).then_some(self.readable.age_ms)
     }
 
     /// Returns the enforced policy, once it has had time to take effect on this server.

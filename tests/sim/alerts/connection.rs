@@ -77,7 +77,7 @@ impl World {
         }
     }
 
-    pub(super) fn take_responses(&mut self) -> Vec<Received> {
+    pub fn take_responses(&mut self) -> Vec<Received> {
         self.responses.replace(Vec::new()).unwrap_or_default()
     }
 }

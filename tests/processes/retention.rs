@@ -1,0 +1,60 @@
+//! Retention by age on idle servers.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+use std::{fs, thread};
+
+use super::accounts::operator;
+use crate::support::cluster::{Cluster, Options};
+use crate::test_length::is_full;
+
+const IDS: [&str; 3] = ["server1", "server2", "server3"];
+
+/// Returns whether any file below `path` contains the text. Files may disappear meanwhile.
+fn has_text(path: &Path, text: &str) -> bool {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flatten().any(|entry| has_text(&entry.path(), text)),
+        Err(_) => fs::read(path).is_ok_and(|bytes| String::from_utf8_lossy(&bytes).contains(text)),
+    }
+}
+
+#[test]
+fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
+    if !is_full() {
+        return eprintln!("waiting for the shortest retention takes over a minute: set SYNCNET_FULL=1");
+    }
+    let log = "[log]\nsegment_size = \"1MiB\"\nretention = \"1m\"";
+    let mut cluster = Cluster::start(Options { cluster: log, ..Options::default() });
+    let copies = |cluster: &Cluster, text| IDS.map(|id| has_text(&cluster.path(id), text));
+    let posted = Instant::now();
+    cluster.syncnet(&["send", "ops", "confidential"], "").code(0);
+    thread::sleep(Duration::from_secs(45));
+    assert_eq!(copies(&cluster, "confidential"), [true; 3]);
+    cluster.kill_all();
+    cluster.launch_all();
+    cluster.await_leader("server3");
+    cluster.syncnet(&["send", "ops", "recent"], "").code(0);
+    while copies(&cluster, "confidential") != [false; 3] {
+        assert!(posted.elapsed() < Duration::from_secs(60 + 6 + 60), "{:?}", copies(&cluster, "confidential"));
+        thread::sleep(Duration::from_secs(1));
+    }
+    assert!(posted.elapsed() >= Duration::from_secs(60));
+    cluster.kill_all();
+    cluster.launch_all();
+    cluster.await_leader("server3");
+    for id in IDS {
+        assert_eq!(cluster.get(id, "/ops/raw?poll=1"), "recent\n");
+    }
+}
+
+#[test]
+fn the_guard_of_files_retention_counts_idle_time() {
+    let cluster = Cluster::start(Options { single_server: true, secret: true, ..Options::default() });
+    let posted = cluster.http_request("server1", "PUT /ops?filename=a HTTP/1.0\r\nContent-Length: 3\r\n\r\nx");
+    assert!(posted.contains("attachment"), "{posted}");
+    thread::sleep(Duration::from_millis(1_200));
+    let set = |args: &[&str]| operator(&cluster, &[&["config", "set", "files.retention"], args].concat());
+    assert!(set(&["1s"]).stderr.contains("add --force"));
+    set(&["1h"]).code(0);
+    set(&["1s", "--force"]).code(0);
+}
