@@ -2,12 +2,14 @@
 //! module, and no release freezes it.
 
 use crate::cli::commands::chat::paste::PasteFilter;
+use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
+use crate::model::proxy::{NewFile, ProxyMessage, UploadStep};
 use crate::model::{AuthMode, Membership};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
-use crate::types::{LogIndex, Now};
+use crate::types::{Blob, ConnId, LogIndex, Now, Tick};
 
 pub use crate::chat::retention::RetentionCommand;
 
@@ -37,4 +39,15 @@ pub fn filter_terminal_input(input: &[u8], read_bytes: usize) -> Vec<u8> {
 
 pub fn set_disk_full(node: &mut Node, is_full: bool) {
     node.set_disk_full(is_full);
+}
+
+/// Reserves a file of one byte for an HTTP client.
+pub fn start_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId, message: ProxyMessage) {
+    pool.upload(now, requester, UploadStep::Start(message.into(), NewFile { name: "a".into(), size: Some(1) }), None);
+}
+
+/// Sends that byte, and posts the file.
+pub fn finish_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId) {
+    pool.upload(now, requester, UploadStep::Write(Blob::new(b"x")), None);
+    pool.upload(now, requester, UploadStep::Finish, None);
 }

@@ -5,12 +5,14 @@
 //! | `worker`, `link` | a server's file thread, and the second link between servers |
 //! | `users`, `direct`, `source` | transfers through the client core, transfers that it never makes, and their bytes |
 //! | `faults` | damaged copies, crashes inside jobs, tight disks and link failures |
+//! | `http_uploads` | uploads through proxy sessions whose server fails |
 //! | `table` | the reference model of which files exist |
 //! | `copies` | compares the disks with that model, and with the bytes that the clients sent |
 
 mod copies;
 mod direct;
 mod faults;
+mod http_uploads;
 mod link;
 mod source;
 pub mod table;
