@@ -37,6 +37,8 @@ const FIXED_FILES: u64 = 30;
 const FIXED_FILE_ACCESS: u64 = 12;
 /// The number of fixed seeds of the homes mix.
 const FIXED_HOMES: u64 = 40;
+/// The number of fixed seeds of the health mix.
+const FIXED_HEALTH: u64 = 200;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
 
@@ -139,6 +141,11 @@ fn invariants_hold_while_the_membership_changes() {
 #[test]
 fn rooms_keep_the_order_of_their_homes() {
     assert_fixed_seeds_pass(Mix::Homes, FIXED_HOMES, 1);
+}
+
+#[test]
+fn the_health_report_predicts_whether_writes_commit() {
+    assert_fixed_seeds_pass(Mix::Health, FIXED_HEALTH, 1);
 }
 
 #[test]

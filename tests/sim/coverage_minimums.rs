@@ -21,8 +21,12 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Files => FILES,
         Mix::FileAccess => FILE_ACCESS,
         Mix::Homes => HOMES,
+        Mix::Health => HEALTH,
     };
-    let repairs = if SERVERS_REPAIR && !has_files && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes) {
+    let repairs = if SERVERS_REPAIR
+        && !has_files
+        && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes | Mix::Health)
+    {
         REPAIRS
     } else {
         &[]
@@ -472,3 +476,5 @@ const HOMES: &[(&str, u64)] = &[
     ("transactions aborted by a new leader", 140),
     ("transactions aborted for a failed server", 700),
 ];
+
+const HEALTH: &[(&str, u64)] = &[];

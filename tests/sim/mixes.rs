@@ -1,4 +1,4 @@
-//! A mix is a distribution from which a seed draws its plan. There are nine mixes:
+//! A mix is a distribution from which a seed draws its plan. There are ten mixes:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
@@ -10,6 +10,7 @@
 //! - `Files` adds files to the workload of the standard or the membership mix.
 //! - `FileAccess` is a short run of the authorization mix in which the principals also use files.
 //! - `Homes` orders rooms by their homes, switches the ordering, and moves and deletes rooms, in other mixes' plans.
+//! - `Health` compares the health report with real writes under lasting faults.
 
 use std::sync::Arc;
 
@@ -39,10 +40,11 @@ pub enum Mix {
     Files,
     FileAccess,
     Homes,
+    Health,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 9] = [
+    pub const ALL: [Mix; 10] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Early,
@@ -52,6 +54,7 @@ impl Mix {
         Mix::Files,
         Mix::FileAccess,
         Mix::Homes,
+        Mix::Health,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -65,6 +68,7 @@ impl Mix {
             Mix::Files => "files",
             Mix::FileAccess => "file-access",
             Mix::Homes => "homes",
+            Mix::Health => "health",
         }
     }
 
@@ -84,6 +88,7 @@ impl Mix {
             Mix::Files => files(seed),
             Mix::FileAccess => Plan { has_files: true, ..authorization(seed) },
             Mix::Homes => homes(seed),
+            Mix::Health => health(seed),
         }
     }
 }
@@ -222,6 +227,23 @@ fn homes(seed: u64) -> Plan {
     plan.workload.interval.high = plan.workload.interval.high.max(300_000);
     plan.workload.burst = plan.workload.burst.min(8);
     plan.fault_period = plan.fault_period.min(Span::from_ms(20_000));
+    plan
+}
+
+/// Generates a plan for the health mix, with one to five founders. Small segments let a few messages fill a disk.
+fn health(seed: u64) -> Plan {
+    let mut plan = standard(seed);
+    let mut rng = Rng::new(seed ^ 0x4EA1_91A9);
+    let founders = *rng.pick(&[1, 2, 3, 3, 3, 3, 4, 5]).expect("eight");
+    let Config { servers, secrets, chat, .. } = config(founders, &[0, 1, 2, 3, 4]);
+    let mut config = Config { servers, secrets, chat, ..(*plan.config).clone() };
+    config.log.segment_size = 8 * 1024;
+    if rng.chance(20) {
+        config.ordering = RoomOrdering::Home;
+    }
+    plan.config = Arc::new(config);
+    (plan.spares, plan.workload.count) = (5 - founders, 0);
+    (plan.standard, plan.short_expiry) = (false, false);
     plan
 }
 

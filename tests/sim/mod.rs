@@ -12,7 +12,7 @@
 //! - Invariants: `oracle`, `expiry`, `sequences`, `quorums`, `durability`, `timestamps`.
 //! - Coverage: `coverage`, `coverage_minimums`.
 //! - Tools: `sabotage` (bugs that the oracle must detect), `shrink` (minimizes a failure), `script` (text scenarios).
-//! - `authorization` and `alerts` are mixes with their own clients and reference models.
+//! - `authorization`, `alerts` and `health` are mixes with their own clients and reference models.
 //! - `membership` adds operators and joining servers to the usual workload, for the mix of that name.
 //! - `files` adds uploads, downloads and their faults to the usual workload, for the mix of that name.
 //! - `homes` checks the order that homes choose, and adds moves, deletions and switches for the mix of that name.
@@ -93,6 +93,7 @@ pub mod expiry;
 pub mod fault_sequences;
 pub mod faults;
 pub mod files;
+pub mod health;
 pub mod homes;
 pub mod http_clients;
 pub mod leadership_transfer;

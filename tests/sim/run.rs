@@ -83,6 +83,7 @@ impl Case {
         let run = match self.mix {
             Mix::Authorization | Mix::FileAccess => super::authorization::run,
             Mix::Alerts => super::alerts::run,
+            Mix::Health => super::health::run,
             Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files | Mix::Homes => simulate,
         };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));

@@ -137,7 +137,7 @@ pub struct World {
     pub oracle: Oracle,
     /// Present in the authorization mix only.
     pub authorization: Option<Authorization>,
-    /// Present in the alerts mix only.
+    /// Present in the alerts and health mixes only.
     pub responses: Option<Vec<Received>>,
     pub membership: MembershipWorkload,
     pub files: FileWorkload,

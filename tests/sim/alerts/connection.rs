@@ -69,7 +69,7 @@ impl Connection {
 }
 
 impl World {
-    /// Queues a server's response for the alerts mix, if that is running.
+    /// Queues a server's response for the alerts or the health mix, if that is running.
     pub fn queue_response(&mut self, at: usize, conn: ConnId, response: &Response) {
         let applied = (self.servers[at].applied_before_iteration.min(self.applied(at)), self.applied(at));
         if let Some(responses) = &mut self.responses {
