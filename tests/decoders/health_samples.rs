@@ -1,10 +1,24 @@
 //! Valid inputs about health, which `samples` adds to those of each decoder.
 
+use syncnet::chat::command::{AccountCommand, Actor, Change, Command};
+use syncnet::protocol::wire::{auth, command};
+use syncnet::types::AccountId;
+
 pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
     let samples: &[&str] = match decoder {
         // A leader's announcement.
         "message" => &["0b 05 01 02 01 0161 01 04 01 01 0162 01 0909090909090909"],
+        "command" => return account_commands(),
         _ => &[],
     };
     samples.iter().map(|sample| hex::decode(sample.replace(' ', "")).expect("hex digits")).collect()
+}
+
+fn account_commands() -> Vec<Vec<u8>> {
+    let revoke = Change::RevokeKeys { account: AccountId(9), keys: vec![auth::key_id(&[1; 32])] };
+    let encode = |change| {
+        let request = AccountCommand { ticket: 7, by: Actor::Operator, author: "a".into(), name: "b".into(), change };
+        command::encode(&Command::Account(request.into())).to_vec()
+    };
+    vec![encode(Change::ResetTime { to_ms: 9 }), encode(revoke)]
 }

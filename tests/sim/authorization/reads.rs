@@ -144,7 +144,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
         Disclosure::Membership(response) => return members::check(checker, *response, read),
         Disclosure::Directory => ("account lists read", permits(Permission::Administer)),
         // The effects of account requests are checked through the log. A login or a `user add` with a wrong password
-        // must fail even if it would have no effect, so check those two requests here.
+        // must fail even if it would have no effect, and so must an unauthorized time reset, so check those here.
         Disclosure::Success => {
             let is_plausible = account_requests.any(|(sent, request)| match request {
                 AccountRequest::Login { name, password, .. } => {
@@ -156,9 +156,10 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
                         account.is_none_or(|account| account.password == password.0 && account.rank >= *rank)
                     })
                 }
+                AccountRequest::Administer(AdminRequest::ResetTime { .. }) => permits(Permission::Administer),
                 _ => true,
             });
-            ensure!(is_plausible, "a login or user add with a wrong password or rank was acknowledged");
+            ensure!(is_plausible, "a login, user add or time reset with a wrong password or rank was acknowledged");
             ("account requests acknowledged", true)
         }
     };

@@ -255,6 +255,7 @@ impl Workload<'_> {
             12..14 => AdminRequest::Change { name, change: AccountChange::Password(password) },
             14..18 => AdminRequest::Invite { code, uses: 1, expires_ms: self.time_ms + self.rng.between(500, 8_000) },
             18 => AdminRequest::Uninvite { which: invitation_id(&code.0).short() },
+            19 if self.rng.chance(50) => AdminRequest::ResetTime { force: true },
             19 => AdminRequest::Invitations,
             20 => AdminRequest::Accounts { after: String::new() },
             21..26 => return AccountRequest::RemoveKey { name, which: key_id(&[self.key(true); 32]).short() },
