@@ -6,6 +6,8 @@ use std::{fs, thread};
 
 use super::accounts::operator;
 use crate::support::cluster::{Cluster, Options};
+use crate::support::run::run;
+use crate::support::wait_until;
 use crate::test_length::is_full;
 
 const IDS: [&str; 3] = ["server1", "server2", "server3"];
@@ -57,4 +59,16 @@ fn the_guard_of_files_retention_counts_idle_time() {
     assert!(set(&["1s"]).stderr.contains("add --force"));
     set(&["1h"]).code(0);
     set(&["1s", "--force"]).code(0);
+}
+
+#[test]
+fn an_idle_leader_records_the_age_of_its_files_for_its_successor() {
+    let cluster =
+        Cluster::start(Options { single_server: true, cluster: "[files]\nretention = \"1h\"", ..Options::default() });
+    let posted = cluster.http_request("server1", "PUT /ops?filename=a HTTP/1.0\r\nContent-Length: 3\r\n\r\nx");
+    assert!(posted.contains("attachment"), "{posted}");
+    wait_until("the log age is recorded", || {
+        thread::sleep(Duration::from_millis(500));
+        run(cluster.bare_command("syncnetctl", &["log", "dump", "server1"]), "").stdout.contains("retention-tick")
+    });
 }
