@@ -282,3 +282,16 @@ fn golden_bytes() {
     ];
     assert_eq!(written, golden);
 }
+
+#[test]
+fn golden_bytes_of_level_8_records() {
+    let bytes = hex::decode("04 22 01020304 23 05 24 01 01 0607 25 08 0161 09 0a".replace(' ', "")).unwrap();
+    let records: crate::chat::snapshot::Records = crate::protocol::wire::decode::<_, 4096>(&bytes, "records").unwrap();
+    let expected = serde_json::json!([
+        {"TimeReset": {"from": {"lamport": 1, "time_ms": 2, "age_ms": 3}, "to_ms": 4}},
+        {"AbortTime": 5},
+        {"Retention": {"is_unconfirmed": true, "boundaries": [{"index": 6, "age_ms": 7}]}},
+        {"UploadReceiver": [8, ["a", 9, 10]]},
+    ]);
+    assert_eq!(serde_json::to_value(records).unwrap(), expected);
+}
