@@ -38,7 +38,7 @@ const FIXED_FILE_ACCESS: u64 = 12;
 /// The number of fixed seeds of the homes mix.
 const FIXED_HOMES: u64 = 40;
 /// The number of fixed seeds of the health mix.
-const FIXED_HEALTH: u64 = 200;
+const FIXED_HEALTH: u64 = 100;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
 

@@ -477,4 +477,20 @@ const HOMES: &[(&str, u64)] = &[
     ("transactions aborted for a failed server", 700),
 ];
 
-const HEALTH: &[(&str, u64)] = &[];
+const HEALTH: &[(&str, u64)] = &[
+    ("OK reports checked", 1_800),
+    ("busy rounds", 500),
+    ("critical reports checked", 240),
+    ("disks emptied", 100),
+    ("disks filled", 330),
+    ("disks stalled", 120),
+    ("disks swapped", 120),
+    ("idle rounds", 500),
+    ("joins interrupted", 100),
+    ("one-way links", 150),
+    ("servers offline", 160),
+    ("tolerance of OK checked", 220),
+    ("tolerance of warnings checked", 160),
+    ("warnings checked", 450),
+    ("wrong clocks", 120),
+];

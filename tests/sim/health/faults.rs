@@ -1,5 +1,6 @@
 //! Faults that last until the end of a round.
 
+use syncnet::storage::log::disk::Disk;
 use syncnet::types::{DirectoryId, RingPosition, Span};
 use syncnet::util::rng::Rng;
 
@@ -122,7 +123,8 @@ impl LastingFaults {
         for &(kind, at) in self.0.iter().filter(|(_, at)| world.servers[*at].is_running()) {
             let code = match kind {
                 Kind::FullDisk | Kind::StalledDisk if full_disks(world).contains(&at) => "disk_full",
-                Kind::FullDisk => "disk_low",
+                // A quarantine replaces the simulated disk with one that has space.
+                Kind::FullDisk if world.servers[at].disk.space().is_ok_and(|space| space.free < 1 << 20) => "disk_low",
                 Kind::StalledDisk => "disk_stalled",
                 Kind::WrongClock if self.0.len() == 1 => "clock_skew",
                 Kind::OneWayLink if self.0.len() == 1 && report.is_ok() => "link_missing",
