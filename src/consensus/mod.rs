@@ -346,8 +346,18 @@ impl Cluster {
     }
 
     /// Runs all timers that are due. Deliver all queued frames before calling this, so that a peer whose messages are
-    /// still waiting is not suspected.
+    /// still waiting is not suspected. If the servers have never changed, it also makes an admission that is due.
     pub fn timer(&mut self, now: Now) {
+        self.run_timers(now);
+        let fixed = self.membership().filter(|(_, active)| !active.is_dynamic()).map(|(index, _)| index);
+        if let Some((base, admission)) = fixed.zip(self.due_change()) {
+            // The next call tries again.
+            let _ = self.change_members(now, base, &admission, "");
+        }
+    }
+
+    /// Like [`timer`](Cluster::timer), for a node, which makes all due changes itself because they must wait for files.
+    pub(crate) fn run_timers(&mut self, now: Now) {
         self.advance_clock(now);
         self.check_silence();
         self.check_leader();

@@ -382,7 +382,7 @@ impl Node {
 
     fn on_timer(&mut self) {
         let now = self.view.now;
-        self.view.cluster.timer(now);
+        self.view.cluster.run_timers(now);
         self.retry_queries();
         for ((conn, room), (id, from)) in self.continuity.take_due_subscriptions(now.tick) {
             self.handle_subscribe(conn, id, room, from, StopAt::Forever);

@@ -418,14 +418,7 @@ impl World {
             }
             (_, Some((deadline, server))) if deadline <= end => {
                 self.now = deadline;
-                self.with_cluster(server, |cluster, now| {
-                    cluster.timer(now);
-                    // Admit as a node does. Tests that change the servers make the due changes themselves.
-                    let fixed = cluster.membership().filter(|(_, active)| !active.is_dynamic()).map(|(index, _)| index);
-                    if let Some((base, admission)) = fixed.zip(cluster.due_change()) {
-                        let _ = cluster.change_members(now, base, &admission, "");
-                    }
-                });
+                self.with_cluster(server, |cluster, now| cluster.timer(now));
                 true
             }
             _ => false,
