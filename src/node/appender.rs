@@ -47,8 +47,9 @@ impl Appender {
     pub fn next(&mut self, now: Tick, commit: LogIndex, records: Vec<Record>, events: usize) -> Option<Append> {
         self.unreported_events += events;
         let next_probe = now.after(limits::DISK_PROBE_INTERVAL);
-        let is_probe_due = now >= *self.probe_due.get_or_insert(next_probe) && self.waiting_since.is_none();
-        let sync = !records.is_empty() || is_probe_due;
+        let is_idle = records.is_empty() && commit == self.commit_logged && self.waiting_since.is_none();
+        let is_probe = now >= *self.probe_due.get_or_insert(next_probe) && is_idle;
+        let sync = !records.is_empty() || is_probe;
         if sync {
             self.probe_due = Some(next_probe);
         } else {
@@ -72,6 +73,7 @@ impl Appender {
         self.appended = self.appended.next();
         self.waiting_since.get_or_insert(now);
         let items = std::mem::take(&mut self.unreported_events);
-        Some(Append { id: self.appended, records, commits: vec![(GroupId::ROOT, commit)], sync, items })
+        let commits = if is_probe { Vec::new() } else { vec![(GroupId::ROOT, commit)] };
+        Some(Append { id: self.appended, records, commits, sync, items })
     }
 }

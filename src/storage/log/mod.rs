@@ -67,7 +67,8 @@ pub struct Append {
     pub records: Vec<Record>,
     /// Each group's commit index. It is written with the next batch of records, or in the next seal record.
     pub commits: Vec<(GroupId, LogIndex)>,
-    /// Whether a response is waiting for this append to become durable. Without records, it asks for a test write.
+    /// Whether a response is waiting for this append to become durable. Without records and commits, it asks for a test
+    /// write.
     pub sync: bool,
     /// The number of room events applied since the previous append. The writer tracks this because a segment's index
     /// file holds a limited number of events.

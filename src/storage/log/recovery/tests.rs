@@ -472,6 +472,20 @@ fn one_sync_covers_all_buffered_appends() {
 }
 
 #[test]
+fn a_test_write_syncs_without_changing_the_log() {
+    let mut fixture = TestLog::new();
+    let record = fixture.model.post(b"text");
+    fixture.append(vec![record], 0);
+    fixture.log.seal().unwrap();
+    let (syncs, file) = (fixture.disk.syncs(), fixture.log.segment().file());
+    let contents = fixture.disk.contents(&file);
+    fixture.log.append(&Append { id: AppendId(2), records: vec![], commits: vec![], sync: true, items: 0 }).unwrap();
+    fixture.log.seal().unwrap();
+    assert_eq!(fixture.disk.syncs(), syncs + 1);
+    assert!(fixture.disk.contents(&file) == contents);
+}
+
+#[test]
 fn changed_segment_size_applies_to_new_segments() {
     let fixture = three_segments();
     let options = LogOptions { segment_size: 3 * SEGMENT, groups: vec![ROOT], reached: Lsn(0), checkpoint: None };

@@ -273,7 +273,7 @@ impl<D: Disk> Log<D> {
             }
         }
         self.interrupted = None;
-        if append.sync && append.records.is_empty() {
+        if append.sync && append.records.is_empty() && append.commits.is_empty() {
             self.probe_disk()?;
         }
         self.events += append.items;
