@@ -149,7 +149,7 @@ pub static LEAD: Table = Table {
 
 pub(super) static RESET_TIME: Table = Table {
     name: "syncnetctl reset-time",
-    summary: "Set the cluster's time back to the servers' clocks, after a wrong clock moved it into the future",
+    summary: "Set the cluster's time back from the future to the servers' clocks",
     usage: &["[--force] [OPTIONS]"],
     options: &[&[Opt::flag("force", "Confirm that the servers' clocks are correct"), CONFIG], COMMON],
     subcommands: &[],
