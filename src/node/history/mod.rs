@@ -33,8 +33,8 @@ struct ClusterView {
     leader: Option<ServerId>,
     commit: LogIndex,
     peers: Vec<PeerStatus>,
-    /// The members that do not count toward the quorum.
     non_voters: Vec<ServerId>,
+    /// The members that do not count toward the quorum.
     not_counting: Vec<ServerId>,
     /// The voters once the log is committed, or `None` if the log has no entry from the current leader yet.
     upcoming_voters: Option<Vec<ServerId>>,
@@ -57,6 +57,8 @@ impl ClusterView {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct HistoryRecorder {
+    /// Until then, a lost link is put down to a pause of this server.
+    resumed_until: Tick,
     since_ms: u64,
     polled_at: Option<Now>,
     leader: Option<ServerId>,
@@ -110,6 +112,8 @@ struct RecordedEvent {
 enum ClusterEventKind {
     Started,
     Removed,
+    /// This server did not run for so long.
+    Paused(Span),
     Down {
         /// Whether the server announced its shutdown.
         was_stopped: bool,
@@ -169,7 +173,8 @@ impl HistoryRecorder {
         let reachable =
             voters.clone().filter(|(id, is_here)| *is_here && !view.not_counting.contains(id)).count() as i64;
         let spare_servers = reachable - voters.count() as i64 / 2 - 1;
-        for peer in &view.peers {
+        let has_just_resumed = now.tick < self.resumed_until;
+        for peer in view.peers.iter().filter(|peer| peer.is_here || !has_just_resumed) {
             self.observe_peer(now, view, peer, spare_servers);
         }
         if view.leader != self.leader {
@@ -189,6 +194,22 @@ impl HistoryRecorder {
                 peer.server,
                 if observed.unreachable_since.is_some() { otherwise } else { leads(peer.server, otherwise) },
             );
+        }
+    }
+
+    /// Records a pause of this server that its peers must have taken for a failure. They may have closed their links.
+    fn notice_pause(&mut self, now: Now, me: ServerId, failure_timeout: Span) {
+        let is_long_ago = |last: &Now| now.tick > last.tick.after(failure_timeout).after(limits::STALL_CHECK_INTERVAL);
+        if let Some(last) = self.polled_at.filter(is_long_ago) {
+            self.record_activity(last, me, ServerActivity::Silent);
+            let pause = now.tick.since(last.tick);
+            // `follow_clock_step` has yet to account for a jump of the wall clock.
+            self.push(
+                Now { wall_ms: last.wall_ms.saturating_add(pause.as_ms()), ..now },
+                me,
+                ClusterEventKind::Paused(pause),
+            );
+            self.resumed_until = now.tick.after(limits::MISSING_LINK_GRACE);
         }
     }
 
@@ -421,6 +442,7 @@ impl HistoryRecorder {
             ring: cx.config.servers.iter().map(|server| (server.id, server.ring)).collect(),
             has_homes: cx.state.homes().is_on(),
         };
+        self.notice_pause(cx.now, cx.me, cx.config.timing.failure_timeout);
         self.observe(cx.now, &view);
         self.sample(cx.now, cx.output.counters.acknowledged);
     }
@@ -494,6 +516,7 @@ impl std::fmt::Display for ClusterEventKind {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             ClusterEventKind::Started => f.write_str("Started. Earlier history is not available."),
+            ClusterEventKind::Paused(pause) => write!(f, "Resumed after hanging for {}.", format_duration(*pause)),
             ClusterEventKind::Removed => f.write_str("Was removed from the cluster."),
             ClusterEventKind::Down { was_stopped, was_leader, was_home, successor, spare_servers } => {
                 f.write_str(if *was_stopped { "Shut down. " } else { "Became unreachable. " })?;

@@ -209,3 +209,21 @@ fn history_is_bounded_and_keeps_the_initial_activities() {
     assert_eq!(cluster.history.changes.iter().filter(|change| change.at_ms <= begin).count(), 3);
     assert!(cluster.history.changes.len() <= limits::CLUSTER_HISTORY_SPAN.as_ms() as usize / 1_000 + 3);
 }
+
+#[test]
+fn a_server_that_hung_does_not_blame_the_peers_that_closed_their_links() {
+    let mut cluster = ObservedCluster::new();
+    cluster.ms += 12_000;
+    cluster.history.notice_pause(
+        Now { tick: Tick::from_ms(cluster.ms), wall_ms: cluster.ms },
+        id(1),
+        Span::from_ms(500),
+    );
+    (cluster.reachable, cluster.leader) = ([false; 2], None);
+    cluster.after(0);
+    (cluster.reachable[1], cluster.leader) = (true, Some(3));
+    cluster.after(300);
+    assert_eq!(cluster.event_texts(), ["server1 Resumed after hanging for 12 s."]);
+    cluster.after(2_000);
+    assert!(cluster.event_texts()[1].starts_with("server2 Became unreachable"));
+}
