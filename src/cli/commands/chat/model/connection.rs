@@ -43,6 +43,8 @@ impl ChatConnection {
     pub fn connected(&mut self, endpoint: ConnectedServer, leader: Option<ServerId>, quorum: bool) -> Option<String> {
         let verb = match (&self.current, self.was_connected) {
             (Some(old), _) if *old == endpoint => None,
+            // The search for a quorum visits every server again and again.
+            (Some(_), _) if !quorum && !self.quorum => None,
             (Some(_), _) => Some("switched to"),
             (None, true) => Some("reconnected to"),
             (None, false) => Some("connected to"),
@@ -100,5 +102,24 @@ impl ChatConnection {
             Some(leader) => format!("{endpoint}, leader is {leader}"),
             None => endpoint,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_search_for_a_quorum_shows_only_the_server_that_has_one() {
+        let at = |address: &str| ConnectedServer {
+            server: ServerId::UNNAMED,
+            address: address.into(),
+            cluster: String::new(),
+        };
+        let mut connection = ChatConnection::new();
+        connection.connected(at("a"), None, true);
+        connection.quorum_lost();
+        assert_eq!(connection.connected(at("b"), None, false), None);
+        assert!(connection.connected(at("c"), None, true).is_some_and(|line| line.starts_with("switched to")));
     }
 }
