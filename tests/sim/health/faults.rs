@@ -130,7 +130,9 @@ impl LastingFaults {
                 Kind::OneWayLink if self.0.len() == 1 && report.is_ok() => "link_missing",
                 _ => continue,
             };
-            ensure!(report.has_problem(code, Some(at)), "{code} of {} is not reported: {report}", server_id(at));
+            // Two voters cannot tell whose clock is wrong.
+            let named = Some(at).filter(|_| kind != Kind::WrongClock || world.tolerates_loss_of(at));
+            ensure!(report.has_problem(code, named), "{code} of {} is not reported: {report}", server_id(at));
         }
         for at in report.counting().into_iter().filter(|_| !report.has_no_quorum()) {
             let (server, members) = (&world.servers[at], world.oracle.members.current());
