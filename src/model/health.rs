@@ -46,6 +46,10 @@ pub struct ServerHealth {
 }
 
 impl ServerHealth {
+    pub(crate) fn is_joining(&self) -> bool {
+        self.problems.iter().any(|problem| problem.code == "joining")
+    }
+
     /// Lists the missing links and the problems of the certificate and the configuration.
     pub(crate) fn setup_problems(&self, server: ServerId) -> Vec<Problem> {
         let certificate = self.certificate.iter().flat_map(|certificate| {

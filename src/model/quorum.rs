@@ -85,7 +85,7 @@ impl MemberHealth {
             Condition::Working => return None,
             Condition::Disconnected => (
                 format!("{id} is not connected"),
-                format!("start {id}, or check its network, its firewall and its cluster secret"),
+                format!("start or restart {id}, or check its network, its firewall and its cluster secret"),
             ),
             Condition::NotAdmitted => (
                 format!("the data directory of {id} is not admitted yet"),
@@ -97,9 +97,10 @@ impl MemberHealth {
             Condition::Stalled => {
                 (format!("{id} stores no new entries"), format!("check the disk of {id}, and read its log"))
             }
-            Condition::DiskFull => {
-                (format!("the disk of {id} is full"), format!("free space on {id}, but not in its data directory"))
-            }
+            Condition::DiskFull => (
+                format!("the disk of {id} is full"),
+                format!("free space on {id} or enlarge its volume; do not delete its data files"),
+            ),
             Condition::DiskStalled => {
                 (format!("the disk of {id} does not respond"), format!("check the disk and the kernel log of {id}"))
             }

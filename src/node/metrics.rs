@@ -102,7 +102,7 @@ impl Node {
         problems.extend(self.quorum.secret_problems(self.view.me));
         problems.extend(self.clocks.problems());
         problems.extend(super::retention::problems::overdue_history(&self.view));
-        problems.extend(self.maintenance.low_space_problem(self.view.me));
+        problems.extend(self.maintenance.low_space_problem(self.view.me).filter(|_| !self.appender.is_disk_full));
         problems.extend(self.joining.problems(&self.view));
         problems
     }

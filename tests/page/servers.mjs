@@ -49,7 +49,7 @@ export default async function servers() {
       await once(running[n], "exit");
       again(n);
     }
-    await shows("Warning: no link between server1 and server2.");
+    await shows("Warning: no link between server1 and server2");
     await shows("Remedy: check the firewall and the cluster secret of server1 and server2");
     await shows("The cluster can tolerate no further failures");
     await until("the cluster is not called healthy", async () => !(await mara.page.textContent("#cluster h1")).includes("Healthy"));

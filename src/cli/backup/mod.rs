@@ -298,7 +298,11 @@ fn describe_pruned(
         dropped.push(format!("the history up to entry {start} ({messages}, until {until})"));
     }
     if generations > 0 {
-        dropped.push(count(generations as u64, "superseded generation", "superseded generations"));
+        dropped.push(count(
+            generations as u64,
+            "superseded generation with its messages",
+            "superseded generations with their messages",
+        ));
     }
     if files > 0 {
         dropped.push(count(files as u64, "deleted file", "deleted files"));

@@ -200,7 +200,7 @@ impl Discovery<'_> {
         let mut problems = Vec::from_iter(several_clusters(&self.identities));
         for (_, endpoint, StatusResponse { row, .. }) in &self.responses {
             if newest.servers.iter().all(|server| server.id != row.id) {
-                problems.push(not_a_member(&endpoint.address, row.id));
+                problems.extend((!row.health.is_joining()).then(|| not_a_member(&endpoint.address, row.id)));
                 problems.extend(row.health.problems.iter().cloned());
             }
         }
@@ -249,5 +249,6 @@ impl Discovery<'_> {
 }
 
 fn recency(response: &StatusResponse) -> impl Ord {
-    response.row.health.membership.recency()
+    // A server without data knows only the servers in its file.
+    (response.row.health.membership.recency(), response.row.commit > 0)
 }

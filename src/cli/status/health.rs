@@ -153,7 +153,7 @@ fn no_leader(rows: &[ServerRow], cause: String) -> Problem {
     let (cause, remedy) = match voters::lost_majority(rows) {
         Some(lost) => (format!("{cause}; {lost}"), "restore the cluster; see docs/recovery.md".to_string()),
         None if offline.is_empty() => (cause, ELECTION_REMEDY.to_string()),
-        None => (cause, format!("start {}, or check the network", names(&offline, ", "))),
+        None => (cause, format!("start or restart {}, or check the network", names(&offline, ", "))),
     };
     Problem::new("no_leader", Severity::Critical, offline, cause, remedy)
 }

@@ -85,7 +85,7 @@ impl ProblemList<'_> {
     pub fn add_absent(&mut self, rejection: impl Fn(&ServerRow) -> Option<String>) {
         let rows = self.rows;
         let offline: Vec<_> = rows.iter().filter(|row| is_offline(rows, &row.name)).filter_map(ServerRow::id).collect();
-        let remedy = format!("start {}, or check the network", names(&offline, ", "));
+        let remedy = format!("start or restart {}, or check the network", names(&offline, ", "));
         self.add("offline", offline, ["is offline", "are offline"], &remedy);
         let mut unreachable: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for row in rows.iter().filter(|row| is_unreachable(rows, row)) {
@@ -176,9 +176,6 @@ impl ProblemList<'_> {
         for member in &quorum.members {
             let is_explained = !has_leader || self.names_server(member.id);
             let is_repair = member.condition == Condition::Corrupt && has_leader && quorum.can_commit();
-            if member.condition == Condition::DiskFull {
-                self.problems.retain(|it| it.code != "disk_low" || it.servers != [member.id]);
-            }
             if !(is_explained && (member.condition.is_routine() || is_repair)) {
                 self.problems.extend(member.problem());
             }

@@ -466,7 +466,7 @@ server2  online   server3  41s     1        15        8001/8021
 server3  online   server3  41s     2        15        8002/8022
 
 Problem: server1 is offline
-Remedy: start server1, or check the network
+Remedy: start or restart server1, or check the network
 
 Summary: 2/3 servers online, 1 leader(s)
 DEGRADED - server1 is offline
@@ -483,7 +483,7 @@ DEGRADED - server1 is offline
         assert_eq!(
             report([true, true, false], 1, 3).check(),
             "SYNCNET WARNING - server3 is offline | servers=2;;;0;3 clients=1 messages=15c\n\
-             Remedy: start server3, or check the network\n"
+             Remedy: start or restart server3, or check the network\n"
         );
         let failures = vec![("127.0.0.1:8000".to_string(), QueryError::Refused("a | b".to_string()))];
         let silent = Survey { cluster: None, rows: vec![ServerRow::unknown("127.0.0.1:8000")], failures };

@@ -397,7 +397,9 @@ impl ProxySession {
             }
             Event::TimedOut { ticket, fate } => {
                 let text = match fate {
-                    DeliveryStatus::Unreached | DeliveryStatus::NoQuorum => "no quorum: the message was not sent",
+                    DeliveryStatus::Unreached | DeliveryStatus::NoQuorum => {
+                        "no quorum, or this server cannot write: the message was not sent"
+                    }
                     DeliveryStatus::Unknown => OUTCOME_UNKNOWN,
                 };
                 self.fail(ticket, text);

@@ -17,6 +17,8 @@ pub fn not_ready_reason(row: &StatusRow) -> Option<&'static str> {
         Some("this server's disk does not respond")
     } else if row.health.has_lost_data {
         Some("this server's data files were deleted or replaced, and it is fetching the data from the other servers")
+    } else if row.health.is_joining() {
+        Some("this server is joining its cluster")
     } else if row.repairing {
         Some("this server is being repaired")
     } else if row.leader.is_none() {

@@ -88,7 +88,7 @@ export class Cluster {
       ["Term", number.format(Math.max(...said.map((one) => one.status.term)))], ["Committed entries", number.format(commit)],
       ["Users", number.format(sum((one) => one.past.people))], ["Messages per second", rate(sum((one) => last(one).messages_a_minute))],
     ];
-    this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why + warn(warnings)));
+    this.heading.replaceChildren(make("h1", {}, title), make("p", { class: "why" }, why + warn(warnings.filter((text) => !problems.some(({ cause }) => cause === text)))));
     this.body.replaceChildren(
       make("dl", { class: "figures" }, ...figures.map(([name, figure]) => make("div", {}, make("dt", {}, name), make("dd", {}, figure)))),
       ...problems_section(problems),
@@ -153,6 +153,7 @@ function table(watch, servers, commit, roles) {
     const behind = status ? Math.max(0, commit - status.last) : 0;
     const { messages_a_minute, write_us } = now ? last(now) : { messages_a_minute: 0, write_us: 0 };
     const [free, all] = now?.past.disk ?? [0, 0];
+    const is_full = status?.problems?.some((/** @type {import("./servers.js").Problem} */ { code, servers }) => code === "disk_full" && servers.includes(id));
     const is_known = all > 0 && all < Number.MAX_SAFE_INTEGER;
     const cells = /** @type {[string, (import("../base/dom.js").Part)[]][]} */ ([
       ["Last log index", status ? [number.format(status.last), behind > 0 && make("span", { class: "small" }, ` ${number.format(behind)} behind`)] : ["–"]],
@@ -160,7 +161,7 @@ function table(watch, servers, commit, roles) {
       ["Messages per second", [make("span", { class: "figure" }, now ? rate(messages_a_minute) : "–"), before?.past && spark(before, "messages_a_minute", most_messages)]],
       ["Write latency", [make("span", { class: write_us > SLOW_US ? "figure burns" : "figure" }, now && write_us ? `${(write_us / 1000).toFixed(1)} ms${write_us > SLOW_US ? ", slow" : ""}` : "–"),
         before?.past && spark(before, "write_us", most_write)]],
-      ["Free disk space", is_known ? [make("span", { class: free < FULL * all ? "figure burns" : "figure" }, `${bytes(free)}${free < FULL * all ? ", nearly full" : ""}`), bar(1 - free / all)] : ["–"]],
+      ["Free disk space", is_known ? [make("span", { class: free < FULL * all ? "figure burns" : "figure" }, `${bytes(free)}${is_full ? ", full" : free < FULL * all ? ", nearly full" : ""}`), bar(1 - free / all)] : ["–"]],
     ]);
     const role = roles.get(id) ?? "voter";
     return make("tr", { class: now ? null : "gone" }, make("th", { scope: "row" }, id, role !== "voter" && make("span", { class: "small" }, ` ${role}`)),

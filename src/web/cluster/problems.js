@@ -31,7 +31,12 @@ export function problems_section(problems) {
       {},
       make("b", { class: severity === "note" ? null : "burns" }, `${LABELS[severity]}: `),
       cause,
-      make("p", { class: "small" }, `Remedy: ${remedy}`),
+      make(
+        "p",
+        { class: "small" },
+        "Remedy: ",
+        ...remedy.split("`").map((part, n) => (n % 2 ? make("code", {}, part) : part)),
+      ),
     ),
   );
   return items.length ? [make("h2", {}, "Problems"), make("ul", { class: "problems" }, ...items)] : [];

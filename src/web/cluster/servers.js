@@ -87,7 +87,7 @@ export class Servers {
     const { has_quorum, server } = this.chat;
     if (has_quorum) return "Quorum restored. Sending any queued messages.";
     const unreachable = list(this.with("silent"));
-    return `${server || "The server"} ${unreachable ? `can’t reach ${unreachable}` : "has no quorum"}. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`;
+    return `${server || "The server"} ${unreachable ? `can’t reach ${unreachable}` : "has no quorum, or can’t write to its disk"}. Messages can’t be saved without a quorum, so yours will be queued until it is restored.`;
   }
 
   /** @param {Doing} doing */
@@ -98,7 +98,8 @@ export class Servers {
 
   dots() {
     const { link, server } = this.chat;
-    const kind = (/** @type {string} */ id) => (this.doing.get(id) === "silent" || (!link.is_up && !link.is_searching) ? "dot away" : id === server && link.is_up ? "dot yours" : "dot");
+    const is_lost = (/** @type {string} */ id) => link.voters.includes(id) && this.quorum?.counting.includes(id) === false;
+    const kind = (/** @type {string} */ id) => (this.doing.get(id) === "silent" || is_lost(id) || (!link.is_up && !link.is_searching) ? "dot away" : id === server && link.is_up ? "dot yours" : "dot");
     return link.servers.map(({ id }) => make("span", { class: kind(id), "aria-hidden": "true" }));
   }
 

@@ -64,6 +64,7 @@ fn full_disks_do_not_count_toward_the_quorum() {
     wait_until("the leader is not ready", || {
         readiness(&cluster, "server3") == "not ready: the cluster cannot commit writes"
     });
+    assert!(member(&cluster, &["list"]).stdout.contains("No quorum: only 1 of 3 voters"));
     assert!(cluster.get("server3", "/ops/json?poll=1").contains("with one full disk"));
 
     ["server1", "server2"].iter().for_each(|id| fs::remove_file(data_of(&cluster, id).join("ballast")).unwrap());

@@ -100,6 +100,8 @@ pub(super) fn table(list: &MemberList, health: &ListHealth) -> String {
     }
     if list.leader.is_none() {
         text += "No leader is known, so this list may be out of date.\n";
+    } else if let Some(outage) = health.quorum.outage() {
+        text += &format!("No quorum: {}.\n", sanitize(&outage.cause));
     }
     text
 }
