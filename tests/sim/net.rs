@@ -247,6 +247,12 @@ impl World {
         }
     }
 
+    /// Returns whether this seed gives the first server the protocol version of the first release.
+    pub fn has_old_server(&self) -> bool {
+        let has_own_clients = self.operator.at.is_some() || self.authorization.is_some() || self.responses.is_some();
+        self.plan.seed.is_multiple_of(8) && !self.plan.changes_members() && !self.plan.has_files && !has_own_clients
+    }
+
     fn hello(&self, at: usize) -> Vec<u8> {
         let mut bytes = Vec::new();
         if let Some(node) = self.servers[at].node() {
@@ -350,11 +356,7 @@ impl World {
                 self.coverage.increment("links established");
                 let silence = self.plan.link_idle_timeout();
                 self.schedule_after(silence, SimEvent::IdleCheck { at, of: from, epoch });
-                // Some seeds simulate one server with an older protocol version.
-                let is_old = self.plan.seed.is_multiple_of(8) && at.min(from) == 0 && !self.plan.changes_members();
-                let is_old = is_old && !self.plan.has_files;
-                let is_old =
-                    is_old && self.operator.at.is_none() && self.authorization.is_none() && self.responses.is_none();
+                let is_old = at.min(from) == 0 && self.has_old_server();
                 let version = if is_old { VERSIONS.0 } else { VERSIONS.1 };
                 let mut inputs = Vec::new();
                 if open.is_some() {

@@ -49,6 +49,8 @@ impl World {
     pub fn check_timestamps(&self) -> Result<(), String> {
         let TimestampChecker { wrong, highest_skew_ms } = &self.timestamps;
         let is_outvoted = wrong.len() <= 1 && self.plan.servers() >= 3 && !self.plan.changes_members();
+        // An old release does not compare clocks.
+        let is_outvoted = is_outvoted && !self.has_old_server();
         let lead_ms = self.oracle.model().clock().time_ms.saturating_sub(self.true_time_ms());
         ensure!(
             lead_ms <= SLACK_MS + if is_outvoted { 0 } else { *highest_skew_ms },
