@@ -161,6 +161,8 @@ impl World {
             }
             Step::AttachOldDisk { at } => self.attach_old_disk(at),
             Step::Remount { at, tries: 0 } => self.forget_detached_drive(at),
+            // An old release neither sends nor understands the notice that a directory is obsolete.
+            Step::Remount { at, .. } if self.has_old_server() => self.forget_detached_drive(at),
             Step::Remount { at, tries } => {
                 if !self.remount_disk(at) && self.has_detached_drive(at) {
                     self.schedule_step(300, 700, Step::Remount { at, tries: tries - 1 });
