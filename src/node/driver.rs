@@ -123,7 +123,8 @@ impl Node {
     }
 
     pub(crate) fn on_join_event(&mut self, now: Now, event: JoinEvent) {
-        (self.view.now, self.dirty) = (now, true);
+        self.clocks.set_time(&mut self.view, now);
+        self.dirty = true;
         match event {
             JoinEvent::Accepted(told, auth) => {
                 let index = told.0;
