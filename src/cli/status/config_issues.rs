@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::rows::{ServerRow, names};
+use super::rows::{ServerRow, names, online};
 use crate::model::{ConfigIssue, ConfigIssueKind, Problem, StatusRow};
 use crate::types::ServerId;
 
@@ -26,7 +26,7 @@ pub(super) fn notes(rows: &[ServerRow]) -> Vec<String> {
 }
 
 fn reported(rows: &[ServerRow], kind: ConfigIssueKind) -> impl Iterator<Item = (&StatusRow, &ConfigIssue)> {
-    let online = rows.iter().filter_map(|row| row.answer.as_ref());
+    let online = online(rows);
     let all = online.flat_map(|row| row.health.config.iter().map(move |issue| (row, issue)));
     all.filter(move |(_, issue)| issue.kind == kind)
 }

@@ -2,12 +2,12 @@
 
 use serde::Serialize;
 
-use super::rows::ServerRow;
+use super::rows::{ServerRow, online};
 use crate::model::{FileHealth, Problem, StatusRow, format_bytes};
 use crate::types::FileId;
 
 fn reports(rows: &[ServerRow]) -> impl Iterator<Item = (&StatusRow, &FileHealth)> {
-    rows.iter().filter_map(|row| row.answer.as_ref()).filter_map(|row| Some((row, row.health.files.as_ref()?)))
+    online(rows).filter_map(|row| Some((row, row.health.files.as_ref()?)))
 }
 
 /// Returns the report that stands for the cluster: the worst one of the servers that are up to date.

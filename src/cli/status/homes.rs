@@ -1,12 +1,12 @@
 //! Describes the rooms per server and the transactions, with `ordering = "home"`.
 
-use super::health::ServerRow;
+use super::rows::{ServerRow, online};
 use crate::cli::commands::time::rfc3339;
 use crate::model::{HomeStatus, ServerRooms, TransactionCounts};
 
 /// Returns the report of the server that is most up to date.
 pub(super) fn latest(rows: &[ServerRow]) -> Option<&HomeStatus> {
-    let online = rows.iter().filter_map(|row| row.answer.as_ref());
+    let online = online(rows);
     online.max_by_key(|row| (row.serves, row.applied))?.health.homes.as_ref()
 }
 

@@ -8,7 +8,7 @@ use super::health::{Assessment, Health, ServerRow, Verdict};
 use super::homes;
 use super::problems::{self, missing_links};
 use super::query::Survey;
-use super::rows::is_unreachable;
+use super::rows::{is_unreachable, online};
 use super::voters;
 use crate::cli::commands::render::{columns, sanitize};
 use crate::cli::commands::time;
@@ -56,7 +56,7 @@ impl ClusterReport {
     }
 
     fn leaders(&self) -> usize {
-        let online = self.survey.rows.iter().filter_map(|row| row.answer.as_ref());
+        let online = online(&self.survey.rows);
         online.filter(|row| row.role == Role::Leader).count() + usize::from(self.survey.unreachable_leader().is_some())
     }
 
@@ -129,7 +129,7 @@ impl ClusterReport {
     /// server supports. Returns `None` if no upgrade is in progress.
     fn upgrade(&self) -> Option<String> {
         let rows = &self.survey.rows;
-        let online = || rows.iter().filter_map(|row| row.answer.as_ref());
+        let online = || online(rows);
         let level = online().map(|row| row.level).max()?;
         let newest = online().map(|row| row.supports).max()?;
         let names = |is_blocking: fn(&ServerRow, FeatureLevel) -> bool| {
@@ -170,7 +170,7 @@ impl ClusterReport {
         let Verdict { health, reason } = &self.verdict;
         let mut text = format!("SYNCNET {} - {}", health.state(), line(reason));
         let rows = &self.survey.rows;
-        let online: Vec<&StatusRow> = rows.iter().filter_map(|row| row.answer.as_ref()).collect();
+        let online: Vec<&StatusRow> = online(rows).collect();
         if let Some(messages) = online.iter().map(|row| row.messages).max() {
             let clients: u64 = online.iter().map(|row| row.clients).sum();
             let servers = format!("{};;;0;{}", online.len(), rows.len());
@@ -261,7 +261,7 @@ impl ClusterReport {
 
     /// Returns the server that claims leadership or leads while unreachable from here, preferring the highest term.
     fn leader(&self) -> Option<(String, u64)> {
-        let online = self.survey.rows.iter().filter_map(|row| row.answer.as_ref());
+        let online = online(&self.survey.rows);
         let unreachable = self.survey.unreachable_leader();
         let leader = |row: &StatusRow| match row.role {
             Role::Leader => Some((row.id.to_string(), row.term)),

@@ -63,7 +63,7 @@ pub(super) fn is_offline(rows: &[ServerRow], id: &str) -> bool {
 
 /// Returns whether a server did not respond although another server reports that it is running.
 pub(super) fn is_unreachable(rows: &[ServerRow], row: &ServerRow) -> bool {
-    let mut running = rows.iter().filter_map(|row| row.answer.as_ref()).flat_map(|status| &status.health.running);
+    let mut running = online(rows).flat_map(|status| &status.health.running);
     row.answer.is_none() && running.any(|id| id.as_str() == row.name)
 }
 

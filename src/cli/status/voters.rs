@@ -10,7 +10,7 @@ pub(super) fn majority(voters: usize) -> usize {
 
 /// Returns the roles in the newest membership that a server reports. Empty if the membership has never changed.
 pub(super) fn roles(rows: &[ServerRow]) -> &[(ServerId, MemberRole)] {
-    let reported = rows.iter().filter_map(|row| row.answer.as_ref()).map(|status| &status.health.membership);
+    let reported = online(rows).map(|status| &status.health.membership);
     reported.max_by_key(|membership| membership.recency()).map_or(&[], |membership| &membership.roles)
 }
 
@@ -22,8 +22,8 @@ pub(super) fn is_voter(rows: &[ServerRow], id: &str) -> bool {
     role_of(rows, id) == MemberRole::Voter
 }
 
-/// Returns the members as `leader` sees them. Each server knows best about its own storage, and the status of one that
-/// is too old to report conditions must speak for itself.
+/// Returns the members as `leader` sees them. A server's report on its own storage takes precedence. If no server reports
+/// conditions, they are derived from the other status fields.
 pub(super) fn quorum(rows: &[ServerRow], leader: Option<ServerId>) -> QuorumStatus {
     let informed = online(rows).filter(|row| leader.is_some() && row.leader == leader && row.health.quorum.is_some());
     let best = informed.max_by_key(|row| (row.term, Some(row.id) == leader, row.serves, row.applied));
@@ -68,7 +68,7 @@ fn has_lost_its_data(rows: &[ServerRow], status: &StatusRow) -> bool {
 
 /// Explains the way back if so many voters have lost their data that the others are no majority.
 pub(super) fn lost_majority(rows: &[ServerRow]) -> Option<String> {
-    let online = rows.iter().filter_map(|row| row.answer.as_ref());
+    let online = online(rows);
     let lost: Vec<&str> = online.filter(|row| has_lost_its_data(rows, row)).map(|row| row.id.as_str()).collect();
     let voters = rows.iter().filter(|row| is_voter(rows, &row.name)).count();
     let advice = restore_advice(rows).filter(|_| voters - lost.len() < majority(voters))?;
@@ -78,7 +78,7 @@ pub(super) fn lost_majority(rows: &[ServerRow]) -> Option<String> {
 /// Names the command that founds the cluster anew, and the best data directory for it. Returns `None` if no server that
 /// responded has data.
 pub(super) fn restore_advice(rows: &[ServerRow]) -> Option<String> {
-    let online = rows.iter().filter_map(|row| row.answer.as_ref());
+    let online = online(rows);
     // The first entry only forms the cluster.
     let survivors = online.filter(|row| row.last_log > 1 && !has_lost_its_data(rows, row));
     let best = survivors.max_by_key(|row| (row.health.membership.last_term, row.last_log))?;
