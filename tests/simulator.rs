@@ -39,6 +39,7 @@ const FIXED_FILE_ACCESS: u64 = 12;
 const FIXED_HOMES: u64 = 40;
 /// The number of fixed seeds of the health mix.
 const FIXED_HEALTH: u64 = 100;
+const FIXED_ERASURE: u64 = 20;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
 
@@ -146,6 +147,11 @@ fn rooms_keep_the_order_of_their_homes() {
 #[test]
 fn the_health_report_predicts_whether_writes_commit() {
     assert_fixed_seeds_pass(Mix::Health, FIXED_HEALTH, 1);
+}
+
+#[test]
+fn invariants_hold_while_old_history_is_erased() {
+    assert_fixed_seeds_pass(Mix::Erasure, FIXED_ERASURE, 1);
 }
 
 #[test]

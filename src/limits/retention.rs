@@ -28,3 +28,10 @@ pub(crate) const RETENTION_GRACE: Span = Span::from_ms(30_000);
 pub(crate) const SURVEY_BYTES_MAX: usize = 16 * 1024;
 /// Delay before a search that met an unreadable entry is repeated, which leaves time for a repair.
 pub(crate) const SURVEY_RETRY_DELAY: Span = Span::from_ms(5_000);
+/// A message that its boundary has not removed is erased once it has outlived the age by the age divided by this, plus
+/// [`ERASURE_SLACK`]. That lies between the boundary and the deadline. Each erasure replays the log between two
+/// checkpoints twice, and copies up to one segment.
+pub(crate) const ERASURE_SLACK_DIVISOR: u64 = 11;
+pub(crate) const ERASURE_SLACK: Span = Span::from_ms(15_000);
+/// Delay between the dry run of an erasure and the erasure, during which peers can fetch what they found corrupt.
+pub(crate) const ERASURE_DELAY: Span = Span::from_ms(10_000);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::context::{Context, context};
 use super::output::PendingRead;
+use super::retention::erasure::ErasureSchedule;
 use super::retention::policy::AgePolicy;
 use super::{Effect, LogLevel, Node};
 use crate::chat::State;
@@ -47,6 +48,7 @@ pub(super) struct MaintenanceState {
     is_checkpointing: bool,
     /// The trim index most recently sent to the worker. Entries up to this index may be removed.
     requested_trim: LogIndex,
+    pub erasure: ErasureSchedule,
     /// Checkpoint chunk reads in flight. Maps each read's token to the recipient of the chunk.
     chunk_reads: BTreeMap<u64, ChunkRecipient>,
     /// The last token in `chunk_reads`.
@@ -153,16 +155,23 @@ impl Node {
             self.update_first_offered_entry();
             self.output.emit(Effect::Keep(MaintenanceJob::Trim { index }));
         }
-        self.survey_log();
+        self.issue_retention_jobs();
     }
 
-    fn survey_log(&mut self) {
+    fn issue_retention_jobs(&mut self) {
         let view = &mut self.view;
         let policy = AgePolicy::enforced(&view.config, &view.state).filter(|_| view.is_serving());
         view.survey.update(view.now.tick, &view.state, view.holdings.first, policy);
         if let Some(query) = view.survey.next_query(view.now.tick, &view.state, view.cluster.leader() == Some(view.me))
         {
             self.output.emit(Effect::Keep(MaintenanceJob::Survey(query)));
+        }
+        // The checkpoints of a boundary complete the segment before it, and may make the erasure unnecessary.
+        let MaintenanceState { due, erasure, requested_trim, .. } = &mut self.maintenance;
+        if let Some(policy) = policy.filter(|_| !due.iter().any(|due| due.is_boundary))
+            && let Some(job) = erasure.next_job(view, policy, *requested_trim)
+        {
+            self.output.emit(Effect::Keep(job));
         }
     }
 
@@ -216,6 +225,11 @@ impl Node {
                 self.update_first_offered_entry();
             }
             MaintenanceReport::Surveyed(result) => self.view.survey.on_result(now.tick, result),
+            MaintenanceReport::Erased(result) => {
+                if let Some(reason) = self.maintenance.erasure.on_result(now.tick, result) {
+                    self.output.log_event(LogLevel::Warn, format!("cannot erase expired messages: {reason}"));
+                }
+            }
             MaintenanceReport::Damaged { holes, what, .. } => self.report_corruption(&holes, what),
             MaintenanceReport::Space(space) => self.on_disk_space(space),
             MaintenanceReport::Said { level, text } => self.output.log_event(level, text),

@@ -50,6 +50,37 @@ fn an_idle_cluster_erases_expired_text_from_every_file_despite_a_restart() {
 }
 
 #[test]
+fn expired_text_is_erased_from_a_segment_with_newer_messages_and_again_after_a_restore() {
+    if !is_full() {
+        return eprintln!("waiting for the shortest retention takes over a minute: set SYNCNET_FULL=1");
+    }
+    let mut cluster = Cluster::start(Options { single_server: true, secret: true, ..Options::default() });
+    let ctl = |cluster: &Cluster, line: &str| {
+        run(cluster.bare_command("syncnetctl", &Vec::from_iter(line.split(' '))), "").code(0);
+    };
+    cluster.syncnet(&["send", "ops", "confidential"], "").code(0);
+    ctl(&cluster, "backup create --config cluster.toml backup");
+    thread::sleep(Duration::from_secs(85));
+    cluster.syncnet(&["send", "ops", "recent"], "").code(0);
+    operator(&cluster, &["config", "set", "log.retention", "1m", "--force"]).code(0);
+    ctl(&cluster, "backup create --config cluster.toml backup");
+    for source in ["backup", "stopped"] {
+        assert!(has_text(&cluster.path("server1"), "confidential"));
+        thread::sleep(Duration::from_secs(9));
+        wait_until("the text is erased", || !has_text(&cluster.path("server1"), "confidential"));
+        assert_eq!(cluster.get("server1", "/ops/raw?poll=1"), "recent\n");
+        cluster.kill("server1");
+        ctl(&cluster, "log verify server1");
+        let _ = fs::remove_dir_all(cluster.path("stopped"));
+        fs::rename(cluster.path("server1"), cluster.path("stopped")).unwrap();
+        ctl(&cluster, &format!("restore --config cluster.toml --from {source} --data-dir server1 --keep-credentials"));
+        cluster.launch("server1");
+        cluster.await_serving("server1");
+    }
+    assert_eq!(cluster.get("server1", "/ops/raw?poll=1"), "recent\n");
+}
+
+#[test]
 fn the_guard_of_files_retention_counts_idle_time() {
     let cluster = Cluster::start(Options { single_server: true, secret: true, ..Options::default() });
     let posted = cluster.http_request("server1", "PUT /ops?filename=a HTTP/1.0\r\nContent-Length: 3\r\n\r\nx");

@@ -8,7 +8,7 @@ use super::plan::SERVERS_REPAIR;
 /// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let has_files = matches!(mix, Mix::Files | Mix::FileAccess);
-    if seeds < if has_files || mix == Mix::Homes { FILE_SEEDS_MIN } else { SEEDS_MIN } {
+    if seeds < if has_files || matches!(mix, Mix::Homes | Mix::Erasure) { FILE_SEEDS_MIN } else { SEEDS_MIN } {
         return vec![("worlds", seeds)];
     }
     let rates = match mix {
@@ -22,6 +22,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::FileAccess => FILE_ACCESS,
         Mix::Homes => HOMES,
         Mix::Health => HEALTH,
+        Mix::Erasure => &[("erasures and their dry runs", 6_000)],
     };
     let repairs = if SERVERS_REPAIR
         && !has_files

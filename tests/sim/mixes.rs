@@ -1,4 +1,4 @@
-//! A mix is a distribution from which a seed draws its plan. There are ten mixes:
+//! A mix is a distribution from which a seed draws its plan. There are eleven mixes:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
@@ -11,6 +11,7 @@
 //! - `FileAccess` is a short run of the authorization mix in which the principals also use files.
 //! - `Homes` orders rooms by their homes, switches the ordering, and moves and deletes rooms, in other mixes' plans.
 //! - `Health` compares the health report with real writes under lasting faults.
+//! - `Erasure` is a longer run of the standard mix, in which the history gets a retention age afterwards.
 
 use std::sync::Arc;
 
@@ -41,10 +42,11 @@ pub enum Mix {
     FileAccess,
     Homes,
     Health,
+    Erasure,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 10] = [
+    pub const ALL: [Mix; 11] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Early,
@@ -55,6 +57,7 @@ impl Mix {
         Mix::FileAccess,
         Mix::Homes,
         Mix::Health,
+        Mix::Erasure,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -69,6 +72,7 @@ impl Mix {
             Mix::FileAccess => "file-access",
             Mix::Homes => "homes",
             Mix::Health => "health",
+            Mix::Erasure => "erasure",
         }
     }
 
@@ -89,6 +93,7 @@ impl Mix {
             Mix::FileAccess => Plan { has_files: true, ..authorization(seed) },
             Mix::Homes => homes(seed),
             Mix::Health => health(seed),
+            Mix::Erasure => erasure(seed),
         }
     }
 }
@@ -292,6 +297,14 @@ fn extend_swarm(mut plan: Plan) -> Plan {
         }
     }
     plan
+}
+
+/// Generates a plan in which checkpoints are too rare to delete the history from before the age was set.
+fn erasure(seed: u64) -> Plan {
+    let mut plan = standard(seed);
+    let log = &mut Arc::make_mut(&mut plan.config).log;
+    (log.retention, log.checkpoint_every) = (Retention::Forever, log.checkpoint_every.max(400));
+    Plan { late_retention: Some(STANDARD_SPAN), ..plan }
 }
 
 /// Configures frequent checkpoints, tiny segments and short retention, to reach states that would take a real cluster

@@ -168,6 +168,8 @@ pub struct Plan {
     pub has_files: bool,
     /// Whether an operator switches the ordering, and moves and deletes rooms.
     pub moves_rooms: bool,
+    /// A retention age that enters the files after the fault period, which is then repeated.
+    pub late_retention: Option<Span>,
     /// The latency between servers.
     pub link: Delay,
     pub datagram: Delay,
@@ -285,6 +287,7 @@ impl Plan {
             replaces_founders: false,
             has_files: false,
             moves_rooms: false,
+            late_retention: None,
             link: Delay::new(200, 300),
             datagram: Delay::new(200, 300),
             loss: 0,
@@ -366,6 +369,7 @@ impl Plan {
             replaces_founders: false,
             has_files: false,
             moves_rooms: false,
+            late_retention: None,
             link: Delay { low: quick, high: quick * rng.between(1, 20), slow: rng.below(4) },
             datagram: Delay { low: quick, high: quick * rng.between(1, 40), slow: rng.below(4) },
             loss: if rng.chance(50) { rng.between(0, 30) } else { 0 },

@@ -1,5 +1,5 @@
-//! Retention by age on quiet clusters, judged by the simulated time and the bytes on the disks. The swarm runs it under
-//! random faults.
+//! Retention by age on quiet clusters, judged by the simulated time and the bytes on the disks. The swarm and the
+//! erasure mix run it under random faults.
 
 use std::sync::Arc;
 
@@ -18,6 +18,18 @@ use crate::test_length::is_full;
 
 /// With this seed, the first server has an old version until responses are collected.
 const OLD_VERSION: u64 = 8;
+
+impl World {
+    pub fn restart_with_retention(&mut self, age: Span) {
+        for at in self.in_service() {
+            Arc::make_mut(self.servers[at].file.as_mut().unwrap()).log.retention = Retention::Age(age);
+            if self.servers[at].node().is_some() {
+                self.kill(at);
+                self.start(at);
+            }
+        }
+    }
+}
 
 struct QuietCluster(World);
 
@@ -150,6 +162,38 @@ fn every_message_lasts_for_the_age_and_is_erased_in_time_despite_restarts_and_a_
 }
 
 #[test]
+fn history_from_before_an_age_was_set_or_lowered_is_erased_in_time() {
+    for (servers, before) in [(1, Retention::Forever), (3, age(86_400))] {
+        let (mut cluster, mut posted) = (QuietCluster::start(servers, 1, before), Vec::new());
+        for step in 0..75 {
+            match step {
+                0..35 if step % 4 == 0 => {
+                    posted.push((format!("message {step}."), cluster.0.now));
+                    cluster.post(&format!("message {step}."));
+                }
+                35 => assert!(cluster.set("5m", true)),
+                45 if servers > 1 => {
+                    cluster.0.kill(0);
+                    cluster.0.quarantine(0, "a new disk");
+                    cluster.0.start(0);
+                }
+                50 => cluster.restart(),
+                _ => {}
+            }
+            cluster.wait(10);
+            for (text, at) in &posted {
+                match cluster.0.now.since(*at).as_ms() / 1000 {
+                    ..300 => assert_eq!((cluster.is_readable(text), cluster.copies(text)), (true, servers), "{text}"),
+                    300..380 => {}
+                    _ => assert_eq!(cluster.copies(text), 0, "{text} at step {step}"),
+                }
+            }
+            assert!(servers == 1 || cluster.problems() == [""; 3], "step {step}: {:?}", cluster.problems());
+        }
+    }
+}
+
+#[test]
 fn a_retention_from_before_the_upgrade_waits_for_the_operator() {
     let mut cluster = QuietCluster::start(3, OLD_VERSION, age(60));
     cluster.post("an old message");
@@ -163,9 +207,9 @@ fn a_retention_from_before_the_upgrade_waits_for_the_operator() {
     assert!(cluster.set("1m", true));
     cluster.wait(1);
     assert!(!cluster.is_readable("an old message") && cluster.is_readable("a new message"));
-    cluster.wait(35);
-    assert_eq!(cluster.problems(), ["retention_pending"; 3], "both are in one segment");
-    cluster.wait(30);
+    cluster.wait(20);
+    assert_eq!((cluster.copies("an old message"), cluster.copies("a new message")), (0, 3));
+    cluster.wait(45);
     assert_eq!((cluster.copies("an old message"), cluster.copies("a new message")), (0, 0));
     assert_eq!(cluster.problems(), [""; 3]);
 }
@@ -213,6 +257,6 @@ fn a_server_that_lacks_space_for_new_segments_keeps_writing_and_reports_what_is_
     assert_eq!((cluster.is_readable("a message"), cluster.copies("a message")), (false, 1));
     assert_eq!(cluster.problems(), ["retention_overdue", "", ""]);
     disk.set_space(None);
-    cluster.wait(75);
+    cluster.wait(35);
     assert_eq!((cluster.copies("a message"), cluster.problems()), (0, vec![""; 3]));
 }

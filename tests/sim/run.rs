@@ -84,7 +84,9 @@ impl Case {
             Mix::Authorization | Mix::FileAccess => super::authorization::run,
             Mix::Alerts => super::alerts::run,
             Mix::Health => super::health::run,
-            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files | Mix::Homes => simulate,
+            Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files | Mix::Homes | Mix::Erasure => {
+                simulate
+            }
         };
         let ended = catch_unwind(AssertUnwindSafe(|| run(&mut world)));
         let virtual_ms = world.now.since(started).as_ms();
@@ -161,6 +163,12 @@ fn simulate(world: &mut World) {
     let fault_period = world.plan.fault_period;
     if !world.run_for(Span(warmup.0 + fault_period.0)) {
         return;
+    }
+    if let Some(age) = world.plan.late_retention {
+        world.restart_with_retention(age);
+        if !world.run_for(fault_period) {
+            return;
+        }
     }
     // Extend the run if faults blocked the clients for too long.
     let late = world.now.after(STANDARD_SPAN);

@@ -270,6 +270,7 @@ impl World {
                         *reported = Some(why.clone());
                     }
                 }
+                MaintenanceReport::Erased(Ok(())) => self.coverage.increment("erasures and their dry runs"),
                 MaintenanceReport::Installed { .. } => self.coverage.increment("checkpoint transfers"),
                 MaintenanceReport::Holdings(holdings) => {
                     let gone = holdings.first > server.first_kept;

@@ -26,6 +26,12 @@ impl AgePolicy {
         written_ms.saturating_add(self.age.as_ms())
     }
 
+    /// Returns when an entry is erased if it is still on disk.
+    pub fn erasure_of(self, written_ms: u64) -> u64 {
+        let slack_ms = self.age.as_ms() / limits::ERASURE_SLACK_DIVISOR + limits::ERASURE_SLACK.as_ms();
+        self.expiry_of(written_ms).saturating_add(slack_ms)
+    }
+
     /// Returns when a healthy cluster must have erased an entry.
     pub fn deadline_of(self, written_ms: u64) -> u64 {
         let slack_ms = self.age.as_ms() / limits::RETENTION_SLACK_DIVISOR + limits::RETENTION_SLACK.as_ms();

@@ -1,20 +1,20 @@
 //! Reports messages that have outlived the retention age.
 
+use super::erasure::ErasureSchedule;
 use super::policy::AgePolicy;
 use crate::config::Setting;
-use crate::limits;
 use crate::model::{Problem, Severity};
 use crate::node::view::View;
 use crate::types::FeatureLevel;
 
 const DAY_MS: u64 = 86_400_000;
 
-pub(in crate::node) fn overdue_history(view: &View) -> Option<Problem> {
+pub(in crate::node) fn overdue_history(view: &View, erasure: &ErasureSchedule) -> Option<Problem> {
     if AgePolicy::enforced(&view.config, &view.state).is_none() {
         return unconfirmed(view);
     }
     let policy = view.survey.settled_policy(view.now.tick)?;
-    still_readable(view, policy).or_else(|| still_stored(view, policy))
+    still_readable(view, policy).or_else(|| still_stored(view, policy, erasure))
 }
 
 /// Only the leader's value counts while the servers follow their files.
@@ -50,26 +50,18 @@ fn still_readable(view: &View, policy: AgePolicy) -> Option<Problem> {
     })
 }
 
-fn still_stored(view: &View, policy: AgePolicy) -> Option<Problem> {
+fn still_stored(view: &View, policy: AgePolicy, erasure: &ErasureSchedule) -> Option<Problem> {
     let (oldest, now_ms) = (view.survey.oldest_stored()?, view.state.clock().age_ms);
     if oldest.index > view.state.trimmed() || now_ms <= policy.deadline_of(oldest.age_ms) {
         return None;
     }
     let (messages, me) = (expired_messages(view), view.me);
-    let boundary = view.state.retention().boundaries.iter().find(|boundary| boundary.index > oldest.index)?;
-    Some(if now_ms.saturating_sub(policy.expiry_of(boundary.age_ms)) < limits::RETENTION_GRACE.as_ms() {
-        let cause = format!("{messages} cannot be read, but are still on disk together with newer ones");
-        let remedy = "wait until that age has passed since the retention was set or the cluster was restored";
-        Problem::new("retention_pending", Severity::Note, [], cause, remedy)
-    } else {
-        let remedy =
-            format!("check {me} for low disk space, and its server log for failed checkpoints or a differing state");
-        Problem::new(
-            "retention_overdue",
-            Severity::Warning,
-            [me],
-            format!("{messages} are still on the disk of {me}"),
-            remedy,
-        )
-    })
+    if erasure.is_running() {
+        let cause = format!("{messages} cannot be read, and {me} is erasing them from its disk");
+        return Some(Problem::new("retention_pending", Severity::Note, [me], cause, "wait a few minutes"));
+    }
+    let reason = erasure.failure().map(|reason| format!(" ({reason})")).unwrap_or_default();
+    let cause = format!("{messages} are still on the disk of {me}{reason}");
+    let remedy = format!("check {me} for low disk space, and its server log for corruption or a differing state");
+    Some(Problem::new("retention_overdue", Severity::Warning, [me], cause, remedy))
 }

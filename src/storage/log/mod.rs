@@ -41,6 +41,7 @@ pub mod recovery;
 pub mod scrubber;
 pub mod segment;
 pub mod segment_removal;
+pub(crate) mod shortening;
 #[cfg(test)]
 mod tests;
 pub mod threads;

@@ -36,17 +36,23 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
         }
         // Update the entry index first, so that lookups stop returning positions in this segment.
         index.write().remove_before(end);
-        disk.remove(&name)?;
-        disk.sync_dir(DIR_NAME)?;
-        for index_name in [file::file_name(base), search::file_name(base)] {
-            match disk.remove(&index_name) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                _ => {}
-            }
-        }
+        remove_segment_files(disk, base)?;
         removed += 1;
     }
     Ok(removed)
+}
+
+/// Removes a segment that is no longer in the entry index.
+pub(super) fn remove_segment_files<D: Disk>(disk: &D, base: Lsn) -> io::Result<()> {
+    disk.remove(&file_name(base))?;
+    disk.sync_dir(DIR_NAME)?;
+    for index_name in [file::file_name(base), search::file_name(base)] {
+        match disk.remove(&index_name) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use super::progress::{Build, BuildError, BuildGoal};
 use super::replay::{Replay, load};
 use super::segment_rescan::entry_positions;
 use super::worker::MaintenanceWorker;
-use crate::consensus::message::Entry;
+use crate::consensus::message::{CheckpointId, Entry};
 use crate::limits;
 use crate::protocol::wire::checkpoint::{self, TransferHeader};
 use crate::storage::log::checkpoint::{CheckpointInfo, CheckpointSummary};
@@ -131,14 +131,14 @@ impl<D: Disk> MaintenanceWorker<D> {
 
     /// Returns the index up to which entries are no longer needed. Unreadable entries in that range are not repaired,
     /// because the other servers may already have removed them.
-    fn unneeded(&self) -> LogIndex {
+    pub(super) fn unneeded(&self) -> LogIndex {
         let oldest = self.checkpoints.list().first().map(|info| info.id.at.index);
         oldest.filter(|&oldest| oldest <= self.trimmed).unwrap_or(LogIndex(0))
     }
 
     /// Loads the newest checkpoint at or before `end` that can supply all room events after entry `indexed`. `indexed`
     /// defaults to the last entry covered by an index file.
-    fn replay_before(&mut self, end: LogIndex, indexed: Option<LogIndex>) -> Result<Replay, BuildError> {
+    pub(super) fn replay_before(&mut self, end: LogIndex, indexed: Option<LogIndex>) -> Result<Replay, BuildError> {
         let (first, target) = {
             let index = self.shared.read();
             let target = index.last_indexed(GroupId::ROOT).unwrap_or(LogIndex(0));
@@ -226,8 +226,16 @@ impl<D: Disk> MaintenanceWorker<D> {
         Ok(())
     }
 
-    /// Writes a checkpoint of the replay. `begins` says that the log starts after it.
+    /// Writes the newest checkpoint. `begins` says that the log starts after it.
     pub(super) fn write_checkpoint(&mut self, replay: &Replay, begins: bool) -> Result<(), BuildError> {
+        let id = self.store_checkpoint(replay, begins)?;
+        self.search_indexing.on_checkpoint(&replay.state);
+        self.thin_checkpoints(replay.state.retention())?;
+        self.report(MaintenanceReport::Made { id });
+        Ok(())
+    }
+
+    pub(super) fn store_checkpoint(&mut self, replay: &Replay, begins: bool) -> Result<CheckpointId, BuildError> {
         let Some(members) = replay.members.clone() else {
             return Err(BuildError::Unavailable("no membership entry found".to_owned()));
         };
@@ -248,10 +256,6 @@ impl<D: Disk> MaintenanceWorker<D> {
             indexed: replay.indexed,
             begins,
         };
-        let id = self.checkpoints.finish(writer, &summary, &replay.pending)?;
-        self.search_indexing.on_checkpoint(&replay.state);
-        self.thin_checkpoints(replay.state.retention())?;
-        self.report(MaintenanceReport::Made { id });
-        Ok(())
+        Ok(self.checkpoints.finish(writer, &summary, &replay.pending)?)
     }
 }

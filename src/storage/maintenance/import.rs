@@ -99,6 +99,11 @@ impl<D: Disk> Import<D> {
         Ok(())
     }
 
+    /// Ends the current segment if the history had a retention age. Only a full segment can be erased in part.
+    pub fn end_history(&mut self) -> io::Result<()> {
+        if self.state().retention().boundaries.is_empty() { Ok(()) } else { self.log.roll() }
+    }
+
     /// Makes everything durable, and returns the end of the log. A server that opens it has nothing to replay.
     pub fn finish(mut self) -> io::Result<Lsn> {
         self.log.seal()?;

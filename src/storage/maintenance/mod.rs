@@ -7,13 +7,14 @@
 //!
 //! Suggested reading order: `worker` (scheduling), `progress` (state kept between steps), `replay` (applying the log on
 //! top of a checkpoint), `build` (checkpoints and index files), `segment_rescan` (segments whose index file is lost),
-//! `retention`, `survey`, `scrub`, `transfer`, `search_index` and [`thread`]. [`open`] opens a data directory, `import` fills a new
-//! one, and [`offline`] supports the offline tools.
+//! `retention`, `erasure`, `survey`, `scrub`, `transfer`, `search_index` and [`thread`]. [`open`] opens a data directory,
+//! `import` fills a new one, and [`offline`] supports the offline tools.
 //!
 //! Depends on `log`, `protocol::wire`, `chat` and the utility modules. From `consensus` it uses only the message types,
 //! the membership encoding and the chain checksum.
 
 mod build;
+mod erasure;
 pub(crate) mod import;
 pub mod last_membership;
 pub mod offline;
@@ -69,6 +70,10 @@ pub enum MaintenanceJob {
     },
     /// Searches the log on behalf of retention.
     Survey(SurveyQuery),
+    /// Removes all entries up to `index`, which a `Trim` has allowed, even from a segment that has later ones. A dry run
+    /// only reads them.
+    #[non_exhaustive]
+    Erase { index: LogIndex, is_dry_run: bool },
 }
 
 /// A report from the maintenance worker.
@@ -120,6 +125,8 @@ pub enum MaintenanceReport {
     Said { level: crate::types::LogLevel, text: String },
     /// The response to [`MaintenanceJob::Survey`].
     Surveyed(SurveyResult),
+    /// The response to [`MaintenanceJob::Erase`].
+    Erased(Result<(), String>),
 }
 
 /// The retained checkpoints and entries.

@@ -136,7 +136,8 @@ fn select_checkpoint<D: Disk>(
         return Ok(newest.1);
     }
     let mut oldest = newest;
-    for info in checkpoints.list().to_vec().into_iter().rev() {
+    let mut candidates = checkpoints.list().to_vec();
+    while let Some(info) = candidates.pop() {
         // Skip checkpoints that were received from another server but never used, and checkpoints from before the start
         // of the log.
         if (info.begins && info.id.at.index != base) || info.id.at.index < base {
@@ -145,7 +146,11 @@ fn select_checkpoint<D: Disk>(
         match load(checkpoints, &info) {
             Ok(replay) if fits(&info) => return Ok(replay),
             Ok(replay) => oldest = (info, replay),
-            Err(error) => quarantine(checkpoints, &info, error, notes)?,
+            Err(error) => {
+                quarantine(checkpoints, &info, error, notes)?;
+                // Its spare may have taken its place.
+                candidates.extend(checkpoints.list().iter().find(|other| other.id == info.id));
+            }
         }
     }
     if base == LogIndex(0) {

@@ -1,13 +1,14 @@
-//! The state that the maintenance worker keeps between steps: an unfinished build, the scrub, and search indexing.
+//! The state that the maintenance worker keeps between steps: a build, an erasure, the scrub, and search indexing.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 
 use super::replay::Replay;
 use crate::chat::State;
-use crate::consensus::message::Entry;
+use crate::consensus::message::{CheckpointId, Entry};
 use crate::limits;
 use crate::model::Privacy;
+use crate::storage::log::checked_file::FileError;
 use crate::storage::log::checkpoint::CheckpointInfo;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::IndexedSegment;
@@ -40,6 +41,36 @@ impl From<io::Error> for BuildError {
     fn from(error: io::Error) -> BuildError {
         BuildError::Io(error)
     }
+}
+
+impl From<FileError> for BuildError {
+    fn from(error: FileError) -> BuildError {
+        match error {
+            FileError::Io { file, error } if error.kind() != io::ErrorKind::NotFound => {
+                BuildError::Io(io::Error::new(error.kind(), format!("{file}: {error}")))
+            }
+            other => BuildError::Unavailable(other.to_string()),
+        }
+    }
+}
+
+/// An unfinished erasure of the entries up to `last`.
+#[derive(Debug)]
+pub(super) struct Erasure {
+    pub last: LogIndex,
+    pub is_dry_run: bool,
+    pub replay: Option<ErasureReplay>,
+}
+
+#[derive(Debug)]
+pub(super) struct ErasureReplay {
+    pub replay: Replay,
+    /// The new checkpoint needs the room events after this entry.
+    pub indexed: LogIndex,
+    /// The checkpoint at which the replay ends.
+    pub proof: CheckpointId,
+    /// The replay as it was at the last entry to erase.
+    pub base: Option<Replay>,
 }
 
 /// An unfinished checkpoint or index file.

@@ -14,7 +14,7 @@ use crate::storage::log::disk::{Disk, DiskFile};
 use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
 
 /// A replay in progress: the state from a checkpoint, with the later entries up to `at` applied.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Replay {
     pub state: State,
     pub at: LogPosition,

@@ -45,17 +45,24 @@ impl<D: Disk> MaintenanceWorker<D> {
     }
 
     /// Keeps the last two checkpoints at or before `index` and removes everything older. Two are kept because one may
-    /// be corrupt, and a trimmed log is useless without a checkpoint. Nothing is removed if fewer than two such
+    /// be corrupt, and a trimmed log is useless without a checkpoint. No entry is removed if fewer than two such
     /// checkpoints exist, for example because this server recently received its state from another server.
     ///
     /// # Errors
     /// Returns any disk error.
     pub(super) fn trim(&mut self, index: LogIndex) -> io::Result<()> {
-        let at: Vec<LogIndex> = self.checkpoints.list().iter().map(|info| info.id.at.index).collect();
-        let Some(base) = at.iter().copied().rev().filter(|&at| at <= index).nth(1) else {
-            return Ok(());
-        };
-        for older in at.into_iter().filter(|&at| at < base) {
+        let trimmed = self.checkpoints.list().iter().map(|info| info.id.at.index).filter(|&at| at <= index);
+        let base = trimmed.rev().nth(1);
+        match base {
+            Some(base) => self.remove_before_checkpoint(base),
+            // A crash during an erasure may have left the indexes of a removed segment.
+            None => remove_segments(&self.disk, &self.shared, Lsn(0)).map(drop),
+        }
+    }
+
+    /// Removes the checkpoints before `base`, and the segments that the one at `base` covers.
+    pub(super) fn remove_before_checkpoint(&mut self, base: LogIndex) -> io::Result<()> {
+        while let Some(older) = self.checkpoints.list().first().map(|info| info.id.at.index).filter(|&at| at < base) {
             self.checkpoints.remove(older)?;
         }
         let before = self.log_start(base)?;

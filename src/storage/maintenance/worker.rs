@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use super::progress::{Build, ScrubProgress, SearchIndexProgress};
+use super::progress::{Build, Erasure, ScrubProgress, SearchIndexProgress};
 use super::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::limits;
 use crate::storage::log::CORRUPTION_PREFIX;
@@ -36,6 +36,7 @@ pub struct MaintenanceWorker<D: Disk> {
     pub(super) checkpoints: Checkpoints<D>,
     jobs: VecDeque<MaintenanceJob>,
     pub(super) build: Option<Build>,
+    pub(super) erasure: Option<Erasure>,
     pub(super) scrub_progress: ScrubProgress<D>,
     pub(super) search_indexing: SearchIndexProgress,
     /// Whether the last rewrite of an index file failed because the disk is full. If so, the worker sleeps before
@@ -75,6 +76,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             checkpoints,
             jobs: VecDeque::new(),
             build: None,
+            erasure: None,
             search_indexing: SearchIndexProgress::default(),
             is_full: false,
             backing_off: false,
@@ -120,7 +122,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         }
     }
 
-    /// Runs one step. Queued jobs have the highest priority, followed by the build in progress. When there is nothing
+    /// Runs one step. Queued jobs have the highest priority, followed by an erasure and a build. When there is nothing
     /// else to do, the step advances search indexing and the scrub.
     ///
     /// # Errors
@@ -138,7 +140,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             }
             return Ok(MaintenanceStep::More);
         }
-        if self.remove_obsolete()? {
+        if self.remove_obsolete()? || self.step_erasure()? {
             return Ok(MaintenanceStep::More);
         }
         if let Some(mut build) = self.build.take() {
@@ -195,6 +197,13 @@ impl<D: Disk> MaintenanceWorker<D> {
             MaintenanceJob::Begun { index, taken } => self.finish_install(index, taken)?,
             MaintenanceJob::Read { token, id, offset } => self.read_chunk(token, id, offset)?,
             MaintenanceJob::Survey(query) => self.survey(query)?,
+            MaintenanceJob::Erase { index, is_dry_run } => {
+                // The rebuild of an index file starts again afterwards, if its segment still exists.
+                self.build.take_if(|build| build.checkpoint_at().is_none());
+                // Since the dry run, a trim may have removed all checkpoints before `index`.
+                let last = index.min(self.trimmed).max(self.unneeded());
+                self.erasure = Some(Erasure { last, is_dry_run, replay: None });
+            }
         }
         Ok(())
     }

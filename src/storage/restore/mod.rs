@@ -141,6 +141,7 @@ pub(crate) fn restore(plan: &Plan<'_>, progress: &mut dyn FnMut(u64, u64, &str))
         history_from_ms: (first > state.trimmed()).then_some(first_ms),
         problems: [source.into_problems(), range.problems].concat(),
     };
+    import.end_history()?;
     append_final_commands(&mut import, plan, &restored)?;
     let log_end = import.finish()?;
     target.finish(plan.server.id, log_end, former_members.as_deref().unwrap_or_default(), plan.owner)?;

@@ -19,11 +19,13 @@
 //! command number within the entry. A file is renamed to its final name only after it is fully durable.
 
 mod partial;
+mod spare;
 mod writer;
 
 #[cfg(test)]
 mod tests;
 
+pub(crate) use spare::create_spare;
 pub use writer::{CheckpointSummary, CheckpointWriter};
 
 use std::io;
@@ -188,6 +190,7 @@ impl<D: Disk> Checkpoints<D> {
         for name in disk.list(DIR_NAME)?.iter().filter(|name| name.ends_with(".tmp")) {
             disk.remove(&format!("{DIR_NAME}/{name}"))?;
         }
+        spare::promote_spares(&disk)?;
         Checkpoints::open_read_only(disk, directory)
     }
 
@@ -201,20 +204,23 @@ impl<D: Disk> Checkpoints<D> {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
             names => names?,
         };
-        for name in names {
-            let path = format!("{DIR_NAME}/{name}");
-            let Some(index) = index_of(&name) else { continue };
-            match checkpoints.open_file(index) {
-                Ok((_, header)) => checkpoints.list.push(header.info),
-                Err(FileError::Io { error, .. }) => return Err(error),
-                Err(FileError::Damaged { file, offset, text }) => checkpoints.invalid.push((file, offset, text)),
-                Err(error @ FileError::Newer { .. }) => {
-                    checkpoints.invalid.push((path.clone(), 0, error.to_string()));
-                    checkpoints.newer = Some(path);
-                }
+        names.iter().filter_map(|name| index_of(name)).try_for_each(|index| checkpoints.add(index))?;
+        Ok(checkpoints)
+    }
+
+    fn add(&mut self, index: LogIndex) -> io::Result<()> {
+        match self.open_file(index) {
+            Ok((_, header)) => {
+                self.list.insert(self.list.partition_point(|info| info.id.at.index < index), header.info)
+            }
+            Err(FileError::Io { error, .. }) => return Err(error),
+            Err(FileError::Damaged { file, offset, text }) => self.invalid.push((file, offset, text)),
+            Err(error @ FileError::Newer { .. }) => {
+                self.invalid.push((file_name(index), 0, error.to_string()));
+                self.newer = Some(file_name(index));
             }
         }
-        Ok(checkpoints)
+        Ok(())
     }
 
     /// Returns the checkpoints with valid headers, in ascending order.
@@ -331,14 +337,16 @@ impl<D: Disk> Checkpoints<D> {
     /// Returns any disk error.
     pub fn remove(&mut self, index: LogIndex) -> io::Result<()> {
         self.list.retain(|info| info.id.at.index != index);
-        match self.disk.remove(&file_name(index)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
+        for name in [spare::spare_name(index), file_name(index)] {
+            match self.disk.remove(&name) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                _ => {}
+            }
         }
         self.disk.sync_dir(DIR_NAME)
     }
 
-    /// Quarantines a file (relative to the data directory) and returns its new path.
+    /// Quarantines a file (relative to the data directory) and returns its new path. A spare takes its place.
     ///
     /// # Errors
     /// Returns any disk error.
@@ -346,6 +354,7 @@ impl<D: Disk> Checkpoints<D> {
         let path = checked_file::quarantine_file(&self.disk, file)?;
         self.list.retain(|info| file_name(info.id.at.index) != file);
         self.invalid.retain(|(bad, _, _)| bad != file);
+        spare::promote_spares(&self.disk)?.into_iter().try_for_each(|index| self.add(index))?;
         Ok(path)
     }
 

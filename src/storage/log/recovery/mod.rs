@@ -48,6 +48,7 @@ use super::index::file;
 use super::reader::LogReader;
 use super::segment::record::RecordKind;
 use super::segment::{self, DIR_NAME, READ_STEP, Segment};
+use super::segment_removal::remove_segment_files;
 use super::writer::group_tail::GroupTail;
 use super::writer::monitor::FileMonitor;
 use super::writer::prewriter::Prewriter;
@@ -162,6 +163,7 @@ impl<D: Disk> Log<D> {
 
         let (file, rewritten_bytes) = make_durable(&disk, &mut segments, &stop, synced, rest.used)?;
         report.rewritten_bytes = rewritten_bytes;
+        remove_shortened_originals(&disk, &segments).map_err(in_file(DIR_NAME))?;
         segments.iter().for_each(|&segment| index.put_segment(segment));
         for tail in tails.values_mut() {
             tail.state = tail.recovered().state;
@@ -237,6 +239,13 @@ fn make_durable<D: Disk>(
     }
     disk.sync_dir(DIR_NAME).map_err(in_file(DIR_NAME))?;
     Ok((file, stop.offset - from))
+}
+
+/// Completes a shortening that a crash interrupted. `segments` are all other segments, and their names are durable.
+fn remove_shortened_originals<D: Disk>(disk: &D, segments: &[Segment]) -> io::Result<()> {
+    let bases = disk.list(DIR_NAME)?.into_iter().filter_map(|name| segment::base_of(&name));
+    let mut originals = bases.filter(|base| segments.binary_search_by_key(base, |segment| segment.base).is_err());
+    originals.try_for_each(|base| remove_segment_files(disk, base))
 }
 
 fn remove_index<D: Disk>(disk: &D, segment: Segment) -> Result<(), OpenError> {

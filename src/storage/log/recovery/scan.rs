@@ -42,8 +42,8 @@ pub(super) struct ScannedLog {
     pub report: RecoveryReport,
 }
 
-/// Returns the segments named in `names`, in the same order, ignoring other files. No file is left open, because a log
-/// may have more segments than the file descriptor limit allows.
+/// Returns the segments named in `names`, in the same order, ignoring other files and the original of a shortened
+/// segment. No file is left open, because a log may have more segments than the file descriptor limit allows.
 ///
 /// # Errors
 /// Returns any disk error, or `Untrusted` if segments overlap.
@@ -53,6 +53,7 @@ pub(super) fn segments_of<D: Disk>(disk: &D, names: &[String]) -> Result<Vec<Seg
         let name = segment::file_name(base);
         let size = disk.open(&name).and_then(|file| file.size()).map_err(in_file(&name))?;
         let segment = Segment { base, size };
+        segments.pop_if(|original| base.0.checked_add(size) == Some(original.end().0) && base < original.end());
         let after = segments.last().map_or(Lsn(0), |before| before.end());
         if base < after || base.0.checked_add(size).is_none() {
             return Err(untrusted(segment, 0, "the segment overlaps another segment"));

@@ -25,7 +25,11 @@ pub(super) fn read_heads<D: Disk>(
     heads.collect()
 }
 
-fn read_head<D: Disk>(disk: &D, directory: DirectoryId, segment: Segment) -> Result<Option<SegmentHead>, OpenError> {
+pub(in crate::storage::log) fn read_head<D: Disk>(
+    disk: &D,
+    directory: DirectoryId,
+    segment: Segment,
+) -> Result<Option<SegmentHead>, OpenError> {
     let file = open(disk, segment)?;
     // Nearly every head record fits in a few kilobytes.
     let mut window = FileWindow::new(&file, segment.size, READ_STEP.min(16 * 1024));

@@ -10,9 +10,10 @@ pub mod visit;
 use std::io;
 use std::ops::Range;
 
-use super::disk::{Disk, DiskFile, is_unreadable, read_with_retry, write_zeros};
+use super::disk::{Disk, DiskFile, is_unreadable, read_with_retry, sync_error, write_zeros};
+use crate::consensus::message::EntryKind;
 use crate::limits::BLOCK_BYTES;
-use crate::types::Lsn;
+use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Term};
 
 /// The segment subdirectory of the data directory.
 pub const DIR_NAME: &str = "log";
@@ -72,6 +73,24 @@ pub fn is_temporary(name: &str) -> bool {
     name.ends_with(TEMPORARY_SUFFIX)
 }
 
+/// Encodes the head record of a segment at which the log starts.
+pub(super) fn head_record(directory: DirectoryId, base: Lsn, batch: u64, head: &payload::SegmentHead) -> Vec<u8> {
+    let header = record::Header {
+        kind: record::RecordKind::Head,
+        entry_kind: EntryKind::Noop,
+        lsn: base,
+        batch,
+        synced: base,
+        group: GroupId(0),
+        index: LogIndex(0),
+        term: Term(0),
+        chain: 0,
+    };
+    let mut bytes = Vec::new();
+    record::encode(&mut bytes, &header, &payload::encode_head(head), directory);
+    bytes
+}
+
 /// Durably creates a segment that contains `first` followed by zeros.
 ///
 /// # Errors
@@ -83,7 +102,7 @@ pub fn create<D: Disk>(disk: &D, segment: Segment, first: &[u8]) -> io::Result<D
     write_zeros(&file, first.len() as u64, segment.size)?;
     file.sync_data()?;
     disk.rename(&temporary, &segment.file())?;
-    disk.sync_dir(DIR_NAME)?;
+    disk.sync_dir(DIR_NAME).map_err(sync_error)?;
     Ok(file)
 }
 

@@ -23,7 +23,7 @@ use super::{Append, Record};
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::limits::{BLOCK_BYTES, LOG_BATCH_BYTES_MAX, SEGMENT_BYTES_PER_EVENT};
 use crate::protocol::wire::entry::starts_segment;
-use crate::types::{AppendId, DirectoryId, GroupId, LogIndex, Lsn, Term};
+use crate::types::{AppendId, DirectoryId, GroupId, LogIndex, Lsn};
 
 /// The write handle to a server's log.
 ///
@@ -297,14 +297,22 @@ impl<D: Disk> Log<D> {
         Ok(())
     }
 
+    /// Starts a new segment, unless disk space is low.
+    pub(crate) fn roll(&mut self) -> io::Result<()> {
+        if self.prewriter.has_spare_space(self.segment_size)? {
+            self.next_segment(None)?;
+        }
+        Ok(())
+    }
+
     fn record_entry(&mut self, group: GroupId, entry: &Entry, chain: u32) -> io::Result<()> {
         let last = self.tails.get(&group).map_or(LogIndex(0), |tail| tail.last.index);
         assert!(
             entry.index > LogIndex(0) && entry.index <= last.next(),
             "an entry must follow the group's last entry or overwrite an existing one"
         );
-        if self.rolls_at_boundaries && starts_segment(entry) && self.prewriter.has_spare_space(self.segment_size)? {
-            self.next_segment(None)?;
+        if self.rolls_at_boundaries && starts_segment(entry) {
+            self.roll()?;
         }
         let fields = HeaderFields::entry(RecordKind::Entry, group, entry, chain);
         let lsn = self.put(&fields, &entry.payload)?;
@@ -492,20 +500,7 @@ pub(super) fn first_head(directory: DirectoryId, segment: Segment, groups: &[Gro
         previous_end: segment.base,
         groups: groups.iter().map(|&group| GroupTail::default().head(group)).collect(),
     };
-    let header = Header {
-        kind: RecordKind::Head,
-        entry_kind: EntryKind::Noop,
-        lsn: segment.base,
-        batch: 1,
-        synced: segment.base,
-        group: GroupId(0),
-        index: LogIndex(0),
-        term: Term(0),
-        chain: 0,
-    };
-    let mut bytes = Vec::new();
-    record::encode(&mut bytes, &header, &payload::encode_head(&head), directory);
-    bytes
+    super::segment::head_record(directory, segment.base, 1, &head)
 }
 
 /// Returns whether the append commits the entry at `index` that its record `number` holds, rather than a replacement.

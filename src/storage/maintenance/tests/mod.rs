@@ -2,6 +2,7 @@
 //! corruption is reported and repaired, and the directory reopens after a crash at any point.
 
 mod corruption;
+mod erasure;
 mod search;
 mod transfer;
 
@@ -538,4 +539,16 @@ fn thinning_keeps_the_oldest_and_newest_checkpoints() {
     let checkpoints = fixture.checkpoint_indexes();
     assert_eq!(checkpoints.len(), crate::limits::CHECKPOINTS_RETAINED_MIN);
     assert_eq!((checkpoints[0], checkpoints.last().copied()), (oldest, Some(fixture.live.applied().0)));
+}
+
+#[test]
+fn indexing_continues_after_the_last_indexed_segment_was_removed() {
+    let mut fixture = Fixture::with_checkpoints(1);
+    fixture.post("spare");
+    let index = fixture.checkpoint().at.index;
+    fixture.job(MaintenanceJob::Trim { index });
+    assert_eq!(fixture.log_files(".idx"), []);
+    fixture.fill_segments(1);
+    fixture.checkpoint();
+    assert_eq!(fixture.log_files(".idx"), [Lsn(SEGMENT)]);
 }

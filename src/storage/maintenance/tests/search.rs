@@ -10,12 +10,12 @@ use crate::storage::log::index::search::file_name as words_of;
 
 impl Fixture {
     /// Runs the worker long enough to build the search indexes, since it pauses between steps.
-    fn build_search_indexes(&mut self) {
+    pub(super) fn build_search_indexes(&mut self) {
         (0..100).for_each(|_| drop(self.work()));
     }
 
     /// Returns the indexes of the entries whose messages contain these words.
-    fn search(&mut self, words: &[&str], before: Option<Lamport>) -> Vec<u64> {
+    pub(super) fn search(&mut self, words: &[&str], before: Option<Lamport>) -> Vec<u64> {
         let words = words.iter().map(|word| (*word).to_string()).collect();
         let query = Arc::new(PreparedQuery::new(&Search { words, ..Search::default() }, None, before));
         let (mut all, mut next) = (Vec::new(), Some(self.live.applied().next()));

@@ -146,9 +146,9 @@ impl EntryIndex {
         let segments = self.segments();
         let (_, full) = segments.split_last()?;
         let segment = *full.iter().find(|segment| self.indexed_segment(**segment).is_none())?;
-        // Positions are evicted in chunks, so memory may still hold some from the previous segment.
+        // Positions are evicted in chunks, so memory may still hold some from the previous segment, even a removed one.
         let indexed = self.last_indexed(group).unwrap_or(LogIndex(0));
-        Some((segment, entries.first.max(indexed.next()), entries.last_until(segment.end())))
+        Some((segment, entries.first.max(indexed.next()).max(entries.floor), entries.last_until(segment.end())))
     }
 
     /// Returns the index of the group's last entry as of the end of `segment`, which must be full.
@@ -280,6 +280,19 @@ impl EntryIndex {
             let dropped = entries.floor.0.saturating_sub(entries.first.0) as usize;
             entries.first.0 += entries.positions.drop_front(dropped) as u64;
         }
+    }
+
+    /// Replaces a segment with its shortened copy, at which the log now starts. `as_of` is as in `put_indexed`.
+    pub(in crate::storage::log) fn shorten(&mut self, original: Segment, copy: IndexedSegment, as_of: u64) {
+        self.segments.remove(&original.base);
+        self.lost.remove(&original.base);
+        self.put_segment(copy.segment);
+        self.obsolete_before = self.obsolete_before.max(copy.segment.base);
+        let entries = self.entries(copy.group, copy.first);
+        entries.indexed.retain(|indexed| indexed.segment.base > original.base);
+        entries.floor = entries.floor.max(copy.first);
+        entries.changed = entries.changed.split_off(&entries.floor);
+        self.put_indexed(copy, as_of);
     }
 
     pub fn groups(&self) -> impl Iterator<Item = GroupId> {

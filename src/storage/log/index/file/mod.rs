@@ -27,6 +27,7 @@ mod writer;
 #[cfg(test)]
 mod tests;
 
+pub(in crate::storage::log) use rewrite::copy_index_file;
 pub use rewrite::rewrite_index_file;
 pub use writer::IndexFileWriter;
 

@@ -1,12 +1,14 @@
 //! Rewrites an index file after unreadable entries in its segment were restored. The new file combines the old file
-//! with the new positions of those entries, which are kept in memory until then.
+//! with the new positions of those entries, which are kept in memory until then. A shortened segment gets its index
+//! file in the same way.
 
 use super::{EVENTS_PER_BLOCK, IndexFile, IndexFileWriter};
 use crate::storage::log::EventRef;
 use crate::storage::log::checked_file::FileError;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::{IndexedSegment, Lookup, SharedIndex};
-use crate::types::{DirectoryId, Position, Seq};
+use crate::storage::log::segment::Segment;
+use crate::types::{DirectoryId, LogIndex, Position, Seq};
 
 /// Rewrites a segment's index file with the new positions of all restored entries, and updates the in-memory index.
 ///
@@ -19,26 +21,44 @@ pub fn rewrite_index_file<D: Disk>(
     index: &SharedIndex,
     indexed: IndexedSegment,
 ) -> Result<(), FileError> {
-    let segment = indexed.segment;
+    if let Some((written, as_of)) = copy_index_file(disk, directory, index, indexed, (indexed.segment, indexed.first))?
+    {
+        index.write().put_indexed(written, as_of);
+    }
+    Ok(())
+}
+
+/// Writes the index file of `segment`, which holds the entries of `indexed` from `first` on. Returns the arguments for
+/// `put_indexed`, or `None` if the source has no entries or was removed.
+pub(in crate::storage::log) fn copy_index_file<D: Disk>(
+    disk: &D,
+    directory: DirectoryId,
+    index: &SharedIndex,
+    indexed: IndexedSegment,
+    (segment, first): (Segment, LogIndex),
+) -> Result<Option<(IndexedSegment, u64)>, FileError> {
     let (as_of, lookup) = {
         let index = index.read();
         let all = usize::MAX;
         (index.changes(), index.lookup(indexed.group, indexed.first, indexed.last, all))
     };
     let Lookup::InFile(_, changed) = lookup else {
-        // The segment has no entries, or was removed.
-        return Ok(());
+        return Ok(None);
     };
-    let mut file = IndexFile::open(disk, directory, segment)?;
+    let mut file = IndexFile::open(disk, directory, indexed.segment)?;
     file.verify()?;
     let header = *file.header();
     let mut rows = Vec::new();
     for number in 0..header.rooms {
-        rows.push(file.row(number)?);
+        let row = file.row(number)?;
+        let skipped = file.events_up_to(&row, first.previous())?;
+        rows.push((row, skipped, row.messages.0 + u64::from(file.messages_before(&row, skipped)?)));
     }
-    let before = rows.iter().map(|row| (row.room, row.position, row.messages));
-    let mut writer = IndexFileWriter::new(segment, indexed.group, header.indexed.first, before);
-    let mut next = header.indexed.first;
+    let before = rows
+        .iter()
+        .map(|&(row, skipped, messages)| (row.room, Position(row.position.0 + u64::from(skipped)), Seq(messages)));
+    let mut writer = IndexFileWriter::new(segment, indexed.group, first, before);
+    let mut next = first;
     while next <= header.indexed.last {
         for lsn in file.positions(next, super::POSITIONS_PER_BLOCK as usize)? {
             // An unreadable entry keeps its position, since a later read may succeed.
@@ -47,10 +67,9 @@ pub fn rewrite_index_file<D: Disk>(
             next = next.next();
         }
     }
-    for row in &rows {
-        let (mut at, mut messages) = (0, row.messages.0);
+    for (row, mut at, mut messages) in rows {
         while at < row.items {
-            for event in file.events(row, at, EVENTS_PER_BLOCK as usize)? {
+            for event in file.events(&row, at, EVENTS_PER_BLOCK as usize)? {
                 at += 1;
                 messages += u64::from(event.message);
                 writer.event(&EventRef {
@@ -66,6 +85,5 @@ pub fn rewrite_index_file<D: Disk>(
     }
     let written = writer.finish(disk, directory, header.digest, header.age_ms);
     let written = written.map_err(|error| FileError::Io { file: file.blocks.name, error })?;
-    index.write().put_indexed(written, as_of);
-    Ok(())
+    Ok(Some((written, as_of)))
 }
