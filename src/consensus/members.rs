@@ -24,6 +24,10 @@ const ROLES: [MemberRole; 4] = [MemberRole::Voter, MemberRole::Learner, MemberRo
 /// digest.
 pub const ANY_SERVERS: u64 = 0;
 
+/// The advice for a server that has formed a cluster alone.
+pub(crate) const JOIN_INSTEAD: &str =
+    "to add it to an existing cluster instead, start it with --join and an empty data directory";
+
 /// Encodes a membership that has never changed.
 #[must_use]
 pub fn encode_members(members: &ClusterMembers) -> Vec<u8> {

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use super::Effect;
 use super::context::Context;
 use super::view::View;
+use crate::config::ServerConfig;
 use crate::consensus::JoinStage;
-use crate::consensus::members::ANY_SERVERS;
+use crate::consensus::members::{ANY_SERVERS, JOIN_INSTEAD};
 use crate::consensus::message::SenderIdentity;
 use crate::limits;
 use crate::model::{AuthMode, Member, Membership, Problem, Severity};
@@ -54,7 +55,7 @@ impl JoinMonitor {
     }
 
     pub fn problems(&self, view: &View) -> impl Iterator<Item = Problem> {
-        let own = [lost_majority(view), self.other_cluster(view), self.own_stage(view)];
+        let own = [lost_majority(view), self.other_cluster(view), self.own_stage(view), other_address(view)];
         own.into_iter().flatten().chain(view.cluster.obsolete_peers().into_iter().map(obsolete_directory))
     }
 
@@ -65,7 +66,7 @@ impl JoinMonitor {
             None => "check that the other servers have a leader, and that they can reach its peer port",
         };
         let (code, cause, remedy) = match view.cluster.join_stage() {
-            JoinStage::Member => return None,
+            JoinStage::Member => return new_lone_cluster(view),
             JoinStage::Obsolete => return Some(obsolete_directory(me)),
             JoinStage::Unformed => {
                 let (blockers, remedy) = view.cluster.describe_formation();
@@ -103,6 +104,26 @@ fn is_unused_lone_founder(view: &View) -> bool {
     let is_applied = view.state.applied() == view.cluster.last().index;
     let is_unused = view.state.messages() == 0 && view.state.accounts().is_unused();
     is_alone && is_applied && is_unused && !view.config.secrets.is_empty()
+}
+
+/// Nothing else can show a forgotten `--join` if the file lists no other server.
+fn new_lone_cluster(view: &View) -> Option<Problem> {
+    is_unused_lone_founder(view).then(|| {
+        let cause = format!("{} has formed a new cluster by itself", view.me);
+        Problem::new("new_cluster", Severity::Note, [view.me], cause, JOIN_INSTEAD)
+    })
+}
+
+/// Links and local commands hide a wrong address in the log, because they also use the addresses in the files.
+fn other_address(view: &View) -> Option<Problem> {
+    let me = view.me;
+    let describe = |it: &ServerConfig| format!("{} (peer port {})", it.address(it.client_port), it.peer_port);
+    let (logged, own) = (describe(view.config.server(me)?), describe(view.file.server(me)?));
+    (!logged.eq_ignore_ascii_case(&own)).then(|| {
+        let cause = format!("the cluster advertises {me} at {logged}, but it runs at {own}");
+        let remedy = format!("run `syncnetctl member set-address`, or correct the file of {me} and restart it");
+        Problem::new("address_differs", Severity::Warning, [me], cause, remedy)
+    })
 }
 
 fn obsolete_directory(server: ServerId) -> Problem {

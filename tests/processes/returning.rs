@@ -86,6 +86,8 @@ fn a_link_from_an_outdated_member_does_not_end_the_requests() {
     fs::remove_file(cluster.path("server4.log")).unwrap();
     ["server4", "server2"].into_iter().for_each(|id| cluster.launch(id));
     await_log(&cluster, "server4", "link to server2 established");
+    // A request that was already scheduled must fail too.
+    std::thread::sleep(std::time::Duration::from_secs(2));
     ["server1", "server3"].into_iter().for_each(|id| cluster.launch(id));
     cluster.await_serving("server4");
     wait_until("server4 is a replica again", || member(&cluster, "list")["members"][3]["role"] == "replica");
@@ -159,6 +161,15 @@ fn a_forgotten_join_option_is_suggested() {
     cluster.launch("server4");
     await_log(&cluster, "server4", "start this one with --join");
     await_problem(&cluster, "server4", "has no data, and is waiting for server1");
+
+    cluster.configure_joiner("server5", "server1", &[]);
+    cluster.server_mut("server5").arguments.clear();
+    cluster.launch("server5");
+    await_log(&cluster, "server5", "start it with --join");
+    wait_until("status suggests it too", || {
+        let status = run(cluster.bare_command("syncnetctl", &["status", "--config", "server5.toml"]), "");
+        status.status.success() && status.stdout.contains("start it with --join")
+    });
 }
 
 #[test]

@@ -6,7 +6,7 @@
 //! server sends the entry only after storing it durably, so there can never be two different first entries.
 
 use crate::consensus::members::{
-    ANY_SERVERS, cluster_members, config_mismatch, encode_members, fixed_membership, is_valid,
+    ANY_SERVERS, JOIN_INSTEAD, cluster_members, config_mismatch, encode_members, fixed_membership, is_valid,
 };
 use crate::consensus::membership::peer::PeerHello;
 use crate::consensus::message::{ClusterMember, ClusterMembers, ClusterMessage, Entry, EntryKind};
@@ -145,6 +145,9 @@ impl Cluster {
         members.sort_unstable_by_key(|member| member.id);
         let cluster = ClusterId(self.rng.between(1, u64::MAX - 1));
         self.log_event(LogLevel::Info, format!("all {} servers are connected: cluster formed", members.len()));
+        if members.len() == 1 && !self.config.secrets.is_empty() {
+            self.log_event(LogLevel::Info, format!("{} is the only server; {JOIN_INSTEAD}", self.me));
+        }
         self.write_first_entry(ClusterMembers { cluster, members });
     }
 
