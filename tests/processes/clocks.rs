@@ -152,3 +152,37 @@ fn a_cluster_returns_from_the_future() {
         wait_until("the reader continues", || tail.output().contains(&format!("restored{count}")));
     }
 }
+
+#[test]
+fn threads_inboxes_and_pruning_treat_misdated_messages_as_posted_at_the_reset() {
+    let Some(library) = libfaketime() else { return };
+    let (mut cluster, _) = start(true);
+    let mention =
+        |cluster: &Cluster, text: &str| cluster.get("server1", &format!("/ops/publish?message=@ann+{text}&reply_to=2"));
+    restart_next_year(&mut cluster, "server1", &library);
+    cluster.await_serving("server1");
+    syncnet(&cluster, "send ops parent");
+    mention(&cluster, "wrong");
+    cluster.kill("server1");
+    cluster.launch("server1");
+    cluster.await_serving("server1");
+    ctl(&cluster, "reset-time --force").code(0);
+    let later = pause();
+    mention(&cluster, "right");
+    let texts = |line: &str| syncnet(&cluster, &format!("tail --json {line}")).texts("text");
+    assert_eq!(texts("--thread 2 ops"), ["parent", "@ann wrong", "@ann right"]);
+    assert_eq!(texts("--inbox --no-follow --since 1h"), ["@ann wrong", "@ann right"]);
+    assert_eq!(texts(&format!("--inbox --no-follow --since {later}")), ["@ann right"]);
+
+    ctl(&cluster, "backup create backup").code(0);
+    let readable_after = |keep: &str| {
+        let backup = |args: &[&str]| {
+            run(cluster.bare_command("syncnetctl", &[&["backup"], args, &["backup"]].concat()), "").code(0)
+        };
+        backup(&["prune", "--force", "--keep", keep]);
+        backup(&["verify", "--json"]).json()[0]["readable_messages"].clone()
+    };
+    assert_eq!(readable_after("1h"), 4);
+    pause();
+    assert_eq!(readable_after("1s"), 0);
+}
