@@ -194,6 +194,21 @@ check_failover() {
     echo "ok: a killed server loses nothing, and systemd restarts it"
 }
 
+# Two servers hang, so the third has no quorum for as long as the watchdog waits.
+check_watchdog() {
+    local host
+    for host in "${servers[@]:1}"; do
+        on "$host" sudo systemctl kill --signal STOP syncnetd
+    done
+    for host in "${servers[@]:1}"; do
+        eventually on "$host" "sudo journalctl --unit syncnetd | grep 'Watchdog timeout'"
+    done
+    await_health
+    expect "${servers[0]}" 'systemctl show --value -p NRestarts syncnetd' 0
+    expect "${servers[1]}" 'systemctl show --value -p NRestarts syncnetd' 1
+    echo "ok: the watchdog restarts hung servers, but not one that lacks a quorum"
+}
+
 check_newcomer() {
     local link
     on "${servers[0]}" "scp syncnet_*.deb $laptop:"
@@ -280,6 +295,7 @@ install -m 644 "$1" "/run/hosts/${servers[0]}/root/home/admin/syncnet_test.deb"
 follow_the_guide
 check_installation
 check_failover
+check_watchdog
 check_newcomer
 check_maintenance
 check_removal
