@@ -118,10 +118,15 @@ fn new_lone_cluster(view: &View) -> Option<Problem> {
 fn other_address(view: &View) -> Option<Problem> {
     let me = view.me;
     let describe = |it: &ServerConfig| format!("{} (peer port {})", it.address(it.client_port), it.peer_port);
-    let (logged, own) = (describe(view.config.server(me)?), describe(view.file.server(me)?));
+    let file = view.file.server(me)?;
+    let (logged, own) = (describe(view.config.server(me)?), describe(file));
     (!logged.eq_ignore_ascii_case(&own)).then(|| {
         let cause = format!("the cluster advertises {me} at {logged}, but it runs at {own}");
-        let remedy = format!("run `syncnetctl member set-address`, or correct the file of {me} and restart it");
+        let ServerConfig { host, client_port, peer_port, .. } = file;
+        let remedy = format!(
+            "correct the file of {me} and restart it, or run `syncnetctl member set-address {me} {host} --client-port \
+             {client_port} --peer-port {peer_port}`"
+        );
         Problem::new("address_differs", Severity::Warning, [me], cause, remedy)
     })
 }

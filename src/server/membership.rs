@@ -62,8 +62,8 @@ fn warnings(file: &Config, me: ServerId, membership: &Membership, has_join: bool
     let has_moved = addresses.filter(|(logged, own)| **logged != MemberAddress::of(own)).map(|(logged, _)| {
         format!(
             "the host or ports of {me} in the configuration differ from those that the cluster advertises ({}, client \
-             port {}): correct the configuration, or run `syncnetctl member set-address`",
-            logged.host, logged.client_port
+             port {}, peer port {}): correct the configuration, or run `syncnetctl member set-address`",
+            logged.host, logged.client_port, logged.peer_port
         )
     });
     could_form.into_iter().chain(has_moved).collect()

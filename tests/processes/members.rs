@@ -122,9 +122,9 @@ fn set_address_warns_about_an_unused_address() {
     let set = |change: &str| operate(&cluster, &format!("member set-address {change}")).code(0).stderr;
     assert!(!set("server1 127.0.0.1 --http-port none").contains("warning"));
     assert_has(&set("server1 127.0.0.9"), "warning: nothing responds at 127.0.0.9:");
-    await_status(&cluster, "the cluster advertises server1 at 127.0.0.9:");
+    let status = await_status(&cluster, "the cluster advertises server1 at 127.0.0.9:");
     operate(&cluster, "check").code(1);
-    set("server1 127.0.0.1");
+    set(status.stdout.split('`').find_map(|part| part.strip_prefix("syncnetctl member set-address ")).unwrap());
     await_status(&cluster, "HEALTHY").code(0);
 }
 
