@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use super::progress::{Build, Erasure, ScrubProgress, SearchIndexProgress};
+use super::progress::{Build, BuildError, Erasure, ScrubProgress, SearchIndexProgress};
 use super::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::limits;
 use crate::storage::log::CORRUPTION_PREFIX;
@@ -214,18 +214,16 @@ impl<D: Disk> MaintenanceWorker<D> {
         let Some(indexed) = self.shared.read().stale().first().copied() else {
             return Ok(false);
         };
-        match rewrite_index_file(&self.disk, self.directory, &self.shared, indexed) {
+        match rewrite_index_file(&self.disk, self.directory, &self.shared, indexed).map_err(BuildError::from) {
             Ok(()) => Ok(true),
             // The old file is unchanged. Retry after sleeping.
-            Err(FileError::Io { error, .. }) if is_full(&error) => {
+            Err(BuildError::Io(error)) if is_full(&error) => {
                 self.is_full = true;
                 Ok(true)
             }
-            Err(FileError::Io { file, error }) if error.kind() != io::ErrorKind::NotFound => {
-                Err(io::Error::new(error.kind(), format!("{file}: {error}")))
-            }
+            Err(BuildError::Io(error)) => Err(error),
             // The old file is corrupt, so rebuild it from the log.
-            Err(_) => {
+            Err(BuildError::Unavailable(_)) => {
                 self.shared.mark_index_lost(indexed.segment);
                 Ok(false)
             }

@@ -6,6 +6,7 @@
 use std::io;
 
 use super::{BLOCK, DIR_NAME, SUFFIX, file_name, index_of};
+use crate::storage::log::checked_file::{commit_file, create_or_replace};
 use crate::storage::log::disk::{Disk, DiskFile, sync_error};
 use crate::types::LogIndex;
 
@@ -18,7 +19,7 @@ pub(super) fn spare_name(index: LogIndex) -> String {
 /// Durably copies the checkpoint at `index`.
 pub(crate) fn create_spare<D: Disk>(disk: &D, index: LogIndex) -> io::Result<()> {
     let temporary = format!("{}.tmp", spare_name(index));
-    let (original, copy) = (disk.open(&file_name(index))?, disk.create(&temporary)?);
+    let (original, copy) = (disk.open(&file_name(index))?, create_or_replace(disk, &temporary)?);
     let size = original.size()?;
     let copied = (0..size).step_by(BLOCK as usize).try_for_each(|offset| {
         let mut bytes = vec![0; BLOCK.min(size - offset) as usize];
@@ -28,9 +29,7 @@ pub(crate) fn create_spare<D: Disk>(disk: &D, index: LogIndex) -> io::Result<()>
     if copied.is_err() {
         return disk.remove(&temporary).and(copied);
     }
-    copy.sync_data().map_err(sync_error)?;
-    disk.rename(&temporary, &spare_name(index))?;
-    disk.sync_dir(DIR_NAME).map_err(sync_error)
+    commit_file(disk, &copy, &temporary, &spare_name(index)).map_err(sync_error)
 }
 
 /// Puts spares in the place of missing checkpoints, and returns the indexes of those.
