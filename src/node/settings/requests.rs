@@ -6,6 +6,7 @@ use crate::model::{AuthMode, ErrorCode, SettingInfo};
 use crate::node::proposer::trim_due;
 use crate::node::retention::policy::AgePolicy;
 use crate::node::view::View;
+use crate::types::FeatureLevel;
 use crate::types::Span;
 
 /// An error code and its message.
@@ -94,7 +95,11 @@ fn consequences(view: &View, setting: Setting, config: &Config) -> Vec<String> {
             vec!["there are no accounts, so no user can post; run `syncnetctl user add --admin NAME`".to_string()]
         }
         Setting::Retention(Retention::Age(_)) => {
-            vec![format!("history that is older than {setting} will be deleted on all servers")]
+            let mut text = format!("history that is older than {setting} will be deleted on all servers");
+            if view.state.level() < FeatureLevel::TIMED_RETENTION {
+                text += ", but possibly much later; set it again when all servers are upgraded";
+            }
+            vec![text]
         }
         Setting::Retention(Retention::Size(_)) => {
             vec![format!("history beyond the newest {setting} will be deleted on all servers")]
