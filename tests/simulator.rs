@@ -39,6 +39,7 @@ const FIXED_FILE_ACCESS: u64 = 12;
 const FIXED_HOMES: u64 = 40;
 /// The number of fixed seeds of the health mix.
 const FIXED_HEALTH: u64 = 100;
+const FIXED_INTEGRATIONS: u64 = 20;
 const FIXED_ERASURE: u64 = 20;
 /// The number of seeds derived from the commit hash.
 const COMMIT_SEEDS: u64 = 5;
@@ -162,6 +163,11 @@ fn acknowledged_files_survive_and_leave_no_orphans() {
 #[test]
 fn a_file_has_the_permissions_of_its_room() {
     assert_fixed_seeds_pass(Mix::FileAccess, FIXED_FILE_ACCESS, 1);
+}
+
+#[test]
+fn fixed_integration_seeds_pass() {
+    assert_fixed_seeds_pass(Mix::Integrations, FIXED_INTEGRATIONS, 1);
 }
 
 #[test]

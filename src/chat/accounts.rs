@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::bots::Bots;
 use super::command::{KeyId, NewKey, PasswordHash};
 use super::grants::{Grant, Grants};
 use super::shares::{Ledger, Owner, SharedTable};
 use crate::limits;
-use crate::model::{AccountRole, ErrorCode, Name, TokenScope};
+use crate::model::{AccountRole, ErrorCode, Name, TokenScope, is_bot};
 use crate::types::{AccountId, Origin, RoomId};
 
 released_paths!(chat::accounts);
@@ -70,6 +71,13 @@ pub struct Invitation {
     pub expires_ms: u64,
 }
 
+/// Who created an invitation. The order of variants is part of the checkpoint format.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Issuer {
+    Operator,
+    Account(AccountId, KeyId),
+}
+
 /// The identity on whose behalf a request is made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Principal<'a> {
@@ -79,17 +87,20 @@ pub enum Principal<'a> {
     Proxy,
     Account(&'a Account, &'a TokenScope),
     Guest,
+    /// A token of scope `post`. It posts where its account may, but under its own name, and reads nothing.
+    Bot(&'a Account, &'a TokenScope),
 }
 
 impl Principal<'_> {
-    pub(super) fn account_id(self) -> Option<AccountId> {
-        if let Principal::Account(account, _) = self { Some(account.id) } else { None }
+    /// Returns the account whose room names and quotas apply.
+    pub(crate) fn account_id(self) -> Option<AccountId> {
+        if let Principal::Account(account, _) | Principal::Bot(account, _) = self { Some(account.id) } else { None }
     }
 
     /// Returns the user whose quota is charged when this principal connects with `key` from the network `origin`.
     pub(super) fn owner(self, key: &KeyId, origin: Origin) -> Owner {
         match self {
-            Principal::Account(account, _) => Owner::Account(account.id),
+            Principal::Account(account, _) | Principal::Bot(account, _) => Owner::Account(account.id),
             _ if origin == Origin(0) => Owner::Local(std::array::from_fn(|n| key.0[n])),
             _ => Owner::Network(origin),
         }
@@ -104,6 +115,7 @@ pub struct Accounts {
     keys: BTreeMap<KeyId, AccountKey>,
     by_account: BTreeSet<(AccountId, KeyId)>,
     pub(super) grants: Grants,
+    pub(super) bots: Bots,
     /// Keys that were removed from an account. In each entry, `owner` is that account and `rank` is the log index at
     /// which the key was removed.
     pub(super) former_keys: SharedTable<KeyId, FormerKey>,
@@ -111,6 +123,8 @@ pub struct Accounts {
     pub(super) owners: Ledger<AccountId>,
     /// Indexed by the hash of the invitation code.
     invitations: BTreeMap<KeyId, Invitation>,
+    /// The issuer of each invitation that was created at feature level 8 or later.
+    pub(super) issuers: BTreeMap<KeyId, Issuer>,
     /// The audit log room, created with the first audit entry.
     pub(super) audit_room: Option<RoomId>,
     /// Results of recent account changes, oldest first, as (time applied, ticket, result). Times are in milliseconds on
@@ -174,11 +188,25 @@ impl Accounts {
             return Principal::Proxy;
         }
         let grant = self.grants.get(key);
+        let principal = if self.bot(key).is_some() { Principal::Bot } else { Principal::Account };
         let key = self.keys.get(key).filter(|key| !key.is_expired(now_ms));
         match key.and_then(|key| Some((self.accounts.get(&key.account)?, &key.reach))) {
-            Some((account, reach)) => Principal::Account(account, grant.map_or(reach, |grant| &grant.scope)),
+            Some((account, reach)) => principal(account, grant.map_or(reach, |grant| &grant.scope)),
             None => Principal::Guest,
         }
+    }
+
+    /// Returns the user name of a token of scope `post`.
+    pub(crate) fn bot(&self, key: &KeyId) -> Option<&Name> {
+        self.bots.get(key)
+    }
+
+    pub(super) fn has_invitation(&self, code: &KeyId) -> bool {
+        self.invitations.contains_key(code)
+    }
+
+    pub(crate) fn issuer(&self, invitation: &KeyId) -> Option<Issuer> {
+        self.issuers.get(invitation).copied()
     }
 
     /// Returns the id to record as the holder when a session with `key` takes the name `folded`. This is the account's
@@ -191,6 +219,8 @@ impl Accounts {
             return Some(key);
         }
         match self.by_name.get(folded) {
+            // All tokens of a bot share its name.
+            None if self.bot(&key).is_some() => self.keys.get(&key).map(|key| holder_of(key.account)),
             None => Some(key),
             Some(id) => self.keys.get(&key).filter(|key| key.account == *id).map(|_| holder_of(*id)),
         }
@@ -256,6 +286,7 @@ impl Accounts {
         if let Some(key) = self.keys.remove(id) {
             self.by_account.remove(&(key.account, *id));
             self.grants.remove(*id);
+            self.bots.remove(*id);
         }
     }
 
@@ -347,7 +378,7 @@ impl Accounts {
         if let Some(invitation) = self.invitations.get_mut(code) {
             invitation.uses -= 1;
             if invitation.uses == 0 {
-                self.invitations.remove(code);
+                self.uninvite(code);
             }
         }
     }
@@ -362,6 +393,7 @@ impl Accounts {
         }
         if self.invitations.len() >= limits::INVITATIONS_MAX {
             self.invitations.retain(|_, invitation| invitation.expires_ms > now_ms);
+            self.issuers.retain(|code, _| self.invitations.contains_key(code));
         }
         if self.invitations.len() >= limits::INVITATIONS_MAX {
             return Err(ErrorCode::InvitationsFull);
@@ -372,6 +404,7 @@ impl Accounts {
 
     /// Revokes an invitation. Returns false if it does not exist.
     pub fn uninvite(&mut self, code: &KeyId) -> bool {
+        self.issuers.remove(code);
         self.invitations.remove(code).is_some()
     }
 
@@ -394,6 +427,17 @@ impl Accounts {
         if fits {
             self.by_account.insert((key.account, id));
             self.keys.insert(id, key);
+        }
+        fits
+    }
+
+    /// Restores a bot from a snapshot. Returns false if its token is missing or has a bot, or if the name is invalid.
+    pub(super) fn restore_bot(&mut self, id: KeyId, name: Name) -> bool {
+        let is_valid = |name: &str| name.len() <= limits::NAME_BYTES_MAX && is_bot(name);
+        let fits =
+            self.keys.contains_key(&id) && self.bot(&id).is_none() && is_valid(&name.shown) && is_valid(&name.folded);
+        if fits {
+            self.bots.insert(id, name);
         }
         fits
     }

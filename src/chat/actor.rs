@@ -32,11 +32,13 @@ pub enum Actor {
     /// Like `Anonymous`, but for a registration that counts against this network's account quota. Requires feature
     /// level 6.
     Network(Origin),
+    /// Like `Anonymous`, but for a registration whose audit entry names its invitation. Requires feature level 8.
+    Invited,
 }
 
 impl Actor {
     /// Returns whether the request came without a key.
     pub(crate) fn is_anonymous(self) -> bool {
-        matches!(self, Actor::Anonymous | Actor::Network(_))
+        matches!(self, Actor::Anonymous | Actor::Network(_) | Actor::Invited)
     }
 }

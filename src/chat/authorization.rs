@@ -58,6 +58,10 @@ pub enum Permission<'a> {
     /// Receive the whole log, with private rooms and password hashes, as a backup or as a new server. The node grants
     /// this only on the operator channel.
     CopyData,
+    /// Learn the cluster's name, servers and leader, which a client needs for failover. Implied by `ViewCluster`.
+    FindServers,
+    /// Post a message or a file. Implied by `Write`.
+    Post(RoomRef<'a>),
 }
 
 impl<'a> Permission<'a> {
@@ -66,11 +70,13 @@ impl<'a> Permission<'a> {
         match self {
             Permission::Read(room_ref)
             | Permission::Write(room_ref)
+            | Permission::Post(room_ref)
             | Permission::Create(room_ref)
             | Permission::Resign(room_ref)
             | Permission::Moderate(room_ref)
             | Permission::Govern(room_ref) => Some(room_ref),
             Permission::ViewCluster
+            | Permission::FindServers
             | Permission::TransferLeadership
             | Permission::OpenSession
             | Permission::ManageOwnAccount
@@ -85,6 +91,7 @@ impl<'a> Permission<'a> {
 /// # Errors
 /// The reason for the denial. A principal that may not see a room gets [`ErrorCode::NoSuchRoom`].
 pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permission<'_>) -> Result<(), ErrorCode> {
+    let is_for_bots = matches!(permission, Permission::FindServers | Permission::Post(_) | Permission::OpenSession);
     if permission.room().is_some_and(|room_ref| room_ref.name == AUDIT_ROOM) {
         return if let Permission::Read(_) = permission {
             authorize(auth, principal, Permission::Administer)
@@ -98,10 +105,14 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
         return Err(ErrorCode::NoSuchRoom);
     }
     match (principal, permission) {
-        (Principal::Account(account, _), _) if account.is_suspended => return Err(ErrorCode::Suspended),
+        (Principal::Account(account, _) | Principal::Bot(account, _), _) if account.is_suspended => {
+            return Err(ErrorCode::Suspended);
+        }
+        (Principal::Bot(..), _) if !is_for_bots => return Err(ErrorCode::NotPermitted),
         (
             Principal::Operator,
             Permission::ViewCluster
+            | Permission::FindServers
             | Permission::TransferLeadership
             | Permission::Read(_)
             | Permission::Administer
@@ -121,7 +132,7 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
             return Err(ErrorCode::NotPermitted);
         }
         (Principal::Proxy, _) => {}
-        (Principal::Account(account, token_scope), permission) => {
+        (Principal::Account(account, token_scope) | Principal::Bot(account, token_scope), permission) => {
             // A plain room name in a token's scope, from before tokens were pinned, matches only the room that the account
             // reaches by that plain name, not one that the account must address as `NAME~ID`.
             let has_numbered_name = group.is_some_and(|group| group.numbered_for.contains(&account.id));
@@ -136,9 +147,9 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
             // A token limited to certain rooms must not be able to widen its own access.
             let is_unrestricted = token_scope.scope == Scope::All && token_scope.rooms.is_empty();
             let is_permitted = match permission {
-                Permission::ViewCluster | Permission::OpenSession => true,
+                Permission::ViewCluster | Permission::FindServers | Permission::OpenSession => true,
                 Permission::Read(room) => is_in_scope(room),
-                Permission::Write(room) | Permission::Create(room) => {
+                Permission::Write(room) | Permission::Post(room) | Permission::Create(room) => {
                     token_scope.scope >= Scope::Write && is_in_scope(room)
                 }
                 Permission::Resign(room) | Permission::Moderate(room) | Permission::Govern(room) => {
@@ -183,10 +194,12 @@ fn is_private(group: Option<&Group>) -> bool {
 /// assigned role.
 pub(super) fn effective_role(principal: Principal<'_>, group: Option<&Group>) -> Option<RoomRole> {
     match principal {
-        Principal::Account(account, _) if account.rank == AccountRole::Administrator && !is_private(group) => {
+        Principal::Account(account, _) | Principal::Bot(account, _)
+            if account.rank == AccountRole::Administrator && !is_private(group) =>
+        {
             Some(RoomRole::Owner)
         }
-        Principal::Account(account, _) => group?.role(account.id),
+        Principal::Account(account, _) | Principal::Bot(account, _) => group?.role(account.id),
         Principal::Operator | Principal::Proxy | Principal::Guest => None,
     }
 }
@@ -201,18 +214,24 @@ fn check_room_role(
     let needed = match permission {
         Permission::Moderate(_) => RoomRole::Moderator,
         Permission::Govern(_) => RoomRole::Owner,
-        Permission::Write(_) if role == Some(RoomRole::Muted) => return Err(ErrorCode::Muted),
-        Permission::Write(_) if group.is_some_and(|group| group.is_archived) => return Err(ErrorCode::Archived),
+        Permission::Write(_) | Permission::Post(_) if role == Some(RoomRole::Muted) => return Err(ErrorCode::Muted),
+        Permission::Write(_) | Permission::Post(_) if group.is_some_and(|group| group.is_archived) => {
+            return Err(ErrorCode::Archived);
+        }
         // In a public room, a muted user could otherwise lift the mute by giving up their role.
         Permission::Resign(_) if role == Some(RoomRole::Muted) && !is_private(group) => return Err(ErrorCode::Muted),
-        Permission::Read(_) | Permission::Write(_) | Permission::Resign(_) if role == Some(RoomRole::Banned) => {
+        Permission::Read(_) | Permission::Write(_) | Permission::Post(_) | Permission::Resign(_)
+            if role == Some(RoomRole::Banned) =>
+        {
             return Err(ErrorCode::NotPermitted);
         }
         Permission::ViewCluster
+        | Permission::FindServers
         | Permission::TransferLeadership
         | Permission::OpenSession
         | Permission::Read(_)
         | Permission::Write(_)
+        | Permission::Post(_)
         | Permission::Create(_)
         | Permission::Resign(_)
         | Permission::ManageOwnAccount

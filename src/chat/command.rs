@@ -183,13 +183,12 @@ pub enum Change {
         account: AccountId,
         keys: Vec<KeyId>,
     },
-}
-
-impl Change {
-    /// Returns whether servers of feature level 7 cannot decode the change.
-    pub(crate) fn needs_level_8(&self) -> bool {
-        matches!(self, Change::ResetTime { .. } | Change::RevokeKeys { .. })
-    }
+    /// Adds a token of scope `post` to the caller's account. `name` includes the bot marker. Requires feature level 8.
+    AddBot {
+        account: AccountId,
+        key: NewKey,
+        name: Name,
+    },
 }
 
 /// A key to be added to an account.
@@ -214,6 +213,15 @@ impl std::fmt::Debug for PasswordHash {
 }
 
 impl AccountCommand<'_> {
+    /// Returns whether servers of feature level 7 cannot decode the command.
+    pub(crate) fn needs_level_8(&self) -> bool {
+        match self.change {
+            Change::ResetTime { .. } | Change::RevokeKeys { .. } | Change::AddBot { .. } => true,
+            Change::Configure(setting) => setting.level() > FeatureLevel::SETTINGS,
+            _ => self.by == Actor::Invited,
+        }
+    }
+
     /// Returns whether the change is written to the audit log when the feature level is below 6. From level 6 on, all
     /// changes are audited.
     #[must_use]
@@ -232,6 +240,13 @@ impl AccountCommand<'_> {
     pub fn audit_text(&self) -> String {
         let name = &self.name;
         match &self.change {
+            Change::Register { key: Some(key), invitation: Some(code), .. } if self.by == Actor::Invited => {
+                let (label, id) = (&key.label, key.id.short());
+                format!("registered with the key \"{label}\" ({id}) and the invitation {}", code.short())
+            }
+            Change::AddBot { key, .. } => {
+                format!("created the token \"{}\" ({}, scope post)", key.label, key.id.short())
+            }
             Change::Register { key: Some(key), .. } if self.by.is_anonymous() => {
                 format!("registered with the key \"{}\" ({})", key.label, key.id.short())
             }
@@ -408,7 +423,7 @@ impl<'a> Command<'a> {
                 | LeaderCommand::AuditMembers { author: user, text, .. }
                 | LeaderCommand::Restored { user, text, .. },
             ) => (none.0, none.1, user, EventKind::Message(text.as_ref().into())),
-            // An account command produces a message in the audit log and a leave event in any other room.
+            // An account command produces a message in the audit log or in account notices, and elsewhere a leave event.
             Command::Account(command) if seq != Seq(0) => {
                 (none.0, none.1, &command.author, EventKind::Message(command.audit_text().into()))
             }

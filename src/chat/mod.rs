@@ -14,6 +14,7 @@ pub(crate) mod alerts;
 mod applied;
 pub mod authorization;
 pub mod bans;
+mod bots;
 pub mod command;
 pub mod dedup;
 mod deletions;

@@ -9,6 +9,7 @@ use super::grants::pinned_room;
 use super::private_names::{CONTESTED, PrivateNames};
 pub use super::room::Room;
 use super::shares::Ledger;
+use crate::limits;
 use crate::model::{ErrorCode, Name, Privacy, RoomRole};
 use crate::types::{AccountId, LogIndex, Origin, RoomId};
 
@@ -26,6 +27,8 @@ pub struct Rooms {
     pub(super) owners: Ledger<RoomId>,
     /// For each renamed room, the log index of its latest rename. Maintained from feature level 6 on.
     pub(super) renamed: BTreeMap<RoomId, LogIndex>,
+    /// The latest case-folded names that each renamed room has had, oldest first. Maintained from feature level 8 on.
+    pub(super) former_names: BTreeMap<RoomId, Vec<Arc<str>>>,
     pub(super) private: PrivateNames,
 }
 
@@ -68,6 +71,7 @@ impl Rooms {
         }
         self.owners.release(id);
         self.renamed.remove(&id);
+        self.former_names.remove(&id);
         if let Some(count) = self.count_by_origin.get_mut(&room.creator_origin) {
             *count -= 1;
             if *count == 0 {
@@ -93,6 +97,14 @@ impl Rooms {
             self.by_name.remove(&old.folded);
             self.by_name.insert(room.name.folded.clone(), id);
         }
+    }
+
+    /// Records the current name of a room that is about to be renamed.
+    pub(super) fn add_former_name(&mut self, id: RoomId, name: Arc<str>) {
+        let names = self.former_names.entry(id).or_default();
+        names.retain(|other| *other != name);
+        names.push(name);
+        names.drain(..names.len().saturating_sub(limits::FORMER_NAMES_PER_ROOM));
     }
 
     /// Sets or removes an account's role in a room. Returns false if it was unchanged.
@@ -209,7 +221,7 @@ impl Rooms {
     /// Returns the public room with this name if the principal is a token that is limited to exactly that room. Such a
     /// token keeps working even if an invitation makes the name ambiguous for its account.
     fn pinned(&self, principal: Principal<'_>, folded: &str) -> Option<&Room> {
-        let Principal::Account(_, token_scope) = principal else { return None };
+        let (Principal::Account(_, token_scope) | Principal::Bot(_, token_scope)) = principal else { return None };
         let [only] = &token_scope.rooms[..] else { return None };
         self.named(folded).filter(|room| pinned_room(only) == Some(room.id))
     }
@@ -289,13 +301,11 @@ impl Rooms {
     }
 
     /// Records that `account` has used room `id`, so that later rooms with the same name do not make the name
-    /// ambiguous. Does nothing if the name is already ambiguous.
-    pub(super) fn confirm(&mut self, account: AccountId, id: RoomId) {
-        if self.private.unconfirmed.contains(&(account, id))
+    /// ambiguous. Does nothing if the name is already ambiguous. Returns whether the room was newly confirmed.
+    pub(super) fn confirm(&mut self, account: AccountId, id: RoomId) -> bool {
+        self.private.unconfirmed.contains(&(account, id))
             && self.get(id).is_some_and(|room| !self.is_ambiguous(account, room))
-        {
-            self.private.unconfirmed.remove(&(account, id));
-        }
+            && self.private.unconfirmed.remove(&(account, id))
     }
 
     /// Makes the plain name of room `id` refer to that room for `account`. Called when the account explicitly chooses

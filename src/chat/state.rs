@@ -10,6 +10,7 @@
 //! reacquires the name if the name is still free. Otherwise all of its operations except rename and close are rejected
 //! with `NameTaken`.
 
+mod account_notices;
 mod accounts;
 mod alerts;
 mod amendments;
@@ -17,9 +18,11 @@ mod commands;
 mod files;
 mod homes;
 mod inbox;
+mod invitations;
 mod members;
 mod notifications;
 mod operations;
+mod permissions;
 mod pins;
 mod posts;
 mod reports;

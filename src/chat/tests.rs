@@ -6,6 +6,7 @@ mod file_removal;
 mod files;
 mod homes;
 mod identities;
+mod integrations;
 mod outsiders;
 mod pins;
 mod random;

@@ -79,22 +79,27 @@ fn read_or_create(path: &Path) -> io::Result<Key> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         result => return result,
     }
+    match create_new(path) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => read(path),
+        result => result,
+    }
+}
+
+/// Generates a key in a file that does not exist yet.
+pub(super) fn create_new(path: &Path) -> io::Result<Key> {
     if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
         fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     }
     // 1. Write and sync the key under a temporary name first. Other clients must never see a partial key, even if this
     //    process is killed.
-    // 2. Publish it with a hard link. Unlike a rename, this fails if another client was first, and that key is used.
+    // 2. Publish it with a hard link. Unlike a rename, this fails if another client was first.
     let temp_path = temporary(path);
     let created = create_random(&temp_path).and_then(|()| match fs::hard_link(&temp_path, path) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => rename_new(&temp_path, path),
         linked => linked,
     });
     let _ = fs::remove_file(&temp_path);
-    match created {
-        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(error),
-        _ => read(path),
-    }
+    created.and_then(|()| read(path))
 }
 
 fn temporary(path: &Path) -> PathBuf {

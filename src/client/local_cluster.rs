@@ -9,7 +9,8 @@ use super::key::Key;
 use super::remembered::{RememberedCluster, contains};
 use crate::config::{self, ConfigError, ParsedConfig, Secret, ServerConfig};
 use crate::protocol::wire::auth::operator_key;
-use crate::tls::trust::TlsMode;
+use crate::tls::pin::Pin;
+use crate::tls::trust::{TlsMode, pins_in};
 
 pub(super) struct LocalCluster(ParsedConfig);
 
@@ -48,13 +49,21 @@ impl LocalCluster {
     pub fn is(&self, cluster: &RememberedCluster) -> bool {
         let is_ours = |address: &String| self.inner_address_of(address).is_some();
         let advertises_ours = !cluster.advertised.is_empty() && cluster.advertised.iter().all(is_ours);
-        (cluster.servers.iter().any(is_ours) || advertises_ours)
+        let has_our_pin = || matches!(self.pins(), Ok(Some((pin, _))) if cluster.is_pinned_by(&TlsMode::Key(pin)));
+        let claims_ours = cluster.servers.iter().any(is_ours) || advertises_ours;
+        (cluster.verified.iter().any(is_ours) || (claims_ours && (!cluster.is_checked || has_our_pin())))
             && (cluster.tls == TlsMode::Off || self.0.config.tls.files.is_some())
     }
 
-    /// Returns the pin of the servers' certificate, or `Off` if they have none.
-    pub fn tls(&self) -> Result<TlsMode, String> {
-        self.0.config.tls.files.as_ref().map_or(Ok(TlsMode::Off), |files| TlsMode::from_certificate(&files.certificate))
+    /// Returns every address of the servers.
+    pub fn all_addresses(&self) -> Vec<String> {
+        let public = self.0.config.servers.iter().map(ServerConfig::public_client_address);
+        public.chain(self.member_addresses()).chain(self.inner_addresses()).collect()
+    }
+
+    /// Returns the pin of the servers' certificate, if they have one, and that of their next key.
+    pub fn pins(&self) -> Result<Option<(Pin, Option<Pin>)>, String> {
+        self.0.config.tls.files.as_ref().map(|files| pins_in(&files.certificate)).transpose()
     }
 
     /// Derives the operator key. Returns `None` if this user may not read the secret.

@@ -10,6 +10,8 @@ pub mod link;
 mod local_cluster;
 pub mod members;
 pub mod operator_channel;
+pub(crate) mod operator_codec;
+pub(crate) mod probe;
 pub(crate) mod reachability;
 mod remembered;
 mod resolver;

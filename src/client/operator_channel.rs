@@ -1,5 +1,5 @@
 //! A blocking connection to one server's client port, encrypted and authenticated in both directions with the cluster
-//! secret. It works the same with and without TLS. Backups and joining servers need it.
+//! secret. It works the same with and without TLS.
 
 use std::fmt;
 use std::io::{self, ErrorKind, Read, Write};
@@ -65,6 +65,16 @@ impl fmt::Display for ChannelError {
 }
 
 impl std::error::Error for ChannelError {}
+
+impl From<Rejection> for ChannelError {
+    fn from(rejection: Rejection) -> ChannelError {
+        match rejection {
+            Rejection::WrongSecret => ChannelError::WrongSecret,
+            Rejection::NoSecret => ChannelError::NoSecret,
+            Rejection::TooManyTries => ChannelError::TooManyTries,
+        }
+    }
+}
 
 impl From<io::Error> for ChannelError {
     fn from(error: io::Error) -> ChannelError {
@@ -178,19 +188,20 @@ fn handshake(socket: &mut Socket, cluster: &str, secrets: &[Secret]) -> Result<L
     let deadline = Instant::now() + socket.timeout;
     loop {
         response.extend_from_slice(socket.read(deadline)?);
-        let message = operator::split_message(&response);
-        match message.unwrap_or_else(|| split(&response, limits::HANDSHAKE_BYTES_MAX)) {
-            Split::Incomplete => {}
-            Split::TooLong(_) => return Err(ChannelError::Protocol("unexpected response".to_owned())),
-            Split::Complete { body, .. } if message.is_none() => return Err(plaintext_error(body)),
-            Split::Complete { body, .. } => {
-                return operator::finish(offers, body).map_err(|rejection| match rejection {
-                    Rejection::WrongSecret => ChannelError::WrongSecret,
-                    Rejection::NoSecret => ChannelError::NoSecret,
-                    Rejection::TooManyTries => ChannelError::TooManyTries,
-                });
-            }
+        if let Some(body) = handshake_response(&response)? {
+            return Ok(operator::finish(offers, body)?);
         }
+    }
+}
+
+/// Returns the body of the server's handshake message once it is complete.
+pub(super) fn handshake_response(received: &[u8]) -> Result<Option<&[u8]>, ChannelError> {
+    let message = operator::split_message(received);
+    match message.unwrap_or_else(|| split(received, limits::HANDSHAKE_BYTES_MAX)) {
+        Split::Incomplete => Ok(None),
+        Split::TooLong(_) => Err(ChannelError::Protocol("unexpected response".to_owned())),
+        Split::Complete { body, .. } if message.is_none() => Err(plaintext_error(body)),
+        Split::Complete { body, .. } => Ok(Some(body)),
     }
 }
 

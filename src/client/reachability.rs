@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::protocol::TLS_REQUIRED;
 use crate::tls::trust::TlsFailure;
 
 /// What has happened since the last successful connection.
@@ -25,6 +26,8 @@ impl Reachability {
         self.last_failure = Some(format!("{address}: {reason}"));
         match TlsFailure::of(reason) {
             Some(_) => self.last_tls_failure.clone_from(&self.last_failure),
+            // No release sends a code with this rejection.
+            None if reason.starts_with(TLS_REQUIRED) => self.last_tls_failure.clone_from(&self.last_failure),
             None => self.can_retry = true,
         }
     }
@@ -53,5 +56,21 @@ impl Reachability {
     /// Like [`Reachability::last_failure`], but prefers a TLS failure, because others may be temporary.
     pub fn main_failure(&self) -> Option<&str> {
         self.last_tls_failure.as_deref().or(self.last_failure())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retrying_without_tls_is_pointless_if_the_servers_require_it() {
+        for (reason, is_pointless) in
+            [("this server requires TLS for remote clients: add --tls", true), ("connection refused", false)]
+        {
+            let mut servers = Reachability::default();
+            assert!(!servers.on_unreachable("a:1", reason) && servers.on_unreachable("a:1", reason));
+            assert_eq!(servers.is_untrusted(), is_pointless);
+        }
     }
 }

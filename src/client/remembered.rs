@@ -1,5 +1,7 @@
 //! The clusters that the user has logged in to, in `clusters.toml` in the state directory. Readers need no lock, because
-//! the file is replaced atomically. Cluster names are not unique, so a cluster is recognized by its addresses.
+//! the file is replaced atomically.
+//!
+//! An invitation link or a server can list any address, so an entry records which of its addresses are verified.
 
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{self, Write};
@@ -14,25 +16,51 @@ use super::key::Key;
 use super::settings::{Environment, host_port};
 use crate::config::{decode_utf8, toml_error};
 use crate::limits;
+use crate::model::KeyPins;
+use crate::tls::pin::Pin;
 use crate::tls::trust::TlsMode;
+use crate::types::ClusterId;
 
-const HEADER: &str = "# Written by `syncnet login`, most recent first. To forget a cluster, delete its entry.\n\n";
+/// Lists the fingerprints of the keys that were logged out, most recent first.
+const RETIRED_KEYS: &str = "retired-keys";
+const HEADER: &str = "# Written by `syncnet login`, most recent first. See `syncnet login --list`.\n\n";
 
 /// What a login has learned about one cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RememberedCluster {
+    /// The name that the cluster reports, which is not unique.
+    #[serde(default)]
+    pub name: String,
+    /// The account that is logged in. Empty after a logout.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
     /// The addresses that the user named, or else the one that the login used.
     pub servers: Vec<String>,
     /// The addresses that the servers advertise.
     #[serde(default)]
     pub advertised: Vec<String>,
-    /// The cluster's id in hexadecimal, once a command after the login has learned it.
+    /// The addresses that the user typed, or whose server has shown that it belongs to the cluster.
+    #[serde(default)]
+    pub verified: Vec<String>,
+    /// Whether the login has filled in `verified`. Release `8a66258` did not.
+    #[serde(default)]
+    pub is_checked: bool,
+    /// The cluster's id in hexadecimal, once it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
     #[serde(with = "tls_text")]
     pub tls: TlsMode,
-    /// The key that logged in.
+    /// The pin of the key that is going to replace the one in `tls`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_pin: Option<String>,
+    /// The key that logged in, unless there is a `replacement`.
     pub key_file: PathBuf,
+    /// The key that stands in for a chosen `key_file` that could not be overwritten.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replacement: Option<PathBuf>,
+    /// Whether a login to this cluster generated the key.
+    #[serde(default)]
+    pub has_own_key: bool,
     /// Whether the user chose `key_file`. The cluster is then the default only for clients that use the same file.
     #[serde(default)]
     pub custom_key_file: bool,
@@ -44,6 +72,7 @@ pub(crate) struct RememberedCluster {
 impl RememberedCluster {
     fn change_paths(&mut self, change: impl Fn(&Path) -> PathBuf) {
         self.key_file = change(&self.key_file);
+        self.replacement = self.replacement.as_deref().map(&change);
         if let TlsMode::Authorities(file) = &mut self.tls {
             *file = change(file);
         }
@@ -51,6 +80,55 @@ impl RememberedCluster {
 
     pub fn has_address(&self, address: &str) -> bool {
         contains(&self.servers, address) || contains(&self.advertised, address)
+    }
+
+    pub fn addresses(&self) -> Vec<String> {
+        let others = self.advertised.iter().filter(|address| !contains(&self.servers, address));
+        self.servers.iter().chain(others).cloned().collect()
+    }
+
+    pub fn has_verified(&self, address: &str) -> bool {
+        contains(&self.verified, address)
+    }
+
+    /// Returns the file with the key that is logged in.
+    pub fn login_key_file(&self) -> &PathBuf {
+        self.replacement.as_ref().unwrap_or(&self.key_file)
+    }
+
+    pub fn cluster_id(&self) -> Option<ClusterId> {
+        u64::from_str_radix(self.id.as_ref()?, 16).ok().map(ClusterId)
+    }
+
+    /// Returns the pinned key and the next one, during a rotation.
+    pub fn rotation(&self) -> Option<(Pin, Pin)> {
+        let TlsMode::Key(current) = self.tls else { return None };
+        Some((current, Pin::parse(self.next_pin.as_ref()?)?.ok()?))
+    }
+
+    /// Records the next key, if a server with the pinned key has announced one.
+    pub fn learn_next_pin(&mut self, pins: KeyPins) {
+        let current = TlsMode::Key(Pin(pins.current));
+        if let Some(next) = pins.next.filter(|_| self.is_pinned_by(&current)) {
+            (self.tls, self.next_pin) = (current, Some(Pin(next).to_string()));
+        }
+    }
+
+    /// Returns whether `tls` pins a key of this cluster.
+    pub fn is_pinned_by(&self, tls: &TlsMode) -> bool {
+        matches!(tls, TlsMode::Key(pin) if *tls == self.tls || self.rotation().is_some_and(|(_, next)| next == *pin))
+    }
+
+    /// Returns whether both are the same entry, possibly read at different times.
+    pub fn is_entry(&self, other: &RememberedCluster) -> bool {
+        (&self.key_file, &self.replacement) == (&other.key_file, &other.replacement)
+            && (self.tls == other.tls || self.is_pinned_by(&other.tls) || other.is_pinned_by(&self.tls))
+            && self.addresses().iter().any(|address| other.has_address(address))
+    }
+
+    /// Names the cluster for the user.
+    pub fn title(&self) -> String {
+        title(&self.name, self.verified.iter().chain(&self.servers).next().map_or("", String::as_str))
     }
 
     pub fn has_token(&self, token: &Key) -> bool {
@@ -61,6 +139,11 @@ impl RememberedCluster {
         self.tokens.push(fingerprint(token));
         self.tokens.drain(..self.tokens.len().saturating_sub(limits::CLIENT_REMEMBERED_TOKENS_MAX));
     }
+}
+
+/// Names a cluster with an address, because it can report any name.
+pub(crate) fn title(name: &str, address: &str) -> String {
+    if name.is_empty() { address.to_string() } else { format!("{name} ({address})") }
 }
 
 /// Returns whether the list has the address. Host names are case-insensitive.
@@ -167,6 +250,18 @@ impl StateDirectory {
             self.replace(&copy, &bytes)?;
         }
         Ok(TlsMode::Authorities(copy))
+    }
+
+    pub fn is_retired(&self, key: &Key) -> bool {
+        fs::read_to_string(self.file(RETIRED_KEYS)).is_ok_and(|text| text.contains(&fingerprint(key)))
+    }
+
+    /// Records that a key must not log in again, because a copy of it would then be logged in too.
+    pub fn retire(&self, key: &Key) -> io::Result<()> {
+        let (path, new) = (self.file(RETIRED_KEYS), fingerprint(key));
+        let old = fs::read_to_string(&path).unwrap_or_default();
+        let lines = std::iter::once(&*new).chain(old.lines()).take(limits::CLIENT_RETIRED_KEYS_MAX);
+        self.replace(&path, lines.flat_map(|line| [line, "\n"]).collect::<String>().as_bytes())
     }
 
     fn create(&self, name: &str) -> io::Result<fs::File> {

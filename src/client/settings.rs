@@ -115,17 +115,19 @@ impl Environment {
             home,
         }
     }
+
+    /// Returns a warning if `SYNCNET_TOKEN` is set but empty, as it is when a script has failed to read its secret.
+    pub(crate) fn empty_token_warning() -> Option<&'static str> {
+        let is_empty = std::env::var_os("SYNCNET_TOKEN").is_some_and(|token| token.is_empty());
+        is_empty
+            .then_some("warning: SYNCNET_TOKEN is empty, so this command runs as this machine's login, or as a guest")
+    }
 }
 
 /// Looks up the login name in `/etc/passwd`, for processes without `USER` or `LOGNAME`, such as scheduled jobs.
 fn login_name() -> Option<String> {
-    let uid = rustix::process::getuid().as_raw().to_string();
-    let users = std::fs::read_to_string("/etc/passwd").ok()?;
-    users.lines().find_map(|line| {
-        let mut fields = line.split(':');
-        let name = fields.next()?;
-        (fields.nth(1)? == uid).then(|| name.to_string())
-    })
+    let own = rustix::process::getuid().as_raw();
+    crate::util::machine::users().into_iter().find_map(|(name, uid)| (uid == own).then_some(name))
 }
 
 /// Invalid settings. This is a usage error.

@@ -8,11 +8,14 @@ use std::sync::Arc;
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token, Waker};
 
+use super::key;
+use super::operator_codec::{Fallback, OperatorCodec};
 use super::resolver::Resolver;
 use crate::limits;
-use crate::model::{Request, Response};
+use crate::model::{ClusterInfo, KeyPins, KeySecret, Request, Response};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::frame::{self, Split};
+use crate::tls::pin::Pin;
 use crate::tls::stream::MaybeTlsStream;
 use crate::tls::trust::TlsConnector;
 
@@ -64,6 +67,10 @@ impl HostAddresses {
 pub(super) struct ClientSocket {
     state: SocketState,
     connector: TlsConnector,
+    /// Set while the connection is an operator channel.
+    channel: Option<OperatorCodec>,
+    /// The addresses that have rejected the operator channel.
+    fallbacks: BTreeMap<String, Fallback>,
     address: String,
     /// Which of the IP addresses of `address` to connect to.
     slot: usize,
@@ -95,6 +102,8 @@ impl ClientSocket {
         ClientSocket {
             state: SocketState::None,
             connector,
+            channel: None,
+            fallbacks: BTreeMap::new(),
             address: String::new(),
             slot: 0,
             first_slot: usize::from(getrandom::u32().unwrap_or(0) as u16),
@@ -213,7 +222,10 @@ impl ClientSocket {
             Ok(()) => {
                 // Frames are small and latency-sensitive.
                 let _ = stream.set_nodelay(true);
-                match self.connector.connect(stream, &self.address) {
+                let operator = self.connector.operator.as_ref().filter(|_| !self.fallbacks.contains_key(&self.address));
+                self.channel = operator.map(|operator| OperatorCodec::start(operator, &mut self.output));
+                let connector = if self.channel.is_some() { &TlsConnector::off() } else { &self.connector };
+                match connector.connect(stream, &self.address) {
                     Ok(stream) => self.state = SocketState::Open(stream),
                     Err(error) => return Some(SocketEvent::Failed(describe_error(&error))),
                 }
@@ -238,6 +250,7 @@ impl ClientSocket {
         let mut received = false;
         self.input.drain(..self.used);
         self.used = 0;
+        let start = self.input.len();
         let mut budget = limits::CLIENT_READ_BYTES_PER_ITERATION;
         while self.readable && budget > 0 {
             let old = self.input.len();
@@ -261,7 +274,18 @@ impl ClientSocket {
                 }
             }
         }
+        self.decrypt_from(start);
         received
+    }
+
+    /// On an operator channel, replaces the bytes that were just read with their frames.
+    fn decrypt_from(&mut self, start: usize) {
+        let (Some(channel), Some(operator)) = (&mut self.channel, &self.connector.operator) else { return };
+        if let Err(error) = channel.decrypt(&self.input.split_off(start), &mut self.input) {
+            let fallback = Fallback::after(&error, operator, &self.address);
+            self.fallbacks.extend(fallback.map(|fallback| (self.address.clone(), fallback)));
+            self.ended = Some(error.to_string());
+        }
     }
 
     /// Returns the next complete response, skipping unknown ones from newer servers. An error ends the connection.
@@ -281,7 +305,15 @@ impl ClientSocket {
                     self.version = version;
                     return Ok(Some(response));
                 }
-                ResponseFrame::Answer(response) => return Ok(Some(response)),
+                ResponseFrame::Answer(response) => {
+                    if let Response::Cluster(ClusterInfo {
+                        pins: Some(KeyPins { current, next: Some(next) }), ..
+                    }) = response
+                    {
+                        self.connector.add_next_pin(Pin(current), Pin(next));
+                    }
+                    return Ok(Some(response));
+                }
                 ResponseFrame::Unknown(_) => {}
             }
         }
@@ -290,8 +322,15 @@ impl ClientSocket {
 
     /// Buffers a request. The buffer is bounded by the core's limits on commands, queries and subscriptions in flight.
     pub(super) fn send(&mut self, request: &Request) {
-        if matches!(self.state, SocketState::Open(_)) {
-            encode_request(request, &mut self.output);
+        match (request, &mut self.channel) {
+            _ if !matches!(self.state, SocketState::Open(_)) => {}
+            // The channel has authenticated the client, and the server sends its second welcome without being asked.
+            (Request::Identify { .. }, Some(_)) => {}
+            (_, Some(channel)) => encode_request(request, &mut channel.frames),
+            (Request::Identify { .. }, None) if self.fallbacks.get(&self.address) == Some(&Fallback::Guest) => {
+                encode_request(&Request::Identify { key: KeySecret(key::random()) }, &mut self.output);
+            }
+            (_, None) => encode_request(request, &mut self.output),
         }
     }
 
@@ -300,6 +339,7 @@ impl ClientSocket {
         let SocketState::Open(stream) = &mut self.state else {
             return None;
         };
+        self.channel.iter_mut().for_each(|channel| channel.encrypt(&mut self.output));
         while self.writable && (self.sent < self.output.len() || stream.has_buffered_output()) {
             match stream.write(self.output.get(self.sent..).unwrap_or_default()) {
                 Ok(written) => self.sent += written,
@@ -347,7 +387,7 @@ impl ClientSocket {
         self.used = 0;
         self.output.clear();
         self.sent = 0;
-        self.ended = None;
+        (self.channel, self.ended) = (None, None);
     }
 }
 

@@ -3,15 +3,22 @@
 //! this machine, the defaults.
 
 mod cluster_ids;
+mod credential;
 mod login;
+mod login_key;
+mod logins;
 mod operator;
 mod refresh;
 #[cfg(test)]
 mod tests;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 pub(crate) use cluster_ids::ClusterIds;
+pub(crate) use login::Login;
+pub(crate) use login_key::LoginKey;
+pub(crate) use logins::Logins;
 pub use operator::{ChannelTarget, Operator};
 pub(crate) use refresh::RememberedEntry;
 
@@ -21,7 +28,8 @@ use super::local_cluster::LocalCluster;
 use super::remembered::{RememberedCluster, StateDirectory, contains};
 use super::settings::{Configured, Environment, ExplicitSettings, Settings, SettingsError, host_port};
 use crate::config::{self, SYSTEM_CONFIG};
-use crate::tls::trust::{TlsConnector, TlsMode};
+use crate::tls::pin::Pin;
+use crate::tls::trust::{ClusterIdentity, OperatorSecrets, TlsConnector, TlsMode};
 use crate::util::rng::Rng;
 
 /// The cluster that a client talks to.
@@ -45,6 +53,31 @@ pub struct Target {
     cluster: Option<RememberedCluster>,
     /// Whether the file of remembered clusters is unusable.
     has_lost_clusters: bool,
+    purpose: Purpose,
+    /// Whether the command has both `-s` and `--tls`.
+    is_explicit: bool,
+    /// The key file that the user chose, as an absolute path.
+    chosen_key_file: Option<PathBuf>,
+    /// The remembered cluster whose credential is presented.
+    owner: Option<RememberedCluster>,
+    /// Why the chosen credential must not go to these servers.
+    refusal: Option<String>,
+    /// What servers must prove in addition to `settings.tls`.
+    required_identity: Option<ClusterIdentity>,
+    /// The pinned key and the next one, if they come from the cluster configuration.
+    local_pins: Option<(Pin, Option<Pin>)>,
+    operator: Option<Arc<OperatorSecrets>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    Command,
+    /// Sends a password.
+    Login,
+    /// Registers with an invitation code at servers that the user chose.
+    InvitationCode,
+    /// Registers at servers that the author of a link chose.
+    InvitationLink,
 }
 
 impl Target {
@@ -61,14 +94,18 @@ impl Target {
         environment: &Environment,
         config: &Path,
     ) -> Result<Target, SettingsError> {
-        let mut target = Target::start(given, environment)?;
-        target.select_cluster(true);
-        if let Err(problem) = target.use_local_cluster(config)
-            && target.is_default()
+        Target::start(given, environment)?.locate(config).finish()
+    }
+
+    /// Completes the servers and their verification.
+    fn locate(mut self, config: &Path) -> Target {
+        self.select_cluster(true);
+        if let Err(problem) = self.use_local_cluster(config)
+            && self.is_default()
         {
-            target.warnings.push(format!("ignoring the cluster configuration: {problem}"));
+            self.warnings.push(format!("ignoring the cluster configuration: {problem}"));
         }
-        target.finish()
+        self
     }
 
     /// Finds the servers for a benchmark. It puts its load only on servers that the user named, or on the default ones.
@@ -97,9 +134,19 @@ impl Target {
             has_lost_clusters: loaded.is_err(),
             clusters: loaded.unwrap_or_default(),
             cluster: None,
+            purpose: Purpose::Command,
+            is_explicit: settings.explicit && given.tls.is_some(),
+            chosen_key_file: settings.key_file.as_deref().filter(|_| configured.key_file).and_then(absolute),
+            owner: None,
+            refusal: None,
+            required_identity: None,
+            local_pins: None,
+            operator: None,
             settings,
         };
         target.read_key_file();
+        let empty_token = Environment::empty_token_warning().filter(|_| target.settings.token.is_none());
+        target.warnings.extend(empty_token.map(str::to_string));
         Ok(target)
     }
 
@@ -121,23 +168,49 @@ impl Target {
     fn has_credential_of(&self, cluster: &RememberedCluster) -> bool {
         match &self.settings.token {
             Some(token) => cluster.has_token(&token.0),
-            None if self.configured.key_file => self.absolute_key_file().as_ref() == Some(&cluster.key_file),
+            None if self.configured.key_file => self.chosen_key_file.as_ref() == Some(&cluster.key_file),
             None => !cluster.custom_key_file,
         }
     }
 
-    fn absolute_key_file(&self) -> Option<PathBuf> {
-        let path = self.settings.key_file.as_ref()?;
-        path.canonicalize().or_else(|_| std::path::absolute(path)).ok()
+    /// Returns whether the servers are verified as they were at the login to this cluster.
+    fn has_tls_of(&self, cluster: &RememberedCluster) -> bool {
+        let tls = self.state.as_ref().and_then(|state| state.remembered_tls(&self.settings.tls, false).ok());
+        tls.as_ref() == Some(&cluster.tls) || cluster.is_pinned_by(&self.settings.tls)
+    }
+
+    /// Returns whether naming the address means this cluster. An entry that has no record of that keeps working with its own
+    /// credential.
+    fn is_verified(&self, cluster: &RememberedCluster, address: &str) -> bool {
+        let is_assumed = !cluster.is_checked && self.purpose == Purpose::Command && self.has_credential_of(cluster);
+        cluster.has_verified(address) || (is_assumed && cluster.has_address(address))
     }
 
     /// Returns the remembered cluster that has one of the addresses. Several may have it, under different credentials.
     fn find_cluster(&self, addresses: &[String]) -> Option<RememberedCluster> {
         addresses.iter().find_map(|address| {
-            let rank = |cluster: &&RememberedCluster| {
-                (!self.has_credential_of(cluster), !contains(&cluster.servers, address), cluster.tls == TlsMode::Off)
+            let has_other_pin = |it: &RememberedCluster| {
+                matches!((&it.tls, &self.settings.tls), (TlsMode::Key(_), TlsMode::Key(_))) && !self.has_tls_of(it)
             };
-            self.clusters.iter().filter(|cluster| cluster.has_address(address)).min_by_key(rank).cloned()
+            // Two logins to one cluster may have reached different servers.
+            let is_verified = |it: &RememberedCluster| {
+                let is_same = |other: &&RememberedCluster| (&other.tls, &other.id) == (&it.tls, &it.id);
+                self.clusters.iter().filter(is_same).any(|other| self.is_verified(other, address))
+            };
+            let rank = |it: &&RememberedCluster| {
+                let is_own = self.has_credential_of(it);
+                (
+                    has_other_pin(it),
+                    !is_verified(it),
+                    !is_own,
+                    !it.has_verified(address),
+                    !contains(&it.servers, address),
+                    it.tls == TlsMode::Off,
+                )
+            };
+            let found =
+                self.clusters.iter().filter(|it| it.has_address(address) && (is_verified(it) || !has_other_pin(it)));
+            found.min_by_key(rank).cloned()
         })
     }
 
@@ -149,10 +222,16 @@ impl Target {
         };
         let Some(cluster) = self.cluster.clone() else { return };
         if !self.configured.tls {
-            self.settings.tls = cluster.tls;
+            self.settings.tls = cluster.tls.clone();
         }
         if self.named.is_empty() {
             self.set_servers(Vec::new());
+        } else if !self.named.iter().any(|address| self.is_verified(&cluster, address)) {
+            // The user may mean another cluster, whose address this one has claimed.
+            return;
+        }
+        if self.purpose != Purpose::Command && !self.has_tls_of(&cluster) && !cluster.verified.is_empty() {
+            return self.add_fallbacks(cluster.verified);
         }
         // An address that no server advertises, such as a mapped port, may be the only kind that is reachable from here.
         self.add_fallbacks(cluster.servers.into_iter().filter(|address| !contains(&cluster.advertised, address)));
@@ -181,7 +260,8 @@ impl Target {
     fn is_at(&self, local: &LocalCluster) -> bool {
         let is_named =
             self.named.is_empty() || self.named.iter().any(|address| local.inner_address_of(address).is_some());
-        is_named && self.cluster.as_ref().is_none_or(|cluster| local.is(cluster))
+        let is_claimed = |cluster| !self.named.is_empty() && !self.named.iter().any(|it| self.is_verified(cluster, it));
+        is_named && self.cluster.as_ref().is_none_or(|cluster| local.is(cluster) || is_claimed(cluster))
     }
 
     /// Takes the servers and the pin from this machine's configuration. They also replace a remembered pin, so that the
@@ -193,8 +273,10 @@ impl Target {
         }
         let local = LocalCluster::read(config, false).map_err(|error| error.to_string())?;
         let Some(local) = local.filter(|local| self.is_at(local)) else { return Ok(()) };
+        self.cluster.take_if(|cluster| !local.is(cluster));
         if !self.configured.tls {
-            self.settings.tls = local.tls()?;
+            self.local_pins = local.pins()?;
+            self.settings.tls = self.local_pins.map_or(TlsMode::Off, |(pin, _)| TlsMode::Key(pin));
         }
         if self.named.is_empty() {
             self.set_servers(local.inner_addresses());
@@ -204,10 +286,7 @@ impl Target {
 
     /// Selects the key, and makes sure that TLS was not lost with the remembered clusters.
     fn finish(mut self) -> Result<Target, SettingsError> {
-        if let Some(path) = self.cluster_key_file().filter(|path| Some(path) != self.settings.key_file.as_ref()) {
-            self.settings.key_file = Some(path);
-            self.read_key_file();
-        }
+        self.select_credential();
         let may_be_downgraded = self.has_lost_clusters && !self.configured.tls && self.settings.tls == TlsMode::Off;
         if may_be_downgraded && !self.named.iter().all(|address| is_loopback(address)) {
             let cause = self.warnings.join("; ");
@@ -216,42 +295,33 @@ impl Target {
         Ok(self)
     }
 
-    /// Returns the remembered cluster, unless its login used TLS and the user has turned that off.
-    fn logged_in_cluster(&self) -> Option<&RememberedCluster> {
-        self.cluster.as_ref().filter(|cluster| cluster.tls == TlsMode::Off || self.settings.tls != TlsMode::Off)
-    }
-
-    /// Returns the key file for this cluster, unless the user chose the credential. A key is a bearer secret, so one that
-    /// is logged in over TLS is presented only to servers that pass the same verification.
-    fn cluster_key_file(&self) -> Option<PathBuf> {
-        let state = self.state.as_ref().filter(|_| !self.configured.key_file && self.settings.token.is_none())?;
-        let is_own = |cluster: &&RememberedCluster| !cluster.custom_key_file;
-        if let Some(cluster) = self.logged_in_cluster().filter(is_own) {
-            return Some(cluster.key_file.clone());
-        }
-        let mut verified = self.clusters.iter().filter(is_own).filter(|cluster| cluster.tls != TlsMode::Off);
-        // The same pin at another address is a tunnel, or a server that has moved. A CA may vouch for many clusters.
-        let has_same_pin =
-            |cluster: &&RememberedCluster| matches!(cluster.tls, TlsMode::Key(_)) && cluster.tls == self.settings.tls;
-        if let Some(cluster) = verified.clone().find(has_same_pin) {
-            return Some(cluster.key_file.clone());
-        }
-        verified.any(|cluster| cluster.key_file == state.file("key")).then(|| state.file("key-guest"))
+    /// Fails if the chosen token or key file belongs to another cluster.
+    pub(crate) fn check_credential(&self) -> Result<(), SettingsError> {
+        self.refusal.clone().map_or(Ok(()), |text| Err(SettingsError(text)))
     }
 
     /// Builds the TLS configuration.
     ///
     /// # Errors
-    /// Fails if no usable CA certificate is found.
+    /// Fails if no usable CA certificate is found, or if the credential belongs to another cluster.
     pub fn trust(&self) -> Result<TlsConnector, SettingsError> {
-        self.settings.trust()
+        self.check_credential()?;
+        let connector = TlsConnector::restricted_to(&self.settings.tls, self.required_identity.as_ref());
+        let mut connector = connector.map_err(SettingsError)?;
+        let remembered = self.clusters.iter().filter_map(RememberedCluster::rotation);
+        for (current, next) in remembered.chain(self.local_pins.and_then(|(current, next)| Some((current, next?)))) {
+            connector.add_next_pin(current, next);
+        }
+        connector.operator.clone_from(&self.operator);
+        Ok(connector)
     }
 
     /// Returns the token or the stored key, without creating one.
     ///
     /// # Errors
-    /// Fails if the key file exists but holds neither.
+    /// Fails if the key file exists but holds neither, or if the credential belongs to another cluster.
     pub fn existing_key(&self) -> Result<Option<Key>, SettingsError> {
+        self.check_credential()?;
         match self.settings.token {
             Some(token) => Ok(Some(token.0)),
             None => self.stored_key.clone().map_err(SettingsError),
@@ -282,6 +352,10 @@ impl Target {
             agent: format!("{program} {}", env!("CARGO_PKG_VERSION")),
         }
     }
+}
+
+fn absolute(path: &Path) -> Option<PathBuf> {
+    path.canonicalize().or_else(|_| std::path::absolute(path)).ok()
 }
 
 fn is_loopback(address: &str) -> bool {

@@ -28,10 +28,13 @@ const CLUSTER_WIDE: [fn(&Config) -> Setting; 17] = [
     |config| Setting::ElectionTimeout(config.timing.election_timeout),
 ];
 
+/// The defaults of the settings that the file does not have.
+const LOG_ONLY: [Setting; 1] = [Setting::ExplicitRooms(false)];
+
 impl SettingSet {
-    /// Returns whether every cluster-wide setting has a value.
+    /// Returns whether every cluster-wide setting of the file has a value.
     pub(crate) fn is_complete(&self) -> bool {
-        self.iter().count() == CLUSTER_WIDE.len()
+        self.iter().count() == CLUSTER_WIDE.len() + LOG_ONLY.iter().filter_map(|setting| self.get(*setting)).count()
     }
 }
 
@@ -106,6 +109,11 @@ impl Config {
         CLUSTER_WIDE.iter().map(|read| read(self))
     }
 
+    /// Like [`Config::settings`], followed by the defaults of the settings that only the log has.
+    pub(crate) fn all_settings(&self) -> impl Iterator<Item = Setting> + '_ {
+        self.settings().chain(LOG_ONLY)
+    }
+
     /// Returns the values of the cluster-wide settings that the file sets.
     pub(crate) fn written_settings(&self) -> impl Iterator<Item = Setting> + '_ {
         self.settings().filter(|setting| !self.omitted.contains(setting.key()))
@@ -161,7 +169,7 @@ impl Config {
         let wanted = typed.to_ascii_lowercase().replace('-', "_");
         let short = |name: &'static str| name.split_once('.').map_or(name, |(_, short)| short);
         let is_wanted = |name: &'static str| wanted == name || wanted == short(name);
-        if let Some(setting) = self.settings().find(|setting| is_wanted(setting.key())) {
+        if let Some(setting) = self.all_settings().find(|setting| is_wanted(setting.key())) {
             return Ok(setting);
         }
         if let Some(LocalKey { name, needs_restart, .. }) = LOCAL.iter().find(|key| is_wanted(key.name)) {
@@ -176,7 +184,7 @@ impl Config {
             short if last_part.len() > 3 * short.len() / 2 + 1 => usize::MAX,
             short => edit_distance(last_part, short),
         };
-        let names = self.settings().map(Setting::key).chain(LOCAL.iter().map(|key| key.name));
+        let names = self.all_settings().map(Setting::key).chain(LOCAL.iter().map(|key| key.name));
         let hint = match names.min_by_key(|name| distance(name)) {
             Some(name) if distance(name) <= short(name).len() / 3 + 1 => format!("did you mean {name}?"),
             _ => "`syncnetctl config get` lists the settings".to_string(),

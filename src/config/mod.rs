@@ -3,6 +3,7 @@
 
 mod files;
 mod http;
+mod implicit;
 mod keys;
 mod local;
 mod member;
@@ -32,6 +33,7 @@ use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
 pub use http::HttpTrust;
+pub(crate) use implicit::{check_implicit, find_trusted_config};
 pub use keys::OmittedKeys;
 pub use local::LocalConfig;
 pub(crate) use public::parse_host;

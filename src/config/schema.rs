@@ -54,6 +54,12 @@ impl Config {
         if value.len() > limits::SETTING_TEXT_BYTES_MAX || value.contains(|c: char| c == '\'' || c.is_control()) {
             return Err(format!("invalid value for {key}: it is too long, or has a quote or a control character"));
         }
+        if let Setting::ExplicitRooms(_) = current {
+            let is_on = value.to_ascii_lowercase().parse();
+            return is_on
+                .map(Setting::ExplicitRooms)
+                .map_err(|_| format!("invalid value for {key}: use true or false"));
+        }
         let is_integer = matches!(current, Setting::MessagesPerSecond(_))
             && !value.is_empty()
             && value.bytes().all(|b| b.is_ascii_digit() || b == b'_');

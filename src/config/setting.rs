@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::quantity::{format_duration, format_size};
 use super::{Config, Election, LeaderMode, Retention, Routing};
 use crate::model::{AuthMode, FileLimits, RoomOrdering};
-use crate::types::Span;
+use crate::types::{FeatureLevel, Span};
 
 /// A cluster-wide setting with its value. The order of variants, also of the types in them, is part of the log format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -31,6 +31,8 @@ pub enum Setting {
     FileTotalQuota(u64),
     FileRetention(Option<Span>),
     Ordering(RoomOrdering),
+    /// Whether sending to a missing room fails instead of creating it. Only the log has this setting.
+    ExplicitRooms(bool),
 }
 
 impl Setting {
@@ -55,7 +57,13 @@ impl Setting {
             Setting::FileUserQuota(_) => "files.user_quota",
             Setting::FileTotalQuota(_) => "files.total_quota",
             Setting::FileRetention(_) => "files.retention",
+            Setting::ExplicitRooms(_) => "chat.explicit_rooms",
         }
+    }
+
+    /// Returns the feature level at which the log can record the setting.
+    pub(crate) fn level(self) -> FeatureLevel {
+        if matches!(self, Setting::ExplicitRooms(_)) { FeatureLevel::GUARDED_ROOMS } else { FeatureLevel::SETTINGS }
     }
 
     pub(crate) fn write_to(self, config: &mut Config) {
@@ -70,6 +78,7 @@ impl Setting {
             Setting::Leader(mode) => config.leader = mode,
             Setting::Routing(routing) => config.routing = routing,
             Setting::Ordering(ordering) => config.ordering = ordering,
+            Setting::ExplicitRooms(_) => {}
             Setting::HeartbeatInterval(span) => config.timing.heartbeat_interval = span,
             Setting::FailureTimeout(span) => config.timing.failure_timeout = span,
             Setting::ElectionTimeout(span) => config.timing.election_timeout = span,
@@ -120,6 +129,7 @@ impl fmt::Display for Setting {
             Setting::Routing(Routing::Forward) => f.write_str("forward"),
             Setting::Routing(Routing::Redirect) => f.write_str("redirect"),
             Setting::Ordering(ordering) => f.write_str(ordering.name()),
+            Setting::ExplicitRooms(is_on) => write!(f, "{is_on}"),
         }
     }
 }

@@ -28,3 +28,7 @@ pub(crate) const PROXY_QUEUE_BYTES_PER_OWNER_MAX: usize = super::UNAPPLIED_BYTES
 /// How long a server may be unable to serve before it ends its live HTTP subscriptions, whose formats cannot report an
 /// outage. An election is much shorter, so it does not make every subscriber reconnect.
 pub(crate) const LIVE_STREAM_OUTAGE_MAX: Span = Span::from_ms(10_000);
+
+/// The earlier names under which a token still reaches a renamed room, besides the name for which it was issued. Each costs
+/// up to 64 bytes per renamed room.
+pub(crate) const FORMER_NAMES_PER_ROOM: usize = 4;

@@ -174,6 +174,10 @@ pub enum AccountRequest {
     Administer(AdminRequest),
     /// Lists, moves or deletes rooms.
     Rooms(RoomRequest),
+    /// Adds a token of scope `post`, whose bot is named after its label. `reach.scope` is ignored. Requires feature level 8.
+    AddBot(KeySpec),
+    /// Like `Keys`, but a server that knows bots responds with `KeyDetails`.
+    KeyDetails { name: String },
 }
 
 impl AccountRequest {
@@ -183,10 +187,12 @@ impl AccountRequest {
             self,
             AccountRequest::Whoami
                 | AccountRequest::Keys { .. }
+                | AccountRequest::KeyDetails { .. }
                 | AccountRequest::Rooms(RoomRequest::List { .. })
                 | AccountRequest::Administer(
                     AdminRequest::Accounts { .. }
                         | AdminRequest::Invitations
+                        | AdminRequest::InvitationDetails
                         | AdminRequest::Bans
                         | AdminRequest::Settings { .. }
                 )
@@ -249,6 +255,8 @@ pub enum AdminRequest {
     ResetTime {
         force: bool,
     },
+    /// Like `Invitations`, but a server that knows the issuers responds with `InvitationDetails`.
+    InvitationDetails,
 }
 
 /// A change that an administrator makes to an account.
@@ -277,6 +285,10 @@ pub enum AccountResponse {
     Settings(Vec<SettingInfo>),
     /// One page of rooms in id order, and whether more pages follow.
     Rooms(Vec<RoomHome>, bool),
+    /// Each key, with the user name of its bot if it has the scope `post`.
+    KeyDetails(Vec<(KeyInfo, Option<String>)>),
+    /// Each invitation, with the name of its issuer if that was recorded.
+    InvitationDetails(Vec<(InvitationInfo, Option<String>)>),
 }
 
 /// An account as shown to its owner and to administrators. For an operator, who has the cluster secret but no account,

@@ -20,6 +20,14 @@ pub struct ClusterInfo {
     /// The last entry with commands that the server has applied since it started. It covers the room ids and positions that
     /// a client knows without having seen an event.
     pub mark: Option<EventMark>,
+    pub(crate) pins: Option<KeyPins>,
+}
+
+/// The fingerprints of a server's TLS key, and of the key that is going to replace it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct KeyPins {
+    pub current: [u8; 32],
+    pub next: Option<[u8; 32]>,
 }
 
 /// A member and its public addresses.

@@ -62,6 +62,10 @@ macro_rules! error_codes {
     };
 }
 
+/// Replaces the message of `LoginNeeded` for a token, whose holder cannot log in.
+pub(crate) const INVALID_TOKEN: &str =
+    "the account token is unknown, revoked or expired: create another with `syncnet token new` or in the web UI";
+
 // The numbers are part of the log, checkpoint and client protocol formats. A new code goes at the end.
 error_codes! {
     /// The room does not exist, or the caller cannot see it.
@@ -240,6 +244,14 @@ impl From<ErrorCode> for u32 {
 }
 
 impl ErrorCode {
+    /// Returns the message for a rejected attempt to send to a room.
+    pub(crate) fn message_for_room(self, room: &str) -> String {
+        match room.strip_prefix('@').filter(|_| self == ErrorCode::NoSuchRoom) {
+            Some(user) => format!("no such room; for a direct message, use `syncnet send --to {user}`"),
+            None => self.to_string(),
+        }
+    }
+
     /// Returns the closest equivalent among the codes of the first release, for use with older clients and at that
     /// release's feature level.
     #[must_use]

@@ -22,6 +22,7 @@
 mod account;
 mod alert;
 mod backup;
+mod bot;
 mod continuity;
 mod error_code;
 mod event;
@@ -55,8 +56,11 @@ pub use account::{
 pub use alert::{AlertState, OpenAlert};
 pub(crate) use alert::{FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
 pub use backup::{BackupHead, BackupRequest, BackupResponse};
+pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot};
+pub(crate) use continuity::KeyPins;
 pub use continuity::{ClusterInfo, EventMark, EventTime, HistoryCheck, ServerInfo};
 pub use error_code::ErrorCode;
+pub(crate) use error_code::INVALID_TOKEN;
 pub use event::{EventKind, RoomEvent};
 pub use file::{Attachment, FileContent, FileHash, FileLimits, FileMessage, FileRequest, FileResponse};
 pub(crate) use file::{FILES_PATH, format_bytes};

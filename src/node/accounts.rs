@@ -2,7 +2,9 @@
 //! log. The proposal is retried until it is applied or the client stops waiting. This is safe because changes are
 //! idempotent. The handlers for the individual requests are in `handlers`.
 
+mod bots;
 mod handlers;
+mod listings;
 mod passwords;
 mod rate_limits;
 mod rooms;
@@ -84,6 +86,7 @@ impl PendingChange {
         let AccountCaller { conn, id, .. } = self.requester;
         match result {
             Ok(()) => cx.reply(conn, Response::Account { id, told: AccountResponse::Done }),
+            Err(code) if matches!(self.command.change, Change::AddBot { .. }) => bots::reject(cx, self.requester, code),
             Err(code) => reject_change(cx, self.requester, code),
         }
     }
@@ -166,6 +169,7 @@ impl AccountService {
             {
                 FeatureLevel::TIME_RESET
             }
+            AccountRequest::AddBot(_) if cx.authorize(conn, Permission::ManageOwnAccount).is_ok() => FeatureLevel::BOTS,
             _ => ACCOUNTS_LEVEL,
         };
         if cx.state.level() < level {
@@ -349,8 +353,10 @@ impl AccountService {
                 let account = accounts.key(&key).ok_or(ErrorCode::LoginNeeded)?.account;
                 Some(if accounts.is_token(&key) { Budget::Tokens(account) } else { Budget::LoginKeys(account) })
             }
-            (Actor::Anonymous | Actor::Network(_), Change::AddKey { account, .. }) => Some(Budget::Logins(*account)),
-            (Actor::Anonymous | Actor::Network(_), change) => {
+            (Actor::Anonymous | Actor::Network(_) | Actor::Invited, Change::AddKey { account, .. }) => {
+                Some(Budget::Logins(*account))
+            }
+            (Actor::Anonymous | Actor::Network(_) | Actor::Invited, change) => {
                 let is_invited = matches!(change, Change::Register { invitation: Some(_), .. });
                 Some(Budget::Registrations { origin: requester.origin, is_invited })
             }

@@ -168,6 +168,14 @@ impl Node {
         }
         for &(room, position, seq) in applied.items.iter() {
             iteration.refs.push(EventRef { room, position, seq, group: GroupId::ROOT, index, part });
+            // Retention applies to the audit log, but not to this copy. An earlier process has logged what is replayed.
+            if Some(room) == self.view.state.audit_room()
+                && !self.view.is_replayed(index)
+                && let Some(event) = command.event(stamp, (room, position, seq))
+            {
+                let text = event.what.text().unwrap_or_default();
+                self.output.log_event(LogLevel::Info, format!("audit {seq}: {}: {text}", event.user));
+            }
             if self.watchers.record_change(&self.view, command, stamp, (room, position, seq)) {
                 self.inboxes
                     .cache((room, position), event_of(&self.view, command, stamp, (room, position, seq)).as_ref());
@@ -209,6 +217,12 @@ impl Node {
                     match command.change {
                         Change::Room(room, _) => drop(self.view.apply_progress.access_changes.rooms.insert(room)),
                         _ => self.view.apply_progress.access_changes.accounts = true,
+                    }
+                    if let Change::Password { account, .. } = command.change
+                        && let Some(room) = self.view.state.notices_of(account)
+                        && room.0 == self.view.state.id_at(index)
+                    {
+                        self.view.apply_progress.access_changes.invitations.entry(account).or_default().insert(room);
                     }
                 }
                 for change in self.accounts.take_applied(ticket) {

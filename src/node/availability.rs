@@ -94,7 +94,7 @@ impl Node {
         self.announced = status;
         for conn in self.view.connections.ids() {
             let (leader, available) = status;
-            let leader = leader.filter(|_| self.view.authorize(conn, Permission::ViewCluster).is_ok());
+            let leader = leader.filter(|_| self.view.authorize(conn, Permission::FindServers).is_ok());
             self.reply(conn, Response::Quorum { available, leader });
         }
     }

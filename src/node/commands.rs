@@ -107,7 +107,7 @@ impl Node {
         self.view.check_local_auth(conn, head.session, operation)?;
         self.view.confusables.check(&self.view.state, || self.view.account_on(conn), operation)?;
         // All cluster tokens post with the same key id, and differ only in their origin. The session lacks the origin
-        // if this server opened it before it had applied the feature level.
+        // if it was opened before the cluster had accounts.
         if let Operation::Report { report, .. } = operation
             && let Report::Alerts(group) = &mut **report
             && self.view.origin_of(conn).is_cluster_token()

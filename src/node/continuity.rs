@@ -19,7 +19,7 @@ use crate::config::{Config, ServerConfig};
 use crate::consensus::message::EntryKind;
 use crate::limits;
 use crate::model::{
-    ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, MemberRole, Response, ServerInfo, StartAt,
+    ClusterInfo, ErrorCode, EventMark, EventTime, HistoryCheck, KeyPins, MemberRole, Response, ServerInfo, StartAt,
 };
 use crate::protocol::wire::entry;
 use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
@@ -44,11 +44,18 @@ pub(super) struct Continuity {
     retry_at: Option<Tick>,
     /// See [`ClusterInfo::mark`].
     last_entry: Option<EventMark>,
+    pins: Option<KeyPins>,
 }
 
 impl Continuity {
     pub fn deadline(&self) -> Option<Tick> {
         self.retry_at
+    }
+
+    pub fn set_pins(&mut self, pins: KeyPins) {
+        if self.pins.replace(pins) != Some(pins) {
+            self.announced = None;
+        }
     }
 
     pub fn on_applied(&mut self, index: LogIndex, first: &Stamp) {
@@ -98,7 +105,7 @@ impl Continuity {
             return cx.reply(conn, Response::Cluster(ClusterInfo::default()));
         };
         let mut info = ClusterInfo { id: membership.cluster, ..ClusterInfo::default() };
-        if cx.authorize(conn, Permission::ViewCluster).is_ok() {
+        if cx.authorize(conn, Permission::FindServers).is_ok() {
             let describe = |server: &ServerConfig| ServerInfo {
                 id: server.id,
                 address: server.public_client_address(),
@@ -108,7 +115,7 @@ impl Continuity {
             let clock = cx.state.clock();
             (info.version, info.servers) = (version, cx.config.servers.iter().map(describe).collect());
             info.applied = EventTime { time_ms: clock.time_ms, lamport: clock.lamport };
-            info.mark = self.last_entry;
+            (info.mark, info.pins) = (self.last_entry, self.pins);
         }
         cx.reply(conn, Response::Cluster(info));
     }
@@ -147,7 +154,7 @@ impl Continuity {
             EventMark::LOG => {
                 let is_retained = LogIndex(mark.position.0) >= cx.first_offered_entry();
                 (
-                    is_retained && cx.authorize(conn, Permission::ViewCluster).is_ok(),
+                    is_retained && cx.authorize(conn, Permission::FindServers).is_ok(),
                     Some(Position(cx.state.applied().0)),
                 )
             }

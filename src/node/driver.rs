@@ -10,7 +10,7 @@ use crate::chat::State;
 use crate::consensus::message::SenderIdentity;
 use crate::consensus::{Cluster, ReplicaRole};
 use crate::limits;
-use crate::model::{AuthMode, CertificateStatus, ClusterHistory, Operation, Request};
+use crate::model::{AuthMode, CertificateStatus, ClusterHistory, KeyPins, Operation, Request};
 use crate::protocol::http::RejectedRequest;
 use crate::types::{AccountId, ConnId, FeatureLevel, LogIndex, Now, Origin, RoomId, ServerId, Tick};
 
@@ -189,8 +189,9 @@ impl Node {
     }
 
     /// Sets the certificate that is presented to new clients.
-    pub(crate) fn set_certificate(&mut self, certificate: CertificateStatus) {
-        self.health.set_certificate(certificate);
+    pub(crate) fn set_certificate(&mut self, certificate: CertificateStatus, pins: KeyPins, is_file_rejected: bool) {
+        self.health.set_certificate(certificate, is_file_rejected);
+        self.continuity.set_pins(pins);
     }
 
     /// Records that this node replaces one whose data files were deleted or replaced while it ran.

@@ -21,6 +21,7 @@ pub(super) struct HealthMonitor {
     links: BTreeMap<(ServerId, ServerId), MissingLink>,
     next_scan: Tick,
     certificate: Option<CertificateStatus>,
+    is_certificate_file_rejected: bool,
     /// When this process last lost its data files, as a Unix time in milliseconds.
     data_lost_ms: Option<u64>,
     /// Whether the server has not been a voter since then.
@@ -36,8 +37,8 @@ struct MissingLink {
 
 impl HealthMonitor {
     /// Sets the certificate that is presented to new clients. Its validity is reevaluated whenever it is reported.
-    pub fn set_certificate(&mut self, certificate: CertificateStatus) {
-        self.certificate = Some(certificate);
+    pub fn set_certificate(&mut self, certificate: CertificateStatus, is_file_rejected: bool) {
+        (self.certificate, self.is_certificate_file_rejected) = (Some(certificate), is_file_rejected);
     }
 
     /// Records that this node replaces one whose data files were deleted or replaced while it ran.
@@ -78,6 +79,12 @@ impl HealthMonitor {
                 "find out what changed them; the log of {me} names the file, and a restart clears this warning"
             );
             problems.push(Problem::new("data_lost", Severity::Warning, [me], cause, remedy));
+        }
+        if self.is_certificate_file_rejected {
+            let cause =
+                format!("{me} has rejected its new certificate files, and would not serve clients after a restart");
+            let remedy = format!("install a valid server.crt with its server.key; the log of {me} has the reason");
+            problems.push(Problem::new("certificate_rejected", Severity::Warning, [me], cause, remedy));
         }
         if let Some(reason) = &view.halted {
             problems.push(Problem::new("halted", Severity::Warning, [me], format!("{me} applies no entries"), reason));

@@ -94,7 +94,7 @@ impl MemberRequests {
             Err(error) => return cx.reply(conn, Response::MembersChanged { id, result: Err(error) }),
         };
         let author = match cx.principal_of(conn) {
-            Principal::Account(account, _) => account.name.shown.to_string(),
+            Principal::Account(account, _) | Principal::Bot(account, _) => account.name.shown.to_string(),
             Principal::Operator | Principal::Proxy | Principal::Guest => format!("operator of {}", cx.me),
         };
         self.last_token += 1;

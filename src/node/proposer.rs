@@ -92,7 +92,7 @@ impl Proposer {
             }
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
-            Ok(Command::Account(it)) if it.change.needs_level_8() && level < FeatureLevel(8) => {
+            Ok(Command::Account(it)) if it.needs_level_8() && level < FeatureLevel(8) => {
                 return;
             }
             Ok(Command::Account(_)) if level < ACCOUNTS_LEVEL => return,

@@ -12,7 +12,7 @@ use super::context::context;
 use super::continuity::is_beyond_end;
 use super::fairness::{ReadSlots, user_of};
 use super::fresh_query::{FreshQuery, QUERY_RETRY_INTERVAL};
-use super::rooms::room_info;
+use super::rooms::look_up;
 use crate::chat::admission;
 use crate::chat::authorization::AUDIT_ROOM;
 use crate::limits;
@@ -76,7 +76,7 @@ impl Node {
         let is_audit_log = name == AUDIT_ROOM;
         // Validate the name first, so that a waiting query never stores an oversized name.
         let folded = if is_audit_log { Ok(Name::from(AUDIT_ROOM)) } else { admission::fold_room(name) };
-        if let Err(code) = self.view.room_named_for(conn, folded.as_ref().map_or("", |name| &name.folded)) {
+        if let Err(code) = look_up(&self.view, conn, folded.as_ref().map_or("", |name| &name.folded)) {
             return self.deny_read(conn, id, code);
         }
         // An HTTP stream counts as open from this point, even if its room does not exist yet, so revoking its key must
@@ -173,11 +173,8 @@ impl Node {
             return;
         }
         match query {
-            FreshQuery::Lookup { id, name } => match self.view.room_named_for(conn, &name) {
-                Ok(found) => {
-                    let room = found.map(|room| room_info(&self.view, conn, room));
-                    self.reply(conn, Response::Room { id, room, fresh });
-                }
+            FreshQuery::Lookup { id, name } => match look_up(&self.view, conn, &name) {
+                Ok(room) => self.reply(conn, Response::Room { id, room, fresh }),
                 Err(code) => self.reject(conn, id, code),
             },
             FreshQuery::Subscribe { id, room, from, ends }
@@ -194,6 +191,7 @@ impl Node {
             }
             FreshQuery::Subscribe { id, room, from, ends } => self.subscribe(conn, id, room, from, ends, fresh),
             FreshQuery::Open(open) => match self.view.authorize_session(conn, &open.key) {
+                Ok(()) if !fresh && self.view.is_catching_up() => self.reject_session(conn, ErrorCode::Busy),
                 Ok(()) => self.open_session(conn, *open),
                 Err(_) if !fresh => self.reject_session(conn, ErrorCode::Busy),
                 Err(code) => self.reject_session(conn, code),

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use super::context::Context;
 use super::view::View;
+use crate::chat::accounts::Principal;
 use crate::chat::command::{Command, ServerCommand};
 use crate::limits;
+use crate::model::Scope;
 use crate::types::{AccountId, ConnId, RoomId, Seq, Tick};
 
 /// The read markers that are not applied yet.
@@ -34,12 +36,13 @@ impl PendingMarkers {
         }
     }
 
-    /// Records the marker of a connection's account, if it may read the room.
+    /// Records the marker of a connection's account, if it may read the room. A read-only token changes nothing.
     pub fn record(&mut self, view: &View, conn: ConnId, room: RoomId, seq: Seq) {
-        if let Some(account) = view.account_on(conn)
+        if let Principal::Account(account, reach) = view.principal_of(conn)
+            && reach.scope > Scope::Read
             && view.readable_room(conn, room).is_some()
         {
-            self.insert(view.now.tick, account, room, seq);
+            self.insert(view.now.tick, account.id, room, seq);
         }
     }
 

@@ -24,7 +24,10 @@ fn immediate_read(request: &Request) -> Option<u64> {
         | Request::File { id, .. }
         | Request::CheckHistory { id, .. } => Some(*id),
         Request::Account { id, ask: request, .. }
-            if matches!(**request, AccountRequest::Keys { .. } | AccountRequest::Administer(_)) =>
+            if matches!(
+                **request,
+                AccountRequest::Keys { .. } | AccountRequest::KeyDetails { .. } | AccountRequest::Administer(_)
+            ) =>
         {
             Some(*id)
         }
@@ -166,7 +169,7 @@ impl Node {
 
     /// Sends the cluster information. For an unauthorized client, the cluster name, servers and leader are left out.
     pub(super) fn welcome(&mut self, conn: ConnId) {
-        let is_known = self.view.authorize(conn, Permission::ViewCluster).is_ok();
+        let is_known = self.view.authorize(conn, Permission::FindServers).is_ok();
         let known = |is_known: bool, text: &str| if is_known { text.to_string() } else { String::new() };
         let welcome = Response::Welcome {
             cluster: known(is_known, &self.view.config.name),

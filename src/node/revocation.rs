@@ -27,7 +27,7 @@ impl Node {
     /// so that they reconnect and present a key if they have one.
     pub(super) fn recheck_auth_mode(&mut self) {
         for conn in self.view.connections.ids() {
-            if self.view.authorize(conn, Permission::ViewCluster).is_err() {
+            if self.view.authorize(conn, Permission::FindServers).is_err() {
                 self.close_with_error(conn, "authentication is now required; log in to continue");
             }
         }

@@ -4,7 +4,8 @@ use super::context::Context;
 use super::view::View;
 use crate::chat::Room;
 use crate::limits;
-use crate::model::{Privacy, Response, RoomInfo};
+use crate::model::{ErrorCode, Privacy, Response, RoomInfo};
+use crate::protocol::Codec;
 use crate::types::{ConnId, RoomId, Seq};
 
 /// The maximum number of rooms per response. Even with the longest names and topics, a page fills only half a frame.
@@ -33,6 +34,19 @@ pub(super) fn list_own_rooms(cx: &mut Context<'_>, conn: ConnId, id: u64) {
     let rooms = rooms.filter(|room| cx.readable_room(conn, room.id).is_some());
     let rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE).map(|room| room_info(cx, conn, room)).collect();
     cx.reply(conn, Response::Rooms { id, rooms, more: false });
+}
+
+/// Finds a room by its case-folded name. A bot learns only the id, which it needs in order to post.
+pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<RoomInfo>, ErrorCode> {
+    // An HTTP client looks up a room only in order to read it.
+    let is_reading = view.connections.get(conn).is_some_and(|it| matches!(it.codec, Some(Codec::Web(_))));
+    match view.key_of(conn).filter(|_| view.is_bot(conn) && !is_reading) {
+        Some(token) => {
+            let room = view.state.room_for_bot(&token, folded, view.now.wall_ms)?;
+            Ok(room.map(|room| RoomInfo { room, name: folded.to_string(), ..RoomInfo::default() }))
+        }
+        None => Ok(view.room_named_for(conn, folded)?.map(|room| room_info(view, conn, room))),
+    }
 }
 
 /// Returns a room's information as the connection's user sees it.

@@ -50,13 +50,10 @@ impl Node {
                 // Proxy sessions without a user's key get a key id that no client can present.
                 let key = if is_proxy && key == [0; 32] { KeyId::PROXY } else { auth::key_id(&key) };
                 let secret = auth::secret_hash(&secret);
-                let mut open = OpenCommand { name, key, secret, lamport, is_guess: false, origin: Origin(0) };
-                if knows_accounts {
-                    // Make an account use its own name even if only this server's local `auth` mode requires it.
-                    open.is_guess = is_guess || self.view.auth() > self.view.state.auth();
-                    open.origin = origin;
-                }
-                if self.view.authorize_session(conn, &open.key).is_ok() {
+                let open = OpenCommand { name, key, secret, lamport, is_guess, origin };
+                // A server that has not applied the feature level yet would open the session without its origin.
+                let knows_level = knows_accounts || !self.view.is_catching_up();
+                if knows_level && self.view.authorize_session(conn, &open.key).is_ok() {
                     self.open_session(conn, open);
                 } else {
                     self.start_fresh_query(conn, FreshQuery::Open(open.into()));
@@ -81,7 +78,7 @@ impl Node {
         if self.view.config.routing == Routing::Forward
             || is_leader
             || stays
-            || self.view.authorize(conn, Permission::ViewCluster).is_err()
+            || self.view.authorize(conn, Permission::FindServers).is_err()
         {
             return false;
         }
@@ -95,7 +92,12 @@ impl Node {
         true
     }
 
-    pub(super) fn open_session(&mut self, conn: ConnId, opening: OpenCommand) {
+    pub(super) fn open_session(&mut self, conn: ConnId, mut opening: OpenCommand) {
+        // Make an account use its own name even if only this server's local `auth` mode requires it.
+        opening.is_guess |= self.view.auth() > self.view.state.auth();
+        if self.view.state.level() < ACCOUNTS_LEVEL {
+            (opening.is_guess, opening.origin) = (false, Origin(0));
+        }
         let found = self.view.state.session_by_secret(&opening.secret).and_then(|id| self.view.state.session(id));
         if let Some(session) = found.filter(|session| session.named && session.key == opening.key) {
             return self.bind(conn, session.id);
@@ -153,7 +155,7 @@ impl Node {
             self.output
                 .push_command(&Command::Server(ServerCommand::Touch { server: self.view.me, sessions: vec![session] }));
         } else {
-            let is_known = self.view.authorize(conn, Permission::ViewCluster).is_ok();
+            let is_known = self.view.authorize(conn, Permission::FindServers).is_ok();
             if !is_known {
                 // This client gets `NoSuchSession`, which hides the real cause, so record the rejection explicitly.
                 self.output.record_rejection(

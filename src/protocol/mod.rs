@@ -106,6 +106,9 @@ pub enum ClientProtocol {
     Web(Box<http::HttpProtocol>),
 }
 
+/// Starts the error for a native client that must use TLS. Clients recognize it, so it must not change.
+pub(crate) const TLS_REQUIRED: &str = "this server requires TLS for remote clients";
+
 impl ClientProtocol {
     /// Decodes the next message from the client's unconsumed input. Immediate responses are appended to `out`. `now_ms`
     /// is the Unix time in milliseconds.
@@ -128,9 +131,8 @@ impl ClientProtocol {
     pub fn reject_plaintext(&mut self, out: &mut Vec<u8>) {
         match self {
             ClientProtocol::Native(native) => {
-                let text = "this server requires TLS for remote clients: add --tls FILE with the cluster's ca.crt, \
-                            or set SYNCNET_TLS";
-                native.write_response(&Response::Fatal { text: text.to_string() }, out);
+                let text = format!("{TLS_REQUIRED}: add --tls FILE with the cluster's ca.crt, or set SYNCNET_TLS");
+                native.write_response(&Response::Fatal { text }, out);
             }
             ClientProtocol::Web(web) => web.reject_plaintext(out),
         }

@@ -390,10 +390,10 @@ impl Server {
         while let Some((ticket, hashed)) = self.hashing.next_result() {
             self.node.step(self.now, Input::Hashed(ticket, hashed));
         }
-        if let Some((certificate, client_tls)) = self.clients.certificates.take_status() {
-            self.http.set_client_tls(client_tls);
+        if let Some(certificate) = self.clients.certificates.take_status() {
+            self.http.set_client_tls(certificate.identity.client_tls());
             self.reconfigure_http();
-            self.node.set_certificate(certificate);
+            self.node.set_certificate(certificate.status, certificate.identity.pins(), certificate.is_rejected);
         }
         while let Some(reloaded) = self.secrets.next_reload() {
             let file = reloaded.map(|(file, local_clients)| {

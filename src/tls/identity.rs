@@ -11,13 +11,13 @@ use rustls::server::{NoServerSessionStorage, ParsedCertificate};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{Error, InconsistentKeys, ServerConfig, SupportedProtocolVersion, version};
 
-use super::certificate::{has_stable_key, validity};
+use super::certificate::{has_stable_key, next_pin, validity};
 use super::pin::Pin;
 use super::trust::TlsMode;
 use super::{pem, provider};
 use crate::config::{ConfigError, TlsFiles, load_secret};
 pub(super) use crate::model::format_date;
-use crate::model::{CertificateStatus, CertificateValidity};
+use crate::model::{CertificateStatus, CertificateValidity, KeyPins};
 
 released_paths!(tls::identity);
 
@@ -86,6 +86,10 @@ impl TlsIdentity {
     /// Returns how a new user should verify this server.
     pub(crate) fn client_tls(&self) -> TlsMode {
         if has_stable_key(&self.leaf) { TlsMode::Key(self.pin) } else { TlsMode::System }
+    }
+
+    pub(crate) fn pins(&self) -> KeyPins {
+        KeyPins { current: self.pin.0, next: next_pin(&self.leaf).map(|pin| pin.0) }
     }
 
     /// Returns the status at `now` for a server that clients reach at `hosts`.

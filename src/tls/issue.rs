@@ -10,13 +10,15 @@ use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
 use rcgen::{
-    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
-    PKCS_ECDSA_P256_SHA256, PublicKeyData, SerialNumber,
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData, SerialNumber,
 };
+use rustls::pki_types::CertificateDer;
 use time::{Duration, OffsetDateTime};
 use x509_parser::extensions::GeneralName;
 
-use super::certificate::{AUTHORITY_NAME, validity};
+use super::browser_ca;
+use super::certificate::{AUTHORITY_NAME, announcement, validity};
 use super::identity::format_date;
 use super::pin::Pin;
 use crate::config::{Config, PublicUrl};
@@ -35,6 +37,9 @@ pub const AUTHORITY_CERTIFICATE: &str = "ca.crt";
 pub const AUTHORITY_KEY: &str = "ca.key";
 pub const SERVER_CERTIFICATE: &str = "server.crt";
 pub const SERVER_KEY: &str = "server.key";
+pub(crate) const BROWSER_AUTHORITY: &str = "browser-ca.crt";
+/// The key that is going to replace [`SERVER_KEY`]. It is not copied to the servers.
+pub(crate) const NEXT_KEY: &str = "next.key";
 
 /// The result of [`issue`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,7 +61,17 @@ impl IssuedCertificate {
     pub fn text(&self) -> String {
         let IssuedCertificate { folder: dir, files, names, until, pin } = self;
         let (dir, files, names) = (dir.display(), files.join(", "), names.join(", "));
-        let summary = format!("{dir}: {files}\nThe certificate is valid until {until} for {names}.\n\n");
+        let mut summary = format!("{dir}: {files}\nThe certificate is valid until {until} for {names}.\n\n");
+        if self.files.contains(&BROWSER_AUTHORITY) {
+            summary += "Browsers and phones import browser-ca.crt, which is valid only for these names.\n\n";
+        }
+        if !self.files.contains(&AUTHORITY_KEY) && self.files.contains(&SERVER_KEY) {
+            return summary
+                + &format!(
+                    "The server key is new. Copy both server.crt and server.key to every server, replacing the old \
+                     ones.\nThey take effect within seconds, without a restart. The new pin is {pin}\n"
+                );
+        }
         if !self.files.contains(&AUTHORITY_KEY) {
             return summary
                 + "Copy server.crt to every server, replacing the old one. It takes effect within seconds, \
@@ -66,7 +81,7 @@ impl IssuedCertificate {
             + &format!(
                 "On every server, put server.crt and server.key next to cluster.toml and add:\n\n\
              \x20 [tls]\n  certificate_file = \"server.crt\"\n  key_file = \"server.key\"\n\n\
-             On every client, install ca.crt and use --tls ca.crt, SYNCNET_TLS=ca.crt, or tls = \"ca.crt\" in client.toml.\n\
+             For the terminal client, use --tls ca.crt, SYNCNET_TLS=ca.crt, or tls = \"ca.crt\" in client.toml.\n\
              Alternatively, a client can pin the server key: --tls {pin}\n\n\
              Keep ca.key off the servers: anyone who has it can impersonate a server. \
              To renew, rerun this command with ca.key in place.\n"
@@ -92,7 +107,7 @@ pub fn issue(config: &Config, dir: &Path, now: Timestamp) -> Result<IssuedCertif
         .map_err(|error| format!("invalid system time: {error}"))?;
     DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(|e| format!("{}: {e}", dir.display()))?;
     let mut files = Vec::new();
-    let (authority, authority_until) = authority(&config.name, dir, now, &mut files)?;
+    let (authority, authority_until, authority_der) = authority(&config.name, dir, now, &mut files)?;
     let key = match read(dir, SERVER_KEY)? {
         Some(text) => stored_key(dir, SERVER_KEY, &text)?,
         None => new_key(dir, SERVER_KEY, &mut files)?,
@@ -102,6 +117,9 @@ pub fn issue(config: &Config, dir: &Path, now: Timestamp) -> Result<IssuedCertif
     let mut server = CertificateParams::new(names.clone()).map_err(to_error)?;
     server.distinguished_name.push(DnType::CommonName, "SyncNet server");
     server.distinguished_name.push(DnType::OrganizationName, config.name.as_str());
+    if let Some(next) = next_key_pin(dir)? {
+        server.distinguished_name.push(DnType::OrganizationalUnitName, announcement(next));
+    }
     server.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     server.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     server.use_authority_key_identifier_extension = true;
@@ -110,6 +128,13 @@ pub fn issue(config: &Config, dir: &Path, now: Timestamp) -> Result<IssuedCertif
     server.serial_number = Some(serial()?);
     let certificate = server.signed_by(&key, &authority).map_err(to_error)?;
     write(dir, SERVER_CERTIFICATE, &certificate.pem(), 0o644, &mut files)?;
+    let imported = browser_authority(dir).filter(|it| Pin::of(it) == Pin::of(&authority_der));
+    if imported.is_none_or(|imported| !names.iter().all(|name| browser_ca::permits(&imported, name))) {
+        let mut params = authority_params(subject_of(&authority_der), now, authority_until)?;
+        browser_ca::constrain(&mut params, &names);
+        let constrained = params.self_signed(authority.key()).map_err(to_error)?;
+        write(dir, BROWSER_AUTHORITY, &constrained.pem(), 0o644, &mut files)?;
+    }
     let until = format_date(server.not_after.unix_timestamp());
     Ok(IssuedCertificate {
         folder: dir.to_path_buf(),
@@ -118,6 +143,53 @@ pub fn issue(config: &Config, dir: &Path, now: Timestamp) -> Result<IssuedCertif
         until,
         pin: Pin::of_key(&key.subject_public_key_info()),
     })
+}
+
+/// Creates the next server key, unless it exists. [`issue`] then announces it in the certificate.
+pub(crate) fn create_next_key(dir: &Path) -> Result<(), String> {
+    if next_key_pin(dir)?.is_none() {
+        new_key(dir, NEXT_KEY, &mut Vec::new())?;
+    }
+    Ok(())
+}
+
+pub(crate) fn next_key_pin(dir: &Path) -> Result<Option<Pin>, String> {
+    let key = read(dir, NEXT_KEY)?.map(|text| stored_key(dir, NEXT_KEY, &text)).transpose()?;
+    Ok(key.map(|key| Pin::of_key(&key.subject_public_key_info())))
+}
+
+fn browser_authority(dir: &Path) -> Option<CertificateDer<'static>> {
+    super::pem::certificates(read(dir, BROWSER_AUTHORITY).ok()??.as_bytes()).ok()?.pop()
+}
+
+/// Returns the names of the configuration that the CA certificate for browsers in `dir` rejects, if there is one.
+pub(crate) fn names_needing_import(config: &Config, dir: &Path) -> Vec<String> {
+    let Some(imported) = browser_authority(dir) else { return Vec::new() };
+    names(config).into_iter().filter(|name| !browser_ca::permits(&imported, name)).collect()
+}
+
+fn subject_of(certificate: &CertificateDer<'_>) -> DistinguishedName {
+    let mut subject = DistinguishedName::new();
+    let parsed = x509_parser::parse_x509_certificate(certificate);
+    for attribute in parsed.iter().flat_map(|(_, parsed)| parsed.subject().iter_attributes()) {
+        let oid: Vec<u64> = attribute.attr_type().iter().into_iter().flatten().collect();
+        subject.push(DnType::from_oid(&oid), attribute.as_str().unwrap_or_default());
+    }
+    subject
+}
+
+fn authority_params(
+    subject: DistinguishedName,
+    now: OffsetDateTime,
+    until: OffsetDateTime,
+) -> Result<CertificateParams, String> {
+    let mut params = CertificateParams::default();
+    params.distinguished_name = subject;
+    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    (params.not_before, params.not_after) = (now - BACKDATE, until);
+    params.serial_number = Some(serial()?);
+    Ok(params)
 }
 
 /// Returns every name and address that clients may use to reach the servers.
@@ -152,25 +224,21 @@ pub(crate) fn issued_names(dir: &Path) -> Option<Vec<String>> {
     Some(certificate.subject_alternative_name().ok()??.value.general_names.iter().filter_map(name).collect())
 }
 
-/// Loads or creates the CA, and returns it with its expiry time.
+/// Loads or creates the CA, and returns it with its expiry time and its certificate.
 fn authority(
     cluster: &str,
     dir: &Path,
     now: OffsetDateTime,
     files: &mut Vec<&'static str>,
-) -> Result<(Issuer<'static, KeyPair>, OffsetDateTime), String> {
+) -> Result<(Issuer<'static, KeyPair>, OffsetDateTime, CertificateDer<'static>), String> {
     let path = |name: &str| dir.join(name).display().to_string();
     let (certificate, key) = match (read(dir, AUTHORITY_CERTIFICATE)?, read(dir, AUTHORITY_KEY)?) {
         (None, None) => {
             let key = new_key(dir, AUTHORITY_KEY, files)?;
-            let mut params = CertificateParams::default();
-            params.distinguished_name.push(DnType::CommonName, AUTHORITY_NAME);
-            params.distinguished_name.push(DnType::OrganizationName, cluster);
-            params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-            params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-            params.not_before = now - BACKDATE;
-            params.not_after = now + AUTHORITY_VALIDITY;
-            params.serial_number = Some(serial()?);
+            let mut subject = DistinguishedName::new();
+            subject.push(DnType::CommonName, AUTHORITY_NAME);
+            subject.push(DnType::OrganizationName, cluster);
+            let params = authority_params(subject, now, now + AUTHORITY_VALIDITY)?;
             let made =
                 params.self_signed(&key).map_err(|error| format!("cannot create the CA certificate: {error}"))?;
             write(dir, AUTHORITY_CERTIFICATE, &made.pem(), 0o644, files)?;
@@ -200,7 +268,7 @@ fn authority(
         ));
     }
     let issuer = Issuer::from_ca_cert_der(ca_certificate, key).map_err(|error| to_error(&error.to_string()))?;
-    Ok((issuer, until))
+    Ok((issuer, until, ca_certificate.clone()))
 }
 
 /// Returns a random serial number. Browsers reject two certificates from one CA with the same serial.

@@ -5,6 +5,7 @@
 //! [`trust`] verifies the certificate on the client, and [`pin`] identifies a key by its fingerprint. [`issue`] creates
 //! certificates.
 
+mod browser_ca;
 mod certificate;
 mod error;
 pub mod identity;
@@ -13,6 +14,7 @@ mod pem;
 pub mod pin;
 pub mod stream;
 pub mod trust;
+mod verifier;
 
 #[cfg(test)]
 pub(crate) mod tests;

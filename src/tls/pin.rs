@@ -11,7 +11,7 @@ const PREFIX: &str = "sha256:";
 /// The SHA-256 fingerprint of a public key's `SubjectPublicKeyInfo`. It does not change when the certificate is renewed
 /// with the same key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Pin([u8; 32]);
+pub struct Pin(pub(crate) [u8; 32]);
 
 impl Pin {
     /// Returns the fingerprint of a certificate's key, or `None` if the certificate cannot be parsed.

@@ -126,7 +126,7 @@ fn renewal_reuses_the_existing_keys() {
     let dir = tempfile::tempdir().unwrap();
     let config = config("\n[http]\nnames = [\"chat.example.org\", \"LOCALHOST\"]\n");
     let first = issue(&config, dir.path(), Timestamp::now()).unwrap();
-    assert_eq!(first.files, ["ca.key", "ca.crt", "server.key", "server.crt"]);
+    assert_eq!(first.files, ["ca.key", "ca.crt", "server.key", "server.crt", "browser-ca.crt"]);
     let key = rcgen::KeyPair::from_pem(&fs::read_to_string(dir.path().join("server.key")).unwrap()).unwrap();
     assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256, "other algorithms are too slow for the event loop");
     assert_eq!(first.names, ["127.0.0.1", "chat.example.org", "localhost", "::1"]);
@@ -142,7 +142,7 @@ fn renewal_reuses_the_existing_keys() {
     let second = issue(&config, dir.path(), Timestamp::now()).unwrap();
     assert_eq!((second.files, second.pin), (vec!["server.crt"], first.pin));
     assert_ne!(serial(), number, "browsers reject a repeated serial number");
-    assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 4, "no temporary files remain");
+    assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 5, "no temporary files remain");
 
     let moved: PathBuf = dir.path().join("ca.key");
     fs::rename(&moved, dir.path().join("away")).unwrap();

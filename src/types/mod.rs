@@ -168,6 +168,12 @@ impl FeatureLevel {
     pub(crate) const ABORT_TIMES: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, the audit log names the keys that an administrator revokes.
     pub(crate) const AUDITED_KEYS: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, there are tokens that can only post.
+    pub(crate) const BOTS: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, invitations end with their issuer's right, and users are told of password resets.
+    pub(crate) const ISSUERS: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, sending cannot create every room, and tokens follow the former names of their rooms.
+    pub(crate) const GUARDED_ROOMS: FeatureLevel = FeatureLevel(8);
 }
 
 impl Lamport {

@@ -98,6 +98,15 @@ pub(crate) fn has_address(ip: IpAddr) -> bool {
     UdpSocket::bind((ip, 0)).and_then(|socket| socket.connect(socket.local_addr()?)).is_ok()
 }
 
+/// Returns the name and id of each user in `/etc/passwd`.
+pub(crate) fn users() -> Vec<(String, u32)> {
+    let parse = |line: &str| {
+        let mut fields = line.split(':');
+        Some((fields.next()?.to_string(), fields.nth(1)?.parse().ok()?))
+    };
+    std::fs::read_to_string("/etc/passwd").unwrap_or_default().lines().filter_map(parse).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

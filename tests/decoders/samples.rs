@@ -45,6 +45,7 @@ pub fn for_decoder(decoder: &str) -> Vec<Vec<u8>> {
         crate::health_samples::for_decoder(decoder),
         crate::home_samples::for_decoder(decoder),
         crate::message_samples::for_decoder(decoder),
+        crate::bot_samples::for_decoder(decoder),
     ]
     .concat()
 }
@@ -139,7 +140,7 @@ fn framed(body: &[u8]) -> Vec<u8> {
 }
 
 /// Returns what `write` appends, without the length prefix.
-fn body(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
+pub fn body(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
     let mut out = Vec::new();
     write(&mut out);
     out.split_off(LENGTH_BYTES)

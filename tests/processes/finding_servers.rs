@@ -60,7 +60,8 @@ fn a_user_on_a_server_needs_only_the_readable_part_of_its_configuration() {
 
     fs::set_permissions(cluster.path("cluster.secret"), fs::Permissions::from_mode(0o000)).unwrap();
     assert!(on_server("syncnetctl user list").code(2).stderr.contains("run `syncnet login`"));
-    assert_eq!(on_server("syncnet login ann").code(0).stderr, "");
+    let said = on_server("syncnet login ann").code(0).stderr;
+    assert!(said.starts_with("syncnet: the default cluster is now test (") && said.lines().count() == 1, "{said}");
     cluster.kill("server3");
     on_server("syncnet send ops hello").code(0);
     assert!(on_server("syncnetctl check").code(1).stdout.starts_with("SYNCNET WARNING - server3"));
@@ -102,7 +103,8 @@ fn a_redirect_reaches_the_leader_at_the_address_that_the_user_gave() {
     for servers in [[&one, &two, &three], [&two, &one, &three]] {
         let given = ["-s", servers[0], "-s", servers[1], "-s", servers[2]];
         for only in [&[][..], &["--only"]] {
-            let sent = cluster.syncnet(&[&["send", "--timeout", "20"], &given[..], only, &["ops", "hi"]].concat(), "");
+            let sent =
+                cluster.syncnet(&[&["send", "--timeout", "20"], &given[..], only, &["lobby", "hi"]].concat(), "");
             assert_eq!(sent.code(0).stderr, "");
         }
     }

@@ -50,9 +50,9 @@ fn a_remote_administrator_gets_the_public_addresses_and_the_pin() {
         let mut invite = ann.command(&format!("syncnetctl invite new --json --tls {tls}"));
         invite.env("SSL_CERT_FILE", "ca.crt");
         if tls == "off" {
-            // A key that logged in over TLS is sent in plaintext only if the user names it.
+            // A key that logged in over TLS is sent in plaintext only if the user names it, and the server.
             assert!(ann.run("syncnetctl invite new --tls off").code(2).stderr.contains("authentication required"));
-            invite.env("SYNCNET_KEY_FILE", ".local/state/syncnet/key");
+            invite.env("SYNCNET_KEY_FILE", ".local/state/syncnet/key").args(["-s", &cluster.address("server1")]);
         }
         let invited = run(invite, "").code(0);
         let link = format!("https://chat.example.org/chat/#join={}&server={public}{trust}", invited.texts("done")[0]);

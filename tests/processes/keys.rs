@@ -88,7 +88,7 @@ fn a_copy_of_a_revoked_key_does_not_regain_access_when_its_owner_logs_in_again()
         std::fs::copy(cluster.path("ann"), cluster.path("copy")).expect("a key file");
         user(&cluster, "copy", "syncnet token list").code(0);
         end().code(0);
-        assert!(user(&cluster, "ann", login).code(0).stderr.contains("replaced the revoked key"));
+        assert!(user(&cluster, "ann", login).code(0).stderr.contains("replaced the old key"));
         user(&cluster, "ann", "syncnet token list").code(0);
         user(&cluster, "copy", "syncnet token list").code(5);
     }

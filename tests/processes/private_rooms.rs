@@ -227,11 +227,11 @@ fn a_post_for_a_private_room_never_reaches_a_public_room_of_the_same_name() {
     }
     ann.perform(Operation::Change { room, change: RoomChange::Name("old".into()) });
     assert!(syncnet(&cluster, "ann", &["token", "list", "--json"]).contains(r#"["old"]"#));
-    for (token, code) in [(&token, "room_moved"), (&bound, "not_permitted")] {
+    for (token, code) in [(&token, "room_moved"), (&bound, "200 OK")] {
         let response = cluster.http_request("server1", &get("/ops/publish?message=after", token));
         assert!(response.contains(code), "{response}");
     }
-    assert!(syncnet(&cluster, "ann", &["tail", "--no-follow", "old"]).ends_with("ann: before"));
+    assert_eq!(syncnet(&cluster, "ann", &["tail", "--no-follow", "old"]).matches("ann: after").count(), 1);
     assert_eq!(cluster.messages("server1", "ops").texts("text"), ["a public namesake"]);
 }
 

@@ -47,20 +47,20 @@ impl Laptop {
     }
 
     #[track_caller]
-    fn run_with(&self, variable: &str, value: &str, line: &str) -> RunOutput {
+    pub fn run_with(&self, variable: &str, value: &str, line: &str) -> RunOutput {
         let mut command = self.command(line);
         command.env(variable, value);
         run(command, "")
     }
 
-    fn log_in(&self, cluster: &Cluster) -> RunOutput {
+    pub fn log_in(&self, cluster: &Cluster) -> RunOutput {
         fs::copy(cluster.path("tls/ca.crt"), self.0.path().join("ca.crt")).unwrap();
         let output = self.run(&format!("syncnet login ann -s {} --tls ca.crt", cluster.address("server1"))).code(0);
         fs::remove_file(self.0.path().join("ca.crt")).unwrap();
         output
     }
 
-    fn state(&self, name: &str) -> std::path::PathBuf {
+    pub fn state(&self, name: &str) -> std::path::PathBuf {
         self.0.path().join(".local/state/syncnet").join(name)
     }
 
@@ -72,8 +72,8 @@ impl Laptop {
 #[test]
 fn after_a_login_commands_need_no_options_and_survive_the_loss_of_that_server() {
     let (mut cluster, laptop) = (launch_with_ann(configure_secure(false)), Laptop::new());
-    assert_eq!(laptop.log_in(&cluster).stderr, "");
     let first = cluster.address("server1");
+    assert_eq!(laptop.log_in(&cluster).stderr, format!("syncnet: the default cluster is now test ({first})\n"));
     cluster.kill("server1");
     laptop.run("syncnet send ops one").code(0);
     laptop.run(&format!("syncnet send -s {first} ops two")).code(0);
@@ -104,7 +104,7 @@ fn clusters_with_the_same_name_keep_their_own_trust_keys_and_tokens() {
     laptop.run_with("SYNCNET_KEY_FILE", "script.key", "syncnet send ops script").code(0);
     assert_eq!(laptop.texts(""), ["second"]);
     assert_eq!(laptop.texts(&at_first), ["named", "token", "script"]);
-    // The first cluster's key is unknown to the second.
+    // The first cluster's key is not sent to the second.
     let at_second = format!("syncnet token list -s {}", second.address("server1"));
     laptop.run_with("SYNCNET_KEY_FILE", laptop.state("key").to_str().unwrap(), &at_second).code(5);
 }
@@ -134,7 +134,7 @@ fn a_corrupt_or_unwritable_file_gives_a_warning_and_a_login_repairs_it() {
     fs::remove_dir(laptop.state("clusters.lock")).unwrap();
     fs::write(laptop.state("clusters.toml"), "\n[[cluster").unwrap();
     assert!(laptop.log_in(&cluster).stderr.contains("clusters.toml:2: "));
-    assert_eq!(laptop.run("syncnet send ops hello").code(0).stderr, "");
+    assert_eq!(laptop.run("syncnet send ops hello").code(0).stderr, "syncnet: created the public room ops\n");
 }
 
 #[test]
@@ -146,8 +146,10 @@ fn a_token_in_the_key_file_is_used_and_any_other_content_is_an_error() {
         fs::write(laptop.0.path().join("k"), contents).unwrap();
         laptop.run_with("SYNCNET_KEY_FILE", "k", &format!("syncnet send -s {} ops hi", cluster.address("server1")))
     };
-    for contents in [format!("{token}\n"), format!("\u{FEFF}{token}\r\n")] {
-        assert_eq!(send(&contents).code(0).stderr, "");
+    for (contents, said) in
+        [(format!("{token}\n"), "syncnet: created the public room ops\n"), (format!("\u{FEFF}{token}\r\n"), "")]
+    {
+        assert_eq!(send(&contents).code(0).stderr, said);
     }
     for contents in ["text", &token[..32], &token[..50], &format!("TOKEN={token}")] {
         let rejected = send(contents).code(2);

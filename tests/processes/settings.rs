@@ -91,7 +91,8 @@ fn a_setting_changes_on_all_servers_at_once_is_audited_and_survives_restarts() {
     cluster.launch_all();
     cluster.await_leader("server3");
     assert!(IDS.iter().all(|id| !accepts(&cluster, id, 1) && publish(&cluster, id, "", 1) != "200"));
-    assert!(config(&cluster, &["get"]).code(0).lines()[1..].iter().all(|line| line.trim_end().ends_with("log")));
+    let source = |line: &str| if line.starts_with("chat.explicit_rooms") { "default" } else { "log" };
+    assert!(config(&cluster, &["get"]).code(0).lines()[1..].iter().all(|line| line.trim_end().ends_with(source(line))));
 }
 
 #[test]

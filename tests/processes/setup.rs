@@ -124,7 +124,7 @@ fn init_never_overwrites_and_leaves_nothing_after_a_failure() {
     assert!(machine.files(".").is_empty());
 
     machine.run("syncnetctl init --out c localhost").code(0);
-    for name in ["cluster.toml", "cluster.secret", "server.crt", "server.key", "ca.crt", "ca.key"] {
+    for name in ["cluster.toml", "cluster.secret", "server.crt", "server.key", "browser-ca.crt", "ca.crt", "ca.key"] {
         let before = machine.files("c");
         machine.fails("syncnetctl init --out c localhost", 1, &format!("{name} already exists"));
         assert_eq!(machine.files("c"), before);
@@ -227,6 +227,8 @@ fn a_joiner_gets_a_certificate_from_the_same_ca_and_is_installed_with_its_flags(
     let joiner = "[[server]]\nid = \"new\"\nring_position = 7\nhost = \"203.0.113.7\"\nlisten = \"127.0.0.1\"\n\
                   client_port = 8000\nheartbeat_port = 8020\npeer_port = 8030\n";
     fs::write(machine.path("c/cluster.toml"), first.clone() + joiner).unwrap();
+    let warning = machine.run("syncnetctl cert --config c/cluster.toml").code(0).stderr;
+    assert!(warning.contains("must import the new browser-ca.crt") && warning.contains("203.0.113.7"), "{warning}");
     assert_eq!(machine.run("syncnetctl cert --config c/cluster.toml").code(0).stderr, "");
     assert!(["ca.crt", "server.key"].iter().all(|name| machine.files("c")[*name] == before[*name]));
 

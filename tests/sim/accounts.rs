@@ -271,12 +271,12 @@ pub fn check_author(state: &State, command: &Command<'_>, time_ms: u64) -> Resul
         && let Some(group) = state.room(*room).and_then(|room| room.group.as_deref())
     {
         let role = match state.accounts().principal(&key, time_ms) {
-            Speaker::Account(account, _)
+            Speaker::Account(account, _) | Speaker::Bot(account, _)
                 if account.rank == AccountRole::Administrator && group.privacy == Privacy::Everybody =>
             {
                 Some(RoomRole::Owner)
             }
-            Speaker::Account(account, _) => group.role(account.id),
+            Speaker::Account(account, _) | Speaker::Bot(account, _) => group.role(account.id),
             _ => None,
         };
         if group.is_archived || role.map_or(group.privacy != Privacy::Everybody, |is| is < RoomRole::Member) {
@@ -291,7 +291,7 @@ pub fn check_author(state: &State, command: &Command<'_>, time_ms: u64) -> Resul
 
 fn is_member(state: &State, key: &KeyId) -> bool {
     let identity = state.accounts().principal(key, Tick(0).0);
-    matches!(identity, Speaker::Account(account, _) if !account.is_suspended)
+    matches!(identity, Speaker::Account(account, _) | Speaker::Bot(account, _) if !account.is_suspended)
 }
 
 fn password(name: &str) -> SecretString {

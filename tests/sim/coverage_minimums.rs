@@ -7,7 +7,7 @@ use super::plan::SERVERS_REPAIR;
 
 /// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
-    let has_files = matches!(mix, Mix::Files | Mix::FileAccess);
+    let has_files = matches!(mix, Mix::Files | Mix::FileAccess | Mix::Integrations);
     if seeds < if has_files || matches!(mix, Mix::Homes | Mix::Erasure) { FILE_SEEDS_MIN } else { SEEDS_MIN } {
         return vec![("worlds", seeds)];
     }
@@ -22,6 +22,11 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::FileAccess => FILE_ACCESS,
         Mix::Homes => HOMES,
         Mix::Health => HEALTH,
+        Mix::Integrations => &[
+            ("bots created", 2_000),
+            ("messages posted by bots", 2_000),
+            ("invitations ended with their issuer", 1_000),
+        ],
         Mix::Erasure => &[("erasures and their dry runs", 6_000)],
     };
     let repairs = if SERVERS_REPAIR

@@ -11,6 +11,7 @@
 //! - `FileAccess` is a short run of the authorization mix in which the principals also use files.
 //! - `Homes` orders rooms by their homes, switches the ordering, and moves and deletes rooms, in other mixes' plans.
 //! - `Health` compares the health report with real writes under lasting faults.
+//! - `Integrations` is the authorization mix with bots, and with invitations by changing administrators.
 //! - `Erasure` is a longer run of the standard mix, in which the history gets a retention age afterwards.
 
 use std::sync::Arc;
@@ -43,10 +44,11 @@ pub enum Mix {
     Homes,
     Health,
     Erasure,
+    Integrations,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 11] = [
+    pub const ALL: [Mix; 12] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Early,
@@ -58,6 +60,7 @@ impl Mix {
         Mix::Homes,
         Mix::Health,
         Mix::Erasure,
+        Mix::Integrations,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -73,6 +76,7 @@ impl Mix {
             Mix::Homes => "homes",
             Mix::Health => "health",
             Mix::Erasure => "erasure",
+            Mix::Integrations => "integrations",
         }
     }
 
@@ -94,6 +98,7 @@ impl Mix {
             Mix::Homes => homes(seed),
             Mix::Health => health(seed),
             Mix::Erasure => erasure(seed),
+            Mix::Integrations => Plan { has_bots: true, has_files: seed.is_multiple_of(3), ..authorization(seed) },
         }
     }
 }

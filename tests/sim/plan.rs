@@ -166,6 +166,8 @@ pub struct Plan {
     pub replaces_founders: bool,
     /// Whether the servers run their file stores.
     pub has_files: bool,
+    /// Whether the authorization workload has bots, long-lived invitations and limits on new rooms.
+    pub has_bots: bool,
     /// Whether an operator switches the ordering, and moves and deletes rooms.
     pub moves_rooms: bool,
     /// A retention age that enters the files after the fault period, which is then repeated.
@@ -286,6 +288,7 @@ impl Plan {
             spares: 0,
             replaces_founders: false,
             has_files: false,
+            has_bots: false,
             moves_rooms: false,
             late_retention: None,
             link: Delay::new(200, 300),
@@ -368,6 +371,7 @@ impl Plan {
             spares: 0,
             replaces_founders: false,
             has_files: false,
+            has_bots: false,
             moves_rooms: false,
             late_retention: None,
             link: Delay { low: quick, high: quick * rng.between(1, 20), slow: rng.below(4) },

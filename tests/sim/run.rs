@@ -81,7 +81,7 @@ impl Case {
         world.log_trace(|| world.plan.summary());
         let started = world.now;
         let run = match self.mix {
-            Mix::Authorization | Mix::FileAccess => super::authorization::run,
+            Mix::Authorization | Mix::FileAccess | Mix::Integrations => super::authorization::run,
             Mix::Alerts => super::alerts::run,
             Mix::Health => super::health::run,
             Mix::Standard | Mix::Swarm | Mix::Early | Mix::Membership | Mix::Files | Mix::Homes | Mix::Erasure => {

@@ -152,6 +152,9 @@ impl SnapshotBuilder {
             }
             SnapshotRow::Outcomes(outcomes) => self.restore_outcomes(outcomes),
             SnapshotRow::Members { room, names } => self.restore_members(room, names),
+            SnapshotRow::Bot(key, name) => {
+                self.state.accounts.restore_bot(key, name).then_some(()).ok_or(SnapshotError::Contradiction("bot"))
+            }
             SnapshotRow::Names(names) => self.restore_names(names),
             SnapshotRow::Keys(keys) => self.restore_idempotency_keys(&keys),
             SnapshotRow::Level(level) if level > self.state.level => {

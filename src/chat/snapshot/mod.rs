@@ -142,6 +142,8 @@ pub enum SnapshotRow {
     Restores(Restores),
     /// The recorded cluster-wide settings. Omitted if there are none.
     Recorded(SettingSet),
+    /// The user name of a token of scope `post`. These rows precede the sessions, which hold such names.
+    Bot(KeyId, Name),
 }
 
 /// The serializable form of an outcome.
@@ -167,7 +169,7 @@ impl SnapshotRow {
             SnapshotRow::Auth(_) | SnapshotRow::Gone(_) | SnapshotRow::Restores(_) => 2,
             SnapshotRow::Account(_) => 3,
             SnapshotRow::Key(..) => 4,
-            SnapshotRow::Invitation(..) | SnapshotRow::Ban(..) => 5,
+            SnapshotRow::Invitation(..) | SnapshotRow::Ban(..) | SnapshotRow::Bot(..) => 5,
             SnapshotRow::Group(..) | SnapshotRow::Room { .. } => 6,
             SnapshotRow::Session { .. } | SnapshotRow::Outcomes(_) => 7,
             SnapshotRow::Origins(_) => 8,
@@ -243,7 +245,8 @@ impl State {
             .chain(accounts)
             .chain(account_keys)
             .chain(invitations)
-            .chain(bans);
+            .chain(bans)
+            .chain(self.accounts.bots.iter().map(|(key, name)| SnapshotRow::Bot(key, name)));
         let rooms = self.rooms_after(RoomId(0)).flat_map(|room| {
             let group = room.group.as_deref();
             let group = group

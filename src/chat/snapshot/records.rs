@@ -1,10 +1,10 @@
-//! Snapshot records for the tables that were added in feature levels 6 and 7.
+//! Snapshot records for the tables that were added in feature level 6 and later.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::accounts::FormerKey;
+use super::super::accounts::{FormerKey, Issuer};
 use super::super::alerts::{Alert, AlertId};
 use super::super::command::KeyId;
 use super::super::files::{FileRecord, FileStage, Receiver};
@@ -69,6 +69,8 @@ enum Record {
     AbortTime(u64),
     Retention(RetentionState),
     UploadReceiver(FileId, Receiver),
+    Issuer(KeyId, Issuer),
+    RoomNames(RoomId, Vec<Arc<str>>),
 }
 
 impl Records {
@@ -116,6 +118,8 @@ impl Records {
             .chain(homes.transactions.all().map(|transaction| Record::Transaction(transaction.clone().into())))
             .chain(outcomes.map(Record::TransactionOutcomes))
             .chain(Some(state.retention.clone()).filter(|it| *it != RetentionState::default()).map(Record::Retention))
+            .chain(state.accounts.issuers.iter().map(|(code, issuer)| Record::Issuer(*code, *issuer)))
+            .chain(state.rooms.former_names.iter().map(|(room, names)| Record::RoomNames(*room, names.clone())))
             .chain(each(state.pins.iter(), Record::Pin));
         // An alert can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
@@ -244,6 +248,13 @@ impl Record {
                 && retention.is_valid(state.applied, state.clock.age_ms)
                 && state.retention == RetentionState::default())
             .then(|| state.retention = retention),
+            Record::Issuer(code, issuer) => (state.accounts.has_invitation(&code)
+                && state.accounts.issuers.insert(code, issuer).is_none())
+            .then_some(()),
+            Record::RoomNames(room, names) => {
+                let fits = names.len() <= limits::FORMER_NAMES_PER_ROOM && names.iter().all(is_room_name);
+                (fits && exists((room, Seq(0))) && state.rooms.former_names.insert(room, names).is_none()).then_some(())
+            }
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
                 let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;

@@ -22,10 +22,13 @@ impl State {
         if let Some(result) = self.accounts.outcome_of(command.ticket) {
             return Reply::Account { ticket: command.ticket, result };
         }
+        let (former, reset) = (self.administrator_removed_by(&command.change), self.account_reset_by(command));
         let changed =
             self.authorize_account_command(command).and_then(|()| self.apply_account_change(index, command, events));
         if changed == Ok(true) && (self.is_hardened() || command.is_audited()) {
             self.append_audit_entry(index, events);
+            self.end_invitations(former);
+            reset.into_iter().for_each(|account| self.post_notice(account, events));
         }
         events.sort();
         let result = changed.map(|_| ());
@@ -35,7 +38,7 @@ impl State {
 
     pub(super) fn principal_of_actor(&self, actor: Actor) -> Principal<'_> {
         match actor {
-            Actor::Anonymous | Actor::Network(_) => Principal::Guest,
+            Actor::Anonymous | Actor::Network(_) | Actor::Invited => Principal::Guest,
             Actor::Key(key) => self.accounts.principal(&key, self.clock.time_ms),
             Actor::Operator => Principal::Operator,
         }
@@ -91,9 +94,10 @@ impl State {
             // Any key may remove itself, whatever its scope.
             _ if command.removes_own_key() => Ok(()),
             Change::LogOut { .. } => Err(ErrorCode::LoginNeeded),
-            Change::AddKey { account, .. } | Change::RemoveKeys { account, .. } | Change::Password { account, .. } => {
-                own(*account)
-            }
+            Change::AddKey { account, .. }
+            | Change::AddBot { account, .. }
+            | Change::RemoveKeys { account, .. }
+            | Change::Password { account, .. } => own(*account),
             Change::Rank { .. }
             | Change::PasswordAndRevoke { .. }
             | Change::RevokeKeys { .. }
@@ -131,6 +135,7 @@ impl State {
                 self.register(account, command.by, key.as_ref(), invitation.as_ref(), events)
             }
             Change::AddKey { account, key, .. } => self.add_key(*account, key, command.by, events),
+            Change::AddBot { account, key, name } => self.add_bot(*account, (key, name), command.by, events),
             Change::RemoveKeys { account, keys } | Change::RevokeKeys { account, keys } => {
                 self.remove_keys(*account, keys, FormerKey::RevokedLogin, events)
             }
@@ -174,7 +179,7 @@ impl State {
             }
             Change::Invite { code, uses, expires_ms } => {
                 let invitation = Invitation { uses: (*uses).max(1), expires_ms: *expires_ms };
-                self.accounts.invite(*code, invitation, now_ms)
+                self.invite(command.by, *code, invitation)
             }
             Change::Uninvite { code } => Ok(self.accounts.uninvite(code)),
             Change::Ban { network, expires_ms } => {

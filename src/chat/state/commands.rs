@@ -107,7 +107,7 @@ impl State {
         let name = match principal {
             // Unless the authentication mode is open, an account must use its own name.
             Principal::Account(account, _) if *is_guess || self.auth != AuthMode::Open => &account.name,
-            _ => name,
+            _ => self.accounts.bot(key).unwrap_or(name),
         };
         // All sessions that hold a name spell it the same way, so a new session adopts the existing spelling.
         let name = match self.names.named(&name.folded) {

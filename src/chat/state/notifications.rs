@@ -139,6 +139,12 @@ impl State {
         }
     }
 
+    /// Notifies an account of a message from the cluster itself.
+    pub(super) fn notify_account(&mut self, account: AccountId, location: EventLocation) {
+        let sender = Sender { owner: Owner::Account(account), author: None, quotes: None };
+        self.add_item(Audience::Account(account), location, sender, InboxReason::Direct);
+    }
+
     /// Notifies the users of a room's escalation policy. `alert` is the message that the escalation quotes.
     pub(super) fn notify_escalation(&mut self, location: EventLocation, owner: Owner, alert: Seq) {
         let (room, _, seq) = location;

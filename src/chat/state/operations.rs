@@ -1,18 +1,17 @@
-//! Applies session operations: sequencing, authorization and dispatch, and the basic room operations.
+//! Applies session operations: sequencing and dispatch, and the basic room operations.
 
 use super::super::accounts::Principal;
-use super::super::authorization::{Permission, RoomRef, authorize};
+use super::super::authorization::{Permission, authorize};
 use super::super::command::Stamp;
 use super::super::groups::Group;
 use super::super::mentions::Mentions;
-use super::super::rooms::{Room, Rooms};
+use super::super::rooms::Room;
 use super::posts::Author;
 use super::{EventLocations, OperationStatus, Reply, State};
+use crate::config::Setting;
 use crate::limits;
-use crate::model::{
-    AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, RoomChange, RoomRole, SequencedOperation,
-};
-use crate::types::{LogIndex, RoomId, SessionId};
+use crate::model::{AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, RoomRole, SequencedOperation};
+use crate::types::{FeatureLevel, LogIndex, Position, RoomId, SessionId};
 
 impl State {
     pub(super) fn apply_operation(
@@ -63,6 +62,7 @@ impl State {
         if head.seq != expected || is_full {
             return OperationStatus::Gap { expected };
         }
+        let Some(session) = self.sessions.get(id) else { return OperationStatus::Forgotten };
         let principal = self.accounts.principal(&session.key, self.clock.time_ms);
         let author = Author::of(principal, session);
         let mentions = operation.ok().and_then(|(.., mentions)| mentions);
@@ -91,7 +91,7 @@ impl State {
                     {
                         Err(ErrorCode::WrongName)
                     }
-                    _ => authorize_operation(self.auth, principal, &self.rooms, operation).map(|()| operation),
+                    _ => self.authorize_operation((&session.key, principal), operation).map(|()| operation),
                 }
             }
         });
@@ -150,6 +150,7 @@ impl State {
         let mut outcome = result.unwrap_or_else(Outcome::Refused);
         if let Outcome::Room { room, name, .. } = &mut outcome
             && let Some(room) = self.rooms.get(*room)
+            && !matches!(self.principal_of(id), Ok(Principal::Bot(..)))
         {
             *name = self.room_name(self.account_of(id).ok(), room);
         }
@@ -173,6 +174,15 @@ impl State {
         let owner = self.account_of(session).ok();
         if or_find {
             self.check_former_key(session, name)?;
+            let key = self.sessions.get(session).ok_or(ErrorCode::NoSuchSession)?.key;
+            if self.accounts.bot(&key).is_some() {
+                let room = self.room_for_bot(&key, &name.folded, self.clock.time_ms)?.ok_or(ErrorCode::NoSuchRoom)?;
+                let (name, topic) = (name.shown.clone(), "".into());
+                return Ok(Outcome::Room { room, name, topic, position: Position(0), created: false });
+            }
+            if let Some(room) = self.renamed_room(&key, &name.folded) {
+                return self.find_readable(session, room.id);
+            }
         }
         // Private rooms with this name are considered only if the caller is a member. Other users must not learn that
         // they exist.
@@ -180,6 +190,7 @@ impl State {
             (Ok(Some(room)), _) => {
                 return if or_find { self.find_readable(session, room.id) } else { Err(ErrorCode::RoomExists) };
             }
+            (Ok(None), _) if or_find && !self.may_create_by_sending(name) => return Err(ErrorCode::NoSuchRoom),
             (Ok(None), _) => {}
             // Only an explicit create may reuse a blocked name. The find-or-create that precedes sending a message may
             // not.
@@ -200,6 +211,12 @@ impl State {
         let room = self.create_room_in_quota(session, id, &Name::new(&name.shown, &name.folded), group)?;
         events.push(room.next_event(false));
         Ok(room_outcome(room, true))
+    }
+
+    fn may_create_by_sending(&self, name: &Name) -> bool {
+        let is_account = name.folded.strip_prefix('@').is_some_and(|user| self.accounts.named(user).is_some());
+        let is_forbidden = self.recorded.iter().any(|setting| setting == Setting::ExplicitRooms(true));
+        self.level < FeatureLevel::GUARDED_ROOMS || !(is_account || is_forbidden)
     }
 
     fn check_former_key(&self, session: SessionId, room: &Name) -> Result<(), ErrorCode> {
@@ -290,72 +307,6 @@ impl State {
         self.sessions.set_activity(id, self.clock.age_ms, true);
         Ok(Outcome::Done)
     }
-}
-
-/// Checks that a principal may perform an operation.
-fn authorize_operation<'a>(
-    auth: AuthMode,
-    principal: Principal<'_>,
-    rooms: &'a Rooms,
-    operation: &'a Operation<'_>,
-) -> Result<(), ErrorCode> {
-    let room_ref = |id: RoomId| rooms.get(id).map(RoomRef::from).ok_or(ErrorCode::NoSuchRoom);
-    let own = match principal {
-        Principal::Account(account, _) => Some(account),
-        Principal::Operator | Principal::Proxy | Principal::Guest => None,
-    };
-    let named = |room: &'a Name| {
-        let found = rooms.resolve(principal, &room.folded).ok().flatten();
-        found.map_or(RoomRef::named(&room.folded), RoomRef::from)
-    };
-    let permission = match operation {
-        Operation::Post { room, .. }
-        | Operation::Notify { room, .. }
-        | Operation::Report { room, .. }
-        | Operation::Topic { room, .. }
-        | Operation::ReserveFile { room, .. }
-        | Operation::PostFile { room, .. }
-        | Operation::Amend { room, .. } => Permission::Write(room_ref(*room)?),
-        // A token that is pinned to a room may look that room up, but may not create another room with the same name.
-        Operation::Create { room, .. } if rooms.private.tracks_history => Permission::Create(named(room)),
-        Operation::Create { room, .. } => Permission::Create(RoomRef::named(&room.folded)),
-        Operation::Gather { name, .. } => {
-            Permission::Create(RoomRef::named(name.as_ref().map_or("", |name| &name.folded)))
-        }
-        Operation::Join { room } => Permission::Read(named(room)),
-        Operation::Rename { name } => match own {
-            // Unless the authentication mode is open, an account must use its own name.
-            Some(account) if auth != AuthMode::Open && name.folded != account.name.folded => {
-                return Err(ErrorCode::NotPermitted);
-            }
-            _ => Permission::OpenSession,
-        },
-        Operation::Place { room, person: principal, standing: None }
-            if own.is_some_and(|own| own.name.folded == principal.folded) =>
-        {
-            Permission::Resign(room_ref(*room)?)
-        }
-        Operation::Place { room, .. } => Permission::Moderate(room_ref(*room)?),
-        Operation::SetEscalation { room, .. } => {
-            authorize(auth, principal, Permission::Moderate(room_ref(*room)?))?;
-            // The operation posts a message.
-            Permission::Write(room_ref(*room)?)
-        }
-        // A token must not be able to silence its account.
-        Operation::SetNotificationLevel { room, .. } => {
-            authorize(auth, principal, Permission::Read(room_ref(*room)?))?;
-            Permission::ManageOwnAccount
-        }
-        // Renaming a room affects name resolution for the whole account. A token that is limited to certain rooms may
-        // therefore not rename one, which also keeps it from probing for names that are in use.
-        Operation::Change { room, change: RoomChange::Name(_) } if rooms.private.tracks_history => {
-            authorize(auth, principal, Permission::Govern(room_ref(*room)?))?;
-            Permission::ManageOwnAccount
-        }
-        Operation::Change { room, .. } => Permission::Govern(room_ref(*room)?),
-        Operation::Leave { .. } | Operation::CancelFile { .. } | Operation::Close => return Ok(()),
-    };
-    authorize(auth, principal, permission)
 }
 
 pub(super) fn room_outcome(room: &Room, created: bool) -> Outcome {

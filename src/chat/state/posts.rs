@@ -1,6 +1,7 @@
 //! Posting a message: deduplication, authorship, replacement and mentions.
 
 use super::super::accounts::{Principal, holder_of};
+use super::super::bots;
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::PostedMessage;
 use super::super::mentions::Mentions;
@@ -18,7 +19,7 @@ use std::borrow::Cow;
 /// The identity behind a session, independent of the user name that the session uses.
 #[derive(Clone, Copy)]
 pub(super) struct Author {
-    /// The account's pseudo key id (see `holder_of`), or the guest's key id.
+    /// The account's pseudo key id (see `holder_of`), the bot's, or the guest's key id.
     pub id: KeyId,
     pub owner: Owner,
 }
@@ -26,7 +27,12 @@ pub(super) struct Author {
 impl Author {
     pub fn of(principal: Principal<'_>, session: &Session) -> Author {
         let owner = principal.owner(&session.key, session.origin);
-        Author { id: if let Owner::Account(account) = owner { holder_of(account) } else { session.key }, owner }
+        let id = match principal {
+            Principal::Account(account, _) => holder_of(account.id),
+            Principal::Bot(account, _) => bots::author_id(account.id, &session.name),
+            _ => session.key,
+        };
+        Author { id, owner }
     }
 }
 
@@ -141,7 +147,7 @@ impl State {
         let message = RecentMessage { room: posted.room, seq: posted.seq, author, time_ms: self.clock.time_ms };
         if self.is_hardened() {
             self.editable.push(self.clock.lamport, message);
-            self.rooms.confirm(author, posted.room);
+            self.confirm_room(author, posted.room);
         } else {
             self.recent.push(message);
         }
@@ -180,8 +186,9 @@ impl State {
         let entry =
             |id| Entry { owner: author.owner, rank, value: Version { author: author.id, key, id, is_quoted: false } };
         // A message without a replacement key is not tracked until another message replaces it by id. Start tracking it
-        // now.
+        // now. A bot must not link its message to one of its account's.
         if let (Owner::Account(account), Some(id)) = (author.owner, Lamport::from_message_id(&notice.key))
+            && author.id == holder_of(account)
             && let Some(target) = self.editable.find(account, id).filter(|target| target.room == room)
             && self.versions.table().get(&(room, target.seq)).is_none()
         {

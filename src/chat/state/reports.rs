@@ -39,7 +39,9 @@ impl GroupUpdate {
 
 impl State {
     fn plan(&self, session: &Session, room: RoomId, report: &AlertGroup) -> GroupUpdate {
-        let group = Slot::of(&hex::encode(session.key.0), &report.group.to_string());
+        let bot = self.accounts.bot(&session.key).zip(self.accounts.key(&session.key));
+        let sender = bot.map_or(session.key, |(name, token)| super::super::bots::author_id(token.account, name));
+        let group = Slot::of(&hex::encode(sender.0), &report.group.to_string());
         let sites = || self.alerts.in_group(room, group);
         let matching = |is_match: &dyn Fn(&GroupState) -> bool| {
             sites().filter(|(_, alert)| alert.group.as_ref().is_some_and(|(_, state)| is_match(state))).collect()

@@ -13,7 +13,7 @@ use super::operations::room_outcome;
 use super::{EventLocations, State};
 use crate::limits;
 use crate::model::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
-use crate::types::{AccountId, Position, RoomId, SessionId};
+use crate::types::{AccountId, FeatureLevel, Position, RoomId, SessionId};
 
 impl State {
     /// Returns the principal of a session.
@@ -26,6 +26,7 @@ impl State {
     pub(super) fn account_of(&self, id: SessionId) -> Result<AccountId, ErrorCode> {
         match self.principal_of(id)? {
             Principal::Account(account, _) => Ok(account.id),
+            Principal::Bot(..) => Err(ErrorCode::NotPermitted),
             Principal::Operator | Principal::Proxy | Principal::Guest => Err(ErrorCode::LoginNeeded),
         }
     }
@@ -177,7 +178,7 @@ impl State {
         let target_role = group.and_then(|group| group.role(user));
         let outranks = own_role == RoomRole::Owner || target_role.max(role) < Some(RoomRole::Moderator);
         let is_permitted = if user == own { role < Some(own_role) } else { outranks };
-        let leaves = self.is_hardened() && user == own && role.is_none();
+        let leaves = self.is_hardened() && user == own && role.is_none() && self.notices_of(own) != Some(room);
         if !is_permitted || (privacy == Privacy::Direct && !leaves) {
             return Err(ErrorCode::NotPermitted);
         }
@@ -298,6 +299,9 @@ impl State {
                     return Err(ErrorCode::RoomExists);
                 }
                 if self.is_hardened() && target_room.name.folded != name.folded {
+                    if self.level >= FeatureLevel::GUARDED_ROOMS {
+                        self.rooms.add_former_name(room, target_room.name.folded.clone());
+                    }
                     self.rooms.renamed.insert(room, self.applied);
                 }
                 self.vacate_name(Owner::Account(own), room);

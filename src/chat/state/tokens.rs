@@ -3,11 +3,12 @@
 use super::super::accounts::FormerKey;
 use super::super::command::{Actor, KeyId, NewKey};
 use super::super::grants::Grant;
+use super::super::room::Room;
 use super::super::shares::{Entry, Owner};
 use super::{EventLocations, State};
 use crate::limits;
-use crate::model::{ErrorCode, TokenScope};
-use crate::types::{AccountId, LogIndex, RoomId};
+use crate::model::{ErrorCode, Name, TokenScope};
+use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId};
 
 impl State {
     /// Adds a key to an account. Returns whether the change should be written to the audit log.
@@ -31,6 +32,9 @@ impl State {
             }
             // The permissions of an existing key never change, even if the caller knows the password, because other
             // people may have a copy of the key.
+            if self.accounts.bot(&key.id).is_some() {
+                return Err(ErrorCode::HasAccount);
+            }
             if let Some(old) = self.accounts.key(&key.id) {
                 return match (old.account, &old.reach, old.expires_ms) == (account, &key.reach, key.expires_ms) {
                     true if issuer.is_some() => Ok(false),
@@ -56,6 +60,34 @@ impl State {
         let is_changed = self.accounts.add_key(account, &key, self.clock.time_ms)?;
         self.restrict_key(key.id, issuer);
         Ok(is_changed)
+    }
+
+    /// Adds a token of scope `post`. Returns false if it exists already.
+    pub(super) fn add_bot(
+        &mut self,
+        account: AccountId,
+        (key, name): (&NewKey, &Name),
+        actor: Actor,
+        events: &mut EventLocations,
+    ) -> Result<bool, ErrorCode> {
+        if self.level < FeatureLevel::BOTS {
+            return Err(ErrorCode::NotYet);
+        }
+        let sibling = self.accounts.bots.token_of(&name.folded);
+        if sibling.and_then(|id| self.accounts.key(&id)).is_some_and(|other| other.account != account) {
+            return Err(ErrorCode::NameOwned);
+        }
+        // Clients match replacements by the exact spelling.
+        let name = sibling.and_then(|id| self.accounts.bot(&id)).unwrap_or(name).clone();
+        if let Some(old) = self.accounts.key(&key.id) {
+            let is_same = self.accounts.bot(&key.id) == Some(&name) && old.reach == key.reach;
+            return if is_same { Ok(false) } else { Err(ErrorCode::HasAccount) };
+        }
+        self.add_key(account, key, actor, events)?;
+        // The key may have had sessions as a guest.
+        self.drop_sessions_of(&[key.id]);
+        self.accounts.bots.insert(key.id, name);
+        Ok(true)
     }
 
     /// Removes `keys` from an account, along with the tokens derived from them. Returns false if none of the keys
@@ -107,8 +139,12 @@ impl State {
             let entry = self.entry(Owner::Account(account), kind);
             self.accounts.former_keys.insert_evicting(*key, entry, limits::REVOKED_KEYS_MAX);
         }
-        let aliases = self.sessions.all().filter(|session| keys.contains(&session.key));
-        for id in aliases.map(|session| session.id).collect::<Vec<_>>() {
+        self.drop_sessions_of(keys);
+    }
+
+    fn drop_sessions_of(&mut self, keys: &[KeyId]) {
+        let sessions = self.sessions.all().filter(|session| keys.contains(&session.key));
+        for id in sessions.map(|session| session.id).collect::<Vec<_>>() {
             self.drop_session(id);
         }
     }
@@ -141,20 +177,49 @@ impl State {
         for name in &key.reach.rooms {
             if let Some(room) = self.rooms.find(Some(key.account), name).map(|room| room.id) {
                 self.accounts.grants.pin(id, name, room);
-                self.rooms.confirm(key.account, room);
+                self.confirm_room(key.account, room);
             }
         }
     }
 
+    /// Records that an account has used a room, and pins the tokens that have waited for that.
+    pub(super) fn confirm_room(&mut self, account: AccountId, room: RoomId) {
+        if self.rooms.confirm(account, room) && self.level >= FeatureLevel::GUARDED_ROOMS {
+            self.pin_tokens(room);
+        }
+    }
+
     /// Pins tokens to `room` if their scope contains its name and is not pinned yet. Called after a room is created, is
-    /// renamed or gains a member.
+    /// renamed, gains a member or is confirmed.
     pub(super) fn pin_tokens(&mut self, room: RoomId) {
         let Some(name) = self.rooms.get(room).map(|room| room.name.folded.clone()) else { return };
         for id in self.accounts.grants.waiting_for(&name) {
             let account = self.accounts.key(&id).map(|key| key.account);
-            if self.rooms.find(account, &name).is_some_and(|found| found.id == room) {
+            // Otherwise any user could capture the token's posts by inviting its account to a room with this name.
+            let is_imposed = self.level >= FeatureLevel::GUARDED_ROOMS
+                && account.is_some_and(|account| self.rooms.private.unconfirmed.contains(&(account, room)));
+            if !is_imposed && self.rooms.find(account, &name).is_some_and(|found| found.id == room) {
                 self.accounts.grants.pin(id, &name, room);
             }
         }
+    }
+
+    /// Returns the room of a token that used to have this name, unless one of the token's rooms has it now.
+    pub(crate) fn renamed_room(&self, token: &KeyId, folded: &str) -> Option<&Room> {
+        let key = self.accounts.key(token).filter(|_| self.level >= FeatureLevel::GUARDED_ROOMS)?;
+        let rooms = || {
+            let pins = key.reach.rooms.iter().zip(self.accounts.pins(token));
+            let rooms = pins.filter_map(|(issued, pin)| Some((issued, self.rooms.get(pin?)?)));
+            rooms.filter(|(_, room)| self.rooms.is_visible(Some(key.account), room))
+        };
+        if key.is_expired(self.clock.time_ms) || rooms().any(|(_, room)| *room.name.folded == *folded) {
+            return None;
+        }
+        let had_name =
+            |room: &Room| self.rooms.former_names.get(&room.id).into_iter().flatten().any(|it| **it == *folded);
+        let is_issued = key.reach.rooms.iter().any(|issued| **issued == *folded);
+        rooms()
+            .find(|(issued, room)| if is_issued { ***issued == *folded } else { had_name(room) })
+            .map(|(_, room)| room)
     }
 }

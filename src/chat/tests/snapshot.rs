@@ -169,6 +169,7 @@ fn corrupt_row(rng: &mut Rng, row: &mut SnapshotRow) {
     match row {
         // These rows are opaque to this test. The decoder tests corrupt their bytes instead.
         SnapshotRow::Records(_) | SnapshotRow::Restores(_) => {}
+        SnapshotRow::Bot(_, name) => *name = "ann".into(),
         SnapshotRow::Recorded(settings) => *settings = Default::default(),
         SnapshotRow::Level(level) => level.0 = rng.draw() as u16,
         SnapshotRow::Origins(origins) => origins[0].1 = Origin(rng.below(3)),

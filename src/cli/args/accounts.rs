@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Table, UsageError, bench};
-use crate::model::{AccountRole, Scope};
+use crate::model::{AccountRole, POST_SCOPE, Scope};
 use crate::types::Network;
 
 const PASSWORD_FILE: Opt = Opt::value(
@@ -21,13 +21,16 @@ pub(super) const CONFIG: Opt =
 pub static LOGIN: Table = Table {
     name: "syncnet login",
     summary: "Log in to your account and stay logged in on this machine",
-    usage: &["[OPTIONS] [NAME]"],
+    usage: &["[OPTIONS] [NAME]", "--list | --select CLUSTER | --forget CLUSTER"],
     options: &[
         &[
             Opt::flag("new", "Create a new account (you can reuse your own guest name)"),
             Opt::value("invitation", "LINK", "Invitation link, in quotes, or code for a new account (implies --new)"),
             Opt::value("label", "TEXT", "Label for this machine's login key [default: hostname]"),
             PASSWORD_FILE,
+            Opt::flag("list", "List the clusters that this machine remembers"),
+            Opt::value("select", "CLUSTER", "Make a cluster the default, by name, address or number"),
+            Opt::value("forget", "CLUSTER", "Forget a cluster and delete its key, without logging out"),
         ],
         CLIENT_OPTIONS,
     ],
@@ -87,7 +90,11 @@ pub static TOKEN_NEW: Table = Table {
     usage: &["[OPTIONS] LABEL"],
     options: &[
         &[
-            Opt::value("scope", "SCOPE", "Token scope: read, write or all [default: write]"),
+            Opt::value(
+                "scope",
+                "SCOPE",
+                "Token scope: post (as a bot named LABEL), read, write or all [default: write]",
+            ),
             Opt::value("room", "ROOM", "Restrict the token to ROOM (repeatable)"),
             Opt::value("days", "N", "Expire after N days [default: never]"),
         ],
@@ -129,6 +136,10 @@ pub enum AccountCommand {
     NewToken { label: String, scope: Scope, rooms: Vec<String>, days: Option<u64> },
     Tokens,
     Revoke { which: String },
+    NewBot { label: String, rooms: Vec<String>, days: Option<u64> },
+    ListClusters,
+    SelectCluster(String),
+    ForgetCluster(String),
 }
 
 /// Returns the table of the `syncnet` account subcommand named `word` under `table`, if there is one.
@@ -153,23 +164,42 @@ pub(super) fn parse_account(table: &Table, found: &Matches) -> Result<Option<Acc
     let command = if table == &LOGIN {
         let (is_new, invitation, label) = (found.flag("new"), text("invitation")?, text("label")?);
         let is_new = is_new || invitation.is_some();
-        AccountCommand::Login { name: rest.next(), is_new, invitation: invitation.unwrap_or_default(), label, password }
+        match (found.flag("list"), text("select")?, text("forget")?, is_new) {
+            (false, None, None, _) => AccountCommand::Login {
+                name: rest.next(),
+                is_new,
+                invitation: invitation.unwrap_or_default(),
+                label,
+                password,
+            },
+            (true, None, None, false) => AccountCommand::ListClusters,
+            (false, Some(cluster), None, false) => AccountCommand::SelectCluster(cluster),
+            (false, None, Some(cluster), false) => AccountCommand::ForgetCluster(cluster),
+            _ => return Err(table.usage_error("use only one of --new, --list, --select and --forget")),
+        }
     } else if table == &LOGOUT {
         AccountCommand::Logout
     } else if table == &PASSWORD {
         AccountCommand::Password { password }
     } else if table == &TOKEN_NEW {
-        let scope = match text("scope")? {
-            None => Scope::Write,
-            Some(name) => {
-                let found = Scope::ALL.into_iter().find(|scope| scope.name() == name);
-                found.ok_or_else(|| table.usage_error(format!("--scope {name:?} must be read, write or all")))?
-            }
-        };
+        let scope =
+            match text("scope")?.map(|name| name.to_ascii_lowercase()) {
+                None => Some(Scope::Write),
+                Some(name) if name == POST_SCOPE => None,
+                Some(name) => {
+                    let found = Scope::ALL.into_iter().find(|scope| scope.name() == name);
+                    Some(found.ok_or_else(|| {
+                        table.usage_error(format!("--scope {name:?} must be post, read, write or all"))
+                    })?)
+                }
+            };
         let rooms = found.all("room").map(|value| table.text("room", value)).collect::<Result<_, _>>()?;
         let label =
             rest.next().ok_or_else(|| table.usage_error("LABEL is missing; it describes what the token is for"))?;
-        AccountCommand::NewToken { label, scope, rooms, days: days(table, found)? }
+        match (scope, days(table, found)?) {
+            (Some(scope), days) => AccountCommand::NewToken { label, scope, rooms, days },
+            (None, days) => AccountCommand::NewBot { label, rooms, days },
+        }
     } else if table == &TOKEN_LIST {
         AccountCommand::Tokens
     } else if table == &TOKEN_REVOKE {

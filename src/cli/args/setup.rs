@@ -67,6 +67,9 @@ pub enum SetupCommand {
     Secret(PathBuf),
     /// Create a cluster from a backup or a data directory.
     Restore(RestoreOptions),
+    /// Announce the next server key or, if `is_final` is set, switch to it.
+    #[non_exhaustive]
+    RotateKey { config: Option<PathBuf>, out: Option<PathBuf>, json: bool, is_final: bool },
 }
 
 /// Describes a new cluster.

@@ -201,7 +201,7 @@ pub static DUMP: Table = Table {
 pub static CERT: Table = Table {
     name: "syncnetctl cert",
     summary: "Create or renew the cluster's TLS certificate",
-    usage: &["[--config FILE] [--out DIR] [--json]"],
+    usage: &["[--config FILE] [--out DIR] [--next-key | --rotate-key] [--json]"],
     options: &[&[
         Opt::value(
             "config",
@@ -209,10 +209,12 @@ pub static CERT: Table = Table {
             "Cluster configuration [default: conf/cluster.toml, or /etc/syncnet/cluster.toml]",
         ),
         Opt::value("out", "DIR", "Directory for the files [default: tls next to the configuration, or that of init]"),
+        Opt::flag("next-key", "Create the next server key and announce it to clients (rotation, step 1)"),
+        Opt::flag("rotate-key", "Replace the server key with the announced one (rotation, step 2)"),
         Opt::flag("json", "Print one JSON object"),
     ]],
     subcommands: &[],
-    notes: "Existing keys are reused, never replaced.\nExit codes: 0 success, 1 failure, 2 usage error.",
+    notes: "Existing keys are reused unless you rotate them.\nExit codes: 0 success, 1 failure, 2 usage error.",
     misuse: 2,
 };
 
@@ -438,7 +440,12 @@ pub fn parse_invocation(args: impl IntoIterator<Item = OsString>) -> Result<Pars
         Command::Demo
     } else if table == &CERT {
         let path = |long| matches.last(long).map(PathBuf::from);
-        Command::Cert { config: path("config"), out: path("out"), json: matches.flag("json") }
+        let (config, out, json) = (path("config"), path("out"), matches.flag("json"));
+        match (matches.flag("next-key"), matches.flag("rotate-key")) {
+            (false, false) => Command::Cert { config, out, json },
+            (true, true) => return Err(table.usage_error("--next-key and --rotate-key are separate steps")),
+            (_, is_final) => Command::Setup(SetupCommand::RotateKey { config, out, json, is_final }),
+        }
     } else if table == &WATCH {
         Command::Watch { interval: positive("interval", INTERVAL_DEFAULT)? }
     } else if table == &VERIFY || table == &DUMP {

@@ -11,7 +11,7 @@ use crate::cli::commands::{EXIT_REJECTED, EXIT_UNREACHABLE, EXIT_USAGE};
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
 use crate::client::target::{ChannelTarget, Operator};
-use crate::config::find_config;
+use crate::config::find_trusted_config;
 use crate::limits;
 use crate::model::{BackupRequest, BackupResponse, ErrorCode, FileRequest, FileResponse, Request, Response};
 use crate::storage::backup::{Absence, CopyError, Created, Run, Source, WriteLock};
@@ -118,7 +118,8 @@ impl<'a> Servers<'a> {
     fn load(job: &'a Job<'a>) -> Result<Servers<'a>, SettingsError> {
         let given = ExplicitSettings { servers: job.servers.to_vec(), ..ExplicitSettings::default() };
         // The configuration decides which cluster is meant, even if the user has logged in to another one.
-        let operator = Operator::resolve(&given, &Environment::from_process(), Some(&find_config(job.config)))?;
+        let config = find_trusted_config(job.config).map_err(SettingsError)?;
+        let operator = Operator::resolve(&given, &Environment::from_process(), Some(&config))?;
         let target = operator.channel_target()?;
         Ok(Servers { job, addresses: target.addresses.clone(), target })
     }

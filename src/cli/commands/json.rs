@@ -6,7 +6,7 @@ use std::path::Path;
 use serde::Serialize;
 
 use super::time::rfc3339;
-use crate::model::{Amendment, Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, RoomRole};
+use crate::model::{Amendment, Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, RoomRole, is_bot};
 use crate::types::{FileId, Lamport, Seq};
 
 /// The file of a message. Fields that are `None` or empty are omitted.
@@ -92,6 +92,8 @@ fn format_event(room: &str, item: &RoomEvent, path: Option<&Path>, edited_by: Op
         lamport: Lamport,
         time: String,
         user: &'a str,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        bot: bool,
         text: &'a str,
         #[serde(skip_serializing_if = "Option::is_none")]
         edited_by: Option<&'a str>,
@@ -142,11 +144,21 @@ fn format_event(room: &str, item: &RoomEvent, path: Option<&Path>, edited_by: Op
         let (Notice { title, text, link, key, priority, .. }, tags) = (notice, notice.other_tags());
         let more =
             Some(NoticeFields { priority: *priority, title, link, tags, key, reply_to: item.reply_to(), attachment });
-        to_json(&MessageJson { room, seq, lamport, time: time.clone(), user, text, edited_by, more })
+        to_json(&MessageJson { room, seq, lamport, time: time.clone(), user, bot: is_bot(user), text, edited_by, more })
     };
     to_json(&match &item.what {
         EventKind::Message(body) => {
-            return to_json(&MessageJson { room, seq, lamport, time, user, text: body, edited_by, more: None });
+            return to_json(&MessageJson {
+                room,
+                seq,
+                lamport,
+                time,
+                user,
+                bot: is_bot(user),
+                text: body,
+                edited_by,
+                more: None,
+            });
         }
         EventKind::Notice(notice) => return notice_json(notice, None),
         EventKind::File(message) => {
@@ -193,6 +205,8 @@ pub(super) fn inbox_item(item: &InboxItem) -> String {
         seq: Seq,
         time: String,
         user: &'a str,
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        bot: bool,
         text: &'a str,
         priority: u8,
         #[serde(skip_serializing_if = "str::is_empty")]
@@ -202,7 +216,20 @@ pub(super) fn inbox_item(item: &InboxItem) -> String {
         unread: bool,
     }
     let InboxItem { id, reason, seq, priority, unread, ref room, ref user, ref title, ref text, ref link, .. } = *item;
-    to_json(&ItemJson { id, reason, room, seq, time: rfc3339(item.time), user, text, priority, title, link, unread })
+    to_json(&ItemJson {
+        id,
+        reason,
+        room,
+        seq,
+        time: rfc3339(item.time),
+        user,
+        bot: is_bot(user),
+        text,
+        priority,
+        title,
+        link,
+        unread,
+    })
 }
 
 /// Formats an inclusive range of messages that are no longer retained.

@@ -4,7 +4,9 @@
 use std::sync::Mutex;
 
 use super::render::sanitize;
+use crate::chat::admission::fold_user;
 use crate::client::core::calls::Event;
+use crate::client::key::Key;
 use crate::client::target::{ClusterIds, RememberedEntry, Target};
 use crate::model::ClusterInfo;
 
@@ -12,6 +14,9 @@ static REMEMBERED: Mutex<Option<Remembered>> = Mutex::new(None);
 
 #[derive(Default)]
 struct Remembered {
+    target: Option<Target>,
+    /// The name that the user has asked for, until a session is open.
+    name: Option<String>,
     login: Option<RememberedEntry>,
     ids: Option<ClusterIds>,
     /// The address of the connected server.
@@ -26,11 +31,22 @@ struct Remembered {
 pub fn keep_up_to_date(target: &Target) {
     if let Ok(mut remembered) = REMEMBERED.lock() {
         let (login, ids) = (target.remembered_entry(), ClusterIds::of(target));
-        *remembered = Some(Remembered { login, ids, ..Remembered::default() });
+        let name = target.settings.user.clone().filter(|_| !target.settings.is_guess);
+        *remembered = Some(Remembered { target: Some(target.clone()), name, login, ids, ..Remembered::default() });
     }
 }
 
-/// Returns a warning if the event shows another cluster than earlier commands have used.
+/// Returns whether this process authenticates with a token, so that logging in would not help it.
+pub(crate) fn uses_token() -> bool {
+    REMEMBERED.lock().ok().and_then(|it| it.as_ref()?.target.as_ref()?.settings.token).is_some()
+}
+
+/// Returns the key of the latest login to this process's cluster.
+pub(super) fn latest_key() -> Option<Key> {
+    REMEMBERED.lock().ok()?.as_ref()?.target.as_ref()?.latest_key()
+}
+
+/// Returns a warning if the event shows another cluster than earlier commands have used, or another name than requested.
 pub(super) fn observe(event: &Event) -> Option<String> {
     match event {
         Event::Connected { address, quorum, .. } => {
@@ -40,6 +56,11 @@ pub(super) fn observe(event: &Event) -> Option<String> {
             None
         }
         Event::Cluster(info) => REMEMBERED.lock().ok()?.as_mut()?.on_cluster(info),
+        Event::Opened { name, .. } => {
+            let folded = |name: &str| fold_user(name).map(|it| it.folded);
+            let requested = REMEMBERED.lock().ok()?.as_mut()?.name.take().filter(|it| folded(it) != folded(name))?;
+            Some(sanitize(&format!("warning: ignoring the name {requested}: this login or token posts as {name}")))
+        }
         _ => None,
     }
 }
@@ -47,6 +68,9 @@ pub(super) fn observe(event: &Event) -> Option<String> {
 impl Remembered {
     fn on_cluster(&mut self, info: &ClusterInfo) -> Option<String> {
         let address = &self.address;
+        if let Some((login, pins)) = self.login.as_mut().zip(info.pins) {
+            login.follow_pins(pins);
+        }
         let other_id = |login: &RememberedEntry| login.contradicted_id(address, info);
         let of_login = self.login.as_ref().and_then(other_id);
         let is_login_outdated = self.login.as_mut().filter(|_| self.has_quorum).is_some_and(|login| {

@@ -8,7 +8,7 @@ use super::render::sanitize;
 use super::{ConnectionStatus, EXIT_REJECTED, EXIT_UNKNOWN, rejection_code};
 use crate::client::core::calls::{Event, Options, Query, Ticket};
 use crate::client::link::Client;
-use crate::model::ErrorCode;
+use crate::model::{ClusterInfo, ErrorCode, INVALID_TOKEN};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
 
@@ -22,6 +22,7 @@ pub struct Requester {
     status: ConnectionStatus,
     deadline: Option<Instant>,
     address: String,
+    info: ClusterInfo,
     /// The ticket of the last query.
     ticket: Ticket,
 }
@@ -41,6 +42,7 @@ impl Requester {
             status: ConnectionStatus::default(),
             deadline,
             address: String::new(),
+            info: ClusterInfo::default(),
             ticket: Ticket(0),
         })
     }
@@ -66,6 +68,11 @@ impl Requester {
     /// Returns the address of the last server that was connected.
     pub(crate) fn address(&self) -> &str {
         &self.address
+    }
+
+    /// Returns what a server has last reported about its cluster.
+    pub(crate) fn info(&self) -> &ClusterInfo {
+        &self.info
     }
 
     /// Restarts the timeout.
@@ -103,6 +110,7 @@ impl Requester {
             self.status.watch(&event)?;
             match event {
                 Event::Connected { address, .. } => self.address = address,
+                Event::Cluster(info) => self.info = info,
                 Event::Account { ticket, .. }
                 | Event::Found { ticket, .. }
                 | Event::Status { ticket, .. }
@@ -114,7 +122,8 @@ impl Requester {
                     return Ok(Ok(event));
                 }
                 Event::AskRefused { ticket, code, text } if ticket == expected => {
-                    return Ok(Err((code, sanitize(&text))));
+                    let is_bad_token = code == ErrorCode::LoginNeeded && super::remembering::uses_token();
+                    return Ok(Err((code, sanitize(if is_bad_token { INVALID_TOKEN } else { &text }))));
                 }
                 _ => {}
             }

@@ -16,7 +16,7 @@ use crate::client::core::notifications::NotificationEvent;
 use crate::client::key::idempotency_key;
 use crate::client::link::{Client, ClientStopped};
 use crate::limits;
-use crate::model::{ErrorCode, Notice, Operation, Outcome};
+use crate::model::{ErrorCode, INVALID_TOKEN, Notice, Operation, Outcome};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Seq};
 use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
@@ -46,6 +46,21 @@ pub struct SendOptions {
 }
 
 impl SendOptions {
+    /// Tells the user if [`SendOptions::room_operation`] has created a room that everybody can read.
+    pub(super) fn report_new_room(&self, created: bool) {
+        if created && self.to.is_empty() {
+            print_error(&format!("created the public room {}", render::sanitize(&self.room)));
+        }
+    }
+
+    /// Returns the message for a rejection.
+    pub(super) fn explain(&self, code: ErrorCode) -> String {
+        match code {
+            ErrorCode::LoginNeeded if commands::remembering::uses_token() => INVALID_TOKEN.to_string(),
+            _ => code.message_for_room(&render::sanitize(&self.room)),
+        }
+    }
+
     /// Returns the operation that finds or creates the room or the direct conversation.
     pub(super) fn room_operation(&self) -> Operation<'static> {
         match self.to.is_empty() {
@@ -288,7 +303,10 @@ impl LineSender {
         };
         match event {
             Event::Done { ticket, outcome, .. } if requested == Some(ticket) => match outcome {
-                Outcome::Room { room, .. } => self.resume_waiting_line(RoomLookup::Resolved(room)),
+                Outcome::Room { room, created, .. } => {
+                    self.send.report_new_room(created);
+                    self.resume_waiting_line(RoomLookup::Resolved(room))
+                }
                 Outcome::Refused(ErrorCode::HistoryChanged) => self.resume_waiting_line(RoomLookup::NotRequested),
                 Outcome::Refused(code) => Err(self.room_rejected(code)),
                 _ => Err(self.room_rejected(ErrorCode::Malformed)),
@@ -367,7 +385,7 @@ impl LineSender {
         match self.waiting_line.take() {
             Some(line) => self.reject(line.number, code),
             None if self.send.json => self.reject(1, code),
-            None => print_error(&format!("{}: {code}", render::sanitize(&self.send.room))),
+            None => print_error(&format!("{}: {}", render::sanitize(&self.send.room), self.send.explain(code))),
         }
         commands::EXIT_REJECTED
     }
@@ -428,7 +446,7 @@ impl LineSender {
 
     fn reject(&mut self, line: u64, code: ErrorCode) {
         self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
-        self.report_rejected(line, code.name(), code.message());
+        self.report_rejected(line, code.name(), &self.send.explain(code));
     }
 
     fn report_rejected(&mut self, line: u64, code: &str, message: &str) {

@@ -101,7 +101,10 @@ fn upload(
 fn resolve_room(connection: &mut Connection, send: &SendOptions) -> Result<RoomId, FileFailure<Failure>> {
     let deadline = send.timeout.and_then(|timeout| Instant::now().checked_add(timeout));
     let rejected = |code: ErrorCode| {
-        Err(FileFailure::Transfer(TransferError::Rejected { code, text: format!("{}: {code}", send.room) }))
+        Err(FileFailure::Transfer(TransferError::Rejected {
+            code,
+            text: format!("{}: {}", send.room, send.explain(code)),
+        }))
     };
     loop {
         let sent = match send.create {
@@ -113,7 +116,10 @@ fn resolve_room(connection: &mut Connection, send: &SendOptions) -> Result<RoomI
             match connection.next_event(deadline).map_err(FileFailure::Connection)? {
                 None => return Err(FileFailure::Transfer(TransferError::Cancelled)),
                 Some(Event::Done { ticket, outcome, .. }) if is_own(ticket) => match outcome {
-                    Outcome::Room { room, .. } => return Ok(room),
+                    Outcome::Room { room, created, .. } => {
+                        send.report_new_room(created);
+                        return Ok(room);
+                    }
                     Outcome::Refused(ErrorCode::HistoryChanged) => break,
                     Outcome::Refused(code) => return rejected(code),
                     _ => return rejected(ErrorCode::Malformed),

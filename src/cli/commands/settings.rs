@@ -12,6 +12,7 @@ use super::{EXIT_USAGE, rejection_code};
 use crate::cli::args::settings::ConfigCommand;
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
+use crate::config::Setting;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, SettingInfo};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
@@ -70,7 +71,11 @@ pub fn run(
 }
 
 fn source(setting: &SettingInfo) -> &'static str {
-    if setting.is_recorded { "log" } else { "file" }
+    match setting.is_recorded {
+        true => "log",
+        false if setting.key == Setting::ExplicitRooms(false).key() => "default",
+        false => "file",
+    }
 }
 
 /// Formats settings as a table, or as one JSON object per line.

@@ -53,11 +53,13 @@ fn run(mut args: Args) -> u8 {
     if let Command::Own(command) = args.command {
         return run_account(command, &args.common, &environment);
     }
-    let (options, trust, has_token) = match options(&args, &environment) {
+    let target = Target::resolve(&args.common, &environment).map_err(|error| error.0);
+    let is_foreign = target.as_ref().is_ok_and(|target| target.check_credential().is_err());
+    let (options, trust, has_token) = match target.and_then(|target| options(&args, &target)) {
         Ok(found) => found,
         Err(error) => {
             print_error(&error);
-            return commands::EXIT_USAGE;
+            return if is_foreign { commands::EXIT_AUTH } else { commands::EXIT_USAGE };
         }
     };
     let common = args.common;
@@ -242,11 +244,10 @@ fn time_range(from: TailStart, until: Option<&str>) -> Result<(tail::StartPositi
 }
 
 /// Resolves the servers, user name, TLS trust and client key. Also returns whether the key is a token.
-fn options(args: &Args, environment: &Environment) -> Result<(Options, TlsConnector, bool), String> {
-    let target = Target::resolve(&args.common, environment).map_err(|error| error.0)?;
+fn options(args: &Args, target: &Target) -> Result<(Options, TlsConnector, bool), String> {
     target.warnings.iter().for_each(|warning| print_error(warning));
     let trust = target.trust().map_err(|error| error.0)?;
-    commands::remembering::keep_up_to_date(&target);
+    commands::remembering::keep_up_to_date(target);
     // A read-only client claims no name and needs no key.
     let is_read_only = matches!(args.command, Command::Tail { .. }) || args.listing.is_some();
     let key =

@@ -13,7 +13,9 @@ use crate::cli::args::syncnetctl::{Args, Command, Invocation, StatusFormat, pars
 use crate::cli::args::{Parsed, UsageError};
 use crate::cli::commands::render::{Style, sanitize};
 use crate::cli::commands::time::{LocalClock, now_ms, rfc3339};
-use crate::cli::commands::{accounts, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail};
+use crate::cli::commands::{
+    EXIT_AUTH, accounts, remembering, reset_time, rooms, set_program_name, settings, stdout_is_closed, tail,
+};
 use crate::cli::setup;
 use crate::cli::status::query::{QueryError, StatusClient, Survey, cluster_events, survey, transfer_leadership};
 use crate::cli::status::report::{ClusterReport, format_events};
@@ -76,11 +78,16 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     }
     let is_check = args.command == Command::Status { form: StatusFormat::Check };
     let found = Operator::resolve(&given, &Environment::from_process(), config.as_deref());
+    let is_foreign = found.as_ref().is_ok_and(|operator| operator.target.check_credential().is_err());
     let (operator, trust) = match found.and_then(|operator| operator.target.trust().map(|trust| (operator, trust))) {
         Ok(found) => found,
         Err(e) if is_check => return exit_code(print(&format!("SYNCNET UNKNOWN - {}", plugin_line(&e.0))), 3),
         Err(e) => {
-            let code = if matches!(args.command, Command::Status { .. }) { 3 } else { 2 };
+            let code = match args.command {
+                Command::Status { .. } => 3,
+                _ if is_foreign => EXIT_AUTH,
+                _ => 2,
+            };
             return fail(&format!("syncnetctl: {e}"), code);
         }
     };
@@ -100,26 +107,41 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     }
     let servers = operator.target.settings.servers.clone();
     let client = (servers, StatusClient { trust: trust.clone(), key: KeySecret(key.unwrap_or_default()) });
+    // With the secret, the servers are not verified as at the user's login.
+    let secrets = trust.operator.clone();
+    if secrets.is_none() {
+        remembering::keep_up_to_date(&operator.target);
+    }
+    let code = run_remote(args, &operator, client, &warnings);
+    if let Some(rejection) = secrets.as_ref().and_then(|it| it.rejection.get()).filter(|_| !is_check) {
+        eprintln_quietly(&format!("syncnetctl: cannot authenticate as the operator at {rejection}"));
+    }
+    code
+}
+
+/// Runs a command that talks to a cluster.
+fn run_remote(args: Args, operator: &Operator, client: (Vec<String>, StatusClient), warnings: &[String]) -> ExitCode {
+    let trust = client.1.trust.clone();
     match args.command {
-        Command::Status { form: output_format } => status(&args, &client, output_format, &warnings),
+        Command::Status { form: output_format } => status(&args, &client, output_format, warnings),
         Command::Watch { interval } => watch(&args, client, interval),
         Command::Lead { server } => lead(&args, &client, server),
         Command::Member(ref command) => member(&args, &client, command),
         Command::Admin { admin, json, .. } => {
-            administer(&operator, trust, admin, json, Duration::from_micros(args.timeout.0))
+            administer(operator, trust, admin, json, Duration::from_micros(args.timeout.0))
         }
         Command::Config(command) => {
-            match settings::run(&operator, trust, command, Duration::from_micros(args.timeout.0)) {
+            match settings::run(operator, trust, command, Duration::from_micros(args.timeout.0)) {
                 Ok(report) => print_with_warnings(&report.text, &report.warnings),
                 Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
             }
         }
-        Command::Room(command) => match rooms::run(&operator, trust, command, Duration::from_micros(args.timeout.0)) {
+        Command::Room(command) => match rooms::run(operator, trust, command, Duration::from_micros(args.timeout.0)) {
             Ok(text) => print_with_warnings(&text, &[]),
             Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
         },
         Command::ResetTime { force } => {
-            match reset_time::run(&operator, trust, force, Duration::from_micros(args.timeout.0)) {
+            match reset_time::run(operator, trust, force, Duration::from_micros(args.timeout.0)) {
                 Ok(text) => print_with_warnings(&text, &[]),
                 Err((code, text)) => fail(&format!("syncnetctl: {text}"), code),
             }

@@ -14,12 +14,14 @@ use rustix::fs::{FlockOperation, flock};
 use super::files::{self, failed};
 use super::{CONFIG_FILE, InitOptions, SECRET_FILE, SetupError, new_secret, template};
 use crate::config::{self, Config};
-use crate::tls::issue::{AUTHORITY_CERTIFICATE, AUTHORITY_KEY, SERVER_CERTIFICATE, SERVER_KEY, issue};
+use crate::tls::issue::{
+    AUTHORITY_CERTIFICATE, AUTHORITY_KEY, BROWSER_AUTHORITY, SERVER_CERTIFICATE, SERVER_KEY, issue,
+};
 use crate::tls::pin::Pin;
 
 /// The files of a cluster, in the order in which they appear.
-const FILES: [&str; 6] =
-    [AUTHORITY_KEY, AUTHORITY_CERTIFICATE, SERVER_KEY, SERVER_CERTIFICATE, SECRET_FILE, CONFIG_FILE];
+const FILES: [&str; 7] =
+    [AUTHORITY_KEY, AUTHORITY_CERTIFICATE, BROWSER_AUTHORITY, SERVER_KEY, SERVER_CERTIFICATE, SECRET_FILE, CONFIG_FILE];
 const STAGING: &str = ".syncnet-init";
 
 /// The result of [`init`].

@@ -81,6 +81,10 @@ pub fn run(command: &SetupCommand) -> Result<Report, SetupError> {
         SetupCommand::Init(options) => Ok(steps::report(&options.directory, &init(options)?)),
         SetupCommand::Install(options) => install::install(options),
         SetupCommand::Restore(options) => restore::run(options),
+        SetupCommand::RotateKey { config, out, json, is_final } => {
+            let step = if *is_final { cert::KeyStep::Switch } else { cert::KeyStep::Announce };
+            cert::run(config.as_deref(), out.as_deref(), *json, step)
+        }
         SetupCommand::Secret(path) => Ok(Report { text: ensure_secret(path)?, warnings: Vec::new() }),
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn run(options: &RestoreOptions) -> Result<Report, SetupError> {
     let clock = LocalClock::local();
     let until_ms = options.until.as_ref().map(|text| clock.parse_option(text, jiff::Timestamp::now(), None));
     let until_ms = until_ms.transpose().map_err(|text| SetupError::Invalid(format!("--until: {text}")))?;
-    let path = config::find_config(options.config.as_deref());
+    let path = config::find_trusted_config(options.config.as_deref()).map_err(SetupError::Invalid)?;
     let ParsedConfig { config, secret_file, token_file } = config::read(&path)?;
     let id = config::find_own_server(&config, options.server_id.as_deref()).map_err(SetupError::Invalid)?;
     let server = config.server(id).ok_or_else(|| SetupError::Invalid(format!("{id} is not in the configuration")))?;

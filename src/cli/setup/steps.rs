@@ -5,6 +5,7 @@ use std::path::Path;
 use super::template::is_same_machine;
 use super::{CONFIG_FILE, NewCluster, Report};
 use crate::config::{ServerConfig, is_loopback};
+use crate::tls::issue::BROWSER_AUTHORITY;
 use crate::util::machine;
 use crate::util::shell;
 
@@ -53,6 +54,8 @@ pub(super) fn report(directory: &Path, cluster: &NewCluster) -> Report {
     let login = format!("syncnet login ann{} --tls {}", addresses.collect::<String>(), cluster.pin);
     let add = format!("syncnetctl user add ann --admin --config {}", path(CONFIG_FILE));
     step("Create the first administrator, and log in", &[add, login]);
+    text +=
+        &format!("\nBrowsers and phones must import {}. Without it, they cannot fail over.\n", path(BROWSER_AUTHORITY));
     Report { text, warnings: even_count_warning(servers.len()).into_iter().collect() }
 }
 

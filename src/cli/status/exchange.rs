@@ -5,11 +5,13 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::time::{Duration, Instant};
 
+use crate::client::operator_channel::{ChannelError, OperatorChannel};
+use crate::client::operator_codec::Fallback;
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, KeySecret, Request, Response, ServerAddress, StatusRow};
 use crate::protocol::native::{ResponseFrame, decode_response, encode_request};
 use crate::protocol::wire::frame::{Split, split};
-use crate::tls::trust::{TlsConnector, TlsFailure};
+use crate::tls::trust::{OperatorSecrets, TlsConnector, TlsFailure};
 use crate::types::{ClusterId, Span};
 
 /// A server's response to a status query.
@@ -212,6 +214,11 @@ pub(super) fn try_round_trip<T>(
                             Response::Welcome { auth: Some(AuthMode::Accounts | AuthMode::Closed), .. }
                         );
                     if requires_auth && is_unauthenticated && !client.key.is_none() {
+                        if let Some(operator) = &client.trust.operator {
+                            let socket = stream.socket.peer_addr()?;
+                            drop(stream);
+                            return ask_as_operator((endpoint, socket), deadline, (client, operator), request, pick);
+                        }
                         is_unauthenticated = false;
                         let mut retry = Vec::new();
                         encode_request(&Request::Identify { key: client.key }, &mut retry);
@@ -225,18 +232,9 @@ pub(super) fn try_round_trip<T>(
                 ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, .. }) if rejections_to_skip > 0 => {
                     rejections_to_skip -= 1
                 }
-                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, code, .. })
-                    if Denial::CODES.contains(&code) =>
-                {
-                    return Ok(Err(Denial(code)));
-                }
-                ResponseFrame::Answer(Response::Refused { id: REQUEST_ID, text, .. } | Response::Fatal { text }) => {
-                    return Err(QueryError::Refused(text));
-                }
-                // Skip unsolicited messages.
-                ResponseFrame::Answer(answer) => {
-                    if let Some(answer) = pick(answer) {
-                        return Ok(Ok(answer));
+                ResponseFrame::Answer(response) => {
+                    if let Some(result) = result_of(response, &pick) {
+                        return result;
                     }
                 }
                 ResponseFrame::Unknown(_) => {}
@@ -251,6 +249,53 @@ pub(super) fn try_round_trip<T>(
             Err(e) => return Err(e.into()),
         }
     }
+}
+
+/// Returns the result of the request, or `None` for an unsolicited response.
+fn result_of<T>(
+    response: Response,
+    pick: impl Fn(Response) -> Option<T>,
+) -> Option<Result<Result<T, Denial>, QueryError>> {
+    match response {
+        Response::Refused { id: REQUEST_ID, code, .. } if Denial::CODES.contains(&code) => Some(Ok(Err(Denial(code)))),
+        Response::Refused { id: REQUEST_ID, text, .. } | Response::Fatal { text } => {
+            Some(Err(QueryError::Refused(text)))
+        }
+        other => pick(other).map(|picked| Ok(Ok(picked))),
+    }
+}
+
+/// Repeats a request on the operator channel. The first connection has shown that clients can verify the server.
+fn ask_as_operator<T>(
+    (endpoint, socket): (&Endpoint, SocketAddr),
+    deadline: Instant,
+    (client, operator): (&StatusClient, &OperatorSecrets),
+    request: &Request,
+    pick: impl Fn(Response) -> Option<T>,
+) -> Result<Result<T, Denial>, QueryError> {
+    let left = || deadline.saturating_duration_since(Instant::now());
+    let channel = OperatorChannel::connect(&socket.to_string(), &operator.cluster, &operator.secrets, left());
+    let result = channel.and_then(|mut channel| {
+        channel.send(request)?;
+        loop {
+            channel.set_timeout(left());
+            if let Some(result) = result_of(channel.receive()?, &pick) {
+                return Ok(result);
+            }
+        }
+    });
+    result.unwrap_or_else(|error| match (Fallback::after(&error, operator, &endpoint.address), error) {
+        (Some(Fallback::Guest), _) => Ok(Err(Denial(ErrorCode::LoginNeeded))),
+        (Some(Fallback::Key), _) => {
+            let mut client = client.clone();
+            client.trust.operator = None;
+            try_round_trip(endpoint, Span(left().as_micros() as u64), &client, request, pick)
+        }
+        _ if left().is_zero() => Err(QueryError::Timeout),
+        (None, ChannelError::Closed(reason)) => Err(QueryError::Refused(reason)),
+        (None, ChannelError::Unreachable(cause)) => Err(QueryError::Unreachable(cause)),
+        (None, error) => Err(QueryError::Unreachable(error.to_string())),
+    })
 }
 
 /// Tries each address in turn. The remaining time is split among them so that one unresponsive address cannot use it

@@ -4,9 +4,13 @@
 use super::exchange::QueryError;
 use super::health::{Assessment, Health, Verdict};
 use super::rows::{ServerRow, Survey, is_unreachable};
+use crate::cli::commands::remembering::uses_token;
+use crate::model::INVALID_TOKEN;
 use crate::tls::trust::TlsFailure;
 
-const LOGIN_ADVICE: &str = "run `syncnet login`, or use sudo to read the cluster configuration";
+fn login_advice() -> &'static str {
+    if uses_token() { INVALID_TOKEN } else { "run `syncnet login`, or use sudo to read the cluster configuration" }
+}
 
 impl Survey {
     pub(super) fn assessment(&self) -> Assessment {
@@ -28,7 +32,7 @@ impl Survey {
             (Some(reason), _) => Verdict { health: Health::Critical, reason: format!("{reason}; {}", verdict.reason) },
             (None, _) => match self.rejection() {
                 Some(error) if error.is_login_needed() => {
-                    Verdict { reason: format!("Authentication required: {LOGIN_ADVICE}"), ..verdict }
+                    Verdict { reason: format!("Authentication required: {}", login_advice()), ..verdict }
                 }
                 Some(error) => Verdict { reason: format!("Cannot get the status: {}", error.cause()), ..verdict },
                 None => verdict,
@@ -73,7 +77,7 @@ impl Survey {
         };
         let failures = self.failures.iter().filter(|(address, error)| error.is_from_a_server() || !is_offline(address));
         let advice = match self.rejection() {
-            Some(error) => error.is_login_needed().then(|| format!("authentication required: {LOGIN_ADVICE}")),
+            Some(error) => error.is_login_needed().then(|| format!("authentication required: {}", login_advice())),
             None if self.cluster.is_none() => {
                 Some("no server is reachable; specify a different server with -s HOST:PORT".to_string())
             }
@@ -86,6 +90,8 @@ impl Survey {
                         .to_string()
                 }),
         };
+        // The advice says that for all servers.
+        let failures = failures.filter(|(_, error)| !error.is_login_needed() || self.rejection().is_none());
         failures.map(|(address, error)| format!("{address}: {error}")).chain(advice).collect()
     }
 }

@@ -16,7 +16,7 @@ use crate::types::Span;
 /// # Errors
 /// Returns the reason why it is not ready, or why that is unknown.
 pub fn check(config: Option<&Path>, server_id: Option<&str>, timeout: Span) -> Result<String, String> {
-    let path = config::find_config(config);
+    let path = config::find_trusted_config(config)?;
     let config = config::read(&path).map_err(|error| error.to_string())?.config;
     let id = config::find_own_server(&config, server_id)?;
     let address = config.server(id).map_or(String::new(), |server| {

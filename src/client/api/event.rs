@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use super::file::Attachment;
-use crate::model::{Amendment, EventKind, Notice, RoomEvent};
+use crate::model::{Amendment, EventKind, Notice, RoomEvent, is_bot};
 
 /// A change to the messages of a room.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +48,8 @@ pub struct Message {
     pub time: SystemTime,
     /// The author's name.
     pub user: String,
+    /// Whether the author is a token of scope `post`.
+    pub is_bot: bool,
     /// The text as it was posted; `(deleted)` if the message has been deleted since.
     pub text: String,
     /// The title, if any.
@@ -91,6 +93,7 @@ impl Event {
         Some(Event::Message(Message {
             seq: event.seq.0,
             time: time.unwrap_or(SystemTime::UNIX_EPOCH),
+            is_bot: is_bot(&event.user),
             user: event.user.into_owned(),
             title: optional(&notice.title),
             priority: notice.priority,

@@ -1,6 +1,7 @@
 //! How `syncnetctl` finds the cluster and its credential.
 
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use super::Target;
@@ -9,15 +10,16 @@ use crate::client::key::Key;
 use crate::client::local_cluster::LocalCluster;
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
-use crate::config::{Secret, find_config};
-use crate::tls::trust::TlsMode;
+use crate::config::{Secret, find_trusted_config};
+use crate::tls::trust::{OperatorSecrets, TlsMode};
 
-/// The cluster that `syncnetctl` talks to. The cluster configuration is used only if it describes that cluster, because
-/// the operator key must never be sent to another.
+/// The cluster that `syncnetctl` talks to. The cluster configuration is used only if it describes that cluster. If it
+/// has a secret, connections that use [`Target::trust`] prove it on the operator channel instead of sending the operator key.
 #[non_exhaustive]
 pub struct Operator {
     pub target: Target,
-    config: PathBuf,
+    /// `None` if the implicit configuration was refused.
+    config: Option<PathBuf>,
     operator_key: Option<Key>,
 }
 
@@ -52,7 +54,17 @@ impl Operator {
         environment: &Environment,
         config: Option<&Path>,
     ) -> Result<Operator, SettingsError> {
-        Operator::resolve_with(given, environment, find_config(config), config.is_some())
+        match find_trusted_config(config) {
+            Ok(path) => Operator::resolve_with(given, environment, path, config.is_some()),
+            // Without the file, the command could act on another cluster than the user expects.
+            Err(problem) if given.servers.is_empty() => Err(SettingsError(problem)),
+            Err(problem) => {
+                let mut target = Target::start(given, environment)?;
+                target.select_cluster(false);
+                target.warnings.push(problem);
+                Ok(Operator { target: target.finish()?, config: None, operator_key: None })
+            }
+        }
     }
 
     pub(super) fn resolve_with(
@@ -63,23 +75,29 @@ impl Operator {
     ) -> Result<Operator, SettingsError> {
         let mut target = Target::start(given, environment)?;
         target.select_cluster(!is_given);
-        let mut operator = Operator { target, config, operator_key: None };
-        match operator.use_configuration(is_given) {
+        let mut operator = Operator { target, config: Some(config.clone()), operator_key: None };
+        match operator.use_configuration(&config, is_given) {
             Err(problem) if is_given || operator.target.is_default() => return Err(SettingsError(problem)),
             Err(problem) => operator.target.warnings.push(problem),
             Ok(()) => {}
         }
+        if operator.operator_key.is_some() && operator.target.settings.token.is_none() {
+            return Ok(operator);
+        }
         Ok(Operator { target: operator.target.finish()?, ..operator })
     }
 
-    fn use_configuration(&mut self, is_given: bool) -> Result<(), String> {
+    fn use_configuration(&mut self, config: &Path, is_given: bool) -> Result<(), String> {
         let target = &mut self.target;
-        let local = LocalCluster::read(&self.config, is_given).map_err(|error| error.to_string())?;
+        let local = LocalCluster::read(config, is_given).map_err(|error| error.to_string())?;
         let Some(local) = local.filter(|local| is_given || target.is_at(local)) else { return Ok(()) };
+        target.cluster.take_if(|cluster| !local.is(cluster));
         if !target.configured.tls || target.settings.tls == TlsMode::Off {
             // A configuration without a certificate does not turn remembered TLS off.
-            target.settings.tls =
-                Some(local.tls()?).filter(|tls| *tls != TlsMode::Off).unwrap_or(target.settings.tls.clone());
+            target.local_pins = local.pins()?;
+            if let Some((pin, _)) = target.local_pins {
+                target.settings.tls = TlsMode::Key(pin);
+            }
         }
         if target.named.is_empty() {
             target.set_servers(local.inner_addresses());
@@ -96,6 +114,12 @@ impl Operator {
             target.add_fallbacks(if is_known { local.inner_addresses() } else { inner });
         }
         self.operator_key = local.operator_key().map_err(|error| error.to_string())?;
+        let secrets = local.secrets().unwrap_or_default();
+        if !secrets.is_empty() && target.settings.token.is_none() {
+            let (cluster, rejection) = (local.name().to_owned(), OnceLock::new());
+            let key_addresses = target.local_pins.is_none().then(|| local.all_addresses());
+            target.operator = Some(OperatorSecrets { cluster, secrets, key_addresses, rejection }.into());
+        }
         local.check_tokens().map_err(|error| error.to_string())
     }
 
@@ -117,14 +141,15 @@ impl Operator {
     /// Fails if the configuration or its secret cannot be read, or if it has no secret.
     pub fn channel_target(&self) -> Result<ChannelTarget, SettingsError> {
         let error = |cause: String| SettingsError(format!("this command needs the cluster secret: {cause}"));
-        let local = LocalCluster::read(&self.config, true).map_err(|cause| error(cause.to_string()))?;
-        let local = local.ok_or_else(|| error(format!("cannot read {}", self.config.display())))?;
+        let config = self.config.as_ref().ok_or_else(|| error("name its configuration with --config".to_string()))?;
+        let local = LocalCluster::read(config, true).map_err(|cause| error(cause.to_string()))?;
+        let local = local.ok_or_else(|| error(format!("cannot read {}", config.display())))?;
         let secrets = local.secrets().map_err(|cause| error(cause.to_string()))?;
         if secrets.is_empty() {
             return Err(error(format!(
                 "{} has no secret_file; create one with `syncnetctl secret cluster.secret`, set secret_file in \
                  [cluster] on every server, and restart them",
-                self.config.display()
+                config.display()
             )));
         }
         let target = &self.target;
@@ -142,7 +167,7 @@ impl Operator {
             SettingsError(format!(
                 "authentication required: run `syncnet login`, or run this command as a user who can read {} and its \
                  secret",
-                self.config.display()
+                self.config.as_ref().map_or("the configuration".into(), |path| path.to_string_lossy())
             ))
         })?;
         Ok(Options { name: String::new(), is_guess: true, ..self.target.options(key, "syncnetctl") })

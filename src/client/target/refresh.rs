@@ -1,14 +1,16 @@
-//! Keeps the addresses of a remembered cluster up to date as its servers are replaced.
+//! Keeps the addresses and the pin of a remembered cluster up to date as its servers and their key are replaced.
 //!
 //! An address in the entry selects its key and its TLS settings. So a list is accepted only from a server that was reached
 //! at one of the entry's addresses, verified as at the login, and shown to belong to the same cluster.
 
 use super::{Target, is_loopback};
+use crate::client::probe;
 use crate::client::remembered::{RememberedCluster, StateDirectory, contains};
 use crate::client::settings::host_port;
 use crate::limits;
-use crate::model::ClusterInfo;
-use crate::tls::trust::TlsMode;
+use crate::model::{ClusterInfo, KeyPins};
+use crate::tls::pin::Pin;
+use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::ClusterId;
 
 /// The entry of the cluster that a command talks to.
@@ -18,22 +20,42 @@ pub(crate) struct RememberedEntry {
 }
 
 impl Target {
-    /// Returns the remembered cluster, if this client uses the credential and the TLS settings of its login.
+    /// Returns the remembered cluster, if this client verifies the servers as its login did.
     pub(crate) fn remembered_entry(&self) -> Option<RememberedEntry> {
-        let (state, cluster) = (self.state.clone()?, self.cluster.clone()?);
-        let has_same_tls = state.remembered_tls(&self.settings.tls, false).is_ok_and(|tls| tls == cluster.tls);
-        (has_same_tls && self.has_credential_of(&cluster)).then_some(RememberedEntry { state, cluster })
+        let cluster = self.owner.as_ref().or(self.cluster.as_ref())?.clone();
+        let is_verified = self.has_tls_of(&cluster) || self.required_identity.is_some();
+        Some(RememberedEntry { state: self.state.clone().filter(|_| is_verified)?, cluster })
     }
 }
 
 impl RememberedEntry {
     /// Returns the id of the login's cluster if the server at one of its addresses reports another id and other servers.
     pub fn contradicted_id(&self, address: &str, info: &ClusterInfo) -> Option<ClusterId> {
-        let id = ClusterId(u64::from_str_radix(self.cluster.id.as_ref()?, 16).ok()?);
+        let id = self.cluster.cluster_id()?;
         let mut followed = RememberedCluster { id: None, ..self.cluster.clone() };
         let known = &self.cluster.advertised;
         let is_same = |listed: &[String]| listed.len() == known.len() && listed.iter().all(|it| contains(known, it));
         (id != info.id && apply(&mut followed, &[], address, info) && !is_same(&followed.advertised)).then_some(id)
+    }
+
+    /// Follows a rotation of the pinned key, in every entry that has pinned it.
+    pub fn follow_pins(&mut self, pins: KeyPins) {
+        let old = self.cluster.clone();
+        let own = &mut self.cluster;
+        own.learn_next_pin(pins);
+        // The servers switch one after another, so the old key stays pinned while one of them has it.
+        if own.rotation().is_some_and(|(_, next)| next.0 == pins.current)
+            && TlsConnector::new(&own.tls).is_ok_and(|trust| probe::cluster_ids(&own.addresses(), &trust).is_empty())
+        {
+            (own.tls, own.next_pin) = (TlsMode::Key(Pin(pins.current)), None);
+        }
+        if *own != old {
+            let _ = self.state.update(|clusters| {
+                for cluster in clusters.iter_mut().filter(|it| it.tls == old.tls) {
+                    (cluster.tls, cluster.next_pin) = (own.tls.clone(), own.next_pin.clone());
+                }
+            });
+        }
     }
 
     /// Stores what the server at `address` has reported. The file is written only if that changes the entry.
@@ -77,6 +99,13 @@ fn apply(cluster: &mut RememberedCluster, others: &[RememberedCluster], address:
         cluster.servers.push(advertised.first().map_or(address, String::as_str).to_string());
     }
     (cluster.advertised, cluster.id) = (advertised, id);
+    // A CA vouches for other clusters too, and an id can be copied. But another cluster would not list this one's servers.
+    let is_proven = matches!(cluster.tls, TlsMode::Key(_) | TlsMode::Off)
+        || cluster.servers.iter().all(|it| contains(&cluster.advertised, it));
+    let is_free = !others.iter().any(|other| other.tls != cluster.tls && other.has_verified(address));
+    let is_verified =
+        |it: &String| cluster.has_verified(it) || (is_proven && is_free && it.eq_ignore_ascii_case(address));
+    cluster.verified = cluster.addresses().into_iter().filter(is_verified).collect();
     true
 }
 
@@ -97,8 +126,7 @@ mod tests {
             id: Some(format!("{id:016x}")),
             tls: TlsMode::System,
             key_file: "key".into(),
-            custom_key_file: false,
-            tokens: Vec::new(),
+            ..RememberedCluster::default()
         }
     }
 
@@ -127,7 +155,7 @@ mod tests {
         assert!(!apply(&mut cluster, &[], "x:1", &report(1, &["x:1"])), "the user named an unrelated server too");
         let other = remembered(&["x:1"], &[], 2);
         assert!(apply(&mut cluster, &[other], "a:1", &report(1, &["a:1", "X:1", "127.0.0.1:1", "no port"])));
-        assert_eq!(cluster, before);
+        assert_eq!(cluster, RememberedCluster { verified: strings(&["a:1"]), ..before });
     }
 
     #[test]
@@ -135,6 +163,9 @@ mod tests {
         let tls = TlsMode::parse(&format!("sha256:{}", "ab".repeat(32))).unwrap();
         let mut cluster = RememberedCluster { tls: tls.clone(), ..remembered(&["a:1"], &["a:1"], 1) };
         assert!(apply(&mut cluster, &[], "a:1", &report(2, &["a:1", "b:1"])));
-        assert_eq!(cluster, RememberedCluster { tls, ..remembered(&["a:1"], &["a:1", "b:1"], 2) });
+        assert_eq!(
+            cluster,
+            RememberedCluster { tls, verified: strings(&["a:1"]), ..remembered(&["a:1"], &["a:1", "b:1"], 2) }
+        );
     }
 }

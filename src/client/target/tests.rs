@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::*;
+use crate::client::invitation::Invitation;
 use crate::client::settings::LOCAL_SERVERS;
 use crate::model::{KeySecret, SecretString};
 
@@ -23,6 +24,16 @@ fn sorted(target: &Target) -> Vec<String> {
     let mut servers = target.settings.servers.clone();
     servers.sort();
     servers
+}
+
+/// Acts as if the login were valid at every advertised address with the same host as `address`.
+fn complete_login(target: &mut Target, address: &str, advertised: &[&str]) -> Key {
+    let advertised = given(advertised, None).servers;
+    let verified = advertised.iter().filter(|it| it.split(':').next() == address.split(':').next()).cloned().collect();
+    target.new_login_key(false).unwrap().save(target).unwrap();
+    let login = Login { address: address.to_string(), advertised, verified, has_new_key: true, ..Login::default() };
+    target.remember_login(&login).unwrap();
+    target.key().unwrap().0
 }
 
 impl Machine {
@@ -49,11 +60,8 @@ impl Machine {
 
     /// Logs in through the first of `servers`, and returns the key.
     fn log_in(&self, servers: &[&str], tls: TlsMode, advertised: &[&str]) -> Key {
-        let mut target = self.try_resolve(&given(servers, Some(tls))).unwrap();
-        target.select_login_key();
-        let (key, _) = target.key().unwrap();
-        target.remember_login(servers[0], given(advertised, None).servers).unwrap();
-        key
+        let target = Target::for_login(&given(servers, Some(tls)), &Invitation::parse("").unwrap(), &self.environment);
+        complete_login(&mut target.unwrap(), servers[0], advertised)
     }
 
     fn key(&self, servers: &[&str], tls: Option<TlsMode>) -> Key {
@@ -130,12 +138,14 @@ fn neither_another_cluster_nor_an_invitation_takes_over_a_remembered_address() {
     }
     assert_eq!(machine.resolve(&LOCAL_SERVERS[..1]).settings.servers, LOCAL_SERVERS[..1]);
     for (offered, used) in [(TlsMode::Off, pin(1)), (pin(3), pin(3))] {
-        let link = given(&["c:1", "a:1"], None);
-        let mut target = Target::for_invitation(link, Some(offered), &machine.environment).unwrap();
-        target.select_login_key();
-        assert_ne!(target.key().unwrap().0, key);
+        let link = Invitation::new("code".into(), vec!["c:1".into(), "a:1".into()], Some(offered));
+        let mut target = Target::for_login(&given(&[], None), &link, &machine.environment).unwrap();
+        // Only a server with the pinned key can receive it.
+        assert_eq!(target.previous_key() == Some(key), used == pin(1));
         assert_eq!((sorted(&target), &target.settings.tls), (vec!["a:1".into(), "c:1".into()], &used));
-        target.remember_login("c:1", vec!["a:2".into()]).unwrap();
+        if used != pin(1) {
+            assert_ne!(complete_login(&mut target, "c:1", &["a:2"]), key);
+        }
         for address in ["a:1", "a:2"] {
             let target = machine.resolve(&[address]);
             assert_eq!((sorted(&target), target.settings.tls), (vec!["a:1".into(), "a:2".into()], pin(1)));
@@ -149,7 +159,7 @@ fn mapped_addresses_come_first_and_a_new_login_replaces_the_advertised_ones() {
     machine.log_in(&["gw:1", "gw:2"], TlsMode::Off, &["a:1", "a:2"]);
     let firsts: Vec<String> = (0..64).map(|_| machine.resolve(&[]).settings.servers.remove(0)).collect();
     assert!(firsts.iter().all(|first| first.starts_with("gw:")) && firsts.iter().any(|first| *first != firsts[0]));
-    machine.resolve(&[]).remember_login("gw:2", vec!["new:1".into()]).unwrap();
+    complete_login(&mut machine.resolve(&[]), "gw:2", &["new:1"]);
     assert_eq!(sorted(&machine.resolve(&[])), ["gw:1", "gw:2", "new:1"]);
 }
 
@@ -218,5 +228,5 @@ fn a_cluster_that_advertises_the_configured_addresses_gets_no_operator_key() {
     assert_eq!(resolve("localhost:1").unwrap().key(), Ok(Some(key)));
     let operator = resolve(LOCAL_SERVERS[0]).unwrap();
     assert_ne!(operator.key(), Ok(Some(key)));
-    assert_eq!(sorted(&operator.target), LOCAL_SERVERS);
+    assert_eq!(sorted(&operator.target), [LOCAL_SERVERS[0]]);
 }

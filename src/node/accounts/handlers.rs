@@ -1,7 +1,7 @@
 //! Handlers for account requests. Each either responds immediately or proposes a change to the log.
 
 use super::passwords::AfterHash;
-use super::{AccountCaller, AccountService};
+use super::{AccountCaller, AccountService, bots, listings};
 use crate::chat::accounts::{Account, AccountKey, Principal};
 use crate::chat::admission;
 use crate::chat::authorization::Permission;
@@ -10,7 +10,7 @@ use crate::chat::command::{Actor, Change, KeyId, NewKey};
 use crate::limits;
 use crate::model::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
-    ErrorCode, InvitationInfo, KeyInfo, KeySpec, Response, RoomRequest, SecretString,
+    ErrorCode, KeySpec, Response, RoomRequest, Scope, SecretString,
 };
 use crate::node::clocks::check_time_reset;
 use crate::node::context::Context;
@@ -31,9 +31,13 @@ impl AccountService {
         let accounts = cx.state.accounts();
         match request {
             AccountRequest::Whoami => {
-                cx.authorize(conn, Permission::ViewCluster)?;
+                cx.authorize(conn, Permission::FindServers)?;
                 let info = match cx.principal_of(conn) {
                     Principal::Account(account, _) => account_info(cx, account),
+                    Principal::Bot(..) => {
+                        let name = cx.key_of(conn).and_then(|key| accounts.bot(&key)).ok_or(ErrorCode::LoginNeeded)?;
+                        AccountInfo { name: name.shown.to_string(), ..AccountInfo::default() }
+                    }
                     Principal::Operator => AccountInfo { rank: AccountRole::Administrator, ..AccountInfo::default() },
                     Principal::Guest | Principal::Proxy => return Err(ErrorCode::LoginNeeded),
                 };
@@ -83,20 +87,14 @@ impl AccountService {
                 let change = Change::AddKey { account, generation: 0, key: new_key(key)? };
                 self.propose_change(cx, requester, by, &author, &name, change)?;
             }
+            AccountRequest::AddBot(key) => self.add_bot(cx, requester, key)?,
             AccountRequest::Keys { name } => {
-                let account = account_of(cx, conn, &name)?;
-                let own = cx.key_of(conn);
-                let infos = accounts.keys_of(account.id).map(|(id, key)| {
-                    let mut info = key_info(id, key, own);
-                    // Show a room's current name only if the caller may read that room.
-                    for (name, pin) in info.reach.rooms.iter_mut().zip(accounts.pins(id)) {
-                        if let Some(room) = pin.and_then(|room| cx.readable_room(conn, room)) {
-                            *name = room.name.folded.clone();
-                        }
-                    }
-                    info
-                });
-                return Ok(Some(AccountResponse::Keys(infos.collect())));
+                let keys = listings::keys(cx, conn, account_of(cx, conn, &name)?.id);
+                return Ok(Some(AccountResponse::Keys(keys.map(|(key, _)| key).collect())));
+            }
+            AccountRequest::KeyDetails { name } => {
+                let keys = listings::keys(cx, conn, account_of(cx, conn, &name)?.id);
+                return Ok(Some(AccountResponse::KeyDetails(keys.collect())));
             }
             AccountRequest::RemoveKey { name, which } => {
                 let account = account_of(cx, conn, &name)?;
@@ -154,13 +152,10 @@ impl AccountService {
                 self.propose_change(cx, requester, by, &author, "", change)?;
             }
             AdminRequest::Invitations => {
-                let infos = accounts.invitations().filter(|(_, invitation)| invitation.expires_ms > cx.now.wall_ms);
-                let infos = infos.map(|(code, invitation)| InvitationInfo {
-                    id: code.short(),
-                    uses: invitation.uses,
-                    expires_ms: invitation.expires_ms,
-                });
-                return Ok(Some(AccountResponse::Invitations(infos.collect())));
+                return Ok(Some(AccountResponse::Invitations(listings::invitations(cx).map(|(it, _)| it).collect())));
+            }
+            AdminRequest::InvitationDetails => {
+                return Ok(Some(AccountResponse::InvitationDetails(listings::invitations(cx).collect())));
             }
             AdminRequest::Uninvite { which } => {
                 let code = accounts.invitations().map(|(code, _)| *code).find(|code| code.short() == which);
@@ -213,6 +208,24 @@ impl AccountService {
         Ok(None)
     }
 
+    fn add_bot(&mut self, cx: &mut Context<'_>, requester: AccountCaller, mut key: KeySpec) -> Result<(), ErrorCode> {
+        cx.authorize(requester.conn, Permission::ManageOwnAccount)?;
+        // The caller's key may have become known after the feature level was checked.
+        if cx.state.level() < FeatureLevel::BOTS {
+            return Err(ErrorCode::NotYet);
+        }
+        key.reach.scope = Scope::Write;
+        let ((account, _), (by, author), key) =
+            (own_account(cx, requester.conn)?, author(cx, requester.conn), new_key(key)?);
+        match bots::name_for(cx, &key.label) {
+            Ok(name) => {
+                self.propose_change(cx, requester, by, &author, &author, Change::AddBot { account, key, name })?
+            }
+            Err(code) => bots::reject(cx, requester, code),
+        }
+        Ok(())
+    }
+
     fn change_account(
         &mut self,
         cx: &mut Context<'_>,
@@ -220,12 +233,7 @@ impl AccountService {
         name: &str,
         change: AccountChange,
     ) -> Result<Option<AccountResponse>, ErrorCode> {
-        let found = match account_of(cx, requester.conn, name) {
-            Err(ErrorCode::NoSuchAccount) if change == AccountChange::Deleted => {
-                return Ok(Some(AccountResponse::Done));
-            }
-            found => found?,
-        };
+        let found = account_of(cx, requester.conn, name)?;
         let (account, generation, hash) = (found.id, found.generation, None);
         let (change, password) = match change {
             AccountChange::Rank(rank) => (Change::Rank { account, rank }, None),
@@ -269,7 +277,11 @@ impl AccountService {
         let invitation = check_invitation(cx, invitation)?;
         cx.confusables.check_account(&cx.state, &name, false)?;
         let is_counted = cx.state.is_hardened() && requester.origin != Origin(0);
-        let by = if is_counted { Actor::Network(requester.origin) } else { Actor::Anonymous };
+        let by = match invitation {
+            Some(_) if cx.state.level() >= FeatureLevel::ISSUERS => Actor::Invited,
+            _ if is_counted => Actor::Network(requester.origin),
+            _ => Actor::Anonymous,
+        };
         let (key, accounts) = (new_key(key)?, cx.state.accounts());
         // Repeating a registration does not change the account. Verify the password in that case, so that the request
         // does not report success for a password that was never set.
@@ -346,7 +358,9 @@ pub(super) fn check_invitation(view: &View, invitation: Option<KeyId>) -> Result
 pub(super) fn author(view: &View, conn: ConnId) -> (Actor, String) {
     match (view.principal_of(conn), view.key_of(conn)) {
         (Principal::Operator, _) => (Actor::Operator, format!("operator of {}", view.me)),
-        (Principal::Account(account, _), Some(key)) => (Actor::Key(key), account.name.shown.to_string()),
+        (Principal::Account(account, _) | Principal::Bot(account, _), Some(key)) => {
+            (Actor::Key(key), account.name.shown.to_string())
+        }
         _ => (Actor::Anonymous, String::new()),
     }
 }
@@ -357,7 +371,7 @@ fn uses_token(view: &View, conn: ConnId) -> bool {
 
 fn own_account(view: &View, conn: ConnId) -> Result<(AccountId, String), ErrorCode> {
     match view.principal_of(conn) {
-        Principal::Account(account, _) => Ok((account.id, account.name.shown.to_string())),
+        Principal::Account(account, _) | Principal::Bot(account, _) => Ok((account.id, account.name.shown.to_string())),
         _ => Err(ErrorCode::LoginNeeded),
     }
 }
@@ -412,9 +426,9 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
             _ => name.len(),
         },
         AccountRequest::Rooms(RoomRequest::Move { room, .. } | RoomRequest::Delete { room }) => room.len(),
-        AccountRequest::Keys { name } | AccountRequest::Administer(AdminRequest::Accounts { after: name }) => {
-            name.len()
-        }
+        AccountRequest::Keys { name }
+        | AccountRequest::KeyDetails { name }
+        | AccountRequest::Administer(AdminRequest::Accounts { after: name }) => name.len(),
         AccountRequest::Password { old, new } => old.0.len().max(new.0.len()),
         AccountRequest::Administer(AdminRequest::Invite { code, .. }) => code.0.len(),
         AccountRequest::Whoami
@@ -422,12 +436,13 @@ pub(super) fn validate_request(request: &AccountRequest) -> Result<(), ErrorCode
         | AccountRequest::Rooms(RoomRequest::List { .. })
         | AccountRequest::Administer(
             AdminRequest::Invitations
+            | AdminRequest::InvitationDetails
             | AdminRequest::Ban { .. }
             | AdminRequest::Bans
             | AdminRequest::Unban { .. }
             | AdminRequest::ResetTime { .. },
         ) => 0,
-        AccountRequest::AddKey(key) => return new_key(key.clone()).map(drop),
+        AccountRequest::AddKey(key) | AccountRequest::AddBot(key) => return new_key(key.clone()).map(drop),
     };
     if bytes <= limits::PASSWORD_BYTES.1 { Ok(()) } else { Err(ErrorCode::TextTooLong) }
 }
@@ -449,16 +464,4 @@ fn new_key(offer: KeySpec) -> Result<NewKey, ErrorCode> {
         *room = admission::fold_room(room)?.folded;
     }
     Ok(NewKey { id: auth::key_id(&secret.0), label: label.into(), reach, expires_ms })
-}
-
-fn key_info(id: &KeyId, key: &AccountKey, own: Option<KeyId>) -> KeyInfo {
-    KeyInfo {
-        id: id.short(),
-        label: key.label.to_string(),
-        reach: key.reach.clone(),
-        since_ms: key.since_ms,
-        used_ms: key.used_ms,
-        expires_ms: key.expires_ms,
-        is_own: own == Some(*id),
-    }
 }

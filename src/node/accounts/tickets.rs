@@ -33,9 +33,10 @@ pub(super) fn ticket(retry_key: u64, sender: Option<Caller>, request: &AccountRe
 fn operation(request: &AccountRequest) -> String {
     let number = |id: KeyId| u128::from_le_bytes(id.0);
     match request {
-        AccountRequest::Whoami | AccountRequest::Keys { .. } | AccountRequest::Rooms(RoomRequest::List { .. }) => {
-            "query".to_string()
-        }
+        AccountRequest::Whoami
+        | AccountRequest::Keys { .. }
+        | AccountRequest::KeyDetails { .. }
+        | AccountRequest::Rooms(RoomRequest::List { .. }) => "query".to_string(),
         AccountRequest::Rooms(RoomRequest::Move { room, to }) => format!("move-room {to} {room}"),
         AccountRequest::Rooms(RoomRequest::Delete { room }) => format!("delete-room {room}"),
         AccountRequest::Login { name, .. } => format!("login {name}"),
@@ -43,10 +44,12 @@ fn operation(request: &AccountRequest) -> String {
         AccountRequest::Logout => "logout".to_string(),
         AccountRequest::Password { .. } => "password".to_string(),
         AccountRequest::AddKey(key) => format!("add-key {}", number(auth::key_id(&key.secret.0))),
+        AccountRequest::AddBot(key) => format!("add-bot {}", number(auth::key_id(&key.secret.0))),
         AccountRequest::RemoveKey { name, which } => format!("remove-key {name} {which}"),
         AccountRequest::Administer(request) => match request {
             AdminRequest::Accounts { .. }
             | AdminRequest::Invitations
+            | AdminRequest::InvitationDetails
             | AdminRequest::Bans
             | AdminRequest::Settings { .. } => "query".to_string(),
             AdminRequest::Add { name, rank, .. } => format!("add {} {name}", rank.name()),

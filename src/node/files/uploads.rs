@@ -263,6 +263,6 @@ fn reservation_for(view: &View, conn: ConnId, file: FileId) -> Result<&Reservati
     let record = view.state.files().get(file).ok_or(ErrorCode::NoSuchFile)?;
     let own = record.reservation().filter(|reservation| view.key_of(conn) == Some(reservation.key));
     let (reservation, room) = own.zip(view.state.room(record.room)).ok_or(ErrorCode::NoSuchFile)?;
-    view.authorize(conn, Permission::Write(room.into()))?;
+    view.authorize(conn, Permission::Post(room.into()))?;
     Ok(reservation)
 }

@@ -491,7 +491,7 @@ impl HistoryRecorder {
             }
             _ => {
                 let requester = match cx.principal_of(conn) {
-                    Principal::Account(account, _) => account.name.shown.to_string(),
+                    Principal::Account(account, _) | Principal::Bot(account, _) => account.name.shown.to_string(),
                     Principal::Operator => "an operator".to_string(),
                     Principal::Proxy | Principal::Guest => "a user".to_string(),
                 };

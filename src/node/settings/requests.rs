@@ -16,7 +16,8 @@ type Rejection = (ErrorCode, String);
 pub(in crate::node) fn describe_settings(view: &View, key: &str) -> Result<Vec<SettingInfo>, Rejection> {
     let (config, members) = (logged_config(view), settings_of_members(view));
     let describe = |setting: Setting| {
-        let is_recorded = view.state.recorded().get(setting).is_some();
+        let recorded = view.state.recorded().get(setting);
+        let (setting, is_recorded) = (recorded.unwrap_or(setting), recorded.is_some());
         let exceptions = members.iter().filter_map(|(id, member)| {
             let value = if is_recorded { setting.in_force(&member.written) } else { member.file.get(setting)? };
             (value != setting).then(|| (*id, value.to_string()))
@@ -30,7 +31,7 @@ pub(in crate::node) fn describe_settings(view: &View, key: &str) -> Result<Vec<S
         }
     };
     if key.is_empty() {
-        return Ok(config.settings().map(describe).collect());
+        return Ok(config.all_settings().map(describe).collect());
     }
     Ok(vec![describe(config.find_setting(key).map_err(|text| (ErrorCode::BadText, text))?)])
 }
@@ -38,6 +39,9 @@ pub(in crate::node) fn describe_settings(view: &View, key: &str) -> Result<Vec<S
 /// Parses a new value. Rejects one that would shut out remote clients or, unless forced, delete history or files at once.
 pub(in crate::node) fn check_setting(view: &View, key: &str, value: &str, force: bool) -> Result<Setting, Rejection> {
     let setting = logged_config(view).parse_setting(key, value).map_err(|text| (ErrorCode::BadText, text))?;
+    if view.state.level() < setting.level() {
+        return Err((ErrorCode::NotYet, view.upgrade_needed_message(setting.level())));
+    }
     let mut recorded = view.state.recorded().clone();
     recorded.insert(setting);
     let new = view.file.with_recorded(&recorded);

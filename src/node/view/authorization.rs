@@ -75,16 +75,17 @@ impl View {
         !origin.is_cluster_token() && self.state.bans().is_banned(origin, self.now.wall_ms)
     }
 
-    /// Returns the account that a connection authenticates as. Returns early if the cluster has no accounts, which is
+    /// Returns the account that a connection or its bot belongs to. Returns early if the cluster has no accounts, which is
     /// the common case.
     pub fn account_on(&self, conn: ConnId) -> Option<AccountId> {
         if self.state.accounts().is_unused() {
             return None;
         }
-        match self.principal_of(conn) {
-            Principal::Account(account, _) => Some(account.id),
-            Principal::Operator | Principal::Proxy | Principal::Guest => None,
-        }
+        self.principal_of(conn).account_id()
+    }
+
+    pub fn is_bot(&self, conn: ConnId) -> bool {
+        matches!(self.principal_of(conn), Principal::Bot(..))
     }
 
     /// Finds one of the account's direct messages. Its name is not a valid room name, and each participant sees another one.
@@ -169,7 +170,9 @@ impl View {
 
     /// Like [`View::room_for`], but looks the room up by its case-folded name, as resolved for this caller.
     pub fn room_named_for(&self, conn: ConnId, folded: &str) -> Result<Option<&Room>, ErrorCode> {
-        let resolved = self.state.rooms().lookup(self.principal_of(conn), folded);
+        let renamed = self.key_of(conn).and_then(|key| self.state.renamed_room(&key, folded));
+        let resolved =
+            renamed.map_or_else(|| self.state.rooms().lookup(self.principal_of(conn), folded), |it| Ok(Some(it)));
         let found = resolved.ok().flatten();
         match self.authorize(conn, Permission::Read(found.map_or(RoomRef::named(folded), RoomRef::from))) {
             Ok(())
@@ -205,7 +208,7 @@ impl View {
     pub fn authorize_any_read(&self, conn: ConnId) -> Result<(), ErrorCode> {
         match self.authorize(conn, Permission::Read(RoomRef::named(""))) {
             // The key is restricted to specific rooms.
-            Err(ErrorCode::NotPermitted) => Ok(()),
+            Err(ErrorCode::NotPermitted) if !self.is_bot(conn) => Ok(()),
             other => other,
         }
     }
@@ -216,6 +219,6 @@ impl View {
 
     /// Returns whether the key belongs to an account and has not expired.
     pub fn is_valid_key(&self, key: &KeyId) -> bool {
-        matches!(self.state.accounts().principal(key, self.now.wall_ms), Principal::Account(..))
+        self.state.accounts().principal(key, self.now.wall_ms).account_id().is_some()
     }
 }

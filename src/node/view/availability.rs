@@ -55,6 +55,11 @@ impl View {
             || (self.cluster.leader().is_some() && !self.apply_progress.is_caught_up())
     }
 
+    /// Returns whether an earlier process of this server had already seen the entry committed.
+    pub fn is_replayed(&self, index: LogIndex) -> bool {
+        index <= self.contact.recovered
+    }
+
     fn is_stuck(&self) -> bool {
         self.halted.is_some()
             || self.apply_progress.stuck_since().is_some_and(|since| self.now.tick.since(since) >= APPLY_STALL_TIMEOUT)

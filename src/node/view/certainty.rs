@@ -4,13 +4,14 @@
 use super::View;
 use crate::chat::accounts::Principal;
 use crate::consensus::JoinStage;
-use crate::model::{ErrorCode, Response};
+use crate::model::{ErrorCode, INVALID_TOKEN, Response};
 use crate::types::ConnId;
 
 const JOINING: &str = "this server is waiting to join its cluster: use another server, or retry later";
 const EMPTY: &str = "this server has not received the cluster's data yet: use another server, or retry later";
 const REPLAYING: &str = "this server is replaying its log: use another server, or retry later";
 const UNKNOWN_KEY: &str = "this server has no quorum and cannot verify your key: use another server, or retry later";
+const POST_ONLY: &str = "permission denied: a token of scope post can only post, and only to its rooms";
 
 impl View {
     /// Returns why this server's state is not the cluster's yet, as an error message for clients.
@@ -46,12 +47,16 @@ impl View {
         self.provisional_reason().or((may_be_new || self.has_doubtful_expiry(conn)).then_some(UNKNOWN_KEY))
     }
 
-    /// Turns a denial that is in doubt into `busy`.
+    /// Turns a denial that is in doubt into `busy`. Replaces advice that does not apply to the connection's token.
     pub fn soften_denial(&self, conn: ConnId, response: &mut Response) {
-        if let Response::Refused { code, text, .. } | Response::OpenRefused { code, text } = response
-            && let Some(reason) = self.doubt_about(conn, *code)
-        {
+        let (Response::Refused { code, text, .. } | Response::OpenRefused { code, text }) = response else { return };
+        let is_invalid_token = |key| self.state.accounts().is_revoked_or_expired_token(&key, self.now.wall_ms);
+        if let Some(reason) = self.doubt_about(conn, *code) {
             (*code, *text) = (ErrorCode::Busy, reason.to_owned());
+        } else if *code == ErrorCode::LoginNeeded && self.key_of(conn).is_some_and(is_invalid_token) {
+            INVALID_TOKEN.clone_into(text);
+        } else if *code == ErrorCode::NotPermitted && self.is_bot(conn) {
+            POST_ONLY.clone_into(text);
         }
     }
 }

@@ -11,12 +11,9 @@ use super::routes::Route;
 use super::source::{Gate, RequestSource};
 use super::tokens::{self, TokenId, TokenSources};
 use super::{HttpAccess, Outgoing};
-use crate::model::{AccountRequest, AccountResponse, AuthMode, ErrorCode, KeySecret, Request, Response};
+use crate::model::{AccountRequest, AccountResponse, AuthMode, ErrorCode, INVALID_TOKEN, KeySecret, Request, Response};
 use crate::protocol::ClientMessage;
 use crate::types::Origin;
-
-const UNKNOWN_TOKEN: &str =
-    "the account token is unknown, revoked or expired: create another with `syncnet token new` or in the web UI";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Credential {
@@ -89,7 +86,7 @@ pub(super) fn admit<'a>(
         return Err(guard.unwrap_or_else(|| HttpError::new(401, "no_token", text)));
     } else if let Some(id) = access.tokens.find(request, sources) {
         (Credential::ClusterToken(id), None)
-    } else if is_open && !tokens::claims_account(request) {
+    } else if is_open && !tokens::claims_account(request) && !access.tokens.may_have_signed(request) {
         (Credential::None, None)
     } else if matches!(route, Route::Webhook(..))
         && request.unread_body.is_some()
@@ -155,7 +152,7 @@ impl Authenticating {
             Response::Refused { code, text, .. } => {
                 // Status 401 would make a browser ask for a password on behalf of the other site.
                 let guard = self.guard.take().filter(|_| *code == ErrorCode::LoginNeeded);
-                let text = if *code == ErrorCode::LoginNeeded { UNKNOWN_TOKEN } else { text };
+                let text = if *code == ErrorCode::LoginNeeded { INVALID_TOKEN } else { text };
                 return Err(guard.unwrap_or_else(|| HttpError::from_code(*code, text)));
             }
             Response::Fatal { text } => return Err(HttpError::new(503, "busy", text)),

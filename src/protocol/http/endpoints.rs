@@ -14,7 +14,7 @@ use super::reply::METHODS;
 use super::routes::{OPENAPI, Route};
 use super::upload::Upload;
 use super::{HttpStage, Outgoing, assets, inbox, proxy, publish, stage_after, upgrade};
-use crate::model::Request;
+use crate::model::{Request, is_bot};
 use crate::protocol::webhooks;
 use crate::protocol::{ClientMessage, Codec};
 
@@ -46,6 +46,9 @@ pub(super) fn serve(
         }
         Route::Status(pending) => {
             return Ok(call.wait_for(ClientMessage::Ask(Request::Status { id: 0 }), pending, outgoing));
+        }
+        Route::Metrics if call.credential == Credential::Key && is_bot(call.account) => {
+            return Err(HttpError::new(403, "not_permitted", "a token of scope post cannot read metrics"));
         }
         Route::Metrics => return Ok(call.wait_for(ClientMessage::Metrics, PendingResponse::Metrics, outgoing)),
         Route::CheckAccess(rooms) => return Authorizing::probe(responder, rooms, outgoing),

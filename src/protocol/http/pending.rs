@@ -41,6 +41,9 @@ impl PendingResponse {
         match response {
             Response::Status { row, .. } => Ok(self.write_health(responder, row, out)),
             Response::Acks(acks) => match acks.first().map(|ack| &ack.outcome) {
+                Some(Outcome::Refused(code)) if let PendingResponse::Message(message, _) = self => {
+                    Err(HttpError::from_code(*code, &code.message_for_room(&message.room)))
+                }
                 Some(Outcome::Refused(code)) => Err(HttpError::from_code(*code, &code.to_string())),
                 outcome => Ok(outcome.is_some_and(|outcome| self.write_post_result(responder, outcome, out))),
             },

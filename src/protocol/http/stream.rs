@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
-use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent};
+use crate::model::{Attachment, EventKind, InboxItem, InboxReason, Notice, RoomEvent, is_bot};
 use crate::protocol::websocket::frame;
 use crate::types::{Lamport, Seq};
 
@@ -52,6 +52,8 @@ struct NtfyEvent<'a> {
     /// The author.
     #[serde(skip_serializing_if = "str::is_empty")]
     user: &'a str,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    bot: bool,
     /// Whether this is an edit of an earlier message.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     edited: bool,
@@ -154,6 +156,7 @@ impl StreamFormat {
             priority: (item.priority != Notice::DEFAULT_PRIORITY).then_some(item.priority),
             click: file.map_or(&*item.link, |file| &*file.notice.link),
             user: &item.user,
+            bot: is_bot(&item.user),
             ..NtfyEvent::default()
         };
         match self {
@@ -217,6 +220,7 @@ pub(super) fn json_with_editor(room: &str, item: &RoomEvent<'_>, editor: Option<
         sequence_id: &notice.key,
         attachment: file.map(|file| NtfyAttachment::new(&file.attachment, &file.url)),
         user: &item.user,
+        bot: is_bot(&item.user),
         seq: Some(item.subject()),
         reply_to: item.reply_to(),
         edited_by: editor,

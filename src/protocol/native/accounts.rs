@@ -22,6 +22,8 @@ pub(super) fn write_request(request: &AccountRequest, out: &mut FieldWriter<'_>)
         AccountRequest::Password { old, new } => out.field((4u8, old, new)),
         AccountRequest::AddKey(key) => out.field(5u8).record(|out| write_offer(key, out)),
         AccountRequest::Keys { name } => out.field((6u8, name)),
+        AccountRequest::KeyDetails { name } => out.field((6u8, name, true)),
+        AccountRequest::AddBot(key) => out.field(21u8).record(|out| write_offer(key, out)),
         AccountRequest::RemoveKey { name, which } => out.field((7u8, name, which)),
         AccountRequest::Rooms(request) => out.field((19u8, request)),
         AccountRequest::Administer(request) => {
@@ -47,6 +49,7 @@ fn write_admin_request(request: &AdminRequest, out: &mut FieldWriter<'_>) {
         }
         AdminRequest::Invite { code, uses, expires_ms } => out.field((11u8, code, uses, expires_ms)),
         AdminRequest::Invitations => out.field(12u8),
+        AdminRequest::InvitationDetails => out.field((12u8, true)),
         AdminRequest::Uninvite { which } => out.field((13u8, which)),
         AdminRequest::Ban { network, expires_ms } => out.field((14u8, network.to_string(), expires_ms)),
         AdminRequest::Bans => out.field(15u8),
@@ -72,11 +75,20 @@ pub(super) fn read_request(fields: &mut FieldReader<'_>) -> Result<AccountReques
         3 => AccountRequest::Logout,
         4 => AccountRequest::Password { old: fields.field()?, new: fields.field()? },
         5 => AccountRequest::AddKey(fields.record(read_offer)?),
-        6 => AccountRequest::Keys { name: fields.field()? },
+        6 => match (fields.field()?, wants_details(fields)?) {
+            (name, false) => AccountRequest::Keys { name },
+            (name, true) => AccountRequest::KeyDetails { name },
+        },
+        21 => AccountRequest::AddBot(fields.record(read_offer)?),
         7 => AccountRequest::RemoveKey { name: fields.field()?, which: fields.field()? },
         19 => AccountRequest::Rooms(fields.field()?),
         other => AccountRequest::Administer(read_admin_request(other, fields)?),
     })
+}
+
+/// Reads the flag at the end of a request for a list. Older servers skip it.
+fn wants_details(fields: &mut FieldReader<'_>) -> Result<bool, Error> {
+    Ok(!fields.rest.is_empty() && fields.field()?)
 }
 
 fn read_admin_request(kind: u8, fields: &mut FieldReader<'_>) -> Result<AdminRequest, Error> {
@@ -96,6 +108,7 @@ fn read_admin_request(kind: u8, fields: &mut FieldReader<'_>) -> Result<AdminReq
             AdminRequest::Change { name, change }
         }
         11 => AdminRequest::Invite { code: fields.field()?, uses: fields.field()?, expires_ms: fields.field()? },
+        12 if wants_details(fields)? => AdminRequest::InvitationDetails,
         12 => AdminRequest::Invitations,
         13 => AdminRequest::Uninvite { which: fields.field()? },
         14 => AdminRequest::Ban { network: read_network(fields)?, expires_ms: fields.field()? },
@@ -120,6 +133,12 @@ pub(super) fn write_response(response: &AccountResponse, out: &mut FieldWriter<'
             out.field(setting);
         }),
         AccountResponse::Rooms(all, more) => out.field((7u8, all, more)),
+        AccountResponse::KeyDetails(all) => {
+            out.field(8u8).records(all, |(key, bot), out| write_key(key, out.field(bot)))
+        }
+        AccountResponse::InvitationDetails(all) => {
+            out.field(9u8).records(all, |(invitation, issuer), out| write_invitation(invitation, out.field(issuer)))
+        }
     };
 }
 
@@ -133,6 +152,10 @@ pub(super) fn read_response(fields: &mut FieldReader<'_>) -> Result<AccountRespo
         5 => AccountResponse::Bans(fields.records(read_ban)?),
         6 => AccountResponse::Settings(fields.records(FieldReader::field)?),
         7 => AccountResponse::Rooms(fields.field()?, fields.field()?),
+        8 => AccountResponse::KeyDetails(fields.records(|it| it.field().and_then(|bot| Ok((read_key(it)?, bot))))?),
+        9 => AccountResponse::InvitationDetails(
+            fields.records(|it| it.field().and_then(|issuer| Ok((read_invitation(it)?, issuer))))?,
+        ),
         other => return Err(unknown_tag("response", other)),
     })
 }

@@ -137,7 +137,9 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::Found { id, hits } => out.field((FOUND, id, hits.more)).records(&hits.hits, write_hit),
             Response::Subscribed { id, room, exists, fresh } => out.field((SUBSCRIBED, id, room, exists, fresh)),
             Response::Cluster(info) => {
-                out.field((CLUSTER, info.id, info.version, info.applied, info.mark)).records(&info.servers, write_value)
+                out.field((CLUSTER, info.id, info.version, info.applied, info.mark))
+                    .records(&info.servers, write_value);
+                if info.pins.is_some() { out.field(info.pins) } else { out }
             }
             Response::HistoryChecked { id, result } => out.field((HISTORY_CHECKED, id, result)),
             Response::End { room } => out.field((END, room)),
@@ -304,7 +306,8 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         }
         CLUSTER if version >= RECORDS_VERSION => {
             let (id, version, applied, mark) = fields.field()?;
-            Response::Cluster(ClusterInfo { id, version, applied, mark, servers: fields.records(FieldReader::field)? })
+            let servers = fields.records(FieldReader::field)?;
+            Response::Cluster(ClusterInfo { id, version, applied, mark, servers, pins: fields.field()? })
         }
         HISTORY_CHECKED if version >= RECORDS_VERSION => {
             Response::HistoryChecked { id: fields.field()?, result: fields.field()? }

@@ -348,7 +348,14 @@ fn cluster_information_and_history_checks_match_the_golden_bytes() {
     let checked = |result| Response::HistoryChecked { id: 5, result };
     for (response, golden) in [
         (
-            Response::Cluster(ClusterInfo { id: ClusterId(1), version: LogIndex(2), servers, applied, mark: None }),
+            Response::Cluster(ClusterInfo {
+                pins: None,
+                id: ClusterId(1),
+                version: LogIndex(2),
+                servers,
+                applied,
+                mark: None,
+            }),
             "20 01 02 0304 00 01 0d 027331 03613a31 0103613a32 02",
         ),
         (checked(HistoryCheck::Unknown), "21 05 00"),

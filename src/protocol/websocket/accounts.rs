@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{AccountChange, AccountInfo, AccountResponse, AccountRole, Scope, SecretString};
+use crate::model::{
+    AccountChange, AccountInfo, AccountResponse, AccountRole, InvitationInfo, KeyInfo, POST_SCOPE, Scope, SecretString,
+};
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -32,7 +34,7 @@ pub(super) fn role(is_administrator: bool) -> AccountRole {
 
 pub(super) fn scope(name: &str) -> Result<Scope, String> {
     let scope = Scope::ALL.into_iter().find(|scope| scope.name() == name);
-    scope.ok_or_else(|| format!("unknown scope {name:?}: use read, write or all"))
+    scope.ok_or_else(|| format!("unknown scope {name:?}: use post, read, write or all"))
 }
 
 #[derive(Serialize)]
@@ -64,6 +66,8 @@ pub(super) struct KeyJson<'a> {
     used: u64,
     until: u64,
     current: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    user: Option<&'a str>,
 }
 
 #[derive(Serialize)]
@@ -71,6 +75,8 @@ pub(super) struct InvitationJson<'a> {
     id: &'a str,
     uses: u32,
     until: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer: Option<&'a str>,
 }
 
 impl<'a> AccountResponseJson<'a> {
@@ -92,21 +98,18 @@ impl<'a> AccountResponseJson<'a> {
                 AccountResponseJson::Accounts { id, accounts: accounts.collect(), more: *more }
             }
             AccountResponse::Keys(keys) => {
-                let keys = keys.iter().map(|key| KeyJson {
-                    id: &key.id,
-                    label: &key.label,
-                    scope: key.reach.scope.name(),
-                    rooms: &key.reach.rooms,
-                    since: key.since_ms,
-                    used: key.used_ms,
-                    until: key.expires_ms,
-                    current: key.is_own,
-                });
-                AccountResponseJson::Keys { id, keys: keys.collect() }
+                AccountResponseJson::Keys { id, keys: keys.iter().map(|key| key_json(key, None)).collect() }
             }
-            AccountResponse::Invitations(all) => {
-                let all =
-                    all.iter().map(|info| InvitationJson { id: &info.id, uses: info.uses, until: info.expires_ms });
+            AccountResponse::KeyDetails(keys) => AccountResponseJson::Keys {
+                id,
+                keys: keys.iter().map(|(key, bot)| key_json(key, bot.as_deref())).collect(),
+            },
+            AccountResponse::Invitations(all) => AccountResponseJson::Invitations {
+                id,
+                invitations: all.iter().map(|it| invitation_json(it, None)).collect(),
+            },
+            AccountResponse::InvitationDetails(all) => {
+                let all = all.iter().map(|(info, issuer)| invitation_json(info, issuer.as_deref()));
                 AccountResponseJson::Invitations { id, invitations: all.collect() }
             }
             // This protocol has no request that lists bans, settings or homes.
@@ -116,4 +119,22 @@ impl<'a> AccountResponseJson<'a> {
             | AccountResponse::Rooms(..) => AccountResponseJson::Account { id, name: None, administrator: false },
         }
     }
+}
+
+fn key_json<'a>(key: &'a KeyInfo, bot: Option<&'a str>) -> KeyJson<'a> {
+    KeyJson {
+        id: &key.id,
+        label: &key.label,
+        scope: bot.map_or(key.reach.scope.name(), |_| POST_SCOPE),
+        rooms: &key.reach.rooms,
+        since: key.since_ms,
+        used: key.used_ms,
+        until: key.expires_ms,
+        current: key.is_own,
+        user: bot,
+    }
+}
+
+fn invitation_json<'a>(info: &'a InvitationInfo, issuer: Option<&'a str>) -> InvitationJson<'a> {
+    InvitationJson { id: &info.id, uses: info.uses, until: info.expires_ms, issuer }
 }

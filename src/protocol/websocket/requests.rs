@@ -11,8 +11,8 @@ use super::files::AttachmentJson;
 use crate::limits;
 use crate::model::{
     AccountRequest, AdminRequest, Amendment, EventMark, FileRequest, KeySecret, KeySpec, MessageQuery, Name, Notice,
-    NotificationLevel, Operation, OperationHeader, Request, RoomChange, RoomRole, Scope, Search, SecretString,
-    Selection, SequencedOperation, StartAt, StopAt, TokenScope,
+    NotificationLevel, Operation, OperationHeader, POST_SCOPE, Request, RoomChange, RoomRole, Scope, Search,
+    SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -388,11 +388,15 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
             let reach = TokenScope { scope: Scope::Read, rooms: Vec::new() };
             account(id, once, AccountRequest::AddKey(KeySpec { reach, ..key_spec(&key, label)? }))
         }
+        WebSocketRequest::AddToken { id, once, key, label, scope, rooms, until } if scope == POST_SCOPE => {
+            let reach = TokenScope { scope: Scope::Write, rooms };
+            account(id, once, AccountRequest::AddBot(KeySpec { reach, expires_ms: until, ..key_spec(&key, label)? }))
+        }
         WebSocketRequest::AddToken { id, once, key, label, scope, rooms, until } => {
             let reach = TokenScope { scope: accounts::scope(&scope)?, rooms };
             account(id, once, AccountRequest::AddKey(KeySpec { reach, expires_ms: until, ..key_spec(&key, label)? }))
         }
-        WebSocketRequest::Keys { id, name } => account(id, 0, AccountRequest::Keys { name }),
+        WebSocketRequest::Keys { id, name } => account(id, 0, AccountRequest::KeyDetails { name }),
         WebSocketRequest::RevokeKey { id, once, name, key } => {
             account(id, once, AccountRequest::RemoveKey { name, which: key })
         }
@@ -403,7 +407,7 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::ChangeAccount { id, once, name, change } => {
             administer(id, once, AdminRequest::Change { name, change: change.into() })
         }
-        WebSocketRequest::Invitations { id } => administer(id, 0, AdminRequest::Invitations),
+        WebSocketRequest::Invitations { id } => administer(id, 0, AdminRequest::InvitationDetails),
         WebSocketRequest::RevokeInvitation { id, once, invitation } => {
             administer(id, once, AdminRequest::Uninvite { which: invitation })
         }

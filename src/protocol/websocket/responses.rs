@@ -10,7 +10,7 @@ use super::markup;
 use crate::model::{
     Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, Hit, HomesJson, InboxItem,
     InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Problem, QuorumJson, Response,
-    RoomEvent, RoomInfo, RoomRole, UserInfo, Watched,
+    RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -290,6 +290,8 @@ struct EventJson<'a> {
     session: SessionId,
     n: ClientSeq,
     user: &'a str,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    bot: bool,
     event: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
@@ -506,6 +508,7 @@ fn event_json<'a>(event: &'a RoomEvent<'_>) -> EventJson<'a> {
         session: *session,
         n: *client_seq,
         user,
+        bot: is_bot(user),
         event: "",
         text: None,
         markup: what.text().and_then(markup::parse),

@@ -640,7 +640,20 @@ mod tests {
     #[test]
     fn golden_bytes_of_level_8_changes() {
         let revoke = Change::RevokeKeys { account: AccountId(9), keys: Vec::new() };
-        for (change, end) in [(Change::ResetTime { to_ms: 9 }, "0f09"), (revoke, "100900")] {
+        let key = crate::chat::command::NewKey {
+            id: KeyId([1; 16]),
+            label: "a".into(),
+            reach: Default::default(),
+            expires_ms: 0,
+        };
+        let bot = Change::AddBot { account: AccountId(9), key, name: name("B") };
+        let setting = Change::Configure(crate::config::Setting::ExplicitRooms(true));
+        for (change, end) in [
+            (Change::ResetTime { to_ms: 9 }, "0f09"),
+            (revoke, "100900"),
+            (bot, "110901010101010101010101010101010101016102000001420162"),
+            (setting, "0d1101"),
+        ] {
             let command = account_command(change);
             assert!(hex::encode(&*encode(&command)).ends_with(end));
             assert_eq!(decode(&encode(&command)), Ok(command));

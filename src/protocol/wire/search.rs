@@ -12,7 +12,7 @@ use unicode_normalization::UnicodeNormalization;
 use super::entry::{parse_commands, timestamps};
 use crate::chat::command::Command;
 use crate::chat::time_resets::TimeResets;
-use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation};
+use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
 use crate::types::{Lamport, Part, RoomId, Seq};
 
 /// The hash of a word, the start of a word, an author, a room or a thread. Collisions are possible but rare.
@@ -267,9 +267,9 @@ fn is_accent(c: char) -> bool {
     matches!(c, '\u{300}'..='\u{36F}' | '\u{591}'..='\u{5BD}' | '\u{5C1}'..='\u{5C2}' | '\u{64B}'..='\u{655}')
 }
 
-/// Folds a user name, which may be written as a mention.
+/// Folds a user name, which may be written as a mention. A bot is found by its label.
 fn fold_author(name: &str) -> Cow<'_, str> {
-    fold(name.trim_start_matches('@'))
+    fold(bot_label(name).unwrap_or(name).trim_start_matches('@'))
 }
 
 /// Replaces each run of whitespace with one space, so that a phrase also matches across a line break.

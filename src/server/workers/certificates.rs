@@ -18,14 +18,20 @@ use crate::model::CertificateStatus;
 use crate::server::ServerError;
 use crate::server::clients::stream::TlsSettings;
 use crate::tls::identity::TlsIdentity;
-use crate::tls::trust::TlsMode;
 use crate::types::ServerId;
 
 /// Interval between checks for changed files.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A reloaded certificate and its status.
-type Reloaded = (TlsIdentity, CertificateStatus);
+/// The state after an attempt to load the files.
+#[derive(Debug)]
+pub(crate) struct Reloaded {
+    /// The certificate in use.
+    pub identity: TlsIdentity,
+    pub status: CertificateStatus,
+    /// Whether the files were rejected, so that `identity` is an earlier one.
+    pub is_rejected: bool,
+}
 
 /// The TLS settings for client connections, kept up to date by a background thread.
 #[derive(Debug)]
@@ -34,8 +40,8 @@ pub struct Certificates {
     http_encryption: TlsSettings,
     /// Channels for reload requests and reloaded certificates. `None` without TLS.
     watch: Option<(Sender<()>, Receiver<Reloaded>)>,
-    /// The status and the key of the certificate in use, until the event loop takes them.
-    status: Option<(CertificateStatus, TlsMode)>,
+    /// The latest state, until the event loop takes it.
+    status: Option<Reloaded>,
 }
 
 impl Certificates {
@@ -60,9 +66,16 @@ impl Certificates {
         let (reload_sender, reload_requests) = bounded(1);
         let (identity_sender, reloaded) = bounded(1);
         log::info!("TLS enabled; certificate key fingerprint {}", identity.pin);
-        let status = Some((identity.status(&hosts, Timestamp::now()), identity.client_tls()));
-        let mut watcher =
-            CertificateWatcher { files, hosts, identity, last_attempt: before, last: before, warned: None };
+        let mut watcher = CertificateWatcher {
+            files,
+            hosts,
+            identity,
+            last_attempt: before,
+            last: before,
+            warned: None,
+            is_rejected: false,
+        };
+        let status = Some(watcher.state(Timestamp::now()));
         thread::Builder::new()
             .name("certificates".to_owned())
             .spawn(move || {
@@ -74,9 +87,10 @@ impl Certificates {
                         Err(RecvTimeoutError::Disconnected) => return,
                     };
                     let now = Timestamp::now();
-                    let Some(identity) = watcher.check_files(is_requested, now) else { continue };
-                    let status = identity.status(&watcher.hosts, now);
-                    if identity_sender.send((identity, status)).is_err() {
+                    let was_rejected = watcher.is_rejected;
+                    let has_changed =
+                        watcher.check_files(is_requested, now).is_some() || watcher.is_rejected != was_rejected;
+                    if has_changed && identity_sender.send(watcher.state(now)).is_err() {
                         return;
                     }
                 }
@@ -97,17 +111,17 @@ impl Certificates {
         &self.http_encryption
     }
 
-    /// Returns the status of the certificate in use and how new users should verify it, once after each load.
-    pub(crate) fn take_status(&mut self) -> Option<(CertificateStatus, TlsMode)> {
+    /// Returns the state, once after each change.
+    pub(crate) fn take_status(&mut self) -> Option<Reloaded> {
         self.install_reloaded();
         self.status.take()
     }
 
     fn install_reloaded(&mut self) {
-        while let Some((identity, status)) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
-            self.status = Some((status, identity.client_tls()));
-            self.encryption.identity = Some(identity.config);
-            self.http_encryption.identity = Some(identity.http_config);
+        while let Some(state) = self.watch.as_ref().and_then(|(_, reloaded)| reloaded.try_recv().ok()) {
+            self.encryption.identity = Some(state.identity.config.clone());
+            self.http_encryption.identity = Some(state.identity.http_config.clone());
+            self.status = Some(state);
         }
     }
 
@@ -183,9 +197,18 @@ struct CertificateWatcher {
     last: [FileStamp; 2],
     /// The warnings that were logged last, and when. They are repeated daily.
     warned: Option<(Vec<String>, Timestamp)>,
+    is_rejected: bool,
 }
 
 impl CertificateWatcher {
+    fn state(&self, now: Timestamp) -> Reloaded {
+        Reloaded {
+            identity: self.identity.clone(),
+            status: self.identity.status(&self.hosts, now),
+            is_rejected: self.is_rejected,
+        }
+    }
+
     /// Checks the files once and returns the new identity, if any. After a change, waits until the files are unchanged
     /// for two consecutive checks, because the certificate and the key are not replaced at the same instant.
     fn check_files(&mut self, is_requested: bool, now: Timestamp) -> Option<TlsIdentity> {
@@ -193,7 +216,9 @@ impl CertificateWatcher {
         let is_settled = std::mem::replace(&mut self.last, stamps) == stamps;
         let reloaded = if is_requested || (stamps != self.last_attempt && is_settled) {
             self.last_attempt = stamps;
-            self.read(now)
+            let identity = self.read(now);
+            self.is_rejected = identity.is_none();
+            identity
         } else {
             None
         };
@@ -246,6 +271,7 @@ mod tests {
             last_attempt: at_start,
             last: at_start,
             warned: None,
+            is_rejected: false,
         };
         let pins = |watcher: &mut CertificateWatcher| {
             let mut check_once = |is_requested| watcher.check_files(is_requested, now).map(|identity| identity.pin);

@@ -6,11 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use syncnet::chat::command::{Command, KeyId, LeaderCommand, ServerCommand, Stamp};
+use syncnet::chat::command::{self, AccountCommand, Change, Command, KeyId, LeaderCommand, ServerCommand, Stamp};
 use syncnet::chat::{OperationStatus, Reply, ServerFileCommand, State};
 use syncnet::config::Setting;
 use syncnet::consensus::message::{Entry, EntryKind};
-use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, SequencedOperation};
+use syncnet::model::{AuthMode, Operation, Outcome, Report, RoomEvent, RoomRole, SequencedOperation};
 use syncnet::protocol::wire::entry;
 use syncnet::types::{ClientSeq, Lamport, LogIndex, RoomId, SessionId};
 
@@ -31,6 +31,8 @@ pub struct Checker {
     pub timelines: BTreeMap<RoomId, Timeline>,
     /// Every event that carries a message text.
     pub events: BTreeMap<Lamport, RoomEvent<'static>>,
+    /// The rooms in which audit entries are repeated as notices to a user.
+    pub notices: BTreeMap<Lamport, RoomId>,
     /// The index of the last log entry that was checked.
     pub index: LogIndex,
     /// Retention has removed the entries up to this index.
@@ -55,6 +57,7 @@ impl Checker {
             model,
             timelines: BTreeMap::new(),
             events: BTreeMap::new(),
+            notices: BTreeMap::new(),
             index: LogIndex(0),
             trimmed: LogIndex(0),
             replica: State::new(),
@@ -92,6 +95,7 @@ impl Checker {
             counts.increment(kind.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?);
             self.files.listed = self.replica.file_holders().map(|(file, _)| file).collect();
             names::pin_tokens(&mut self.model);
+            (0..self.model.end_invitations()).for_each(|_| counts.increment("invitations ended with their issuer"));
             if self.history.last().is_some_and(|(_, last)| *last != self.model) {
                 if trace {
                     println!("model {}: {:?}", entry.index, self.model);
@@ -134,6 +138,7 @@ impl Checker {
                     ensure!(is_unchanged, "an account change has no audit entry");
                     return Ok(kind);
                 };
+                self.password_notice(change, &before, items.find(|item| item.seq.0 > 0))?;
                 let room = self.model.rooms.entry(item.room).or_insert_with(|| Room::new("", RoomKind::Audit));
                 ensure!(room.kind == RoomKind::Audit, "an audit entry was posted in {room:?}");
                 let message = Message::new(item, Author::Other(Credential::Operator), "", self.index);
@@ -176,6 +181,33 @@ impl Checker {
         }
     }
 
+    /// Checks that a user, and nobody else, is told if another user has reset the password.
+    fn password_notice(
+        &mut self,
+        command: &AccountCommand<'_>,
+        before: &Model,
+        notice: Option<RoomEvent<'_>>,
+    ) -> Result<(), String> {
+        let own = if let command::Actor::Key(id) = command.by { before.keys.get(&key_number(id)?) } else { None };
+        let reset = match command.change {
+            Change::Password { account, .. } | Change::PasswordAndRevoke { account, .. } => Some(account),
+            _ => None,
+        };
+        let reset = reset.filter(|account| own.is_none_or(|key| key.account != *account));
+        ensure!(reset.is_some() == notice.is_some(), "the password reset of {reset:?} has the notice {notice:?}");
+        let Some((account, item)) = reset.zip(notice) else { return Ok(()) };
+        let roles = BTreeMap::from([(account, RoomRole::Member)]);
+        let room = self
+            .model
+            .rooms
+            .entry(item.room)
+            .or_insert(Room { roles: roles.clone(), ..Room::new("", RoomKind::Direct) });
+        ensure!(room.roles == roles, "a password notice was posted in {room:?}");
+        self.notices.insert(item.lamport, item.room);
+        let message = Message::new(&item, Author::Other(Credential::Operator), "", self.index);
+        self.timelines.entry(item.room).or_default().post(message).map(drop)
+    }
+
     fn operation(
         &mut self,
         SequencedOperation { head, user, act: operation }: &SequencedOperation<'_>,
@@ -189,7 +221,9 @@ impl Checker {
         let sent = text.map(|text| self.requests.texts.get(text).ok_or("no client sent this text")).transpose()?;
         let file_auth = sent.map_or(AuthMode::Open, |sent| sent.sender.file_auth);
         let actor = Actor::new(&self.model, credential, Context { file_auth, time_ms });
+        let bot = self.model.key(credential, actor.context).and_then(|key| key.bot.clone());
         if let Some(item) = item {
+            ensure!(bot.as_deref() == Some(&**user).filter(|it| it.contains(' ')), "the bot {bot:?} wrote as {user}");
             let owner = self.model.account_named(user);
             ensure!(owner.is_none() || owner == actor.account, "{actor:?} wrote under the account name {user}");
             sent.map_or(Ok(()), |sent| self.check_intent(sent, actor, item.room))?;
@@ -203,7 +237,7 @@ impl Checker {
                 Some(item),
                 _,
             ) => {
-                actor.require(&self.model, Permission::Write(item.room))?;
+                actor.require(&self.model, Permission::Post(item.room))?;
                 if let Some(account) = actor.account {
                     names::confirm(&mut self.model, item.room, account);
                     self.model.rooms.entry(item.room).and_modify(|room| room.users.extend([account]));
@@ -220,6 +254,7 @@ impl Checker {
                     Operation::PostFile { attachment, .. } => {
                         files::post(&mut self.model, actor, attachment.id, item).map(|()| "files posted")
                     }
+                    _ if bot.is_some() => Ok("messages posted by bots"),
                     _ => Ok(kind),
                 }
             }

@@ -73,7 +73,9 @@ fn native_response(response: Response) -> Decoded {
         Response::Item(item) => return Decoded::Event(item),
         Response::End { room } => return Decoded::End(room),
         Response::Room { id: 0, room: Some(info), .. } => (0, vec![Disclosure::Room(info.room)]),
-        Response::Room { id, room, .. } => (id, room.iter().map(|info| Disclosure::Lookup(info.room)).collect()),
+        Response::Room { id, room, .. } => {
+            (id, room.iter().map(|info| Disclosure::Lookup(info.room, info.position.0 > 0)).collect())
+        }
         Response::Rooms { id, rooms, .. } => (id, rooms.iter().map(|info| Disclosure::Room(info.room)).collect()),
         Response::Subscribed { id, room, exists: true, .. } => (id, vec![Disclosure::Room(room)]),
         Response::Found { id, hits } => (id, hits.hits.iter().map(|hit| event_disclosure(&hit.item, true)).collect()),
@@ -292,7 +294,7 @@ fn json_response(object: &Value) -> Decoded {
         "item" => vec![event(object, false)],
         "room" if object["room"].is_null() => Vec::new(),
         "room" if id == 0 => vec![Disclosure::Room(room(&object["room"]))],
-        "room" => vec![Disclosure::Lookup(room(&object["room"]))],
+        "room" => vec![Disclosure::Lookup(room(&object["room"]), number(&object["room"]["position"]) > 0)],
         "rooms" => list("rooms").map(room).map(Disclosure::Room).collect(),
         "subscribed" if object["exists"] == true => vec![Disclosure::Room(room(object))],
         "found" => list("hits").map(|hit| event(hit, true)).collect(),

@@ -4,12 +4,13 @@ use syncnet::chat::RoomAction;
 use syncnet::chat::command::{AccountCommand, Actor, Change, KeyId, NewKey, PasswordHash};
 use syncnet::config::Setting;
 use syncnet::model::{
-    AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, RoomRequest, SecretString,
+    AccountChange, AccountRequest, AccountRole, AdminRequest, AuthMode, KeySpec, RoomRequest, Scope, SecretString,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{AccountId, LogIndex};
 
 use super::model::{Account, Context, Credential, Invitation, Key, Model, Permission, are_confusable};
+use super::names::{self, Resolution};
 use super::requests::{Requests, key_number};
 use crate::sim::server::password_hash;
 
@@ -21,7 +22,7 @@ pub fn apply(
     (index, time_ms): (LogIndex, u64),
 ) -> Result<&'static str, String> {
     let credential = match command.by {
-        Actor::Anonymous | Actor::Network(_) => Credential::Anonymous,
+        Actor::Anonymous | Actor::Network(_) | Actor::Invited => Credential::Anonymous,
         Actor::Key(id) => Credential::Key(key_number(id)?),
         Actor::Operator => Credential::Operator,
     };
@@ -57,7 +58,8 @@ fn is_request_for(model: &Model, request: &AccountRequest, change: &Change) -> b
             let has_code = invitation.is_none_or(|id| id == invitation_id(&code.0));
             is_key(offer, key) && **name == *stored.shown && is_hash(password, hash) && has_code
         }
-        (AccountRequest::AddKey(offer), Change::AddKey { key, .. }) => is_key(offer, key),
+        (AccountRequest::AddKey(offer), Change::AddKey { key, .. })
+        | (AccountRequest::AddBot(offer), Change::AddBot { key, .. }) => is_key(offer, key),
         (AccountRequest::Logout, Change::LogOut { .. }) => true,
         (
             AccountRequest::RemoveKey { which, .. },
@@ -135,7 +137,9 @@ fn authorize(
             ensure!(is_invited || auth == AuthMode::Open, "registration without an invitation while auth is {auth:?}");
             ensure!(is_free(name), "registration of the taken or confusable name {name}");
         }
-        (AccountRequest::AddKey(_), Change::AddKey { account, .. }) => require(Permission::ManageAccount(*account))?,
+        (AccountRequest::AddKey(_), Change::AddKey { account, .. }) | (_, Change::AddBot { account, .. }) => {
+            require(Permission::ManageAccount(*account))?
+        }
         // Any key may remove itself.
         (_, Change::LogOut { .. }) => {}
         (_, Change::RemoveKeys { keys, .. } | Change::RevokeKeys { keys, .. }) if is_only_key(keys, credential) => {}
@@ -199,6 +203,15 @@ fn execute(
         (AccountRequest::Login { key, .. } | AccountRequest::AddKey(key), Change::AddKey { account, .. }) => {
             issue(model, *account, key, credential)?
         }
+        (AccountRequest::AddBot(offer), Change::AddBot { account, .. }) => {
+            let bot = Some(format!("{} [bot]", offer.label));
+            ensure!(model.keys.values().all(|it| it.bot != bot || it.account == *account), "two accounts have {bot:?}");
+            let number = offer.secret.0[0];
+            ensure!(model.keys.get(&number).is_none_or(|it| it.bot == bot), "the existing key {number} became a bot");
+            issue(model, *account, offer, credential)?;
+            model.keys.entry(number).and_modify(|key| (key.bot, key.scope) = (bot, Scope::Write));
+            "bots created"
+        }
         (_, Change::RemoveKeys { account, keys } | Change::RevokeKeys { account, keys }) => {
             for id in keys {
                 model.remove_key(*account, key_number(*id)?, false);
@@ -241,7 +254,11 @@ fn execute(
         }
         (&AccountRequest::Administer(AdminRequest::Invite { ref code, uses, expires_ms }), _) => {
             if model.invitations.get(&code.0).is_none_or(|existing| existing.expires_ms <= context.time_ms) {
-                model.invitations.insert(code.0.clone(), Invitation { uses, expires_ms });
+                let key =
+                    if let Credential::Key(number) = credential { model.keys.get_key_value(&number) } else { None };
+                let issuer = key.map(|(number, key)| (key.account, *number));
+                let expires_ms = key.map_or(expires_ms, |(_, key)| expires_ms.min(key.expires_ms));
+                model.invitations.insert(code.0.clone(), Invitation { issuer, uses, expires_ms });
             }
             "invitations issued"
         }
@@ -252,6 +269,10 @@ fn execute(
         (_, Change::Configure(Setting::Auth(auth))) => {
             (model.auth, model.is_auth_recorded) = (*auth, true);
             "auth set by administrators"
+        }
+        (_, Change::Configure(Setting::ExplicitRooms(is_on))) => {
+            model.has_explicit_rooms = *is_on;
+            "explicit rooms set"
         }
         (_, Change::Configure(_)) => "other settings changed",
         (_, Change::Room(room, RoomAction::Delete)) => {
@@ -280,6 +301,7 @@ fn issue(model: &mut Model, account: AccountId, offer: &KeySpec, issuer: Credent
         expires_ms: if offer.expires_ms == 0 { u64::MAX } else { offer.expires_ms },
         is_token: false,
         parent: None,
+        bot: None,
     };
     let mut kind = "logins";
     if let Credential::Key(parent) = issuer {
@@ -289,6 +311,12 @@ fn issue(model: &mut Model, account: AccountId, offer: &KeySpec, issuer: Credent
         kind = if issuer.is_token { "tokens issued by tokens" } else { "tokens issued" };
     }
     model.former_logins.remove(&number);
+    // By naming a room in a token, its issuer confirms the name.
+    for name in key.rooms.keys() {
+        if let Resolution::Room(room) = names::resolve(model, Some(account), name) {
+            names::confirm(model, room, account);
+        }
+    }
     model.keys.insert(number, key);
     Ok(kind)
 }

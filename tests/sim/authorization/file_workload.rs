@@ -50,7 +50,7 @@ impl Workload<'_> {
         if is_intruder || (is_own && file.is_some_and(|file| file.seq.is_none())) {
             self.continue_upload(id, file, is_own);
         } else {
-            let (room, size) = (self.room(Permission::Write), self.rng.chance(90).then_some(FILE_SIZE));
+            let (room, size) = (self.room(Permission::Post), self.rng.chance(90).then_some(FILE_SIZE));
             self.operate(Operation::ReserveFile { room, size, dedup: None });
         }
         let file = self.file_to_read();
@@ -74,7 +74,7 @@ impl Workload<'_> {
     }
 
     fn continue_upload(&mut self, file: FileId, model: Option<File>, is_own: bool) {
-        let other = self.room(Permission::Write);
+        let other = self.room(Permission::Post);
         let room = self.prefer(model.map(|it| it.room).as_slice(), &[other]);
         match (self.rng.below(10), self.checker.files.attachment(file)) {
             (0, _) => self.operate(Operation::CancelFile { file }),

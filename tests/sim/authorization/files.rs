@@ -81,7 +81,7 @@ pub fn apply(
 ) -> Result<&'static str, String> {
     match (operation, outcome) {
         (&Operation::ReserveFile { room, .. }, &Outcome::Reserved { file, .. }) => {
-            actor.require(model, Permission::Write(room))?;
+            actor.require(model, Permission::Post(room))?;
             model.files.insert(file, File { room, owner: actor.credential, seq: None });
             Ok("files reserved")
         }
@@ -120,7 +120,7 @@ pub fn check(checker: &Checker, disclosure: &FileDisclosure, read: &Read) -> Res
     };
     let may_write = |from, context| {
         holds_since(from, &|model, file, it| {
-            file.owner == it && file.seq.is_none() && model.permits(it, Permission::Write(file.room), context)
+            file.owner == it && file.seq.is_none() && model.permits(it, Permission::Post(file.room), context)
         })
     };
     let may_read = |is_backup: bool| {

@@ -98,7 +98,14 @@ pub fn run(world: &mut World) {
     world.faults_active = true;
     world.schedule_after(Span::from_ms(2_000), SimEvent::Fault);
     world.authorization().checker.requests.includes_files = world.plan.has_files;
-    let phases = if world.plan.has_files { &FILE_PHASES[..] } else { &PHASES };
+    world.authorization().checker.requests.includes_bots = world.plan.has_bots;
+    let phases = if world.plan.has_files {
+        &FILE_PHASES[..]
+    } else if world.plan.has_bots {
+        &PHASES[..1]
+    } else {
+        &PHASES
+    };
     for &(duration, pace) in phases {
         let end = world.now.after(Span::from_ms(duration));
         while world.now < end && world.run_for(Span(rng.below(2_000 * pace))) {

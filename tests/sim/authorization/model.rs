@@ -36,6 +36,10 @@ pub enum Permission<'a> {
     UseSession,
     Read(RoomId),
     Write(RoomId),
+    /// Post a message or a file. This is all that a bot can do in a room.
+    Post(RoomId),
+    /// List the open alerts. Each also requires `Read`.
+    ListAlerts,
     /// Edit or delete other users' messages, and mute, remove or ban members.
     Moderate(RoomId),
     /// Rename, archive or delete the room, and assign any role.
@@ -78,6 +82,8 @@ pub struct Key {
     pub is_token: bool,
     /// The token that issued this key. Revoking the parent also revokes this key.
     pub parent: Option<KeyNumber>,
+    /// The user name of a token of scope `post`.
+    pub bot: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,7 +105,7 @@ pub struct Room {
     pub unconfirmed: BTreeSet<AccountId>,
     /// Accounts that have posted in the room.
     pub users: BTreeSet<AccountId>,
-    pub was_renamed: bool,
+    pub former_names: Vec<String>,
 }
 
 impl Room {
@@ -111,7 +117,7 @@ impl Room {
             roles: [].into(),
             unconfirmed: [].into(),
             users: [].into(),
-            was_renamed: false,
+            former_names: Vec::new(),
         }
     }
 
@@ -122,6 +128,8 @@ impl Room {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Invitation {
+    /// `None` for an operator.
+    pub issuer: Option<(AccountId, KeyNumber)>,
     pub uses: u32,
     pub expires_ms: u64,
 }
@@ -133,6 +141,8 @@ pub struct Model {
     pub auth: AuthMode,
     /// Whether `auth` is recorded in the log, after which only administrators change it.
     pub is_auth_recorded: bool,
+    /// Whether sending may not create rooms.
+    pub has_explicit_rooms: bool,
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
     pub keys: BTreeMap<KeyNumber, Key>,
@@ -170,8 +180,12 @@ impl Model {
         let writes = scope >= Scope::Write;
         match permission {
             Permission::UseSession => true,
+            _ if key.is_some_and(|key| key.bot.is_some()) && !matches!(permission, Permission::Post(_)) => false,
+            Permission::ListAlerts => true,
             Permission::Read(room) => has_role(room, RoomRole::Muted),
-            Permission::Write(room) => writes && has_role(room, RoomRole::Member) && !self.rooms[&room].is_archived,
+            Permission::Write(room) | Permission::Post(room) => {
+                writes && has_role(room, RoomRole::Member) && !self.rooms[&room].is_archived
+            }
             Permission::Moderate(room) => scope == Scope::All && has_role(room, RoomRole::Moderator),
             Permission::ManageRoom(room) => scope == Scope::All && has_role(room, RoomRole::Owner),
             Permission::CreatePublicRoom(name) => writes && may_create(name),
@@ -260,10 +274,20 @@ impl Model {
 
     /// Revokes the account's current and former keys.
     pub fn revoke_all(&mut self, account: AccountId) {
+        self.invitations.retain(|_, invitation| invitation.issuer.is_none_or(|(issuer, _)| issuer != account));
         self.revoked.extend(self.former_logins.iter().filter(|(_, it)| it.0 == account).map(|(number, _)| *number));
         for number in 0..=KeyNumber::MAX {
             self.remove_key(account, number, false);
         }
+    }
+
+    /// Ends the invitations whose issuer could not create them now, other than by having logged out. Returns their number.
+    pub fn end_invitations(&mut self) -> usize {
+        let may_invite = |(account, key): (AccountId, KeyNumber)| {
+            let account = self.accounts.get(&account).filter(|it| !it.is_suspended && !self.revoked.contains(&key));
+            account.is_some_and(|it| it.rank == AccountRole::Administrator)
+        };
+        self.invitations.extract_if(.., |_, invitation| !invitation.issuer.is_none_or(may_invite)).count()
     }
 
     pub fn delete_account(&mut self, account: AccountId) {

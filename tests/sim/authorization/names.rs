@@ -44,8 +44,11 @@ pub fn resolve(model: &Model, account: Option<AccountId>, name: &str) -> Resolut
 pub fn means(model: &Model, credential: Credential, name: &str, room: RoomId, context: Context) -> bool {
     let (name, key) = (name.to_lowercase(), model.key(credential, context));
     let has_name = model.rooms.get(&room).is_some_and(|room| room.name == name);
+    let had_name = model.rooms.get(&room).is_some_and(|room| room.former_names.contains(&name));
     key.is_some_and(|key| {
-        key.rooms.get(&name) == Some(&Some(room)) || (has_name && key.rooms.values().eq([&Some(room)]))
+        (had_name && key.rooms.values().any(|pin| *pin == Some(room)))
+            || key.rooms.get(&name) == Some(&Some(room))
+            || (has_name && key.rooms.values().eq([&Some(room)]))
     }) || resolve(model, key.map(|key| key.account), &name) == Resolution::Room(room)
 }
 
@@ -91,7 +94,7 @@ pub fn contest(model: &mut Model, id: RoomId, member: AccountId, inviter: Option
     if let Resolution::Room(other) = resolve(model, Some(member), &name)
         && (model.rooms[&id].kind, model.rooms[&other].kind) == (RoomKind::Private, RoomKind::Public)
         && (order(id) < order(other) || resolve(model, inviter, &name) == Resolution::Room(id))
-        && (model.rooms[&other].was_renamed || !model.rooms[&other].users.contains(&member))
+        && (!model.rooms[&other].former_names.is_empty() || !model.rooms[&other].users.contains(&member))
     {
         model.private_names.insert((member, name), RoomId(0));
     }
@@ -107,14 +110,16 @@ pub fn confirm(model: &mut Model, room: RoomId, account: AccountId) {
     }
 }
 
-/// For every token that is restricted to room names, pins each unpinned name that now resolves to a room.
+/// For every token that is restricted to room names, pins each unpinned name that now resolves to a room, unless
+/// another user has introduced that name.
 pub fn pin_tokens(model: &mut Model) {
     let mut keys = std::mem::take(&mut model.keys);
     for key in keys.values_mut() {
         for (name, pin) in key.rooms.iter_mut().filter(|(_, pin)| pin.is_none()) {
-            if let Resolution::Room(room) = resolve(model, Some(key.account), name) {
+            if let Resolution::Room(room) = resolve(model, Some(key.account), name)
+                && !model.rooms[&room].unconfirmed.contains(&key.account)
+            {
                 *pin = Some(room);
-                confirm(model, room, key.account);
             }
         }
     }

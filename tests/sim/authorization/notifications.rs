@@ -89,7 +89,7 @@ impl Notification {
         let account = model.key(credential, read.context).map(|key| key.account);
         let account = account.filter(|account| permits(Permission::ReadInbox(*account)));
         match self {
-            Notification::AlertList => permits(Permission::UseSession),
+            Notification::AlertList => permits(Permission::ListAlerts),
             Notification::Alert(alert) => permits(Permission::Read(alert.room_id)),
             Notification::Inbox => account.is_some(),
             Notification::Item(item) => {

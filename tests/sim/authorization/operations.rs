@@ -11,12 +11,19 @@ use super::names::{self, Resolution};
 pub struct Actor {
     pub credential: Credential,
     pub account: Option<AccountId>,
+    pub is_bot: bool,
     pub context: Context,
 }
 
 impl Actor {
     pub fn new(model: &Model, credential: Credential, context: Context) -> Actor {
-        Actor { credential, account: model.key(credential, context).map(|key| key.account), context }
+        let key = model.key(credential, context);
+        Actor {
+            credential,
+            account: key.map(|key| key.account),
+            is_bot: key.is_some_and(|key| key.bot.is_some()),
+            context,
+        }
     }
 
     pub fn require(self, model: &Model, permission: Permission<'_>) -> Result<(), String> {
@@ -47,6 +54,15 @@ pub fn apply(
             }
             let is_meant = names::means(model, actor.credential, &name.shown, room, actor.context);
             ensure!(is_meant, "the name {} led {actor:?} to the wrong room {room}", name.shown);
+            // A bot learns only the id.
+            let is_bare =
+                matches!(outcome, Outcome::Room { topic, position, .. } if topic.is_empty() && position.0 == 0);
+            if is_bare
+                && matches!(operation, Operation::Create { .. })
+                && actor.require(model, Permission::Post(room)).is_ok()
+            {
+                return Ok("rooms found by name");
+            }
             actor.require(model, Permission::Read(room)).map(|()| "rooms found by name")
         }
         (Operation::Gather { name, people }, &Outcome::Room { room, .. }) => {
@@ -79,7 +95,7 @@ pub fn apply(
             Ok("escalations set")
         }
         (Operation::Report { room, .. }, Outcome::Done) => {
-            actor.require(model, Permission::Write(*room)).map(|()| "outdated reports")
+            actor.require(model, Permission::Post(*room)).map(|()| "outdated reports")
         }
         (Operation::Rename { .. }, _) => actor.require(model, Permission::UseSession).map(|()| "session operations"),
         (Operation::Leave { .. } | Operation::Close, _) => Ok("session operations"),
@@ -95,6 +111,8 @@ fn create_public(
     is_implicit: bool,
 ) -> Result<&'static str, String> {
     if is_implicit {
+        let is_account = name.strip_prefix('@').is_some_and(|user| model.account_named(user).is_some());
+        ensure!(!model.has_explicit_rooms && !is_account, "sending created the room {name}");
         let resolution = names::resolve(model, actor.account, name);
         ensure!(resolution == Resolution::Unused, "the name {name} led to the wrong room: it is {resolution:?}");
     }
@@ -180,7 +198,10 @@ fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange)
             names::reclaim(model, actor.account, &name);
             if name != before.name {
                 model.naming_order.push(id);
-                model.rooms.entry(id).and_modify(|room| (room.name, room.was_renamed) = (name, true));
+                model
+                    .rooms
+                    .entry(id)
+                    .and_modify(|room| room.former_names.push(std::mem::replace(&mut room.name, name)));
             }
             for member in before.roles.keys().filter(|member| before.has_member(**member)) {
                 names::introduce(model, id, *member, actor.account);

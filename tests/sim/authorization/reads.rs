@@ -17,8 +17,8 @@ use super::{names, selections};
 pub enum Disclosure {
     /// The room exists, or something has happened in it.
     Room(RoomId),
-    /// The result of a lookup by name.
-    Lookup(RoomId),
+    /// The result of a lookup by name, and whether it has more than the id.
+    Lookup(RoomId, bool),
     /// The text of a message, edit or reminder.
     Text {
         lamport: Lamport,
@@ -78,16 +78,17 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     });
     let (kind, is_permitted) = match &read.disclosure {
         Disclosure::Room(room) => ("rooms and events read", permits(Permission::Read(*room))),
-        Disclosure::Lookup(room) => {
+        Disclosure::Lookup(room, has_details) => {
             let means = |name| holds(&|model, credential| names::means(model, credential, name, *room, context));
             let is_meant = requests.any(|request| matches!(request, Request::Lookup { name, .. } if means(name)));
             ensure!(is_meant, "a lookup led to the wrong room");
-            ("lookups read", permits(Permission::Read(*room)))
+            ("lookups read", permits(Permission::Read(*room)) || (!has_details && permits(Permission::Post(*room))))
         }
         Disclosure::Text { lamport, text, is_search_hit } => {
             let room = check_text(checker, *lamport, files::own_text(text), read.applied)?;
             let kind = if text == DELETED { "deleted texts hidden" } else { "texts read" };
-            (if *is_search_hit { "search hits read" } else { kind }, permits(Permission::Read(room)))
+            let mut rooms = checker.notices.get(lamport).into_iter().chain([&room]);
+            (if *is_search_hit { "search hits read" } else { kind }, rooms.any(|room| permits(Permission::Read(*room))))
         }
         Disclosure::History(room, items) => {
             checker.timelines.get(room).map_or(Ok(()), |timeline| timeline.check_folded(items))?;
@@ -116,6 +117,7 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
         }
         Disclosure::Identity { name, is_administrator } => {
             let is_own = |model: &Model, credential| match model.key(credential, context) {
+                Some(key) if key.bot.is_some() => key.bot.as_ref() == Some(name) && !is_administrator,
                 Some(key) => {
                     let has_rank = model.accounts[&key.account].rank == AccountRole::Administrator;
                     model.account_named(name) == Some(key.account) && has_rank == *is_administrator

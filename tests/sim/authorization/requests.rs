@@ -44,6 +44,7 @@ pub struct Requests {
     /// Whether clients also read and change the cluster-wide settings, and use `syncnetctl room`.
     pub includes_settings: bool,
     pub includes_files: bool,
+    pub includes_bots: bool,
     pub accounts: Vec<(Sender, AccountRequest)>,
     /// The messages and edits that were sent, keyed by their text. Every text is unique.
     pub texts: BTreeMap<String, SentText>,

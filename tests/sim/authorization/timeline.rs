@@ -16,12 +16,24 @@ pub const DELETED: &str = "(deleted)";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Author {
     Account(AccountId),
+    /// The workload gives each token its own bot.
+    Bot(AccountId, Credential),
     Other(Credential),
+}
+
+impl Author {
+    /// Returns whether this author may change the messages of `other`: its own, and those of its bots.
+    fn controls(self, other: Author) -> bool {
+        self == other || matches!((self, other), (Author::Account(own), Author::Bot(account, _)) if own == account)
+    }
 }
 
 impl From<Actor> for Author {
     fn from(actor: Actor) -> Author {
-        actor.account.map_or(Author::Other(actor.credential), Author::Account)
+        match actor.account {
+            Some(account) if actor.is_bot => Author::Bot(account, actor.credential),
+            account => account.map_or(Author::Other(actor.credential), Author::Account),
+        }
     }
 }
 
@@ -162,7 +174,7 @@ impl Timeline {
                         && earlier.links.iter().all(|(_, link)| *link == Link::Certain));
                 message.link(earlier, if is_tracked { Link::Certain } else { Link::Possible });
                 kind = "messages replaced";
-            } else if is_own && Some(earlier.item.lamport.0) == id {
+            } else if message.author.controls(earlier.author) && Some(earlier.item.lamport.0) == id {
                 // The author used a different user name, so clients show both messages.
                 message.link(earlier, Link::Possible);
             } else if is_addressed && !is_own {
@@ -219,7 +231,7 @@ impl Timeline {
     ) -> Result<&'static str, String> {
         let seq = item.subject();
         let message = self.messages.get_mut(&seq).ok_or("a missing message was amended")?;
-        let is_own = message.author == actor.into();
+        let is_own = Author::from(actor).controls(message.author);
         let moderates = actor.require(model, Permission::Moderate(item.room));
         match amendment {
             Amendment::Text(_) | Amendment::Deleted if !is_own => moderates?,

@@ -19,6 +19,7 @@ use super::timeline::Message;
 
 pub const CLUSTER_TOKEN: &str = "the-token-of-the-simulated-cluster";
 const USERS: &[&str] = &["ann", "ann", "bob", "bob", "eve", "eve", "dan", "Ann", "\u{430}nn"];
+const NEWCOMERS: &[&str] = &["kim", "lee", "max", "pat", "sam", "uma"];
 const GUESTS: &[&str] = &["gus", "gus", "dan", "web"];
 const PASSWORDS: &[&str] = &["password-1", "password-2", "password-3"];
 const INVITATIONS: &[&str] = &["invitation-1", "invitation-2"];
@@ -63,6 +64,11 @@ impl Workload<'_> {
         if !likely.is_empty() && self.rng.chance(85) { self.pick(likely) } else { self.pick(all) }
     }
 
+    /// Draws only in the integrations mix, so that the seeds of the other mixes do not depend on it.
+    fn bots_chance(&mut self, percent: u64) -> bool {
+        self.checker.requests.includes_bots && self.rng.chance(percent)
+    }
+
     fn context(&self) -> Context {
         Context { file_auth: self.client.sender.file_auth, time_ms: self.time_ms }
     }
@@ -86,6 +92,9 @@ impl Workload<'_> {
     /// Picks one of two room names. The names change over time, because otherwise public rooms would soon hold all of
     /// them. `ahead` selects upcoming names, so that a private room often gets a name before a public room does.
     fn room_name(&mut self, ahead: u64) -> String {
+        if self.bots_chance(4) {
+            return format!("@{}", self.pick(GUESTS));
+        }
         format!("{}{}", self.prefer(&["pay"], &["Pay"]), (self.time_ms / 3_000 + ahead + self.rng.below(2)) % 100)
     }
 
@@ -196,7 +205,8 @@ impl Workload<'_> {
 
     fn login_or_registration(&mut self) -> AccountRequest {
         let number = if self.rng.chance(85) { self.client.key } else { self.key(false) };
-        let (name, password, key) = (self.pick(USERS).to_string(), self.password(), self.offer(number));
+        let names = if self.bots_chance(30) { NEWCOMERS } else { USERS };
+        let (name, password, key) = (self.pick(names).to_string(), self.password(), self.offer(number));
         if self.rng.chance(55) {
             return AccountRequest::Login { name, password, key };
         }
@@ -219,7 +229,8 @@ impl Workload<'_> {
                 let rooms = self.rng.chance(45).then(|| self.room_name(1).into()).into_iter().collect();
                 let expires_ms = if self.rng.chance(30) { self.time_ms + self.rng.between(500, 8_000) } else { 0 };
                 let key = self.key(false);
-                AccountRequest::AddKey(KeySpec { reach: TokenScope { scope, rooms }, expires_ms, ..self.offer(key) })
+                let add = if self.bots_chance(60) { AccountRequest::AddBot } else { AccountRequest::AddKey };
+                add(KeySpec { reach: TokenScope { scope, rooms }, expires_ms, ..self.offer(key) })
             }
         }
     }
@@ -246,6 +257,20 @@ impl Workload<'_> {
         let password = if self.rng.chance(90) { self.password() } else { SecretString::default() };
         let code = SecretString(self.pick(INVITATIONS).to_string());
         AccountRequest::Administer(match self.rng.below(32) {
+            _ if self.client.sender.credentials.iter().all(|it| *it != Credential::Operator)
+                && self.bots_chance(30) =>
+            {
+                AdminRequest::Invite { code, uses: 3, expires_ms: self.time_ms + 60_000 }
+            }
+            _ if self.bots_chance(4) => AdminRequest::Configure {
+                key: "chat.explicit_rooms".into(),
+                value: self.rng.chance(40).to_string(),
+                force: false,
+            },
+            // An operator's invitation would take the code for the rest of the run.
+            14..18 if self.bots_chance(100) => {
+                AdminRequest::Change { name, change: AccountChange::Rank(AccountRole::Administrator) }
+            }
             0 => AdminRequest::Change { name, change: AccountChange::Deleted },
             1..9 => AdminRequest::Change { name, change: AccountChange::Suspended(self.rng.chance(15)) },
             9..12 => AdminRequest::Change { name, change: AccountChange::Rank(rank) },
@@ -264,7 +289,7 @@ impl Workload<'_> {
     }
 
     fn message_operation(&mut self) -> Operation<'static> {
-        let (room, text) = (self.room(Permission::Write), (self.text() + self.pick(MENTIONS)).into());
+        let (room, text) = (self.room(Permission::Post), (self.text() + self.pick(MENTIONS)).into());
         let room = self.prefer(&[room], &[RoomId::LOBBY]);
         let dedup = self.rng.chance(5).then(|| IdempotencyKey([self.rng.below(2) as u8; 16]));
         let earlier =

@@ -3,14 +3,16 @@
 use std::io::{self, Write};
 use std::time::Duration;
 
-use super::{admin_request, format_response, invitation, keys_of_accounts, list_accounts};
+use super::output::{KeyDetails, format_response, keys_of_accounts, without_details};
+use super::{admin_request_for, at_cluster, invitation, list_accounts, unexpected, with_details};
 use crate::cli::args::accounts::AdminCommand;
 use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::{Failure, Requester};
-use crate::cli::commands::{EXIT_REJECTED, EXIT_USAGE, rejection_code};
+use crate::cli::commands::{EXIT_USAGE, rejection_code};
 use crate::client::core::calls::{Event, Query};
+use crate::client::probe;
 use crate::client::target::Operator;
-use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, KeyInfo};
+use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode};
 use crate::tls::trust::TlsConnector;
 
 /// Runs a command other than `Audit` and returns the lines to print. The timeout applies to each request.
@@ -36,19 +38,27 @@ pub fn administer(
             };
             let (mut connection, mut keys) = (connect()?, Vec::new());
             for account in accounts.iter().filter(|account| account.keys > 0) {
-                keys.extend(connection.keys(&account.name)?.into_iter().map(|key| (account.name.clone(), key)));
+                let mut own = connection.keys(&account.name)?;
+                own.sort_by_key(|(key, _)| key.since_ms);
+                keys.extend(own.into_iter().map(|key| (account.name.clone(), key)));
             }
             return Ok(keys_of_accounts(&keys, json));
         }
         _ => {}
     }
-    let Some((request, summary)) = admin_request(command)? else { return Ok(Vec::new()) };
+    let Some((request, summary)) = admin_request_for(command, &at_cluster(&operator.target))? else {
+        return Ok(Vec::new());
+    };
     let mut connection = connect()?;
     let is_invitation = matches!(request, AccountRequest::Administer(AdminRequest::Invite { .. }));
     // Ask first, so that a failure cannot lose the code of an invitation that exists.
     let status = if is_invitation { connection.query(Query::Status)?.ok() } else { None };
     let response = connection.request(request.clone())?.map_err(|rejection| explain(&request, rejection))?;
     if let Some(Event::Status { row, servers, .. }) = status {
+        if trust.operator.is_some() {
+            // The operator channel does not show the certificate.
+            probe::cluster_ids(&options.servers, trust);
+        }
         let tls = trust.mode_for_new_users(servers.iter().map(|server| server.address.as_str()));
         let [line, instructions] = invitation::describe(&summary, &row, &servers, tls, json);
         let _ = writeln!(io::stderr(), "{instructions}");
@@ -77,10 +87,6 @@ fn explain(request: &AccountRequest, (code, mut text): Rejection) -> Failure {
     failure((code, text))
 }
 
-fn unexpected() -> Failure {
-    (EXIT_REJECTED, "unexpected response from the server".to_string())
-}
-
 struct AdminConnection {
     requester: Requester,
     timeout: Duration,
@@ -93,20 +99,18 @@ impl AdminConnection {
     }
 
     fn request(&mut self, request: AccountRequest) -> Result<Result<AccountResponse, Rejection>, Failure> {
-        match self.query(Query::Account(request))? {
+        match self.query(Query::Account(with_details(request)))? {
             Ok(Event::Account { told, .. }) => Ok(Ok(told)),
             Ok(_) => Err(unexpected()),
             Err(rejection) => Ok(Err(rejection)),
         }
     }
 
-    /// Returns an account's keys, oldest first. Returns an empty list if the account has been deleted in the meantime.
-    fn keys(&mut self, name: &str) -> Result<Vec<KeyInfo>, Failure> {
+    /// Returns an account's keys. Returns an empty list if the account has been deleted in the meantime.
+    fn keys(&mut self, name: &str) -> Result<Vec<KeyDetails>, Failure> {
         match self.request(AccountRequest::Keys { name: name.to_string() })? {
-            Ok(AccountResponse::Keys(mut keys)) => {
-                keys.sort_by_key(|key| key.since_ms);
-                Ok(keys)
-            }
+            Ok(AccountResponse::Keys(keys)) => Ok(without_details(&keys)),
+            Ok(AccountResponse::KeyDetails(keys)) => Ok(keys),
             Ok(_) => Err(unexpected()),
             Err((ErrorCode::NoSuchAccount, _)) => Ok(Vec::new()),
             Err(rejection) => Err(failure(rejection)),

@@ -25,7 +25,7 @@ pub(super) fn describe(
 ) -> [String; 2] {
     // A server with a certificate accepts plaintext from its own machine, but not necessarily from the newcomer.
     let tls = Some(tls).filter(|tls| *tls != TlsMode::Off || row.health.certificate.is_none());
-    let has_trust = tls.is_some();
+    let (has_trust, is_pinned) = (tls.is_some(), matches!(tls, Some(TlsMode::Key(_))));
     let servers = servers.iter().map(|server| server.address.clone()).collect();
     let web_url = Some(&*row.web_url).filter(|url| !url.is_empty());
     let link = Invitation::new(code.to_string(), servers, tls).link(web_url);
@@ -34,6 +34,10 @@ pub(super) fn describe(
         Some(_) => format!("The newcomer opens this link in a browser:\n\n    {link}\n\nor runs:\n\n    {command}\n"),
         None => format!("The newcomer runs:\n\n    {command}\n"),
     };
+    if is_pinned && web_url.is_some() {
+        instructions +=
+            "\nA browser must first import browser-ca.crt from `syncnetctl cert`, or it cannot fail over.\n";
+    }
     if !has_trust {
         instructions += "\nThe link has no certificate pin, because this command did not use TLS. Run it with --tls.\n";
     }

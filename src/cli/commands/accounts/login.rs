@@ -1,102 +1,130 @@
-//! Logs in, and remembers the cluster. A key is replaced only if it was revoked, because the same key may also be in
-//! use with other clusters.
+//! Logs in, and remembers the cluster.
 
 use std::time::Duration;
 
+use crate::chat::admission::fold_user;
+use crate::cli::commands::render::sanitize;
 use crate::cli::commands::requester::{Failure, Requester};
 use crate::cli::commands::{EXIT_USAGE, print_error, rejection_code};
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::invitation::Invitation;
-use crate::client::key::{Key, Replacement};
+use crate::client::key::Key;
 use crate::client::settings::{Environment, ExplicitSettings};
-use crate::client::target::Target;
+use crate::client::target::{Login, LoginKey, Target};
 use crate::model::{AccountRequest, AccountResponse, ErrorCode, KeySecret};
 use crate::tls::trust::TlsConnector;
 
-/// Finds the cluster to log in to, and reduces `text`, the value of `--invitation`, to its code. The parts of a link
-/// rank below the options and above all other settings.
-pub(super) fn target_of_invitation(
+/// Finds the cluster to log in to, and reduces `text`, the value of `--invitation`, to its code.
+pub(super) fn target_of_login(
     text: &mut String,
     given: &ExplicitSettings,
     environment: &Environment,
 ) -> Result<Target, Failure> {
     let invitation = Invitation::parse(text).map_err(usage)?;
     invitation.check_complete(!given.servers.is_empty(), given.tls.is_some()).map_err(usage)?;
-    *text = invitation.code;
-    if invitation.servers.is_empty() {
-        return Target::resolve(given, environment).map_err(usage);
-    }
-    let servers = if given.servers.is_empty() { invitation.servers } else { given.servers.clone() };
-    Target::for_invitation(ExplicitSettings { servers, ..given.clone() }, invitation.tls, environment).map_err(usage)
+    text.clone_from(&invitation.code);
+    Target::for_login(given, &invitation, environment).map_err(usage)
 }
 
-/// Sends a login or registration request, and remembers the cluster if it succeeds.
+/// Sends a login or registration request for the account `name`, and remembers the cluster if it succeeds.
 pub(super) fn log_in(
     mut target: Target,
-    trust: TlsConnector,
-    request: AccountRequest,
+    trust: &TlsConnector,
+    (name, request): (&str, &AccountRequest),
     environment: &Environment,
     timeout: Option<Duration>,
-) -> Result<AccountResponse, Failure> {
-    let has_new_key = target.select_login_key();
-    let options = options(&target)?;
-    let key = options.key;
-    let mut cluster = Requester::start(options, trust, timeout)?;
-    send_login(&mut cluster, &target, &request, key).inspect_err(|_| {
-        if let Some(path) = target.settings.key_file.as_ref().filter(|_| has_new_key) {
-            let _ = std::fs::remove_file(path);
-        }
-    })?;
+) -> Result<(), Failure> {
+    let options = target.options(target.previous_key().unwrap_or_default(), "syncnet");
+    let mut cluster = Requester::start(options, trust.clone(), timeout)?;
+    let login_key = send_login(&mut cluster, &target, name, request)?;
     if target.settings.token.is_some() {
-        return Ok(AccountResponse::Done);
+        return Ok(());
     }
-    // A closed cluster lists its servers only after the login.
-    let advertised = match cluster.query(Query::Status) {
-        Ok(Event::Status { servers, .. }) => servers.into_iter().map(|server| server.address).collect(),
-        _ => {
-            print_error("cannot list the cluster's other servers; log in again to remember them");
-            Vec::new()
+    let (key, has_new_key, address) = (login_key.key, login_key.is_new(), cluster.address().to_string());
+    login_key.remark(&target).into_iter().for_each(|remark| print_error(&remark));
+    login_key.save(&mut target).map_err(usage)?;
+    let mut login = Login { user: name.to_string(), address, has_new_key, ..Login::default() };
+    // A closed cluster describes itself only to a connection that starts with a valid key.
+    let mut options = Options { in_order: true, ..target.options(key, "syncnet") };
+    options.servers.sort_by_key(|server| *server != login.address);
+    let mut cluster = Requester::start(options, trust.clone(), timeout)?;
+    match cluster.query(Query::Status) {
+        Ok(Event::Status { servers, cluster: name, .. }) => {
+            (login.cluster, login.id, login.pins) = (sanitize(&name), cluster.info().id, cluster.info().pins);
+            login.advertised = servers.into_iter().map(|server| server.address).collect();
+            login.verify(&target, trust, key);
         }
-    };
-    match target.remember_login(cluster.address(), advertised) {
-        Err(warning) => print_error(&warning),
-        Ok(()) if Target::is_overridden(environment) => print_error(
-            "commands without options will not use this login's servers or TLS setting, because SYNCNET_SERVERS, \
-             SYNCNET_TLS or client.toml sets others",
-        ),
-        Ok(()) => {}
+        _ => print_error("cannot list the cluster's other servers; log in again to remember them"),
     }
-    Ok(AccountResponse::Done)
-}
-
-/// If the key in the key file was revoked, retries with a new key and saves it. On failure, the file is unchanged.
-fn send_login(cluster: &mut Requester, target: &Target, request: &AccountRequest, key: Key) -> Result<(), Failure> {
-    let with_key = |secret: Key| {
-        let mut request = request.clone();
-        if let AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } = &mut request {
-            key.secret = KeySecret(secret);
-        }
-        Query::Account(request)
-    };
-    let key_file = target.settings.key_file.as_deref().filter(|_| target.settings.token.is_none());
-    let key_file = match (cluster.try_query(with_key(key))?, key_file) {
-        (Ok(_), _) => return Ok(()),
-        (Err((ErrorCode::KeyRevoked, _)), Some(key_file)) => key_file,
-        (Err((code, text)), _) => return Err((rejection_code(code), text)),
-    };
-    let path = key_file.display();
-    let to_failure = |error| {
-        let text = format!("cannot replace the revoked key in {path}: {error}; set SYNCNET_KEY_FILE to a new file");
-        (rejection_code(ErrorCode::KeyRevoked), text)
-    };
-    let replacement = Replacement::prepare(key_file).map_err(to_failure)?;
-    cluster.query(with_key(replacement.key))?;
-    replacement.commit().map_err(to_failure)?;
-    print_error(&format!(
-        "replaced the revoked key in {path}. Restart running chats. \
-         If you use this file with another cluster, log in there again and revoke the old key"
+    print_error(&sanitize(
+        &target.remember_login(&login).err().unwrap_or_else(|| describe(&target, &login, environment)),
     ));
     Ok(())
+}
+
+/// Names the cluster, and says which commands will use it.
+fn describe(target: &Target, login: &Login, environment: &Environment) -> String {
+    let cluster = login.title();
+    if Target::is_overridden(environment) {
+        return format!(
+            "commands without options will not use this login's servers or TLS setting for {cluster}, because \
+             SYNCNET_SERVERS, SYNCNET_TLS or client.toml sets others"
+        );
+    }
+    let scope = if target.has_chosen_key_file() { " for this key file" } else { "" };
+    let previous = target.other_default(login).map_or(String::new(), |other| {
+        format!(" instead of {}, also in scripts; `syncnet login --select` changes that", other.title())
+    });
+    format!("the default cluster{scope} is now {cluster}{previous}")
+}
+
+/// Returns the key that is now logged in. On failure, the key files are unchanged.
+fn send_login(
+    cluster: &mut Requester,
+    target: &Target,
+    name: &str,
+    request: &AccountRequest,
+) -> Result<LoginKey, Failure> {
+    let previous = target.previous_key();
+    let mut key = match previous {
+        Some(key) if target.is_supplied(&key) || is_logged_in(cluster, target, name)? => LoginKey::existing(key),
+        _ => target.new_login_key(false).map_err(usage)?,
+    };
+    let mut result = cluster.try_query(with_key(request, key.key))?;
+    let other = match (&result, previous) {
+        (Err((ErrorCode::KeyRevoked, _)), _) if target.settings.token.is_none() => {
+            Some(target.new_login_key(true).map_err(usage)?)
+        }
+        // A guest's name can be registered only with the key that holds it.
+        (Err((ErrorCode::NameTaken, _)), Some(guest)) if key.is_new() && !target.is_used(&guest) => {
+            Some(LoginKey::existing(guest))
+        }
+        _ => None,
+    };
+    if let Some(other) = other {
+        key = other;
+        result = cluster.try_query(with_key(request, key.key))?;
+    }
+    result.map(|_| key).map_err(|(code, text)| (rejection_code(code), text))
+}
+
+/// Returns whether the connection's key is logged in to this account. Fails if it is logged in to another.
+fn is_logged_in(cluster: &mut Requester, target: &Target, name: &str) -> Result<bool, Failure> {
+    let response = cluster.try_query(Query::Account(AccountRequest::Whoami))?;
+    let Ok(Event::Account { told: AccountResponse::Account(account), .. }) = response else { return Ok(false) };
+    if fold_user(&account.name).map(|it| it.folded) == fold_user(name).map(|it| it.folded) {
+        return Ok(true);
+    }
+    let text = format!("already logged in to {} as {}; run `syncnet logout` first", target.title(), account.name);
+    Err((rejection_code(ErrorCode::HasAccount), sanitize(&text)))
+}
+
+fn with_key(request: &AccountRequest, secret: Key) -> Query {
+    let mut request = request.clone();
+    if let AccountRequest::Login { key, .. } | AccountRequest::Register { key, .. } = &mut request {
+        key.secret = KeySecret(secret);
+    }
+    Query::Account(request)
 }
 
 pub(super) fn options(target: &Target) -> Result<Options, Failure> {

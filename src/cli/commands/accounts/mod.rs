@@ -1,31 +1,32 @@
-//! The account commands of `syncnet` and `syncnetctl`: builds the request and formats the response as text or JSON.
+//! The account commands of `syncnet` and `syncnetctl`: builds and sends their requests.
 
 mod administration;
+mod clusters;
 mod invitation;
 mod login;
+mod output;
 mod own;
 
 pub use administration::administer;
+pub use output::format_response;
 pub use own::run_own;
 
 use std::io::{self, Read};
 use std::path::Path;
 use std::time::Duration;
 
-use serde::Serialize;
-
 use super::EXIT_REJECTED;
-use super::json::to_json;
-use super::render::{columns, sanitize};
+use super::render::sanitize;
 use super::requester::{Failure, Requester};
-use super::time::{now_ms, rfc3339};
+use super::time::now_ms;
 use crate::cli::args::accounts::{AccountCommand, AdminCommand, PasswordSource};
 use crate::client::core::calls::{Event, Options, Query, user_name};
 use crate::client::key;
+use crate::client::target::Target;
 use crate::limits;
 use crate::model::{
-    AccountChange, AccountInfo, AccountRequest, AccountResponse, AdminRequest, BanInfo, InvitationInfo, KeyInfo,
-    KeySecret, KeySpec, SecretString, TokenScope,
+    AccountChange, AccountInfo, AccountRequest, AccountResponse, AdminRequest, KeySecret, KeySpec, Scope, SecretString,
+    TokenScope,
 };
 use crate::tls::trust::TlsConnector;
 
@@ -43,8 +44,28 @@ pub fn send_request(
 ) -> Result<AccountResponse, Failure> {
     match Requester::start(options, trust, timeout)?.query(Query::Account(request))? {
         Event::Account { told: response, .. } => Ok(response),
-        _ => Err((EXIT_REJECTED, "unexpected response from the server".to_string())),
+        _ => Err(unexpected()),
     }
+}
+
+fn unexpected() -> Failure {
+    (EXIT_REJECTED, "unexpected response from the server".to_string())
+}
+
+/// Makes a request for a list also ask for bots and issuers.
+fn with_details(request: AccountRequest) -> AccountRequest {
+    match request {
+        AccountRequest::Keys { name } => AccountRequest::KeyDetails { name },
+        AccountRequest::Administer(AdminRequest::Invitations) => {
+            AccountRequest::Administer(AdminRequest::InvitationDetails)
+        }
+        other => other,
+    }
+}
+
+/// Returns the part of a password prompt that says who will receive the password.
+fn at_cluster(target: &Target) -> String {
+    format!(" at {}", sanitize(&target.title()))
 }
 
 /// Verifies that the client's token is valid. Without this check, a cluster that allows guests would accept an invalid
@@ -106,7 +127,20 @@ pub fn account_request(
     user: Option<&str>,
     machine: &str,
 ) -> Result<(AccountRequest, String), Failure> {
+    request_for(command, key, user, machine, "")
+}
+
+fn request_for(
+    command: AccountCommand,
+    key: KeySecret,
+    user: Option<&str>,
+    machine: &str,
+    at_cluster: &str,
+) -> Result<(AccountRequest, String), Failure> {
     Ok(match command {
+        AccountCommand::ListClusters | AccountCommand::SelectCluster(_) | AccountCommand::ForgetCluster(_) => {
+            return Err((super::EXIT_USAGE, "this command sends no request".to_string()));
+        }
         AccountCommand::Login { name, is_new, invitation, label, password } => {
             let name = name.or_else(|| user.map(str::to_string));
             let name =
@@ -114,7 +148,8 @@ pub fn account_request(
             let label =
                 label.unwrap_or_else(|| if machine.is_empty() { "login".to_string() } else { machine.to_string() });
             let key = KeySpec { secret: key, label, ..KeySpec::default() };
-            let password = read_password(password.as_deref(), &format!("Password for {}: ", sanitize(&name)), is_new)?;
+            let password =
+                read_password(password.as_deref(), &format!("Password for {}{at_cluster}: ", sanitize(&name)), is_new)?;
             if is_new {
                 let summary = format!("created account {} and logged in on this machine", sanitize(&name));
                 (AccountRequest::Register { name, password, key, invitation: SecretString(invitation) }, summary)
@@ -132,17 +167,20 @@ pub fn account_request(
                     [lines.next().unwrap_or_default(), lines.next().unwrap_or_default()]
                 }
                 // `SYNCNET_PASSWORD` can only supply the current password.
-                None => [read_password(None, "Old password: ", false)?, prompt_password("New password: ", true)?],
+                None => [
+                    read_password(None, &format!("Old password{at_cluster}: "), false)?,
+                    prompt_password("New password: ", true)?,
+                ],
             };
             let summary = "password changed; existing logins and tokens stay valid: \
                         see `syncnet token list` and `syncnet token revoke`";
             (AccountRequest::Password { old, new }, summary.to_string())
         }
         AccountCommand::NewToken { label, scope, rooms, days } => {
-            let secret = KeySecret(key::random());
-            let token_scope = TokenScope { scope, rooms: rooms.iter().map(|room| room.as_str().into()).collect() };
-            let expires_ms = days.map_or(0, |days| now_ms() + days * DAY_MS);
-            (AccountRequest::AddKey(KeySpec { secret, label, reach: token_scope, expires_ms }), secret.token())
+            new_token(AccountRequest::AddKey, label, scope, &rooms, days)
+        }
+        AccountCommand::NewBot { label, rooms, days } => {
+            new_token(AccountRequest::AddBot, label, Scope::Write, &rooms, days)
         }
         AccountCommand::Tokens => (AccountRequest::Keys { name: String::new() }, String::new()),
         AccountCommand::Revoke { which } => {
@@ -151,14 +189,31 @@ pub fn account_request(
     })
 }
 
+fn new_token(
+    request: fn(KeySpec) -> AccountRequest,
+    label: String,
+    scope: Scope,
+    rooms: &[String],
+    days: Option<u64>,
+) -> (AccountRequest, String) {
+    let secret = KeySecret(key::random());
+    let reach = TokenScope { scope, rooms: rooms.iter().map(|room| room.as_str().into()).collect() };
+    let expires_ms = days.map_or(0, |days| now_ms() + days * DAY_MS);
+    (request(KeySpec { secret, label, reach, expires_ms }), secret.token())
+}
+
 /// Builds the request for an administration command, and the text to print on success. Returns `None` for commands that
 /// are not a single request: `Audit`, which reads the audit log like a room, and `AllKeys` (see [`administer`]).
 ///
 /// # Errors
 /// Fails if the password cannot be read.
 pub fn admin_request(command: AdminCommand) -> Result<Option<(AccountRequest, String)>, Failure> {
+    admin_request_for(command, "")
+}
+
+fn admin_request_for(command: AdminCommand, at_cluster: &str) -> Result<Option<(AccountRequest, String)>, Failure> {
     let get_password = |password: PasswordSource, name: &str| match password {
-        PasswordSource::Asked => read_password(None, &format!("Password for {}: ", sanitize(name)), true),
+        PasswordSource::Asked => read_password(None, &format!("Password for {}{at_cluster}: ", sanitize(name)), true),
         PasswordSource::File(file) => read_password(Some(&file), "", false),
     };
     let change = |name: String, change, summary: &str| {
@@ -189,11 +244,7 @@ pub fn admin_request(command: AdminCommand) -> Result<Option<(AccountRequest, St
         }
         AdminCommand::PasswordAndRevoke { name, password } => {
             let password = get_password(password, &name)?;
-            let summary = format!(
-                "{}; all logins and tokens are revoked. \
-                        If a key file may have leaked, delete it before you log in again",
-                reset(&password)
-            );
+            let summary = format!("{}; all logins and tokens are revoked", reset(&password));
             change(name, AccountChange::PasswordAndRevoke(password), &summary)
         }
         AdminCommand::Delete { name } => change(name, AccountChange::Deleted, "was deleted"),
@@ -267,167 +318,4 @@ fn invitation_code() -> String {
     let letters: Vec<char> =
         key::random().iter().take(16).map(|byte| char::from(LETTERS[usize::from(byte % 32)])).collect();
     letters.chunks(4).map(String::from_iter).collect::<Vec<_>>().join("-")
-}
-
-/// Formats a response, one line per entry. `summary` is the text for a response that only confirms success.
-#[must_use]
-pub fn format_response(response: &AccountResponse, summary: &str, json: bool) -> Vec<String> {
-    match response {
-        AccountResponse::Done if json => vec![to_json(&Done { done: summary })],
-        AccountResponse::Done => vec![summary.to_string()],
-        AccountResponse::Account(info) => accounts(std::slice::from_ref(info), json),
-        AccountResponse::Accounts(infos, _) => accounts(infos, json),
-        AccountResponse::Keys(infos) => keys(infos, json),
-        AccountResponse::Invitations(infos) => invitations(infos, json),
-        AccountResponse::Bans(infos) => bans(infos, json),
-        AccountResponse::Rooms(rooms, _) => super::rooms::format_all(rooms, json),
-        AccountResponse::Settings(infos) => super::settings::format_all(infos, json),
-    }
-}
-
-#[derive(Serialize)]
-struct Done<'a> {
-    done: &'a str,
-}
-
-fn time(ms: u64) -> Option<String> {
-    (ms != 0).then(|| rfc3339(ms))
-}
-
-fn day(ms: u64) -> String {
-    time(ms).map_or_else(|| "never".to_string(), |time| time.chars().take(10).collect())
-}
-
-fn accounts(infos: &[AccountInfo], json: bool) -> Vec<String> {
-    #[derive(Serialize)]
-    struct Account<'a> {
-        name: &'a str,
-        rank: &'static str,
-        suspended: bool,
-        password: bool,
-        keys: u32,
-        since: Option<String>,
-    }
-    if json {
-        let account = |info: &AccountInfo| {
-            let AccountInfo { name, rank, is_suspended: suspended, has_password: password, keys, since_ms } = info;
-            to_json(&Account {
-                name,
-                rank: rank.name(),
-                suspended: *suspended,
-                password: *password,
-                keys: *keys,
-                since: time(*since_ms),
-            })
-        };
-        return infos.iter().map(account).collect();
-    }
-    let row = |info: &AccountInfo| {
-        let state = if info.is_suspended { "suspended" } else { info.rank.name() };
-        let password = if info.has_password { "yes" } else { "no" };
-        [sanitize(&info.name), state.to_string(), password.to_string(), info.keys.to_string(), day(info.since_ms)]
-    };
-    table(["NAME", "STATE", "PASSWORD", "KEYS", "SINCE"], infos.iter().map(row))
-}
-
-fn keys(infos: &[KeyInfo], json: bool) -> Vec<String> {
-    if json {
-        return infos.iter().map(|info| key_json(None, info)).collect();
-    }
-    table(["ID", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], infos.iter().map(key_row))
-}
-
-/// Formats keys with the name of their account and their creation time.
-fn keys_of_accounts(keys: &[(String, KeyInfo)], json: bool) -> Vec<String> {
-    if json {
-        return keys.iter().map(|(account, info)| key_json(Some(account), info)).collect();
-    }
-    let row = |(account, info): &(String, KeyInfo)| {
-        let [id, label, scope, rooms, used, expires] = key_row(info);
-        [sanitize(account), id, rfc3339(info.since_ms), label, scope, rooms, used, expires]
-    };
-    table(["ACCOUNT", "ID", "CREATED", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], keys.iter().map(row))
-}
-
-fn key_json(account: Option<&str>, info: &KeyInfo) -> String {
-    #[derive(Serialize)]
-    struct Key<'a> {
-        #[serde(skip_serializing_if = "Option::is_none")]
-        account: Option<&'a str>,
-        id: &'a str,
-        label: &'a str,
-        scope: &'static str,
-        rooms: &'a [std::sync::Arc<str>],
-        since: Option<String>,
-        used: Option<String>,
-        expires: Option<String>,
-        own: bool,
-    }
-    to_json(&Key {
-        account,
-        id: &info.id,
-        label: &info.label,
-        scope: info.reach.scope.name(),
-        rooms: &info.reach.rooms,
-        since: time(info.since_ms),
-        used: time(info.used_ms),
-        expires: time(info.expires_ms),
-        own: info.is_own,
-    })
-}
-
-fn key_row(info: &KeyInfo) -> [String; 6] {
-    let rooms = if info.reach.rooms.is_empty() { "all".to_string() } else { info.reach.rooms.join(",") };
-    let suffix = if info.is_own { " (this one)" } else { "" };
-    [
-        info.id.clone(),
-        sanitize(&info.label) + suffix,
-        info.reach.scope.name().to_string(),
-        sanitize(&rooms),
-        day(info.used_ms),
-        day(info.expires_ms),
-    ]
-}
-
-fn invitations(infos: &[InvitationInfo], json: bool) -> Vec<String> {
-    #[derive(Serialize)]
-    struct Invitation<'a> {
-        id: &'a str,
-        uses: u32,
-        expires: Option<String>,
-    }
-    if json {
-        let invitation = |info: &InvitationInfo| {
-            to_json(&Invitation { id: &info.id, uses: info.uses, expires: time(info.expires_ms) })
-        };
-        return infos.iter().map(invitation).collect();
-    }
-    let row = |info: &InvitationInfo| [info.id.clone(), info.uses.to_string(), day(info.expires_ms)];
-    table(["ID", "USES", "EXPIRES"], infos.iter().map(row))
-}
-
-fn bans(infos: &[BanInfo], json: bool) -> Vec<String> {
-    #[derive(Serialize)]
-    struct Ban {
-        network: String,
-        since: Option<String>,
-        expires: Option<String>,
-    }
-    if json {
-        let ban = |info: &BanInfo| {
-            to_json(&Ban {
-                network: info.network.to_string(),
-                since: time(info.since_ms),
-                expires: time(info.expires_ms),
-            })
-        };
-        return infos.iter().map(ban).collect();
-    }
-    let row = |info: &BanInfo| [info.network.to_string(), day(info.since_ms), day(info.expires_ms)];
-    table(["NETWORK", "SINCE", "EXPIRES"], infos.iter().map(row))
-}
-
-fn table<const N: usize>(header: [&str; N], rows: impl Iterator<Item = [String; N]>) -> Vec<String> {
-    let rows: Vec<[String; N]> = std::iter::once(header.map(str::to_string)).chain(rows).collect();
-    columns(&rows).0
 }

@@ -2,14 +2,18 @@
 
 use std::time::Duration;
 
-use super::login::{log_in, options, target_of_invitation, usage};
-use super::{account_request, format_response, send_request};
+use super::login::{log_in, options, target_of_login, usage};
+use super::{at_cluster, clusters, format_response, request_for, unexpected, with_details};
 use crate::cli::args::accounts::AccountCommand;
-use crate::cli::commands::print_error;
-use crate::cli::commands::requester::Failure;
+use crate::cli::commands::render::sanitize;
+use crate::cli::commands::requester::{Failure, Requester};
+use crate::cli::commands::{EXIT_AUTH, print_error, remembering};
+use crate::client::core::calls::{Event, Query};
 use crate::client::settings::{Environment, ExplicitSettings};
 use crate::client::target::Target;
-use crate::model::{AccountRequest, KeySecret};
+use crate::model::{AccountRequest, AccountResponse, KeySecret};
+use crate::tls::trust::TlsConnector;
+use crate::types::FeatureLevel;
 
 /// Runs a command for the user's own account and returns the lines to print.
 ///
@@ -22,17 +26,21 @@ pub fn run_own(
     timeout: Option<Duration>,
 ) -> Result<Vec<String>, Failure> {
     let target = match &mut command {
-        AccountCommand::Login { invitation, .. } => target_of_invitation(invitation, given, environment)?,
+        AccountCommand::Login { invitation, .. } => target_of_login(invitation, given, environment)?,
+        AccountCommand::ListClusters | AccountCommand::SelectCluster(_) | AccountCommand::ForgetCluster(_) => {
+            return clusters::run(&command, environment, given.json).map_err(usage);
+        }
         _ => Target::resolve(given, environment).map_err(usage)?,
     };
     target.warnings.iter().for_each(|warning| print_error(warning));
+    target.check_credential().map_err(|error| (EXIT_AUTH, error.0))?;
     let trust = target.trust().map_err(usage)?;
     // Fail before asking for a password.
     target.existing_key().map_err(usage)?;
     let has_token = target.settings.token.is_some();
     let user = target.settings.user.as_deref().filter(|name| !name.is_empty());
     let machine = crate::util::machine::hostname();
-    let (request, summary) = account_request(command, KeySecret::default(), user, &machine)?;
+    let (request, summary) = request_for(command, KeySecret::default(), user, &machine, &at_cluster(&target))?;
     let is_login = matches!(request, AccountRequest::Login { .. } | AccountRequest::Register { .. });
     if has_token && (is_login || request == AccountRequest::Logout) {
         print_error(match environment.token {
@@ -40,15 +48,49 @@ pub fn run_own(
             None => "the key file holds a token: this command acts on that token",
         });
     }
-    let response = if is_login {
-        log_in(target, trust, request, environment, timeout)?
-    } else {
-        let token = if let AccountRequest::AddKey(key) = &request { Some(key.secret) } else { None };
-        let response = send_request(options(&target)?, trust, request, timeout)?;
-        if let Some(Err(warning)) = token.map(|token| target.remember_token(&token.0)) {
-            print_error(&warning);
+    let response = match &request {
+        AccountRequest::Login { name, .. } | AccountRequest::Register { name, .. } => {
+            log_in(target, &trust, (name, &request), environment, timeout).map(|()| AccountResponse::Done)?
         }
-        response
+        _ => send(&target, trust, request, timeout)?,
     };
     Ok(format_response(&response, &summary, given.json))
+}
+
+/// Sends a request other than a login, and remembers what it has done to this machine's credentials.
+fn send(
+    target: &Target,
+    trust: TlsConnector,
+    request: AccountRequest,
+    timeout: Option<Duration>,
+) -> Result<AccountResponse, Failure> {
+    let (options, has_token) = (options(target)?, target.settings.token.is_some());
+    remembering::keep_up_to_date(target);
+    let mut cluster = Requester::start(options.clone(), trust, timeout)?;
+    if let AccountRequest::AddBot(_) = request {
+        cluster.require_level(FeatureLevel::BOTS, "--scope post")?;
+    }
+    let Event::Account { told: response, .. } = cluster.query(Query::Account(with_details(request.clone())))? else {
+        return Err(unexpected());
+    };
+    let remembered = match &request {
+        AccountRequest::AddKey(token) | AccountRequest::AddBot(token) => {
+            token.reach.rooms.iter().for_each(|room| warn_if_missing(&mut cluster, room));
+            target.remember_token(&token.secret.0)
+        }
+        AccountRequest::Logout if !has_token => target.remember_logout(&options.key),
+        _ => Ok(()),
+    };
+    remembered.unwrap_or_else(|warning| print_error(&warning));
+    Ok(response)
+}
+
+fn warn_if_missing(cluster: &mut Requester, room: &str) {
+    if let Ok(Event::Room { room: None, .. }) = cluster.query(Query::Lookup { name: room.to_string(), fresh: false }) {
+        print_error(&format!(
+            "warning: you have no room named {}. Create it before the token is used. If it is another user's private \
+             room, create the token after your invitation",
+            sanitize(room)
+        ));
+    }
 }

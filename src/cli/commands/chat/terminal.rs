@@ -24,6 +24,7 @@ use crate::cli::commands::render::Style;
 use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::{self, print_error};
 use crate::client::core::calls::{Call, Event, Options};
+use crate::client::key;
 use crate::client::link::Client;
 use crate::limits;
 use crate::tls::trust::TlsConnector;
@@ -146,7 +147,7 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
         print_error(&format!("cannot spawn thread: {error}"));
         return commands::EXIT_REJECTED;
     }
-    let mut model = ChatModel::new(name, room, style, LocalClock::local());
+    let mut model = ChatModel::new(name, room.clone(), style, LocalClock::local());
     model.is_recorded = is_piped;
     let screen = AbovePrompt::default();
     let mut chat = TerminalChat {
@@ -162,7 +163,7 @@ pub fn run(options: Options, trust: TlsConnector, room: String, style: Style, hi
         is_piped,
         is_exiting: false,
     };
-    chat.event_loop(&events, &input_rx, &interrupts)
+    chat.event_loop(events, &room, &input_rx, &interrupts)
 }
 
 /// Creates the line editor and the printer for output above its prompt.
@@ -269,18 +270,18 @@ struct TerminalChat {
 impl TerminalChat {
     fn event_loop(
         &mut self,
-        events: &Receiver<Event>,
+        mut events: Receiver<Event>,
+        first_room: &str,
         input_rx: &Receiver<TerminalInput>,
         interrupts: &Receiver<()>,
     ) -> u8 {
         if let Some(code) = self.drain() {
-            return self.shut_down(code, events);
+            return self.shut_down(code, &events);
         }
         let _ = self.ready_tx.try_send(());
-        let reports = self.transfers.reports.clone();
+        let (reports, mut key_checked) = (self.transfers.reports.clone(), Instant::now());
         loop {
-            let pending = self.model.pending() > 0;
-            let wait = if pending { SLOW_ACK } else { Duration::from_secs(3600) };
+            let mut new_events = None;
             select! {
                 recv(events) -> event => match event {
                     Ok(event) => {
@@ -298,6 +299,7 @@ impl TerminalChat {
                     match input {
                         Ok(TerminalInput::Line(line)) => {
                             self.interrupted = false;
+                            new_events = self.switch_login(first_room);
                             self.model.handle_line(&line);
                         }
                         Ok(TerminalInput::Interrupt) if !self.interrupted && !self.transfers.is_idle() => {
@@ -314,18 +316,36 @@ impl TerminalChat {
                         Ok(TerminalInput::Interrupt | TerminalInput::End) | Err(_) => self.model.quit(),
                     }
                     if let Some(code) = self.drain() {
-                        return self.shut_down(code, events);
+                        return self.shut_down(code, &events);
                     }
                     let _ = self.ready_tx.try_send(());
                 }
                 recv(reports) -> report => report.into_iter().for_each(|report| self.show_report(report)),
                 recv(interrupts) -> _ => self.model.quit(),
-                default(wait) => self.model.report_slow(),
+                default(SLOW_ACK) => if self.model.pending() > 0 { self.model.report_slow() },
+            }
+            events = new_events.unwrap_or(events);
+            if key_checked.elapsed() >= SLOW_ACK {
+                key_checked = Instant::now();
+                events = self.switch_login(first_room).unwrap_or(events);
             }
             if let Some(code) = self.drain() {
-                return self.shut_down(code, events);
+                return self.shut_down(code, &events);
             }
         }
+    }
+
+    /// Replaces the client if the user has logged in with a new key. Returns the events of the new client.
+    fn switch_login(&mut self, first_room: &str) -> Option<Receiver<Event>> {
+        let old = &self.transfers.options;
+        let key = commands::remembering::latest_key().filter(|key| *key != old.key)?;
+        let options = Options { key, secret: key::session_secret(), is_guess: true, ..old.clone() };
+        let (client, events) = Client::start(options.clone(), self.transfers.trust.clone()).ok()?;
+        client.show_attachments();
+        let _ = std::mem::replace(&mut self.client, client).close();
+        self.transfers.options = options;
+        self.model.restart(first_room);
+        Some(events)
     }
 
     /// Performs the model's effects. Returns the exit code if the model quits.
@@ -367,6 +387,7 @@ impl TerminalChat {
     fn show_report(&mut self, report: Report) {
         let (number, text, has_ended) = match report {
             Report::Warning(text) => return self.print(&format!("-- {text}")),
+            Report::Posted(outcome) => return self.model.record_own(&outcome),
             Report::Progress(..) if self.is_piped || self.is_exiting => return,
             Report::Progress(number, text) => (number, text, false),
             Report::Ended(number, text) => (number, text, true),

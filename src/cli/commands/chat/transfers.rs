@@ -15,7 +15,7 @@ use crate::client::core::files::Upload;
 use crate::client::files::{self, DownloadDirectory, FileSource};
 use crate::client::key;
 use crate::limits;
-use crate::model::Attachment;
+use crate::model::{Attachment, Outcome};
 use crate::tls::trust::TlsConnector;
 use crate::types::RoomId;
 
@@ -31,6 +31,7 @@ const REPRINT_INTERVAL: Duration = Duration::from_secs(2);
 pub(super) enum Report {
     Progress(u64, String),
     Warning(String),
+    Posted(Outcome),
     Ended(u64, String),
 }
 
@@ -42,8 +43,8 @@ struct Running {
 }
 
 pub(super) struct ChatTransfers {
-    options: Options,
-    trust: TlsConnector,
+    pub options: Options,
+    pub trust: TlsConnector,
     running: BTreeMap<u64, Running>,
     last_number: u64,
     sender: Sender<Report>,
@@ -163,7 +164,9 @@ fn upload(connection: &mut Connection, room: RoomId, path: &str, name: String, t
     let mut source = FileSource::open(&path).map_err(|error| error.to_string())?;
     let mut upload = Upload::new(room, name, 0);
     upload.notice.text = text.into();
-    files::upload(connection, &mut source, upload, None).map_err(|failure| connection.explain(failure).1)?;
+    let uploaded =
+        files::upload(connection, &mut source, upload, None).map_err(|failure| connection.explain(failure).1)?;
+    let _ = connection.ui.reports.send(Report::Posted(uploaded.outcome));
     Ok(format!("✓ uploaded {}", connection.ui.name))
 }
 

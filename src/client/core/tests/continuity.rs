@@ -21,7 +21,14 @@ pub(super) fn cluster_info(id: u64, version: u64, addresses: &[&str]) -> Respons
         role: MemberRole::Voter,
     };
     let (servers, applied) = (addresses.iter().map(describe).collect(), time(CONNECTED_MS));
-    Response::Cluster(ClusterInfo { id: ClusterId(id), version: LogIndex(version), servers, applied, mark: None })
+    Response::Cluster(ClusterInfo {
+        pins: None,
+        id: ClusterId(id),
+        version: LogIndex(version),
+        servers,
+        applied,
+        mark: None,
+    })
 }
 
 fn time(time_ms: u64) -> EventTime {

@@ -105,3 +105,15 @@ fn whoami_is_not_answered_from_a_state_that_is_being_replayed() {
     view.contact = crate::node::view::QuorumContact::new(view.state.applied().next());
     assert_eq!(rejection_at_server1(&mut servers, 2, account(AccountRequest::Whoami)), Some(ErrorCode::Busy));
 }
+
+#[test]
+fn no_session_is_opened_without_its_origin_while_the_feature_level_is_being_replayed() {
+    let mut servers = Servers::default();
+    servers.start(Node::new(setup(1, 1..=3), servers.now).unwrap());
+    servers.nodes.get_mut(&id(1)).unwrap().view.contact = crate::node::view::QuorumContact::new(LogIndex(9));
+    servers.run(3_000);
+    let (name, lamport) = ("web".to_string(), Default::default());
+    servers.send(1, ANN, Request::Open { name, key: [1; 32], secret: [1; 16], lamport, is_guess: false });
+    servers.run(3_000);
+    assert!(servers.node(1).view.connections.get(ANN).unwrap().opening().is_none());
+}

@@ -201,6 +201,7 @@ impl ChatModel {
     }
 
     fn on_done(&mut self, ticket: Ticket, outcome: Outcome) {
+        self.record_own(&outcome);
         let Some(pending_request) = self.requests.remove(ticket) else {
             return;
         };

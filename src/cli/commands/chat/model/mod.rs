@@ -22,7 +22,8 @@ use crate::cli::commands::time::LocalClock;
 use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{self, search};
 use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
-use crate::model::{Amendment, Operation, RoomChange, RoomRole, StartAt, StopAt};
+use crate::limits;
+use crate::model::{Amendment, Operation, Outcome, RoomChange, RoomRole, StartAt, StopAt};
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
 use connection::ChatConnection;
@@ -60,6 +61,8 @@ pub struct ChatModel {
     clock: LocalClock,
     name: String,
     session: Option<SessionId>,
+    /// The latest messages that were sent from this chat. A script with a token can post under the same name.
+    own_messages: VecDeque<(RoomId, Seq)>,
     rooms: ChatRooms,
     /// Whether the user's most recent line was not sent. If so, `/edit` asks for confirmation, because the user may
     /// mean that line rather than the last posted message.
@@ -87,6 +90,7 @@ impl ChatModel {
             clock,
             name,
             session: None,
+            own_messages: VecDeque::new(),
             rooms: ChatRooms::default(),
             has_unsent_line: false,
             read_markers: None,
@@ -101,6 +105,30 @@ impl ChatModel {
         model.effects.push_back(Effect::Call(Call::Open));
         model.join(room);
         model
+    }
+
+    /// Starts again for a new client with another key, in the same rooms. The key may be that of another account.
+    pub(crate) fn restart(&mut self, first_room: &str) {
+        let mut rooms: Vec<_> = self.rooms.joined.iter().filter(|(_, room)| !room.is_direct).collect();
+        rooms.sort_by_key(|(id, _)| Some(**id) == self.rooms.current);
+        let mut names = rooms.into_iter().map(|(_, room)| room.name.clone());
+        let first = names.next().unwrap_or_else(|| first_room.to_string());
+        let mut model = ChatModel::new(self.name.clone(), first, self.style, self.clock.clone());
+        names.for_each(|name| model.join(name));
+        model.note("continuing with the new login");
+        if self.pending() > 0 {
+            model
+                .note(&format!("✗ pending lines may not have been sent ({}); press Up to recall them", self.pending()));
+        }
+        *self = ChatModel { is_recorded: self.is_recorded, ..model };
+    }
+
+    /// Records the outcome of an operation or an upload of this chat.
+    pub(crate) fn record_own(&mut self, outcome: &Outcome) {
+        if let Outcome::Posted { room, seq, .. } = *outcome {
+            self.own_messages.truncate(limits::CLIENT_OWN_MESSAGES_MAX - 1);
+            self.own_messages.push_front((room, seq));
+        }
     }
 
     /// Returns the next effect to perform.
@@ -438,20 +466,24 @@ impl ChatModel {
     }
 
     /// Returns the most recent message that contains `words`, and the number of other matches. Tells the user if
-    /// nothing matches. `is_own` restricts the search to the user's own messages (`true`) or to those of other users
+    /// nothing matches. `is_own` restricts the search to the messages of this chat (`true`) or to those of other users
     /// (`false`).
     fn find_target(&mut self, words: &str, is_own: Option<bool>) -> Option<(Message, usize)> {
         let Some(room) = self.rooms.current_room() else {
             self.report_no_room(None);
             return None;
         };
-        let has_author = |message: &&Message| is_own.is_none_or(|is_own| is_own == (message.item.user == self.name));
+        let has_author = |Message { item, .. }: &&Message| match is_own {
+            Some(true) => Some(item.session) == self.session || self.own_messages.contains(&(item.room, item.seq)),
+            Some(false) => item.user != self.name,
+            None => true,
+        };
         let all: Vec<_> = room.timeline.matching(words).filter(has_author).collect();
         if let Some((last, others)) = all.split_first() {
             return Some(((*last).clone(), others.len()));
         }
         self.note(match is_own {
-            Some(true) => "you have no recent message in this room",
+            Some(true) => "you have no recent message from this chat in this room; /undo WORDS deletes another one",
             Some(false) => "no recent message from another user in this room",
             None => "no matching message has been shown; type /history 200 to load more",
         });

@@ -14,6 +14,7 @@ impl ChatModel {
         (self.read_markers, self.inbox.cursor) = (None, None);
         self.listed_alerts.clear();
         self.files.forget();
+        self.own_messages.clear();
         self.requests.forget_room_ids();
         for (id, room, was_current) in self.rooms.take_all() {
             if !room.is_direct {

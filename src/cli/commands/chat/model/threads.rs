@@ -6,7 +6,7 @@ use super::{ChatModel, PendingRequest};
 use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{listing, render};
 use crate::client::core::calls::{Query, Ticket};
-use crate::model::{Amendment, MessagePage, MessageQuery, Operation, Selection};
+use crate::model::{Amendment, MessagePage, MessageQuery, Operation, Selection, is_bot};
 use crate::types::{RoomId, Seq};
 
 /// Returns the message that a reply refers to. Threads are flat, so that of a reply is its own parent.
@@ -56,7 +56,7 @@ impl ChatModel {
     /// Posts a reply. It mentions the author of the message, who is otherwise not notified.
     fn post_reply(&mut self, message: &Message, text: &str, was_deferred: bool) {
         let is_direct = self.rooms.joined.get(&message.item.room).is_some_and(|room| room.is_direct);
-        let needs_mention = !is_direct && message.item.user != self.name;
+        let needs_mention = !is_direct && message.item.user != self.name && !is_bot(&message.item.user);
         let text = if needs_mention { format!("@{} {text}", message.item.user) } else { text.to_string() };
         self.note(&format!("replying to \"{}\"", render::excerpt(&message.text())));
         self.post(text, Some(thread_of(message)), was_deferred);

@@ -1,0 +1,194 @@
+//! Formats the responses to account requests as text or JSON.
+
+use serde::Serialize;
+
+use crate::cli::commands::json::to_json;
+use crate::cli::commands::render::{columns, sanitize};
+use crate::cli::commands::time::rfc3339;
+use crate::cli::commands::{rooms, settings};
+use crate::model::{AccountInfo, AccountResponse, BanInfo, InvitationInfo, KeyInfo, POST_SCOPE};
+
+/// A key, and the user name of its bot if it has one.
+pub(super) type KeyDetails = (KeyInfo, Option<String>);
+
+/// Converts the list of a server that sends no details.
+pub(super) fn without_details<T: Clone>(infos: &[T]) -> Vec<(T, Option<String>)> {
+    infos.iter().map(|info| (info.clone(), None)).collect()
+}
+
+/// Formats a response, one line per entry. `summary` is the text for a response that only confirms success.
+#[must_use]
+pub fn format_response(response: &AccountResponse, summary: &str, json: bool) -> Vec<String> {
+    match response {
+        AccountResponse::Done if json => vec![to_json(&Done { done: summary })],
+        AccountResponse::Done => vec![summary.to_string()],
+        AccountResponse::Account(info) => accounts(std::slice::from_ref(info), json),
+        AccountResponse::Accounts(infos, _) => accounts(infos, json),
+        AccountResponse::Keys(infos) => keys(&without_details(infos), json),
+        AccountResponse::KeyDetails(infos) => keys(infos, json),
+        AccountResponse::Invitations(infos) => invitations(&without_details(infos), json),
+        AccountResponse::InvitationDetails(infos) => invitations(infos, json),
+        AccountResponse::Bans(infos) => bans(infos, json),
+        AccountResponse::Rooms(all, _) => rooms::format_all(all, json),
+        AccountResponse::Settings(infos) => settings::format_all(infos, json),
+    }
+}
+
+#[derive(Serialize)]
+struct Done<'a> {
+    done: &'a str,
+}
+
+fn time(ms: u64) -> Option<String> {
+    (ms != 0).then(|| rfc3339(ms))
+}
+
+fn day(ms: u64) -> String {
+    time(ms).map_or_else(|| "never".to_string(), |time| time.chars().take(10).collect())
+}
+
+fn accounts(infos: &[AccountInfo], json: bool) -> Vec<String> {
+    #[derive(Serialize)]
+    struct Account<'a> {
+        name: &'a str,
+        rank: &'static str,
+        suspended: bool,
+        password: bool,
+        keys: u32,
+        since: Option<String>,
+    }
+    if json {
+        let account = |info: &AccountInfo| {
+            let AccountInfo { name, rank, is_suspended: suspended, has_password: password, keys, since_ms } = info;
+            to_json(&Account {
+                name,
+                rank: rank.name(),
+                suspended: *suspended,
+                password: *password,
+                keys: *keys,
+                since: time(*since_ms),
+            })
+        };
+        return infos.iter().map(account).collect();
+    }
+    let row = |info: &AccountInfo| {
+        let state = if info.is_suspended { "suspended" } else { info.rank.name() };
+        let password = if info.has_password { "yes" } else { "no" };
+        [sanitize(&info.name), state.to_string(), password.to_string(), info.keys.to_string(), day(info.since_ms)]
+    };
+    table(["NAME", "STATE", "PASSWORD", "KEYS", "SINCE"], infos.iter().map(row))
+}
+
+fn keys(infos: &[KeyDetails], json: bool) -> Vec<String> {
+    if json {
+        return infos.iter().map(|info| key_json(None, info)).collect();
+    }
+    table(["ID", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], infos.iter().map(key_row))
+}
+
+/// Formats keys with the name of their account and their creation time.
+pub(super) fn keys_of_accounts(keys: &[(String, KeyDetails)], json: bool) -> Vec<String> {
+    if json {
+        return keys.iter().map(|(account, info)| key_json(Some(account), info)).collect();
+    }
+    let row = |(account, info): &(String, KeyDetails)| {
+        let [id, label, scope, rooms, used, expires] = key_row(info);
+        [sanitize(account), id, rfc3339(info.0.since_ms), label, scope, rooms, used, expires]
+    };
+    table(["ACCOUNT", "ID", "CREATED", "LABEL", "SCOPE", "ROOMS", "USED", "EXPIRES"], keys.iter().map(row))
+}
+
+fn key_json(account: Option<&str>, (info, bot): &KeyDetails) -> String {
+    #[derive(Serialize)]
+    struct Key<'a> {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        account: Option<&'a str>,
+        id: &'a str,
+        label: &'a str,
+        scope: &'static str,
+        rooms: &'a [std::sync::Arc<str>],
+        since: Option<String>,
+        used: Option<String>,
+        expires: Option<String>,
+        own: bool,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        user: Option<&'a str>,
+    }
+    to_json(&Key {
+        account,
+        id: &info.id,
+        label: &info.label,
+        scope: bot.as_ref().map_or(info.reach.scope.name(), |_| POST_SCOPE),
+        rooms: &info.reach.rooms,
+        since: time(info.since_ms),
+        used: time(info.used_ms),
+        expires: time(info.expires_ms),
+        own: info.is_own,
+        user: bot.as_deref(),
+    })
+}
+
+fn key_row((info, bot): &KeyDetails) -> [String; 6] {
+    let rooms = if info.reach.rooms.is_empty() { "all".to_string() } else { info.reach.rooms.join(",") };
+    let suffix = if info.is_own { " (this one)" } else { "" };
+    [
+        info.id.clone(),
+        sanitize(&info.label) + suffix,
+        bot.as_ref().map_or(info.reach.scope.name(), |_| POST_SCOPE).to_string(),
+        sanitize(&rooms),
+        day(info.used_ms),
+        day(info.expires_ms),
+    ]
+}
+
+fn invitations(infos: &[(InvitationInfo, Option<String>)], json: bool) -> Vec<String> {
+    #[derive(Serialize)]
+    struct Invitation<'a> {
+        id: &'a str,
+        uses: u32,
+        expires: Option<String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        issuer: Option<&'a str>,
+    }
+    if json {
+        let invitation = |(info, issuer): &(InvitationInfo, Option<String>)| {
+            to_json(&Invitation {
+                id: &info.id,
+                uses: info.uses,
+                expires: time(info.expires_ms),
+                issuer: issuer.as_deref(),
+            })
+        };
+        return infos.iter().map(invitation).collect();
+    }
+    let row = |(info, issuer): &(InvitationInfo, Option<String>)| {
+        [info.id.clone(), info.uses.to_string(), day(info.expires_ms), sanitize(issuer.as_deref().unwrap_or("-"))]
+    };
+    table(["ID", "USES", "EXPIRES", "ISSUER"], infos.iter().map(row))
+}
+
+fn bans(infos: &[BanInfo], json: bool) -> Vec<String> {
+    #[derive(Serialize)]
+    struct Ban {
+        network: String,
+        since: Option<String>,
+        expires: Option<String>,
+    }
+    if json {
+        let ban = |info: &BanInfo| {
+            to_json(&Ban {
+                network: info.network.to_string(),
+                since: time(info.since_ms),
+                expires: time(info.expires_ms),
+            })
+        };
+        return infos.iter().map(ban).collect();
+    }
+    let row = |info: &BanInfo| [info.network.to_string(), day(info.since_ms), day(info.expires_ms)];
+    table(["NETWORK", "SINCE", "EXPIRES"], infos.iter().map(row))
+}
+
+pub(super) fn table<const N: usize>(header: [&str; N], rows: impl Iterator<Item = [String; N]>) -> Vec<String> {
+    let rows: Vec<[String; N]> = std::iter::once(header.map(str::to_string)).chain(rows).collect();
+    columns(&rows).0
+}
