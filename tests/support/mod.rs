@@ -11,6 +11,7 @@ pub mod copies;
 pub mod data;
 pub mod load;
 pub mod namespace;
+pub mod recorder;
 pub mod relay;
 pub mod run;
 pub mod screen;
