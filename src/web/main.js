@@ -11,16 +11,18 @@ import { settings, shade } from "./around/settings.js";
 import { draw_rooms, is_listed, urgency } from "./around/sidebar.js";
 import { go_to } from "./around/switcher.js";
 import { greet, greeted } from "./around/welcome.js";
-import { at, is_busy } from "./base/dom.js";
+import { dialog } from "./base/dialog.js";
+import { at, is_busy, make } from "./base/dom.js";
 import { is_reloading, reload_for_new_servers } from "./base/policy.js";
 import { BASE } from "./base/site.js";
-import { here } from "./base/store.js";
+import { always } from "./base/store.js";
 import { Cluster } from "./cluster/page.js";
 import { Servers } from "./cluster/servers.js";
 import { run_command } from "./commands/run.js";
 import { RoomView } from "./shell/room_view.js";
 import { Router, link_to } from "./shell/router.js";
 import { Chat } from "./talk/chat.js";
+import { logout_notice } from "./talk/login.js";
 import { message_of } from "./talk/session.js";
 
 /** After a reconnect, nothing counts as read for this long, while the missed messages arrive. */
@@ -196,7 +198,7 @@ function on_gone(room, unsent) {
   view.composer.staging.forget(room.id);
   if (is_open) {
     view.close();
-    here.set("shown", null);
+    always.set("shown", null);
     router.room = null;
     router.go_home();
     // What the user goes on typing must not land in another room.
@@ -264,6 +266,8 @@ listen({
 shade();
 at("me").textContent = at("author").textContent = chat.me;
 router.start();
+// The login form repeats this, but needs a server.
+if (logout_notice()) dialog("Logged out", make("p", {}, logout_notice()));
 setInterval(() => chat.outbox.all.length && draw_outbox(), OUTBOX_TICK_MS);
 // Queued messages are stored, but they are sent only while a tab is open.
 addEventListener("beforeunload", (event) => {
@@ -280,4 +284,6 @@ reload_for_new_servers(chat.link, () => {
   const has_files = view.composer.staging.has_files || chat.uploads.all.length > 0 || view.cards.is_downloading;
   return has_files || view.composer.has_unsaved_text || document.querySelector("dialog[open] input") !== null;
 });
-navigator.serviceWorker?.register(`${BASE}worker.js`).catch(() => {});
+navigator.serviceWorker?.register(`${BASE}worker.js`).catch((error) => {
+  servers.failover.lacks_worker = error.name === "SecurityError";
+});

@@ -41,7 +41,7 @@ async function tokens(ann) {
   for (const [tool, [headers, body]] of Object.entries(TOOLS)) {
     await page.getByLabel("Tool").selectOption(tool);
     await page.click("text=Create webhook URL");
-    await ann.shows(".listing", new RegExp(`${tool}-\\w+Read and post · only in ops`));
+    await ann.shows(".listing", new RegExp(`${tool}Post only, as a bot · only in ops`));
     [url, token] = await page.locator("#webhook code").allTextContents();
     const type = tool === "ntfy" ? "text/plain" : "application/json";
     const response = await fetch(url, { method: "POST", headers: { "Content-Type": type, ...headers(token) }, body });
@@ -52,8 +52,8 @@ async function tokens(ann) {
   /** @type {(address: string) => Promise<number>} */
   const post = async (address) => (await fetch(address, { method: "POST", headers: basic(token), body: "no" })).status;
   assert.equal(await post(url.replace(/ops$/, "lobby")), 403);
-  await confirm(page.locator(".listing li", { hasText: "ntfy-" }), "Revoke");
-  await page.locator(".listing li", { hasText: "ntfy-" }).waitFor({ state: "detached" });
+  await confirm(page.locator(".listing li", { hasText: "ntfyPost" }), "Revoke");
+  await page.locator(".listing li", { hasText: "ntfyPost" }).waitFor({ state: "detached" });
   assert.equal(await post(url), 401);
 
   await page.getByLabel("Label").fill("reader");

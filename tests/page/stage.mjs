@@ -85,7 +85,7 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"') {
     fetch(`http://127.0.0.1:${http[1]}/${path}`, { method: "POST", body, headers }) };
 }
 
-const { chromium: browsers } = await import(pathToFileURL(join(modules, "playwright-core/index.mjs")).href);
+export const { chromium: browsers } = await import(pathToFileURL(join(modules, "playwright-core/index.mjs")).href);
 export const browser = await browsers.launch({ executablePath: chromium, args: [
   "--disable-background-networking", "--no-proxy-server", "--host-resolver-rules=MAP *.example.org 127.0.0.1", "--ignore-certificate-errors",
 ] });
@@ -102,8 +102,8 @@ export const shows = (page, selector, pattern) =>
   });
 
 /** Logs in a new user, at a port or a URL. */
-export async function person(name, place, { room = "ops", password = "", init, ...how } = {}) {
-  const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, ...how });
+export async function person(name, place, { room = "ops", password = "", init, using = browser, ...how } = {}) {
+  const context = await using.newContext({ viewport: { width: 1360, height: 860 }, ...how });
   if (init) await context.addInitScript(init);
   const page = await context.newPage();
   page.setDefaultTimeout(PATIENCE);

@@ -34,7 +34,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "around/overview.js" "around/panel.js" "around/people.js" "around/room_dialogs.js" "around/search.js"
     "around/settings.js" "around/sidebar.js" "around/switcher.js" "around/welcome.js" "base/dialog.js" "base/dom.js"
     "base/links.js" "base/parse_time.js" "base/policy.js" "base/rich.js" "base/site.js" "base/store.js" "base/time.js"
-    "cluster/homes.js" "cluster/page.js" "cluster/problems.js"
+    "cluster/failover.js" "cluster/homes.js" "cluster/page.js" "cluster/problems.js"
     "cluster/servers.js" "cluster/tracks.js" "cluster/watch.js" "commands/parse.js"
     "commands/run.js" "commands/targets.js" "files/attachment.js" "files/card.js" "files/cards.js" "files/channel.js"
     "files/image_preview.js" "files/parts.js" "files/socket.js" "files/staging.js" "files/text.js"

@@ -42,7 +42,7 @@ const INTEGRATIONS = {
   ntfy: {
     title: "ntfy client",
     url: (room) => SHARED_BASE + room,
-    advice: "Log in with any user name, and the token as password.",
+    advice: "Log in with any user name, and the token as password. To subscribe, create a read-only token below.",
   },
   apprise: {
     title: "Apprise",
@@ -51,6 +51,7 @@ const INTEGRATIONS = {
   },
 };
 const SCOPES = [
+  ["post", "Post only, as a bot"],
   ["write", "Read and post"],
   ["read", "Read only"],
   ["all", "Everything that you can do"],
@@ -112,12 +113,17 @@ export function manage_tokens(chat) {
 
   const tool = select(Object.entries(INTEGRATIONS).map(([value, { title }]) => [value, title]));
   const target = select(rooms, writable.find((room) => room.is_open)?.name, { required: true });
+  const bot = input({ maxlength: 26, placeholder: "The tool’s name" });
   const webhook = make("div", { id: "webhook", role: "status" });
-  const connect = form([labeled("Tool", tool), labeled("Posts to", target)], "Create webhook URL", () => {
-    const [{ url, advice }, room] = [INTEGRATIONS[tool.value], target.value];
-    const settings = { label: `${tool.value}-${random(2)}`, scope: "write", rooms: [room] };
-    return create(webhook, settings, (token) => url(encodeURIComponent(room), token), advice);
-  });
+  const connect = form(
+    [labeled("Tool", tool), labeled("Posts to", target), labeled("Bot name", bot)],
+    "Create webhook URL",
+    () => {
+      const [{ url, advice }, room] = [INTEGRATIONS[tool.value], target.value];
+      const settings = { label: bot.value.trim() || tool.value, scope: "post", rooms: [room] };
+      return create(webhook, settings, (token) => url(encodeURIComponent(room), token), advice);
+    },
+  );
 
   const label = input({ required: true, maxlength: 64 });
   const [scope, room, days] = [select(SCOPES), select([["", "All rooms"], ...rooms]), select(LIFETIMES)];
@@ -138,7 +144,7 @@ export function manage_tokens(chat) {
     });
   });
 
-  const authorship = `Its messages appear as ${chat.account}. For another name, log in with an account of that name.`;
+  const authorship = "The tool posts under its own name, marked as a bot. It can’t read anything.";
   dialog(
     "Integrations and tokens",
     make("section", {}, make("h3", {}, "Connect a tool"), make("p", { class: "small" }, authorship), connect, webhook),

@@ -10,6 +10,7 @@ import { room_notifications } from "./notification_settings.js";
 /** Leaves a room. A private one asks first, because the user can't return alone. @param {Chat} chat @param {Room} room */
 export function confirm_leave(chat, room) {
   if (room.privacy === "everybody") return chat.membership.leave(room);
+  if (room.name.endsWith(" & account notices")) return void dialog("Account notices", make("p", {}, "You can’t leave this conversation. It tells you when an administrator resets your password."));
   const way_back = room.privacy === "direct" ? "You get no further messages from it until it is started again." : "You need an invitation to return.";
   const box = dialog(`Leave ${room.title(chat.me)}?`, make("p", {}, `${way_back} When the last member leaves, it is deleted with all its messages.`),
     make("p", {}, button("Leave", () => {

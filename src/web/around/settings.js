@@ -6,6 +6,7 @@ import { manage_tokens } from "../admin/tokens.js";
 import { dialog, field } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { always } from "../base/store.js";
+import { log_out } from "../talk/login.js";
 import { matters } from "../talk/session.js";
 import { install_section } from "./install.js";
 import { phone_notifications } from "./notification_settings.js";
@@ -63,11 +64,9 @@ function you(chat) {
     make("p", {}, "Logged in as ", make("b", { dir: "auto" }, account)),
     make("p", { class: "line" }, make("label", {}, make("span", {}, "Current password"), before)),
     field("New password", "Change", PASSWORD_FIELD, async (password) => (await chat.change({ type: "password", old, new: password })) ?? "Password changed."),
-    button("Log out", async () => {
-      const waits = chat.outbox.waiting.some(matters);
-      const refused = waits ? "You have unsent messages. Wait until they are sent before logging out." : await chat.change({ type: "logout" });
-      if (refused) return void (fault.textContent = refused);
-      chat.forget_user();
+    button("Log out", () => {
+      if (fault.textContent || !chat.outbox.waiting.some(matters)) return log_out(chat);
+      fault.textContent = "You have unsent messages. Wait until they are sent, or select Log out again to discard them.";
     }),
     fault,
   ];

@@ -4,7 +4,7 @@ import { close, is_open, open } from "../base/dialog.js";
 import { button, make, shape } from "../base/dom.js";
 import { tracks } from "../cluster/tracks.js";
 import { invitation_code } from "../talk/invitation.js";
-import { authenticate, enter_as } from "../talk/login.js";
+import { authenticate, enter_as, logout_notice } from "../talk/login.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 
@@ -51,7 +51,7 @@ export function greet(chat, servers, fault) {
     if (chat.auth === "open" && !password.value) return enter_as(chat, wanted);
     const credentials = { name: wanted, password: password.value, invitation: invitation_code(code.value.trim()) || code.value.trim() };
     const refusal = await authenticate(chat, { type: credentials.invitation ? "register" : "login", ...credentials });
-    wrong.textContent = refusal?.text ?? "";
+    wrong.textContent = refusal?.code === "name_owned" ? `${wanted} is taken. If this is your account, check the password.` : refusal?.text ?? "";
     if (refusal?.code !== "wrong_password" || chat.auth !== "open") return;
     // The name may be mistyped, so an account is created only on request.
     wrong.textContent = "No account has this username and password. Check both, or create a new account.";
@@ -69,19 +69,21 @@ export function greet(chat, servers, fault) {
   const invitation = field("Invitation code", "", code, "");
   invitation.hidden = !invited;
   const form = make("form", { onsubmit: submit, oninput: () => offered.replaceChildren() },
-    make("h1", {}, title), make("p", { class: "why" }, why),
+    make("h1", {}, title), make("p", { class: "why" }, why), logout_notice() && make("p", { class: "why", role: "status" }, make("b", {}, logout_notice())),
     field("Username", "", name, ""),
     field("Password", is_open_to_all ? "optional" : "", password, is_open_to_all
       ? "Set a password to use this name on other devices. Without one, it only works in this browser." : ""),
     invitation, wrong, enter, offered);
   const other = make("div", { class: "ways" },
-    is_open_to_all && make("h2", {}, "Already have an account?"),
-    is_open_to_all && make("p", {}, "Enter your username and password."),
+    (is_open_to_all || invited) && make("h2", {}, "Already have an account?"),
+    (is_open_to_all || invited) && make("p", {}, "Enter your username and password."),
     !invited && make("h2", {}, "Have an invitation?"),
     !invited && make("p", {}, button("Enter the code", () => {
       invitation.hidden = false;
       code.focus();
-    }), " or open the invite link."));
+    }), " or open the invite link."),
+    ...(invited && location.hash.includes("&pin=") ? [make("h2", {}, "Did you see a certificate warning?"),
+      make("p", {}, "Ask your administrator for browser-ca.crt and import it. Without it, this browser can’t fail over.")] : []));
   const mark = shape("svg", { class: "mark", viewBox: "0 0 24 24", "aria-hidden": "true" }, shape("path", { d: "M2 5h10M7 12h10M12 19h10" }));
   open(title, "welcome", make("div", { class: "inside" },
     make("p", { class: "brand" }, mark, "SyncNet", make("span", {}, "the chat that stays up during the outage")), form, other, live(chat, servers)));

@@ -4,6 +4,7 @@ import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 import { span } from "../base/time.js";
 import { message_of } from "../talk/session.js";
+import { Failover } from "./failover.js";
 
 /** How often it asks while somebody looks. */
 const EVERY = 3000;
@@ -19,6 +20,7 @@ export class Servers {
   /** @param {Chat} chat */
   constructor(chat) {
     this.chat = chat;
+    this.failover = new Failover();
     /** @type {Map<string, Doing>} */
     this.doing = new Map();
     /** The causes of the problems, except those of servers that restart or catch up. @type {string[]} */
@@ -41,11 +43,20 @@ export class Servers {
     this.quorum = status.quorum;
     this.problems = status.problems ?? [];
     if (past.changes) this.doing = new Map(past.changes.map((/** @type {any} */ change) => [change.server, change.does]));
+    if (past.changes && this.chat.is_ready) this.failover.check(this.chat.link, (id) => ["leads", "follows"].includes(this.doing.get(id) ?? ""));
     this.draw();
   }
 
   /** The sentence, and whether it burns. @returns {[string, boolean]} */
   sentence() {
+    const [text, is_urgent] = this.#state();
+    const { warning, is_impossible } = this.failover;
+    if (!warning) return [text, is_urgent];
+    return [`${text} ${warning}`, is_urgent || is_impossible];
+  }
+
+  /** Describes the cluster and the connection to it. @returns {[string, boolean]} */
+  #state() {
     const { link, server, has_quorum, outbox, last_words } = this.chat;
     const all = link.servers.length;
     const away = this.with("silent");
@@ -56,7 +67,7 @@ export class Servers {
       if (!navigator.onLine && link.tried > 1) return [`This device is offline.${wait}`, true];
       if (has_tried_all && (last_words || link.diagnosis.problem)) return [last_words || link.diagnosis.problem + wait, true];
       // Attempts that time out get more time, so a slow network is no reason for alarm yet.
-      if (has_tried_all && (link.tried > link.timeouts + 1 || link.timeouts > SLOW_ATTEMPTS)) return [`Can’t reach any server. Check your network connection.${wait}`, true];
+      if (has_tried_all && (link.tried > link.timeouts + 1 || link.timeouts > SLOW_ATTEMPTS)) return [`Can’t reach any server.${this.failover.is_impossible ? "" : " Check your network connection."}${wait}`, true];
       if (server && !has_tried_all) return [`No response from ${server}. Trying another server…`, false];
       return [link.timeouts ? `Still connecting. The network or the server is slow…${wait}` : "Connecting…", false];
     }
@@ -71,6 +82,7 @@ export class Servers {
     if (behind.length && !this.warnings.length) return [`Connected to ${server}. ${list(behind)} ${behind.length === 1 ? "is" : "are"} back online and catching up.`, false];
     const causes = this.warnings.length ? this.warnings : this.problems.filter(is_fault).map(({ cause }) => cause);
     if (causes.length) return [`Connected to ${server}.${warn(causes)}`, false];
+    if (this.failover.warning) return [`Connected to ${server}.`, false];
     return [`Connected to ${server}. ${all === 1 ? "It is the only server." : `All ${all} servers are healthy.`}`, false];
   }
 

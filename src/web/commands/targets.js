@@ -42,16 +42,18 @@ export const find_others = (chat, room, words) =>
   find_message(room, words, (item) => words !== "" || item.user !== chat.me);
 
 /**
- * Returns the user's last message in a room. Throws while a later one is on its way or has failed, because the user
- * means that one.
+ * Returns the user's last message from this browser in a room. Throws while a later one is on its way or has failed,
+ * because the user means that one.
  * @param {Chat} chat
  * @param {Room} room
  * @returns {Item}
  */
 export function last_own_message(chat, room) {
   if (!chat.account) throw new CommandError("Guests can’t edit or delete messages. Create an account in Settings.");
-  // A reminder has the user's name, but no session.
-  const last = room.items.findLast((item) => item.event === "message" && item.user === chat.me && item.session > 0);
+  const sessions = chat.own_sessions;
+  const last = room.items.findLast(
+    (item) => item.event === "message" && item.user === chat.me && sessions.includes(item.session),
+  );
   const later = chat.outbox.all.filter(({ act, to, state, n, at }) => {
     if (!to && act.post?.room !== room.id) return false;
     return state === "new" ? !(last?.session === chat.session.state.id && last.n >= n) : at > (last?.time ?? 0);
@@ -63,7 +65,7 @@ export function last_own_message(chat, room) {
   }
   if (later.length) throw new CommandError("Your last message was not sent. Edit or discard it first.");
   if (!last || room.is_cut || !chat.may_change(last)) {
-    throw new CommandError("You have no message from the last hour here.");
+    throw new CommandError("You have no message from the last hour here that this browser has sent.");
   }
   return last;
 }

@@ -86,7 +86,11 @@ export class Rows {
     const time = make("time", { datetime: new Date(item.time).toISOString(), title: stored(item) }, minute);
     const has_author = is_message(item) || item.event === "removed";
     const role = item.user === me ? "author you" : item.event === "notice" ? "author program" : "author";
-    const author = has_author && make("span", { class: role, dir: "auto", title: item.user }, item.user);
+    // A long name is cut off, but never its marker.
+    const name = item.bot ? [make("bdi", {}, item.user.split(" ")[0]), " ", make("small", {}, "bot")] : [item.user];
+    const author =
+      has_author &&
+      make("span", { class: item.bot ? "author program bot" : role, dir: "auto", title: item.user }, ...name);
     const marker = alert
       ? alert_marker(handling)
       : !has_author && make("span", { class: "marker", "aria-hidden": "true" });

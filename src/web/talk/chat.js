@@ -22,7 +22,10 @@ import { Unread } from "./unread.js";
 const EDITABLE_MS = 3_600_000;
 const WHOAMI_RETRY_MS = 1000;
 /** What the browser stores about its user. */
-const USER_DATA = "key name account drafts draft_rooms draft_contexts read history left recent_rooms".split(" ");
+/** The number of this browser's sessions whose messages count as the user's last one. Each page load opens a session. */
+const OWN_SESSIONS_MAX = 64;
+const USER_DATA = `key name account drafts draft_rooms draft_contexts read history left recent_rooms shown sessions
+  failover_explained`.split(/\s+/);
 /** The queries and operations that the previous release knows. It rejects others without saying which one it means. */
 const RELEASED = new Set(
   `login register whoami logout password invite lookup rooms own_rooms who search status past hand_over
@@ -112,6 +115,8 @@ export class Chat {
     // Logging out in another tab logs out here, too.
     addEventListener("storage", ({ key, newValue }) => {
       if (key === `${NAMESPACE}key` && newValue === "null") this.#leave_page();
+      // Another tab has logged in.
+      else if (key === `${NAMESPACE}key` && !this.is_left && always.get("name", "")) location.reload();
     });
     // A page from the back-forward cache has missed that event, and another tab may have adopted its outbox.
     addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
@@ -127,9 +132,13 @@ export class Chat {
     return this.link.is_up && this.has_quorum;
   }
 
-  /** Removes the user's key and data from this browser, and reloads. Nothing is left for the next user. */
-  forget_user() {
+  /**
+   * Removes the user's key and data from this browser, and reloads. Nothing is left for the next user.
+   * @param {{key: string, name: string}} [next] The login of the next user.
+   */
+  forget_user(next) {
     for (const name of USER_DATA) always.set(name, null);
+    for (const [name, value] of Object.entries(next ?? {})) always.set(name, value);
     Outbox.clear();
     this.#leave_page();
   }
@@ -192,6 +201,11 @@ export class Chat {
     return this.account !== null && item.user === this.me && Date.now() - item.time < EDITABLE_MS;
   }
 
+  /** @returns {number[]} The sessions of this browser. A script with a token can post under the same name. */
+  get own_sessions() {
+    return [this.session.state.id, ...always.get("sessions", [])].filter(Boolean);
+  }
+
   /**
    * @param {Room} room
    * @returns {boolean}
@@ -223,6 +237,7 @@ export class Chat {
 
   /** Drops all that refers to a replaced history. A room id may mean another room now. */
   start_over() {
+    always.set("sessions", null);
     this.by.history_changed();
     this.operations.return_to_drafts(
       this.session.sent,
@@ -239,6 +254,8 @@ export class Chat {
 
   /** Continues what needs a session. */
   on_session_opened() {
+    const { id } = this.session.state;
+    always.set("sessions", [...new Set([id, ...always.get("sessions", [])])].slice(0, OWN_SESSIONS_MAX));
     this.uploads.on_session_opened();
     // The server may have been behind until now.
     if (this.is_ready) this.rooms.refresh();

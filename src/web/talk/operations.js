@@ -78,9 +78,9 @@ export class Operations {
    * @param {Item} parent
    * @returns {string}
    */
-  reply_prefix({ room, user, event }) {
+  reply_prefix({ room, user, event, bot }) {
     const is_direct = this.#chat.rooms.get(room)?.privacy === "direct";
-    return is_direct || event !== "message" || user === this.#chat.me ? "" : `@${user} `;
+    return is_direct || bot || event !== "message" || user === this.#chat.me ? "" : `@${user} `;
   }
 
   /**
@@ -200,7 +200,9 @@ export class Operations {
     if (uploads.on_outcome(sent, outcome)) return;
     if (place) rooms.leaving.delete(place.room);
     const room = rooms.get(outcome.room ?? remove?.room);
-    if (outcome.code) this.#on_rejected(sent, outcome);
+    // The cluster creates rooms only on an explicit request, and the name is not that of a former private room.
+    if (create?.reuse_name === false && outcome.code === "no_such_room") this.create(create.room);
+    else if (outcome.code) this.#on_rejected(sent, outcome);
     else if (create || gather) this.#on_created(sent, outcome);
     else if (join && !room) rooms.refresh();
     else if (remove && room) rooms.forget(room);

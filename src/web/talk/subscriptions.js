@@ -35,7 +35,7 @@ export class Subscriptions {
 
   /** Forgets the remembered rooms, because the history has changed. */
   reset() {
-    here.set("shown", null);
+    always.set("shown", null);
     always.set("recent_rooms", null);
   }
 
@@ -142,7 +142,7 @@ export class Subscriptions {
   remember(room) {
     if (this.#chat.is_left) return;
     const events = room.timeline.events.filter(({ event }) => event !== "note").slice(-REMEMBERED_EVENTS);
-    here.set("shown", { of: this.#chat.me, info: describe(room), events });
+    always.set("shown", { of: this.#chat.me, info: describe(room), events });
   }
 
   /**
@@ -150,8 +150,10 @@ export class Subscriptions {
    * @param {string} name The room that the address names, if any.
    */
   restore(name) {
-    const { info, events, of } = here.get("shown", {});
-    if (!events || of !== this.#chat.me || (name && name !== info.name)) return;
+    const { info, events, of } = always.get("shown", {});
+    // All tabs share the record, so that a logout in any of them erases it.
+    const own = here.get("room", null);
+    if (!events || of !== this.#chat.me || !own || (name || own) !== info.name) return;
     const room = this.#chat.rooms.add(info);
     room.start = { last: PAGE };
     events.forEach((/** @type {Item} */ event) => room.take(event));

@@ -4,6 +4,7 @@
 /**
  * A room event, as the server sends it.
  * @typedef {{room: number, position: number, seq: number, lamport?: number, time: number, session: number, n: number,
+ *   bot?: boolean,
  *   user: string, event: string, text?: string, title?: string, link?: string, tags?: string, key?: string,
  *   priority?: number, person?: string, standing?: string, on?: boolean, of?: number, reply_to?: number,
  *   markup?: import("../messages/markup.js").MarkupNode[], is_output?: boolean,
