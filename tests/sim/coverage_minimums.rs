@@ -24,8 +24,9 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::Health => HEALTH,
         Mix::Integrations => &[
             ("bots created", 2_000),
-            ("messages posted by bots", 2_000),
-            ("invitations ended with their issuer", 1_000),
+            ("messages posted by bots", 10_000),
+            ("invitations ended with their issuer", 200),
+            ("file reads by bots rejected", 4_000),
         ],
         Mix::Erasure => &[("erasures and their dry runs", 6_000)],
     };

@@ -39,9 +39,10 @@ impl State {
     }
 
     fn is_visible_to(&self, session: SessionId, room: RoomId) -> bool {
-        self.rooms.get(room).is_some_and(|room| {
-            room.privacy() == Privacy::Everybody || self.rooms.is_visible(self.account_of(session).ok(), room)
-        })
+        let account = || self.principal_of(session).ok()?.account_id();
+        self.rooms
+            .get(room)
+            .is_some_and(|room| room.privacy() == Privacy::Everybody || self.rooms.is_visible(account(), room))
     }
 
     /// Returns false if an action can be applied at once: without homes, or because it is rejected or changes nothing.

@@ -147,7 +147,8 @@ fn authorize(
             require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
         }
         (AccountRequest::Password { old, .. }, Change::Password { account, .. }) => {
-            require(Permission::ManageAccount(*account))?;
+            // The key may have been logged in to an administrator's account since the request.
+            require(Permission::Administer).or_else(|_| require(Permission::ManageAccount(*account)))?;
             let current = &model.accounts[account].password;
             ensure!(current.is_empty() || *current == old.0, "password change with a wrong old password");
         }

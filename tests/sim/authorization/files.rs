@@ -149,6 +149,20 @@ pub fn check(checker: &Checker, disclosure: &FileDisclosure, read: &Read) -> Res
         }
         FileDisclosure::Rejected { code, text } => {
             let is_upload = matches!(request, FileRequest::Write { .. } | FileRequest::Finish { .. });
+            // A bot gets the same rejection whether or not the file exists.
+            let as_bot = || {
+                let is_bot =
+                    |model: &Model, it| !is_upload && model.key(it, context).is_some_and(|key| key.bot.is_some());
+                let models = checker.models(*sent, read.applied.1);
+                models.flat_map(move |model| read.credentials.iter().map(move |it| is_bot(model, *it)))
+            };
+            if code == ErrorCode::NotPermitted.name() && as_bot().any(|is_bot| is_bot) {
+                return Ok("file reads by bots rejected");
+            }
+            ensure!(
+                code != ErrorCode::NoSuchFile.name() || as_bot().any(|is_bot| !is_bot),
+                "a bot learns of a missing file"
+            );
             let is_visible = holds_since(*sent, &|model, file, it| {
                 let account = model.key(it, context).map(|key| key.account);
                 let room = model.rooms.get(&file.room).filter(|_| file.seq.is_some() && !is_upload);

@@ -20,6 +20,8 @@ struct Prepared {
 
 #[derive(Debug, Default)]
 pub struct TransactionChecker {
+    /// Other requests that have succeeded. A deletion that reuses the number of one only gets its result again.
+    others: BTreeSet<Requester>,
     undecided: BTreeMap<LogIndex, Prepared>,
     /// Whether each request has succeeded.
     decided: BTreeMap<Requester, bool>,
@@ -100,8 +102,12 @@ impl TransactionChecker {
             ensure!(*was_done || !is_done, "{requester:?} was committed after it had failed");
             return Ok(());
         }
-        if record.is_some() || !prepared.is_empty() {
+        if self.others.contains(&requester) {
+            return Ok(());
+        } else if record.is_some() || !prepared.is_empty() {
             self.decided.insert(requester, is_done);
+        } else if is_done {
+            self.others.insert(requester);
         }
         if let Some(cause) = cause {
             ensure!(!is_done && !prepared.is_empty(), "entry {index} aborted {requester:?} with {reply:?}");
