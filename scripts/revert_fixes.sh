@@ -2,7 +2,8 @@
 #
 # Checks that the simulator detects known bugs. Each patch in tests/sim/MIX/reverted_fixes removes one fix or safety rule
 # from a copy of the source. The regression seed that tests/sim/seeds.txt marks with `# detects NAME` must then fail with
-# the patch's `Expect:` pattern.
+# the patch's `Expect:` pattern. The patches in tests/processes/reverted_fixes do the same for the test of credential
+# routing, and name their own `Seed:`.
 #
 #   scripts/revert_fixes.sh [--check | --search SEEDS] [NAME ...]
 #
@@ -13,7 +14,8 @@
 set -euo pipefail
 script=$(readlink -f "${BASH_SOURCE[0]}")
 cd "$(dirname "$script")/.."
-sim=$PWD/tests/sim
+tests=$PWD/tests
+sim=$tests/sim
 work=$PWD/target/reverted-fixes
 
 check_only=false
@@ -30,29 +32,36 @@ case ${1:-} in
     ;;
 -h | --help) exec sed -n '3,/^$/s/^# \{0,1\}//p' "$script" ;;
 esac
-(($# > 0)) || set -- "$sim"/*/reverted_fixes/*.patch
+(($# > 0)) || set -- "$sim"/*/reverted_fixes/*.patch "$tests"/processes/reverted_fixes/*.patch
 
-# Sets name, file, mix and known_seed for a patch that is given by its name or path.
+# Sets name, file, mix, known_seed, target and test for a patch that is given by its name or path.
 find_patch() {
     name=$(basename -- "$1" .patch)
-    file=$(find "$sim" -name "$name.patch")
-    [[ -n $file ]] || { echo "$name: no such patch in $sim/*/reverted_fixes" >&2; exit 2; }
+    file=$(find "$tests" -name "$name.patch")
+    [[ -n $file ]] || { echo "$name: no such patch in a reverted_fixes directory" >&2; exit 2; }
     mix=$(basename "${file%/reverted_fixes/*}")
     known_seed=$(sed -n "s/^$mix \([0-9]*\) # detects $name\$/\1/p" "$sim/seeds.txt")
+    target=simulator test=replay
+    if [[ $mix == processes ]]; then
+        target=system test=processes::credential_routing::no_credential_reaches_a_foreign_cluster
+        known_seed=$(sed -n 's/^Seed: //p' "$file")
+    fi
 }
 
-# Builds the simulator from the patched source, and stops at the first seed that fails as the patch expects.
+# Builds the test from the patched source, and stops at the first seed that fails as the patch expects.
 detect() {
-    local simulator seed failure log=$work/$name.log
-    simulator=$(cargo test --locked --no-run --test simulator --message-format json-render-diagnostics 2>"$log" |
-        sed -n 's|.*"executable":"\([^"]*/simulator-[0-9a-f]*\)".*|\1|p') ||
+    local program seed failure log=$work/$name.log
+    program=$(cargo test --locked --no-run --test "$target" --message-format json-render-diagnostics 2>"$log" |
+        sed -n 's|.*"executable":"\([^"]*/'"$target"'-[0-9a-f]*\)".*|\1|p') ||
         { echo "$name: the build failed; see $log" >&2; return 1; }
     for seed in $known_seed $(seq "$search"); do
-        SYNCNET_MIX=$mix SYNCNET_SEED=$seed "$simulator" replay --exact >"$log" 2>&1 && continue
+        SYNCNET_MIX=$mix SYNCNET_SEED=$seed "$program" "$test" --exact >"$log" 2>&1 && continue
         failure=$(grep -m 1 "^$mix seed $seed failed" "$log" | cut -d ';' -f 1)
         grep -Eq "$(sed -n 's/^Expect: //p' "$file")" <<<"$failure" || continue
         printf '%s: %.160s\n' "$name" "$failure"
-        if [[ $seed != "$known_seed" ]]; then
+        if [[ $mix == processes ]]; then
+            sed -i "s/^Seed: .*/Seed: $seed/" "$file"
+        elif [[ $seed != "$known_seed" ]]; then
             sed -i "/ # detects $name\$/d" "$sim/seeds.txt"
             echo "$mix $seed # detects $name" >>"$sim/seeds.txt"
         fi

@@ -230,8 +230,10 @@ impl Target {
             // The user may mean another cluster, whose address this one has claimed.
             return;
         }
-        if self.purpose != Purpose::Command && !self.has_tls_of(&cluster) && !cluster.verified.is_empty() {
-            return self.add_fallbacks(cluster.verified);
+        // Only the login's verification keeps out the other clusters whose addresses this one may have listed.
+        if !self.has_tls_of(&cluster) && cluster.is_checked {
+            let count = cluster.verified.len().max(1);
+            return self.add_fallbacks(cluster.verified.into_iter().chain(cluster.servers).take(count));
         }
         // An address that no server advertises, such as a mapped port, may be the only kind that is reachable from here.
         self.add_fallbacks(cluster.servers.into_iter().filter(|address| !contains(&cluster.advertised, address)));

@@ -92,7 +92,7 @@ pub(crate) const CLIENT_KEY_FILE_BYTES_MAX: u64 = 4096;
 
 /// How long a client waits to learn which cluster is at an address. A server that hangs delays a login by this much.
 pub(crate) const CLIENT_PROBE_TIMEOUT: Span = Span::from_ms(1_500);
-/// The number of logged-out keys that a machine never uses for another login, at 33 bytes each.
-pub(crate) const CLIENT_RETIRED_KEYS_MAX: usize = 256;
+/// The number of logged-out and replaced keys that a machine never uses again, at 33 bytes each.
+pub(crate) const CLIENT_RETIRED_KEYS_MAX: usize = 4096;
 /// The number of its own latest messages among which a chat chooses for `/edit` and `/undo`, at 16 bytes each.
 pub(crate) const CLIENT_OWN_MESSAGES_MAX: usize = 1024;

@@ -16,6 +16,8 @@ use crate::support::recorder::Recorder;
 use crate::support::run::run;
 
 const STEPS: usize = 40;
+/// These have found listed addresses under another TLS setting, and credentials that had lost their entry.
+const REGRESSION_SEEDS: [u64; 5] = [10, 27, 47, 100, 133];
 const KEY_FILES: [&str; 2] = ["one.key", "two.key"];
 
 type Key = [u8; 32];
@@ -212,9 +214,9 @@ impl User<'_> {
 #[test]
 fn no_credential_reaches_a_foreign_cluster() {
     let replayed = std::env::var("SYNCNET_SEED").ok().map(|seed| seed.parse::<u64>().expect("a seed"));
-    let count = if std::env::var_os("SYNCNET_FULL").is_some() { 100 } else { 8 };
+    let count = if std::env::var_os("SYNCNET_FULL").is_some() { 40 } else { 4 };
     let mut successes = BTreeMap::<&str, u64>::new();
-    for seed in replayed.map_or(1..=count, |seed| seed..=seed) {
+    for seed in replayed.map_or_else(|| (1..=count).chain(REGRESSION_SEEDS).collect(), |seed| BTreeSet::from([seed])) {
         let sites = &std::thread::scope(|scope| {
             [0, 1, 2].map(|n| scope.spawn(move || Site::start(n))).map(|it| it.join().unwrap())
         });

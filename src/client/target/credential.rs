@@ -132,10 +132,16 @@ impl Target {
         self.owner = Some(owner);
     }
 
-    /// Selects the default key, unless it is logged in to a remembered cluster.
+    /// Selects the first guest key that has never been logged in.
     fn present_guest_key(&mut self) {
-        if self.clusters.iter().any(|cluster| self.is_default_key(&cluster.key_file)) {
-            self.settings.key_file = self.state.as_ref().map(|state| state.file("key-guest"));
+        let Some(state) = self.state.clone() else { return };
+        for number in 1_u32.. {
+            let is_remembered = self.clusters.iter().any(|it| Some(&it.key_file) == self.settings.key_file.as_ref());
+            if !is_remembered && !matches!(&self.stored_key, Ok(Some(key)) if state.is_retired(key)) {
+                return;
+            }
+            let suffix = if number == 1 { String::new() } else { format!("-{number}") };
+            self.settings.key_file = Some(state.file(&format!("key-guest{suffix}")));
             self.read_key_file();
         }
     }

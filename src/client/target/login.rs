@@ -131,6 +131,11 @@ impl Target {
         for addresses in [&mut entry.servers, &mut entry.advertised] {
             addresses.retain(|address| contains(&login.verified, address) || !is_taken(address));
         }
+        // An address that was only listed must stay under the verification that it was listed with.
+        let old = self.cluster.as_ref().filter(|old| self.named.is_empty() && old.is_checked && !self.has_tls_of(old));
+        if old.is_some() || (is_link && self.settings.tls == TlsMode::Off) {
+            entry.servers.retain(|it| contains(&login.verified, it) || old.is_some_and(|old| old.has_verified(it)));
+        }
         if !contains(&entry.servers, &login.address) {
             entry.servers.push(login.address.clone());
         }
@@ -141,6 +146,10 @@ impl Target {
                 || self.owner.as_ref().is_some_and(|old| old.has_verified(address))
         };
         entry.verified = entry.addresses().into_iter().filter(|it| is_verified(it) && !is_taken(it)).collect();
+        // Another entry has the address, which is still the only one that has accepted this login.
+        if entry.verified.is_empty() {
+            entry.servers.sort_by_key(|address| *address != login.address);
+        }
         entry
     }
 
@@ -169,10 +178,16 @@ impl Target {
             let is_same =
                 |old: &RememberedCluster| self.owner.as_ref() == Some(old) || old.id.is_none() || old.id == cluster.id;
             let replaced: Vec<_> = self.clusters.iter().filter(|old| self.replaces(login, old)).collect();
-            if let Some(old) = replaced.iter().find(|old| is_same(old)) {
-                cluster.tokens.clone_from(&old.tokens);
+            for old in replaced.iter().rev().filter(|old| is_same(old)) {
+                cluster.tokens.extend_from_slice(&old.tokens);
                 cluster.next_pin = old.next_pin.clone().filter(|_| old.tls == cluster.tls);
             }
+            // These keys may still be valid, so they must not pass for guest keys once their entries are gone.
+            let unused = replaced
+                .iter()
+                .map(|old| old.login_key_file())
+                .filter(|it| *it != cluster.login_key_file() && it.is_file());
+            unused.filter_map(|file| key::existing(Some(file))).try_for_each(|key| state.retire(&key))?;
             login.pins.into_iter().for_each(|pins| cluster.learn_next_pin(pins));
             state.update(|clusters| {
                 clusters.retain(|cluster| !replaced.iter().any(|old| old.is_entry(cluster)));
