@@ -137,7 +137,9 @@ impl ServerCertVerifier for Verifier {
         let reason = match (self.anchor.check(chain, name, now), self.owner.as_ref().filter(is_other)) {
             (Ok(()), None) => return Ok(ServerCertVerified::assertion()),
             (Ok(()), Some(owner)) => owner.mismatch.clone(),
-            (Err(reason), _) => match Pin::of(leaf) {
+            // Offering the pin would lead the user to send the credential to this server.
+            (Err(reason), Some(owner)) => format!("{} ({reason})", owner.mismatch),
+            (Err(reason), None) => match Pin::of(leaf) {
                 Some(pin) => format!(
                     "{reason}; if this is the expected key, use --tls {pin} to trust it (`syncnet login` remembers it)"
                 ),

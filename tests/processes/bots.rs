@@ -65,6 +65,7 @@ fn sending_creates_no_room_for_a_user_a_bot_or_against_the_setting() {
     let (cluster, ann) = (launch_with_ann(configure_secure(true)), Laptop::new());
     ann.log_in(&cluster);
     assert!(ann.run("syncnet send @Ann secret").code(1).stderr.contains("--to Ann"));
+    assert!(ann.run("syncnet send @eve,ann secret").code(1).stderr.contains("--to eve,ann"));
     assert_eq!(ann.run("syncnet send @bob one").code(0).stderr, "syncnet: created the public room @bob\n");
     ann.run("syncnetctl user add bob").code(0);
     assert_eq!(ann.run("syncnet send @bob two").code(0).stderr, "");

@@ -28,9 +28,19 @@ fn clusters_are_named_listed_selected_and_forgotten() {
     assert!(
         laptop.run_with("SYNCNET_TOKEN", "", "syncnetctl user list").code(0).stderr.contains("SYNCNET_TOKEN is empty")
     );
-    assert!(
-        laptop.run("syncnet login --forget 1").code(0).stdout.contains(&format!("default cluster is test ({two})"))
-    );
+    let [token, _] = [(); 2].map(|()| laptop.run("syncnet token new ci").code(0).stdout);
+    let error = laptop
+        .run_with(
+            "SYNCNET_TOKEN",
+            &token,
+            &format!("syncnet send -s {} lobby x", two.replace("127.0.0.1", "localhost")),
+        )
+        .stderr;
+    assert!(error.contains("the token belongs to the cluster") && !error.contains("sha256:"), "{error}");
+    assert!(laptop.run("syncnet token revoke ci").code(0).stderr.contains("all 2 keys"));
+    let forgotten = laptop.run("syncnet login --forget 1").code(0);
+    assert!(forgotten.stdout.contains(&format!("default cluster is test ({two})")));
+    assert!(forgotten.stderr.contains("tokens stay valid"));
     assert!(listed() == [&*two] && !laptop.state("key").exists());
     assert_eq!(laptop.run("syncnet tail --no-follow lobby").code(0).stdout, "");
 }
@@ -73,6 +83,11 @@ fn a_running_chat_continues_with_the_next_login_and_undoes_only_its_own_messages
     chat.enter("/undo");
     chat.expect_text("ann deleted");
     assert_eq!(texts(), ["alert"]);
+
+    operator(&cluster, &["user", "password", "ann", "--password-file", "password"]).code(0);
+    chat.expect_text("gave ann another password");
+    chat.enter("/join ann & account notices");
+    chat.expect_text("you are in ann & account notices");
 
     laptop.run("syncnet token revoke script").code(0);
     for line in ["syncnet token list", "syncnet send lobby x", "syncnetctl user list", "syncnetctl status"] {

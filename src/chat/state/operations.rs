@@ -214,7 +214,9 @@ impl State {
     }
 
     fn may_create_by_sending(&self, name: &Name) -> bool {
-        let is_account = name.folded.strip_prefix('@').is_some_and(|user| self.accounts.named(user).is_some());
+        let mut recipients =
+            name.folded.strip_prefix('@').into_iter().flat_map(|list| list.split([',', '@']).chain([list]));
+        let is_account = recipients.any(|user| self.accounts.named(user).is_some());
         let is_forbidden = self.recorded.iter().any(|setting| setting == Setting::ExplicitRooms(true));
         self.level < FeatureLevel::GUARDED_ROOMS || !(is_account || is_forbidden)
     }

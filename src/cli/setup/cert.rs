@@ -111,7 +111,7 @@ fn prepare_key(directory: &Path, step: KeyStep) -> Result<(), String> {
 fn rotation_advice(directory: &Path, step: KeyStep) -> String {
     match next_key_pin(directory) {
         Ok(Some(pin)) => format!(
-            "\nThe certificate announces the next key, {pin}\nEach logged-in client learns it when it connects. \
+            "\nThe certificate announces the key in {NEXT_KEY}, {pin}\nEach logged-in client learns it when it connects. \
              Once all have, run `syncnetctl cert --rotate-key`.\n"
         ),
         _ if step == KeyStep::Switch => {

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::output::{format_response, table};
 use crate::cli::args::accounts::AccountCommand;
+use crate::cli::commands::print_error;
 use crate::cli::commands::render::sanitize;
 use crate::client::settings::Environment;
 use crate::client::target::Logins;
@@ -23,6 +24,12 @@ pub(super) fn run(command: &AccountCommand, environment: &Environment, json: boo
         AccountCommand::ForgetCluster(which) => {
             let cluster = logins.find(which)?;
             logins.forget(cluster)?;
+            if !cluster.tokens.is_empty() {
+                print_error(
+                    "warning: this cluster's tokens stay valid, and now go to any server that a command names; scripts \
+                     that use them need SYNCNET_SERVERS and SYNCNET_TLS",
+                );
+            }
             let default = logins.clusters.iter().find(|other| !other.custom_key_file && *other != cluster);
             let default = default.map_or(String::new(), |it| format!("; the default cluster is {}", it.title()));
             format!("forgot {}{default}", cluster.title())

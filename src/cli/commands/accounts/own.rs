@@ -70,6 +70,9 @@ fn send(
     if let AccountRequest::AddBot(_) = request {
         cluster.require_level(FeatureLevel::BOTS, "--scope post")?;
     }
+    if let AccountRequest::RemoveKey { which, .. } = &request {
+        warn_if_several(&mut cluster, which)?;
+    }
     let Event::Account { told: response, .. } = cluster.query(Query::Account(with_details(request.clone())))? else {
         return Err(unexpected());
     };
@@ -83,6 +86,17 @@ fn send(
     };
     remembered.unwrap_or_else(|warning| print_error(&warning));
     Ok(response)
+}
+
+/// Tells the user if revoking a label also revokes, for example, the token's replacement.
+fn warn_if_several(cluster: &mut Requester, label: &str) -> Result<(), Failure> {
+    let response = cluster.try_query(Query::Account(AccountRequest::Keys { name: String::new() }))?;
+    if let Ok(Event::Account { told: AccountResponse::Keys(keys), .. }) = response
+        && let count @ 2.. = keys.iter().filter(|key| key.label == label).count()
+    {
+        print_error(&format!("warning: revoking all {count} keys with the label {}", sanitize(label)));
+    }
+    Ok(())
 }
 
 fn warn_if_missing(cluster: &mut Requester, room: &str) {

@@ -290,7 +290,7 @@ impl ChatModel {
         self.run_deferred();
     }
 
-    fn on_joined(&mut self, room: RoomId, name: String, topic: &str, position: Position) {
+    pub(super) fn on_joined(&mut self, room: RoomId, name: String, topic: &str, position: Position) {
         let shown = render::sanitize(&name);
         let topic = match topic {
             "" => String::new(),

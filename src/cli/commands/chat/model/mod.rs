@@ -197,7 +197,7 @@ impl ChatModel {
                 let operation = Operation::Create { room: room_name(&room), or_find };
                 self.submit(PendingRequest::Create(room), operation);
             }
-            ChatInput::Join(room) => self.join(room),
+            ChatInput::Join(room) => self.switch_room(room),
             ChatInput::Leave(room) => match self.rooms.named(room.as_deref()) {
                 Some(room) => self.submit(PendingRequest::Leave(room), Operation::Leave { room }),
                 None => self.report_no_room(room.as_deref()),
@@ -347,6 +347,15 @@ impl ChatModel {
         self.submit(request, operation);
         if self.must_queue() {
             self.report_slow();
+        }
+    }
+
+    /// Joins a room, or switches to a conversation by its full name, which no room can have.
+    fn switch_room(&mut self, name: String) {
+        let id = self.rooms.named(Some(&name)).filter(|_| name.contains(" & "));
+        match id.and_then(|id| Some((id, self.rooms.joined.get(&id)?))) {
+            Some((id, room)) => self.on_joined(id, room.name.clone(), "", room.seen),
+            None => self.join(name),
         }
     }
 
