@@ -18,7 +18,10 @@ export default async function addresses() {
     for (const [n, user] of users.entries()) {
       await user.says(`message ${n}`);
       await user.sees(`message ${n}`);
-      assert.deepEqual(user.sockets.slice(1), [`ws://127.0.0.1:${ports[1]}/api/v1/chat`]);
+      // The page also tests whether it can reach the other servers.
+      const [second, third] = [1, 2].map((at) => `ws://127.0.0.1:${ports[at]}/api/v1/chat`);
+      assert.deepEqual(new Set(user.sockets.slice(1).filter((url) => url !== third)), new Set([second]));
+      assert.match(await user.page.textContent("#sentence"), /Connected to server2/);
     }
     // A room's URL may end in a slash.
     const page = await browser.newPage();

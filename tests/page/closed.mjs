@@ -40,7 +40,7 @@ export default async function closed() {
     const revoked = await key();
     const away = await ann.context.newPage();
     await away.goto(`http://127.0.0.1:${http[0]}/#ops`);
-    const is_cached = () => away.evaluate(() => JSON.stringify(sessionStorage).includes("still here"));
+    const is_cached = () => away.evaluate(() => JSON.stringify([sessionStorage, localStorage]).includes("still here"));
     await away.getByText("still here").first().waitFor();
     await away.goto(`http://127.0.0.1:${http[0]}/v1/health`);
     assert.ok(await is_cached());

@@ -47,10 +47,10 @@ export default async function rooms() {
     assert.equal(await eve.page.locator("#rooms button", { hasText: "plans" }).count(), 0);
 
     // Neither a direct message nor a public room captures the links to it.
+    program("syncnet", ["send", "-u", "guest", "@plans", "hello"]);
     program("syncnet", ["login", "--new", "plans"]);
     program("syncnet", ["send", "plans/2", "hello"]);
     program("syncnet", ["send", "--to", "jonas", "hello"]);
-    program("syncnet", ["send", "@plans", "hello"]);
     program("syncnet", ["logout"]);
     await jonas.page.locator("#rooms").getByText("@plans", { exact: true }).waitFor();
     for (const link of ["plans", "plans/2"]) {

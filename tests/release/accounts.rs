@@ -59,14 +59,17 @@ impl Team {
         let address = cluster.address("server3");
         let mut owner = Client::open(&address, "owner", OWNER);
         owner.perform(Operation::Change { room: self.room, change: RoomChange::Name("salaries".into()) });
-        let assert_rejected = || {
-            let response = request(cluster, "server3", TOKEN, "POST /pay", "confidential");
-            assert!((400..500).contains(&response.status), "{} {}", response.status, response.body);
+        let mut post_to_former_name = || {
+            let text = format!("confidential {}", self.messages.len());
+            let response = request(cluster, "server3", TOKEN, "POST /pay", &text);
+            assert_eq!(response.status, 200, "{}", response.body);
+            self.messages.push(text);
         };
-        assert_rejected();
+        post_to_former_name();
         assert_no_public_room(&address, "pay");
         owner.perform(Operation::Create { room: "pay".into(), or_find: false });
-        assert_rejected();
+        post_to_former_name();
+        assert_eq!(request(cluster, "server3", OWNER, "GET /pay/raw?poll=1", "").body, "");
         self.check_access(cluster, "salaries");
     }
 }
