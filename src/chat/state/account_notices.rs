@@ -1,7 +1,7 @@
 //! Tells users that another user has reset their password.
 //!
 //! The notice is the audit entry, posted to a direct conversation whose only participant is the account. Clients of every
-//! release show it and notify about it. Whoever uses the new password can neither delete it nor leave the conversation.
+//! release show it and notify about it. A user with the new password can neither delete it nor leave the conversation.
 
 use super::super::command::{AccountCommand, Change};
 use super::super::groups::Group;
