@@ -6,7 +6,7 @@
 #   scripts/start_all_servers.sh [--wait SECS] [SYNCNETD_OPTIONS...]
 #
 # Logs are written to logs/ID.log, data to data/ID, and PIDs to run/ID.pid. If the cluster does not become healthy, the
-# servers that this run started are stopped. Use scripts/stop_all_servers.sh to stop the cluster.
+# servers that this run started are stopped. Otherwise they outlive the terminal, until scripts/stop_all_servers.sh.
 
 set -euo pipefail
 # shellcheck source=common.sh
@@ -35,10 +35,21 @@ servers=()
 for address in "${addresses[@]}"; do servers+=(-s "$address"); done
 
 status() {
-    "$bin/syncnetctl" status --timeout 2 "${servers[@]}"
+    "$bin/syncnetctl" status --timeout 2 --config "$config" "${servers[@]}"
+}
+
+# is_listening PID PORT: succeeds if that process has a listening socket on the TCP port.
+is_listening() {
+    local inode sockets
+    sockets=$(readlink "/proc/$1/fd/"* 2>/dev/null) || true
+    while read -r inode; do
+        [[ $sockets == *"socket:[$inode]"* ]] && return 0
+    done < <(awk -v "port=$(printf ':%04X$' "$2")" '$2 ~ port && $4 == "0A" { print $10 }' /proc/net/tcp*)
+    return 1
 }
 
 started=()
+declare -A pids ports
 abort_start() {
     local id
     echo >&2
@@ -53,7 +64,8 @@ abort_start() {
 }
 trap 'abort_start "Interrupted."' INT TERM
 
-for id in "${ids[@]}"; do
+for n in "${!ids[@]}"; do
+    id=${ids[n]}
     if pid=$(running_pid "$id"); then
         echo "$id is already running (pid $pid)"
         continue
@@ -64,27 +76,35 @@ for id in "${ids[@]}"; do
     pid=$!
     echo "$pid" >"$root/run/$id.pid"
     started+=("$id")
+    pids[$id]=$pid
+    ports[$id]=${addresses[n]##*:}
     echo "$id started (pid $pid)"
 done
 
-deadline=$((SECONDS + wait_s))
-until status >/dev/null 2>&1; do
+# Succeeds if each started server holds its client port. Until then, another cluster on those ports could answer `status`.
+all_listening() {
+    local id code result=0
     for id in "${started[@]}"; do
         # Check the PID directly: setsid may not have executed syncnetd yet, but the PID stays the same.
-        pid=$(<"$root/run/$id.pid")
-        if ! kill -0 "$pid" 2>/dev/null; then
+        if ! kill -0 "${pids[$id]}" 2>/dev/null; then
             code=0
-            wait "$pid" || code=$?
+            wait "${pids[$id]}" || code=$?
             abort_start "$id exited with code $code."
         fi
+        is_listening "${pids[$id]}" "${ports[$id]//_/}" || { report="$id is not listening yet." result=1; }
     done
-    ((SECONDS < deadline)) || { status || true; abort_start "The cluster is not healthy after $wait_s seconds."; }
+    return "$result"
+}
+
+deadline=$((SECONDS + wait_s))
+until all_listening && report=$(status 2>&1) && all_listening; do
+    ((SECONDS < deadline)) || { echo "$report"; abort_start "The cluster is not healthy after $wait_s seconds."; }
     sleep 0.2
 done
 trap - INT TERM
 
 echo
-status
+echo "$report"
 bin_dir=${bin#"$PWD"/}
 http=$(server_addresses http_port | head -n 1)
 {

@@ -1,13 +1,18 @@
 //! Tests the start and stop scripts in a copy of the source tree with its own ports.
 
 use std::fs;
+use std::io::Write;
 use std::net::TcpListener;
 use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::Command;
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
 
 use crate::support::cluster::{Cluster, Options, current_build};
 use crate::support::run::{RunOutput, run, spawn};
+use crate::support::terminal::spawn_on_terminal;
 use crate::support::{package_dir, wait_until};
 
 /// A copy of the scripts, with the configuration of a cluster that is not running.
@@ -44,6 +49,10 @@ impl Tree {
     #[track_caller]
     fn run(&self, script: &str, args: &[&str]) -> RunOutput {
         run(self.command(script, args), "")
+    }
+
+    fn log(&self, id: &str) -> String {
+        fs::read_to_string(self.root.join(format!("logs/{id}.log"))).unwrap_or_default()
     }
 
     fn pid(&self, id: &str) -> String {
@@ -84,7 +93,7 @@ fn starting_and_stopping_are_idempotent() {
     let nothing = tree.run("stop_all_servers.sh", &[]).code(0);
     assert!(nothing.stdout.starts_with("Nothing to stop"), "{nothing:?}");
     for id in ["server1", "server2", "server3"] {
-        let log = fs::read_to_string(tree.root.join(format!("logs/{id}.log"))).expect("a log");
+        let log = tree.log(id);
         assert!(log.contains(&format!("{id} stopped")), "{log}");
         assert!(tree.root.join(format!("data/{id}/identity")).exists());
     }
@@ -136,4 +145,49 @@ fn a_stale_pid_file_does_not_kill_an_unrelated_process() {
     assert!(is_alive);
     tree.run("start_server.sh", &["server9"]).code(2);
     tree.run("stop_all_servers.sh", &["../etc"]).code(2);
+}
+
+#[test]
+fn another_cluster_on_the_same_ports_is_not_reported_as_started() {
+    let mut tree = Tree::new();
+    tree.cluster.launch_all();
+    tree.cluster.await_leader("server3");
+    let failed = tree.run("start_all_servers.sh", &["--wait", "60"]).code(1);
+    assert!(failed.stderr.contains("exited with code 3") && !failed.stdout.contains("HEALTHY"), "{failed:?}");
+}
+
+#[test]
+fn closing_the_terminal_stops_only_a_foreground_server_without_nohup() {
+    for (line, stops) in [
+        ("scripts/start_server3.sh", true),
+        ("exec scripts/start_server3.sh", true),
+        ("nohup scripts/start_server3.sh", false),
+        ("scripts/start_all_servers.sh", false),
+    ] {
+        let tree = Tree::new();
+        // The tests themselves may run under nohup.
+        let mut shell = Command::new("env");
+        shell.args(["--default-signal=HUP", "bash", "--norc", "-i"]).current_dir(&tree.root);
+        let (mut shell, mut terminal) =
+            spawn_on_terminal(shell.env("SYNCNET_BIN", current_build()).env("HOME", &tree.root));
+        writeln!(terminal, "{line}").unwrap();
+        wait_until(line, || tree.log("server3").contains("listening on"));
+        let survives_a_reload = || {
+            let reloads = || tree.log("server3").matches("reopened the log file").count();
+            let before = reloads();
+            kill_process(Pid::from_raw(tree.pid("server3").parse().unwrap()).unwrap(), Signal::HUP).unwrap();
+            wait_until("the reload is logged", || reloads() > before);
+            // The script checks its terminal five times a second.
+            std::thread::sleep(Duration::from_millis(500));
+            let response = tree.cluster.http_request("server3", "GET /livez HTTP/1.0\r\n");
+            assert!(response.starts_with("HTTP/1.1 200"), "{line}: {response}");
+        };
+        survives_a_reload();
+        drop(terminal);
+        wait_until("the shell exits", || shell.try_wait().unwrap().is_some());
+        match stops {
+            true => wait_until(line, || tree.log("server3").contains("server3 stopped")),
+            false => survives_a_reload(),
+        }
+    }
 }

@@ -50,42 +50,48 @@ pub struct Terminal {
     captured: Arc<Mutex<Captured>>,
 }
 
+/// Starts a program on a new terminal. Dropping the returned file closes the terminal.
+#[track_caller]
+pub fn spawn_on_terminal(program: &Command) -> (Child, File) {
+    let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
+    let master = openpt(flags).expect("the system has pseudo-terminals");
+    grantpt(&master).expect("a usable pseudo-terminal");
+    unlockpt(&master).expect("a usable pseudo-terminal");
+    let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
+    tcsetwinsize(&master, size).expect("a usable pseudo-terminal");
+    let name = ptsname(&master, Vec::new()).expect("a usable pseudo-terminal");
+    use std::os::unix::fs::OpenOptionsExt;
+    let slave = OpenOptions::new()
+        .read(true)
+        .write(true)
+        .custom_flags(OpenptFlags::NOCTTY.bits().cast_signed())
+        .open(OsStr::from_bytes(name.as_bytes()))
+        .expect("a usable pseudo-terminal");
+    // `setsid` execs the program, so the child's PID is that of the program.
+    let mut command = Command::new("setsid");
+    command.arg("--ctty").arg(program.get_program()).args(program.get_args());
+    command.env_clear();
+    for (key, value) in program.get_envs() {
+        if let Some(value) = value {
+            command.env(key, value);
+        }
+    }
+    command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
+    if let Some(dir) = program.get_current_dir() {
+        command.current_dir(dir);
+    }
+    let end = || slave.try_clone().expect("a free file descriptor");
+    command.stdin(end()).stdout(end()).stderr(end());
+    let child = command.spawn().unwrap_or_else(|error| panic!("{program:?}: {error}"));
+    (child, File::from(master))
+}
+
 impl Terminal {
     /// Starts a program on a new terminal.
     #[track_caller]
     pub fn start(program: &Command) -> Terminal {
         let shown = format!("{program:?}");
-        let flags = OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC;
-        let master = openpt(flags).expect("the system has pseudo-terminals");
-        grantpt(&master).expect("a usable pseudo-terminal");
-        unlockpt(&master).expect("a usable pseudo-terminal");
-        let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
-        tcsetwinsize(&master, size).expect("a usable pseudo-terminal");
-        let name = ptsname(&master, Vec::new()).expect("a usable pseudo-terminal");
-        use std::os::unix::fs::OpenOptionsExt;
-        let slave = OpenOptions::new()
-            .read(true)
-            .write(true)
-            .custom_flags(OpenptFlags::NOCTTY.bits().cast_signed())
-            .open(OsStr::from_bytes(name.as_bytes()))
-            .expect("a usable pseudo-terminal");
-        // `setsid` execs the program, so the child's PID is that of the program.
-        let mut command = Command::new("setsid");
-        command.arg("--ctty").arg(program.get_program()).args(program.get_args());
-        command.env_clear();
-        for (key, value) in program.get_envs() {
-            if let Some(value) = value {
-                command.env(key, value);
-            }
-        }
-        command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
-        if let Some(dir) = program.get_current_dir() {
-            command.current_dir(dir);
-        }
-        let end = || slave.try_clone().expect("a free file descriptor");
-        command.stdin(end()).stdout(end()).stderr(end());
-        let child = command.spawn().unwrap_or_else(|error| panic!("{shown}: {error}"));
-        let keyboard = File::from(master);
+        let (child, keyboard) = spawn_on_terminal(program);
         let mut from = keyboard.try_clone().expect("a free file descriptor");
         let captured = Arc::new(Mutex::new(Captured::default()));
         let shared = Arc::clone(&captured);
