@@ -136,7 +136,7 @@ fn programs_print_the_help_from_their_option_tables() {
 fn keys(text: &str) -> BTreeSet<&str> {
     text.lines()
         .filter_map(|line| {
-            let (key, _) = line.trim_start_matches("# ").split_once(" = ")?;
+            let (key, _) = line.trim_start_matches("# ").trim_start_matches('#').split_once(" = ")?;
             let is_key = !key.is_empty() && key.bytes().all(|b| b.is_ascii_lowercase() || b == b'_');
             is_key.then_some(key)
         })

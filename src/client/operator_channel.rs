@@ -55,8 +55,8 @@ impl fmt::Display for ChannelError {
                  configuration",
             ),
             ChannelError::NoSecret => f.write_str(
-                "the server has no cluster secret: create one with `syncnetctl secret cluster.secret`, set secret_file \
-                 in [cluster] on every server, and restart them",
+                "the server has no cluster secret: give every server this configuration's secret_file, then stop \
+                 all servers and start them again",
             ),
             ChannelError::OlderRelease => f.write_str("the server runs an older release: upgrade it"),
             ChannelError::Protocol(cause) => write!(f, "not the client port of a SyncNet server: {cause}"),

@@ -42,6 +42,7 @@ pub(crate) use quantity::duration as parse_duration;
 use quantity::format_duration;
 pub use schema::{ParsedConfig, parse};
 pub(crate) use schema::{decode_utf8, toml_error};
+pub(crate) use secret::add_secret_hint;
 pub(crate) use secret::load as load_secret;
 pub use secret::secrets as decode_secrets;
 pub use setting::{Setting, SettingSet};
@@ -318,11 +319,11 @@ pub fn load(path: &Path) -> Result<Config, ConfigError> {
 }
 
 pub(crate) fn load_secrets(file: &Path) -> Result<Vec<Secret>, ConfigError> {
-    secret::load(file, secret::SECRET_HINT, secret::secrets)
+    secret::load(file, &secret::secret_hint(file), secret::secrets)
 }
 
 pub(crate) fn load_tokens(file: &Path) -> Result<Vec<Secret>, ConfigError> {
-    secret::load(file, secret::TOKEN_HINT, secret::tokens)
+    secret::load(file, &secret::token_hint(file), secret::tokens)
 }
 
 /// The configuration path of a local cluster, relative to the working directory.

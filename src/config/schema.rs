@@ -10,7 +10,7 @@ use super::files::RawFiles;
 use super::http::RawHttp;
 use super::public::public_collision;
 use super::quantity::{self, Duration, Size, format_duration, format_size};
-use super::secret::SECRET_HINT;
+use super::secret::add_secret_hint;
 use super::tls::{RawTls, lockout};
 use super::{
     ChatConfig, Config, ConfigError, Election, LeaderMode, LocalConfig, LogConfig, OmittedKeys, PublicAddresses,
@@ -543,9 +543,9 @@ impl Validator<'_> {
                         at.clone(),
                         format!(
                             "{}: {name} = {address:?} is reachable from other machines, but the cluster \
-                                 has no secret, so anyone could join it. Set secret_file = \"cluster.secret\" \
-                                 in [cluster]; {SECRET_HINT}",
-                            server.id
+                                 has no secret, so anyone could join it; {}",
+                            server.id,
+                            add_secret_hint(self.file)
                         ),
                     );
                 }

@@ -9,16 +9,29 @@ use super::{ConfigError, Secret};
 use crate::limits;
 use crate::util::shell;
 
-/// The hint appended to every error about a missing or unusable cluster secret.
-pub const SECRET_HINT: &str = "create one with `syncnetctl secret cluster.secret`, and copy it to every server";
+/// Says how to create the cluster secret at `path`. `syncnetctl secret` never replaces a file.
+pub fn secret_hint(path: &Path) -> String {
+    let removal = if path.exists() { "correct it, or remove it and " } else { "" };
+    format!("{removal}create one with `syncnetctl secret {}`, and copy it to every server", shell::quote(path))
+}
 
-/// The hint appended to errors about a missing or unusable token file.
-pub const TOKEN_HINT: &str = "add one with: (umask 077; head -c 24 /dev/urandom | base64 >> http.tokens), \
-     and copy the file to every server";
+/// Says how to add a secret to the configuration at `config`.
+pub(crate) fn add_secret_hint(config: &Path) -> String {
+    format!(
+        "run `syncnetctl secret {}`, set `secret_file = \"cluster.secret\"` in [cluster], and give every server both files",
+        shell::quote(config.with_file_name("cluster.secret"))
+    )
+}
+
+/// Says how to add a token to the file at `path`.
+pub fn token_hint(path: &Path) -> String {
+    let path = shell::quote(path);
+    format!("add one with: (umask 077; head -c 24 /dev/urandom | base64 >> {path}), and copy the file to every server")
+}
 
 /// Reads and decodes a secret file. `hint` is appended to the error if the file is missing or unusable.
 pub fn load<T>(path: &Path, hint: &str, decode: impl Fn(&str) -> Result<T, String>) -> Result<T, ConfigError> {
-    let loaded = read(path, hint).and_then(|text| decode(&text));
+    let loaded = read(path, hint).and_then(|text| decode(&text).map_err(|cause| format!("{cause}; {hint}")));
     loaded.map_err(|text| ConfigError { file: path.to_path_buf(), line: None, text })
 }
 
@@ -67,16 +80,9 @@ fn decode(text: &str) -> Result<Secret, String> {
     // Some editors write a byte-order mark.
     let text = text.trim_start().trim_start_matches('\u{FEFF}');
     let digits: Vec<u8> = text.bytes().filter(|b| !b.is_ascii_whitespace()).collect();
-    let bytes = hex::decode(&digits)
-        .ok()
-        .or_else(|| base64(&digits))
-        .ok_or_else(|| format!("the secret is neither hex nor base64; {SECRET_HINT}"))?;
+    let bytes = hex::decode(&digits).ok().or_else(|| base64(&digits)).ok_or("the secret is neither hex nor base64")?;
     if bytes.len() < limits::SECRET_BYTES_MIN {
-        return Err(format!(
-            "the secret has {} bytes but needs at least {}; {SECRET_HINT}",
-            bytes.len(),
-            limits::SECRET_BYTES_MIN
-        ));
+        return Err(format!("the secret has {} bytes but needs at least {}", bytes.len(), limits::SECRET_BYTES_MIN));
     }
     Ok(Secret(bytes))
 }
@@ -92,10 +98,7 @@ pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
             [] => continue,
             [typed] => typed,
             _ => {
-                return Err(format!(
-                    "the token on line {} contains a space; start a comment with #; {TOKEN_HINT}",
-                    n + 1
-                ));
+                return Err(format!("the token on line {} contains a space; start a comment with #", n + 1));
             }
         };
         let unquoted = ['"', '\''].into_iter().find_map(|quote| typed.strip_prefix(quote)?.strip_suffix(quote));
@@ -104,7 +107,7 @@ pub fn tokens(text: &str) -> Result<Vec<Secret>, String> {
             let (line, bytes) = (n + 1, token.len());
             return Err(format!(
                 "the token on line {line} has {bytes} bytes; it needs at least {min} printable ASCII \
-                     characters without spaces; {TOKEN_HINT}"
+                     characters without spaces"
             ));
         }
         tokens.push(Secret(token.into()));
@@ -142,7 +145,15 @@ fn base64(digits: &[u8]) -> Option<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::{load_secrets, load_tokens};
     use std::os::unix::fs::PermissionsExt;
+
+    /// Returns the error for a file with this content, with `PATH` in place of its path.
+    fn error_of(load: fn(&Path) -> Result<Vec<Secret>, ConfigError>, content: &str) -> String {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, content).unwrap();
+        load(file.path()).unwrap_err().text.replace(&shell::quote(file.path()), "PATH")
+    }
 
     #[test]
     fn decodes_hex_and_base64() {
@@ -160,8 +171,8 @@ mod tests {
     #[test]
     fn rejects_short_and_malformed_secrets_with_a_hint() {
         for bad in ["", "secret", "c2hvcnQ=", "not base64 at all!", &"ab".repeat(31)] {
-            let error = decode(bad).unwrap_err();
-            assert!(error.contains("syncnetctl secret"), "{bad:?}: {error}");
+            let error = error_of(load_secrets, bad);
+            assert!(error.contains("remove it and create one with `syncnetctl secret PATH`"), "{bad:?}: {error}");
         }
     }
 
@@ -178,7 +189,7 @@ mod tests {
         assert_eq!(secrets(wrapped), Ok(vec![Secret(long)]));
         assert_eq!(secrets(&format!("{old}\n\n{next}\n")).map(|all| all.len()), Ok(1));
         for bad in [format!("{old} next:"), format!("next: {old}"), format!("{old} next: {next} next: {old}")] {
-            assert!(secrets(&bad).unwrap_err().contains("syncnetctl secret"), "{bad}");
+            assert!(error_of(load_secrets, &bad).contains("syncnetctl secret"), "{bad}");
         }
         assert!(secrets(&format!("{old} next:")).unwrap_err().starts_with("next: the secret has 0 bytes"));
     }
@@ -192,7 +203,7 @@ mod tests {
         assert_eq!(read("0123456789#bcdef\t# grafana"), Ok(vec![b"0123456789#bcdef".to_vec()]));
         assert_eq!(read("'0123456789abcdef'"), Ok(vec![b"0123456789abcdef".to_vec(), b"'0123456789abcdef'".to_vec()]));
         for bad in ["short", "with a blank in between", "0123456789abcdéf"] {
-            assert!(read(bad).unwrap_err().contains("/dev/urandom"), "{bad:?}");
+            assert!(error_of(load_tokens, bad).contains("/dev/urandom | base64 >> PATH"), "{bad:?}");
         }
         assert!(read("0123456789abcdef\n\n9abcdef").unwrap_err().starts_with("the token on line 3 has 7 bytes"));
     }
@@ -201,7 +212,8 @@ mod tests {
     fn rejects_a_secret_file_that_others_can_access() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("cluster.secret");
-        let read = |path: &Path| load(path, SECRET_HINT, |text| Ok(text.to_string())).map_err(|error| error.text);
+        let read =
+            |path: &Path| load(path, &secret_hint(path), |text| Ok(text.to_string())).map_err(|error| error.text);
         assert!(read(&path).unwrap_err().contains("syncnetctl secret"));
         std::fs::write(&path, "00").unwrap();
         let accepted = [0o600, 0o400, 0o640, 0o440].map(|mode| (mode, true));

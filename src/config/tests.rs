@@ -1,9 +1,15 @@
 //! Tests for configuration validation and its error messages.
 
+use std::sync::LazyLock;
+
 use super::*;
 use crate::limits;
 
-const SHIPPED: &str = include_str!("../../conf/cluster.toml");
+/// The shipped file, with the defaults that it has commented out in force.
+static SHIPPED: LazyLock<String> = LazyLock::new(|| {
+    let lines = include_str!("../../conf/cluster.toml").split_inclusive('\n');
+    lines.map(|line| line.strip_prefix('#').filter(|rest| !rest.starts_with(' ')).unwrap_or(line)).collect()
+});
 
 fn validate(text: &str) -> Result<Config, String> {
     parse(text, Path::new("conf/cluster.toml")).map(|parsed| parsed.config).map_err(|e| e.to_string())
@@ -38,8 +44,8 @@ fn shipped_file_matches_the_defaults() {
         );
     }
     let values = |text| Config { omitted: OmittedKeys::default(), ..validate(text).unwrap() };
-    assert_eq!(values(SHIPPED), values(&minimal));
-    let config = validate(SHIPPED).unwrap();
+    assert_eq!(values(&SHIPPED), values(&minimal));
+    let config = validate(&SHIPPED).unwrap();
     assert_eq!(config.timing.heartbeat_interval, Span::from_ms(100));
     assert_eq!(config.timing.election_timeout, Span::from_ms(500));
     assert_eq!(config.chat.message_size_max, limits::MESSAGE_BYTES_DEFAULT);
@@ -233,7 +239,7 @@ fn encoding_and_type_errors_name_the_expected_format() {
 
 #[test]
 fn determines_the_own_server_id_and_data_directory() {
-    let config = validate(SHIPPED).unwrap();
+    let config = validate(&SHIPPED).unwrap();
     let id = ServerId::new("server2").unwrap();
     assert_eq!(own_server(&config, Some("server2"), "elsewhere"), Ok(id));
     assert_eq!(own_server(&config, None, "SERVER2.example.org"), Ok(id));

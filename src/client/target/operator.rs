@@ -10,7 +10,7 @@ use crate::client::key::Key;
 use crate::client::local_cluster::LocalCluster;
 use crate::client::operator_channel::{ChannelError, OperatorChannel};
 use crate::client::settings::{Environment, ExplicitSettings, SettingsError};
-use crate::config::{Secret, find_trusted_config};
+use crate::config::{Secret, add_secret_hint, find_trusted_config};
 use crate::tls::trust::{OperatorSecrets, TlsMode};
 
 /// The cluster that `syncnetctl` talks to. The cluster configuration is used only if it describes that cluster. If it
@@ -147,9 +147,9 @@ impl Operator {
         let secrets = local.secrets().map_err(|cause| error(cause.to_string()))?;
         if secrets.is_empty() {
             return Err(error(format!(
-                "{} has no secret_file; create one with `syncnetctl secret cluster.secret`, set secret_file in \
-                 [cluster] on every server, and restart them",
-                config.display()
+                "{} has no secret_file; {}; then stop all servers and start them again",
+                config.display(),
+                add_secret_hint(config)
             )));
         }
         let target = &self.target;
@@ -166,7 +166,7 @@ impl Operator {
         let key = self.key()?.ok_or_else(|| {
             SettingsError(format!(
                 "authentication required: run `syncnet login`, or run this command as a user who can read {} and its \
-                 secret",
+                 secret, or name another configuration with --config FILE",
                 self.config.as_ref().map_or("the configuration".into(), |path| path.to_string_lossy())
             ))
         })?;
