@@ -20,6 +20,7 @@ pub static INIT: Table = Table {
         Opt::value("public-url", "URL", "Address of the web UI behind a proxy or load balancer"),
         Opt::value("listen", "ADDRESS", "IP address to bind [default: HOST if it is an address, else 0.0.0.0]"),
         Opt::value("port", "PORT", "Client port; HTTP, heartbeats and peers use PORT+10, +20 and +30 [default: 8000]"),
+        Opt::flag("multicast", "Send heartbeats by IPv4 multicast; all hosts must be on one network that delivers it"),
     ]],
     subcommands: &[],
     notes: "Each HOST is the IP address or DNS name of one server. Existing files are never replaced.\n\
@@ -90,6 +91,8 @@ pub struct InitOptions {
     pub listen: Option<IpAddr>,
     /// The client port of the first server on each host. The other ports are derived from it.
     pub port: u16,
+    /// Whether heartbeats use multicast.
+    pub(crate) multicast: bool,
 }
 
 impl InitOptions {
@@ -97,7 +100,16 @@ impl InitOptions {
     #[must_use]
     pub fn new(directory: PathBuf, hosts: Vec<String>) -> InitOptions {
         let name = "syncnet".to_string();
-        InitOptions { directory, hosts, name, extra_names: Vec::new(), public_url: None, listen: None, port: 8000 }
+        InitOptions {
+            directory,
+            hosts,
+            name,
+            extra_names: Vec::new(),
+            public_url: None,
+            listen: None,
+            port: 8000,
+            multicast: false,
+        }
     }
 }
 
@@ -163,6 +175,7 @@ fn parse_init(matches: &mut Matches) -> Result<InitOptions, UsageError> {
     let invalid = |long, value: &str, what| INIT.usage_error(format!("--{long} {value:?} is not {what}"));
     let mut options = InitOptions::new(directory.into(), hosts);
     options.name = text("name")?.unwrap_or(options.name);
+    options.multicast = matches.flag("multicast");
     options.public_url = text("public-url")?;
     for name in matches.all("cert-name") {
         options.extra_names.push(INIT.text("cert-name", name)?);

@@ -6,8 +6,13 @@ use super::{InitOptions, SECRET_FILE};
 use crate::config::{is_loopback, parse_host};
 use crate::tls::issue::{SERVER_CERTIFICATE, SERVER_KEY};
 
+/// An address in the local scope of RFC 2365. Clusters can share it, because heartbeats are authenticated.
+const MULTICAST_GROUP: Ipv4Addr = Ipv4Addr::new(239, 255, 83, 78);
+const HEARTBEAT_DISTANCE: usize = 20;
+
 /// The port keys, with their distance from the client port.
-const PORTS: [(&str, usize); 4] = [("client_port", 0), ("http_port", 10), ("heartbeat_port", 20), ("peer_port", 30)];
+const PORTS: [(&str, usize); 4] =
+    [("client_port", 0), ("http_port", 10), ("heartbeat_port", HEARTBEAT_DISTANCE), ("peer_port", 30)];
 
 /// Returns the text of `cluster.toml`. The caller validates it like any other configuration.
 pub(super) fn render(options: &InitOptions) -> Result<String, String> {
@@ -21,7 +26,7 @@ pub(super) fn render(options: &InitOptions) -> Result<String, String> {
     let name = quote(&options.name);
     let mut text = format!(
         "# A closed SyncNet cluster. Every server gets the same file; paths are relative to it.\n\
-         # See syncnet.toml(5) for all keys. Heartbeats use unicast, because [heartbeat] sets no multicast group.\n\n\
+         # See syncnet.toml(5) for all keys. Heartbeats use unicast unless [heartbeat] sets a multicast group.\n\n\
          [cluster]\nname = {name}\nsecret_file = \"{SECRET_FILE}\"  # servers authenticate each other with it\n\n\
          [chat]\nauth = \"closed\"                 # all access needs an account\n\n\
          [tls]\ncertificate_file = \"{SERVER_CERTIFICATE}\" # renew it with `syncnetctl cert`\n\
@@ -34,6 +39,13 @@ pub(super) fn render(options: &InitOptions) -> Result<String, String> {
     }
     if let Some(url) = &options.public_url {
         text += &format!("public_url = {}\n", quote(url));
+    }
+    if options.multicast {
+        if let Some(host) = hosts.iter().find(|host| host.contains(':')) {
+            return Err(format!("--multicast needs IPv4, but {host} is an IPv6 address; omit it to use unicast"));
+        }
+        let port = usize::from(options.port) + HEARTBEAT_DISTANCE;
+        text += &format!("\n[heartbeat]\nmulticast = \"{MULTICAST_GROUP}:{port}\"\n");
     }
     for (n, host) in hosts.iter().enumerate() {
         text += &format!("\n[[server]]\nid = \"server{}\"\nring_position = {n}\nhost = \"{host}\"\n", n + 1);
@@ -93,6 +105,13 @@ mod tests {
         let config = config(&options("10.0.0.1 10.0.0.2 10.0.0.3")).unwrap();
         assert_eq!((config.chat.auth, config.multicast, config.http.remote_page), (AuthMode::Closed, None, true));
         assert!(config.tls.files.is_some());
+    }
+
+    #[test]
+    fn multicast_uses_the_heartbeat_port_and_needs_ipv4() {
+        let multicast = |hosts| config(&InitOptions { multicast: true, port: 9000, ..options(hosts) });
+        assert_eq!(multicast("10.0.0.1 chat2").unwrap().multicast, "239.255.83.78:9020".parse().ok());
+        assert!(multicast("10.0.0.1 fd00::2").unwrap_err().contains("needs IPv4"));
     }
 
     #[test]

@@ -80,7 +80,7 @@ impl View {
                 id: server.id,
                 address: server.public_client_address(),
                 ring: server.ring.0,
-                heartbeat_port: server.heartbeat_port,
+                heartbeat_port: self.config.heartbeat_port(server),
             })
             .collect()
     }
