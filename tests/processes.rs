@@ -48,6 +48,7 @@ mod restored_history;
 mod retention;
 mod returning;
 mod second_cluster;
+mod send_options;
 mod settings;
 mod setup;
 mod subscribers;

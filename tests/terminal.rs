@@ -2,6 +2,7 @@
 //! must not be able to inject escape sequences.
 
 mod alerts;
+mod feedback;
 mod threads;
 
 use crate::support::cluster::{Cluster, Options};

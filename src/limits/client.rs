@@ -61,6 +61,10 @@ pub const CLIENT_RESEND_AFTER: Span = Span::from_ms(2_500);
 pub const CLIENT_CLOSE_TIMEOUT: Span = Span::from_ms(2_000);
 /// Maximum lines that are read from standard input but not yet sent.
 pub const CLIENT_LINES_AHEAD_MAX: usize = 256;
+/// The input that `send --multiline` reads. It exceeds the largest message, because colors and carriage returns are removed.
+pub(crate) const CLIENT_MULTILINE_BYTES_MAX: usize = 4 * super::MESSAGE_BYTES_CEILING;
+/// How many messages `tail --last` reads back to make up for replaced and deleted ones: a week of one update per minute.
+pub(crate) const CLIENT_LAST_WINDOW_MAX: u64 = 10_000;
 /// Maximum lines that the interactive client buffers for a room that it is still joining. All are sent at once after
 /// the join.
 pub const CLIENT_HELD_TEXTS_MAX: usize = CLIENT_CALLS_MAX;

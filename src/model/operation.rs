@@ -268,6 +268,17 @@ fn name_bytes(names: &[Name]) -> usize {
     names.iter().map(|name| name.shown.len()).sum()
 }
 
+impl<'a> Operation<'a> {
+    /// Returns the operation that posts a notice. One that has only a text becomes a plain message.
+    pub(crate) fn posting(room: RoomId, notice: Notice<'a>, dedup: Option<IdempotencyKey>) -> Operation<'a> {
+        if notice.len() == notice.text.len() && notice.priority == Notice::DEFAULT_PRIORITY {
+            Operation::Post { room, text: notice.text, dedup }
+        } else {
+            Operation::Notify { room, notice: Box::new(notice), dedup }
+        }
+    }
+}
+
 impl Operation<'_> {
     /// Returns the room id that the operation carries, if any.
     pub(crate) fn room_id(&self) -> Option<RoomId> {

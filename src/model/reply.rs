@@ -72,11 +72,7 @@ impl EventKind<'_> {
 impl<'a> Operation<'a> {
     /// Returns the operation that posts a text, as a reply if there is a `parent`.
     pub(crate) fn post_or_reply(room: RoomId, text: Cow<'a, str>, parent: Option<Seq>) -> Operation<'a> {
-        if parent.is_none() {
-            return Operation::Post { room, text, dedup: None };
-        }
-        let notice = Notice { text, ..Notice::default() }.replying_to(parent).into();
-        Operation::Notify { room, notice, dedup: None }
+        Operation::posting(room, Notice { text, ..Notice::default() }.replying_to(parent), None)
     }
 }
 

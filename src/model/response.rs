@@ -11,6 +11,9 @@ use super::{
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
+/// The text of the `Fatal` with which a server ends the subscription to a room that was deleted or became unreadable.
+pub(crate) const ACCESS_CHANGED: &str = "the read permissions of this connection have changed";
+
 /// The response to a [`Request`](super::Request), with the same `id`, or an unsolicited notification.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Response {

@@ -1,10 +1,23 @@
 //! Room visibility, member roles, and changes to rooms and messages.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
 use super::Name;
+
+/// Separates the users in the name of a direct conversation. Other room names contain no spaces.
+pub(crate) const DIRECT_SEPARATOR: &str = " & ";
+
+pub(crate) fn is_direct_name(name: &str) -> bool {
+    name.contains(DIRECT_SEPARATOR)
+}
+
+/// Returns the users in the name of a direct conversation, in a form that ignores their order and case.
+pub(crate) fn direct_participants(name: &str) -> BTreeSet<String> {
+    name.split(DIRECT_SEPARATOR).map(|user| user.trim().to_lowercase()).collect()
+}
 
 /// Who can see a room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -6,7 +6,9 @@ use super::view::View;
 use crate::chat::RoomAction;
 use crate::chat::command::{Change, Command};
 use crate::limits;
-use crate::model::{AccountRequest, AdminRequest, FileRequest, Operation, Report, Request, RoomChange, RoomRole};
+use crate::model::{
+    AccountRequest, AdminRequest, FileRequest, Operation, Report, Request, RoomChange, RoomRole, is_direct_name,
+};
 use crate::types::{AccountId, ConnId, Origin};
 
 /// The user to whom a request is charged.
@@ -113,6 +115,8 @@ pub(super) fn query_cost(view: &View, request: &Request) -> usize {
         Request::Who { .. } | Request::Users { .. } | Request::Messages { .. } => limits::WHO_QUERY_COST,
         // These can scan thousands of entries that the caller may not read.
         Request::Alerts { .. } | Request::Inbox { .. } | Request::NotificationSettings { .. } => limits::WHO_QUERY_COST,
+        // This scans the user's private rooms.
+        Request::Lookup { name, .. } if is_direct_name(name) => limits::WHO_QUERY_COST,
         // In the worst case, these requests scan every room to fill one page.
         Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + view.state.room_count() / limits::ROOMS_PER_QUERY,
         Request::Account { ask, .. } => match **ask {

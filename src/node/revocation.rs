@@ -8,6 +8,7 @@ use super::context::context;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::Permission;
 use crate::config::Secret;
+use crate::model::ACCESS_CHANGED;
 use crate::types::{ConnId, RoomId};
 
 pub const BANNED_MESSAGE: &str = "connections from your network are banned; contact a cluster administrator";
@@ -62,7 +63,7 @@ impl Node {
     pub(super) fn recheck_subscriber(&mut self, conn: ConnId, room: RoomId) {
         if self.view.readable_room(conn, room).is_none() {
             self.fanout.forget(conn);
-            self.close_with_error(conn, "the read permissions of this connection have changed");
+            self.close_with_error(conn, ACCESS_CHANGED);
         }
     }
 

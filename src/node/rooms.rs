@@ -4,7 +4,7 @@ use super::context::Context;
 use super::view::View;
 use crate::chat::Room;
 use crate::limits;
-use crate::model::{ErrorCode, Privacy, Response, RoomInfo};
+use crate::model::{ErrorCode, Privacy, Response, RoomInfo, is_direct_name};
 use crate::protocol::Codec;
 use crate::types::{ConnId, RoomId, Seq};
 
@@ -36,7 +36,8 @@ pub(super) fn list_own_rooms(cx: &mut Context<'_>, conn: ConnId, id: u64) {
     cx.reply(conn, Response::Rooms { id, rooms, more: false });
 }
 
-/// Finds a room by its case-folded name. A bot learns only the id, which it needs in order to post.
+/// Finds a room by its case-folded name, or a direct conversation by its users. A bot learns only the id, which it needs
+/// in order to post.
 pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<RoomInfo>, ErrorCode> {
     // An HTTP client looks up a room only in order to read it.
     let is_reading = view.connections.get(conn).is_some_and(|it| matches!(it.codec, Some(Codec::Web(_))));
@@ -44,6 +45,14 @@ pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<
         Some(token) => {
             let room = view.state.room_for_bot(&token, folded, view.now.wall_ms)?;
             Ok(room.map(|room| RoomInfo { room, name: folded.to_string(), ..RoomInfo::default() }))
+        }
+        None if is_direct_name(folded) => {
+            let room = match view.direct_message_named(conn, folded) {
+                Some(room) => view.room_for(conn, room.id),
+                // A token that may not read the conversation gets the same error whether or not it exists.
+                None => view.room_named_for(conn, ""),
+            };
+            Ok(room?.map(|room| room_info(view, conn, room)))
         }
         None => Ok(view.room_named_for(conn, folded)?.map(|room| room_info(view, conn, room))),
     }

@@ -59,6 +59,8 @@ async function commands_and_people(mara, jonas, aiko) {
   await jonas.shows(MESSAGES, /^\/etc is full\n\* mara looks$/);
   await mara.says("draft\n/msg jonas secret 5");
   await mara.shows("#advice", /^\/msg works only at the start/);
+  await mara.says("\\msg jonas secret 6");
+  await mara.shows("#advice", /^Did you mean \/msg/);
   assert.doesNotMatch(await text_of(jonas.page, "#log"), /secret/);
 
   // The switcher finds every account, prefers the exact name, and creates nothing by default.

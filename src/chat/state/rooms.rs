@@ -12,7 +12,7 @@ use super::super::shares::{Owner, Quota};
 use super::operations::room_outcome;
 use super::{EventLocations, State};
 use crate::limits;
-use crate::model::{ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
+use crate::model::{DIRECT_SEPARATOR, ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
 use crate::types::{AccountId, FeatureLevel, Position, RoomId, SessionId};
 
 impl State {
@@ -158,7 +158,7 @@ impl State {
         let names = || group.roles().filter_map(|(user, _)| self.accounts.get(user)).map(|account| &account.name);
         let shown: Vec<&str> = names().map(|name| &*name.shown).collect();
         let folded: Vec<&str> = names().map(|name| &*name.folded).collect();
-        Name::new(&shown.join(" & "), &folded.join(" & "))
+        Name::new(&shown.join(DIRECT_SEPARATOR), &folded.join(DIRECT_SEPARATOR))
     }
 
     /// Sets or removes a user's role. The caller has been authorized to moderate the room or to give up their own role.

@@ -6,6 +6,7 @@ pub mod backup;
 pub mod bench;
 mod completions;
 pub mod member;
+pub(crate) mod message;
 pub mod restore;
 pub mod rooms;
 pub mod settings;
@@ -76,7 +77,10 @@ const CLIENT_OPTIONS: &[Opt] = &[
 
 /// Options that count only before the text can begin. A message that a script passes on must never upload a file, or
 /// lose words to an option that its release did not have.
-const LEADING_OPTIONS: [&str; 3] = ["file", "filename", "reply-to"];
+const LEADING_OPTIONS: [&str; 8] = ["file", "filename", "reply-to", "title", "priority", "tag", "link", "multiline"];
+
+/// The options with which other programs select a server.
+const SERVER_SYNONYMS: [&str; 6] = ["--host", "--hostname", "--address", "--port", "--server-host", "--server-port"];
 
 /// Help footer shared by all `syncnet` subcommands.
 const CLIENT_NOTES: &str = "\
@@ -204,6 +208,8 @@ impl std::error::Error for UsageError {}
 struct Matches {
     options: Vec<(&'static Opt, Option<OsString>)>,
     positional: Vec<OsString>,
+    /// The positional arguments that start with a dash, except those after `--`.
+    dashed_text: Vec<OsString>,
 }
 
 impl Matches {
@@ -272,6 +278,9 @@ impl Table {
             Arg::Value(_) => (None, String::new()),
         };
         option.ok_or_else(|| {
+            if SERVER_SYNONYMS.contains(&flag.as_str()) && self.all_options().any(|opt| opt.long == "server") {
+                return self.usage_error(format!("unknown option {flag}; to select a server, use -s HOST:PORT"));
+            }
             let closest = self
                 .all_options()
                 .map(|opt| (edit_distance(flag.trim_start_matches('-'), opt.long), opt.long))
@@ -319,13 +328,15 @@ impl Table {
     ) -> Result<(&'static Table, Parsed<Matches>), UsageError> {
         let mut table = self;
         let mut matches = Matches::default();
-        let mut parser = Parser::from_args(args);
+        let (mut parser, mut options_ended) = (Parser::from_args(args), false);
         loop {
+            options_ended |= parser.try_raw_args().is_some_and(|args| args.peek() == Some(OsStr::new("--")));
             if table.takes_text()
                 && !matches.positional.is_empty()
                 && let Some(mut args) = parser.try_raw_args()
                 && let Some(text) = args.next_if(|arg| table.is_text(arg))
             {
+                matches.dashed_text.extend((!options_ended).then(|| text.clone()));
                 matches.positional.push(text);
                 continue;
             }

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use super::accounts::{self, AccountCommand};
+use super::message::MessageOptions;
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Parsed, Table, UsageError};
 use crate::client::settings::ExplicitSettings;
 use crate::model::Selection;
@@ -44,8 +45,13 @@ pub static SEND: Table = Table {
     usage: &["[OPTIONS] ROOM [TEXT...]", "[OPTIONS] --to NAME [TEXT...]", "[OPTIONS] --file FILE ROOM [TEXT...]"],
     options: &[
         &[
+            Opt::value("title", "TEXT", "Title of each message; must precede ROOM or --to, like the next four"),
+            Opt::value("priority", "LEVEL", "1 to 5, or min, low, default, high, urgent; 4 and 5 open an alert"),
+            Opt::value("tag", "TAG", "Add a tag (repeatable); resolved closes the alert with the same --replace KEY"),
+            Opt::value("link", "URL", "Link to more information"),
+            Opt::flag("multiline", "Post all of stdin as one message"),
             Opt::value("id", "KEY", "Idempotency key: a rerun with the same KEY never posts a line twice"),
-            Opt::value("replace", "KEY", "Replace your last message with the same KEY, for progress or status updates"),
+            Opt::value("replace", "KEY", "Replace your last message with the same KEY, for alerts and status updates"),
             Opt::value("reply-to", "SEQ", "Reply to message number SEQ; must precede ROOM or --to"),
             Opt::flag("no-create", "Fail if the room does not exist instead of creating it"),
             Opt::value("to", "NAME", "Send a direct message to NAME, or to several users: ann,bob"),
@@ -66,8 +72,8 @@ pub static SEND: Table = Table {
 /// `syncnet tail`.
 pub static TAIL: Table = Table {
     name: "syncnet tail",
-    summary: "Print a room's last 10 messages and follow new ones",
-    usage: &["[OPTIONS] ROOM", "[OPTIONS] --inbox"],
+    summary: "Print the last 10 messages of a room or direct conversation, and follow new ones",
+    usage: &["[OPTIONS] ROOM", "[OPTIONS] 'NAME & NAME'", "[OPTIONS] --inbox"],
     options: &[
         &[
             Opt::value("after", "SEQ", "Start after message number SEQ; 0 starts at the beginning"),
@@ -224,6 +230,16 @@ pub const SEARCH_COUNT_DEFAULT: u64 = 20;
 /// # Errors
 /// Returns a usage error if they are invalid.
 pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, UsageError> {
+    Ok(match parse_line(args)? {
+        Parsed::Run((args, _)) => Parsed::Run(args),
+        Parsed::Print(text) => Parsed::Print(text),
+    })
+}
+
+/// Like [`parse`], but also returns the options for which [`Args`] has no field.
+pub(crate) fn parse_line(
+    args: impl IntoIterator<Item = OsString>,
+) -> Result<Parsed<(Args, MessageOptions)>, UsageError> {
     let (table, line) = CHAT.scan(args, |table, word| match word {
         "send" if table == &CHAT => Some(&SEND),
         "tail" if table == &CHAT => Some(&TAIL),
@@ -259,7 +275,11 @@ pub fn parse(args: impl IntoIterator<Item = OsString>) -> Result<Parsed<Args>, U
         Command::Chat { room }
     };
     let (reply_to, listing) = (message_number(table, &matches, "reply-to")?, parse_listing(table, &matches, &command)?);
-    Ok(Parsed::Run(Args { common, command, files: parse_files(table, &matches)?, reply_to, listing }))
+    let message = match &command {
+        Command::Send { text, .. } => MessageOptions::parse(table, &matches, text.as_deref(), reply_to)?,
+        _ => MessageOptions::default(),
+    };
+    Ok(Parsed::Run((Args { common, command, files: parse_files(table, &matches)?, reply_to, listing }, message)))
 }
 
 fn message_number(table: &Table, matches: &Matches, name: &str) -> Result<Option<Seq>, UsageError> {
@@ -542,6 +562,9 @@ mod tests {
     #[test]
     fn usage_errors_name_the_invalid_argument() {
         assert!(usage_error("--tiemout 3").contains("did you mean --timeout?"));
+        for line in ["--host a", "send --port=1 ops", "--server-host a", "tail --server-port 1 ops"] {
+            assert!(usage_error(line).contains("use -s HOST:PORT"), "{line}");
+        }
         assert!(usage_error("-s localhost:").contains("\"localhost:\""));
         assert!(usage_error("--timeout soon").contains("\"soon\""));
         assert!(usage_error("--timeout -1").contains("--timeout"));

@@ -1,11 +1,11 @@
-//! Reads stdin as lines, with limits on line length and read-ahead.
+//! Reads stdin as lines or as one text, with limits on length and read-ahead.
 
 use std::io::{self, Read};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
 
 use crate::limits;
-use crate::util::plain_text::{InvalidText, PlainText};
+use crate::util::plain_text::{InvalidText, PlainText, is_blank};
 
 /// A line of input.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,6 +82,28 @@ pub fn stdin() -> io::Result<Receiver<io::Result<InputLine>>> {
     Ok(received)
 }
 
+/// Like [`stdin`], but delivers all of the input as line 1, unless it is blank.
+pub(super) fn whole_stdin() -> io::Result<Receiver<io::Result<InputLine>>> {
+    let (lines, received) = bounded(1);
+    let read = move || read_whole(io::stdin().lock()).transpose().map(|line| lines.send(line));
+    std::thread::Builder::new().name("syncnet-stdin".to_string()).spawn(read)?;
+    Ok(received)
+}
+
+fn read_whole(reader: impl Read) -> io::Result<Option<InputLine>> {
+    let mut bytes = Vec::new();
+    if reader.take(limits::CLIENT_MULTILINE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?
+        > limits::CLIENT_MULTILINE_BYTES_MAX
+    {
+        return Ok(Some(InputLine { number: 1, text: Err(InvalidText::TooLong) }));
+    }
+    bytes.truncate(bytes.trim_ascii_end().len());
+    // The first line keeps its indentation.
+    let trim = |text: &str| text.trim_end().split_inclusive('\n').skip_while(|line| is_blank(line)).collect();
+    let text = PlainText::read(bytes).map(|plain| PlainText { text: trim(&plain.text), ..plain });
+    Ok((!text.as_ref().is_ok_and(PlainText::is_blank)).then_some(InputLine { number: 1, text }))
+}
+
 fn read(mut reader: impl Read, lines: &Sender<io::Result<InputLine>>) {
     let mut splitter = LineSplitter::default();
     let mut buffer = vec![0; 64 * 1024];
@@ -138,6 +160,17 @@ mod tests {
         assert_eq!(split(&bytes), expected);
         assert_eq!(split(&[b"one\n"]), [ok(1, "one")]);
         assert_eq!(split(&[b"\r\n\n"]), []);
+    }
+
+    #[test]
+    fn whole_input_keeps_its_layout() {
+        let whole = |input: &[u8]| read_whole(input).unwrap().map(|line| line.text.map(|plain| plain.text));
+        for input in ["  a\n\nb", "\u{FEFF} \r\n  a\r\n\r\nb\r\n", "\x1b[1m\n  a\n\nb\n\x1b[0m\n"] {
+            assert_eq!(whole(input.as_bytes()), Some(Ok("  a\n\nb".to_string())), "{input:?}");
+        }
+        assert_eq!((whole(b""), whole(b" \r\n")), (None, None));
+        assert_eq!(whole(b"\xff\xfea\0\n\0"), Some(Err(InvalidText::Utf16)));
+        assert_eq!(read_whole(io::repeat(b'x')).unwrap().unwrap().text, Err(InvalidText::TooLong));
     }
 
     #[test]

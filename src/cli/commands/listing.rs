@@ -1,7 +1,6 @@
 //! Commands that print a list and exit: `syncnet --rooms`, `tail --thread` and `tail --pinned`. The chat prints the same
 //! lines.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -12,10 +11,8 @@ use super::time::{LocalClock, format_utc};
 use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, json, print_error, timeline};
 use crate::cli::args::syncnet::Listing;
 use crate::client::core::calls::{Event, Options, Query};
-use crate::model::{MessagePage, MessageQuery, Privacy, RoomInfo, Selection};
+use crate::model::{MessagePage, MessageQuery, Privacy, RoomInfo, Selection, direct_participants, is_direct_name};
 use crate::tls::trust::TlsConnector;
-
-const DIRECT_SEPARATOR: &str = " & ";
 
 /// How to print a list.
 #[derive(Clone, Copy, Debug)]
@@ -75,17 +72,10 @@ pub fn resolve_room(
     Ok(if is_plain { plain.to_string() } else { name })
 }
 
-/// Returns true for the name of a direct conversation, such as `ann & bob`. A lookup does not find such a room, so it
-/// must be picked from the user's own rooms with [`find_direct`].
-pub(super) fn is_direct_name(name: &str) -> bool {
-    name.contains(DIRECT_SEPARATOR)
-}
-
-/// Returns the direct conversation between the users in `name`, which may be in any order and case.
+/// Picks a direct conversation from the user's own rooms, because the lookup of a released server does not find it.
 pub(super) fn find_direct(own_rooms: Vec<RoomInfo>, name: &str) -> Option<RoomInfo> {
-    let users = |name: &str| name.split(DIRECT_SEPARATOR).map(|user| user.trim().to_lowercase()).collect();
-    let wanted: BTreeSet<String> = users(name);
-    own_rooms.into_iter().find(|info| info.privacy == Privacy::Direct && users(&info.name) == wanted)
+    let wanted = direct_participants(name);
+    own_rooms.into_iter().find(|info| info.privacy == Privacy::Direct && direct_participants(&info.name) == wanted)
 }
 
 /// Returns the lines, and whether they are known to be current.
@@ -129,7 +119,7 @@ fn list_messages(
     format: Format,
 ) -> Result<(Vec<String>, bool), Failure> {
     let mut lookup = requester.query(Query::Lookup { name: name.to_string(), fresh: true })?;
-    if let Event::Room { room, .. } = &mut lookup
+    if let Event::Room { room: room @ None, .. } = &mut lookup
         && is_direct_name(name)
         && let Event::Rooms { rooms, .. } = requester.query(Query::OwnRooms)?
     {

@@ -7,6 +7,7 @@ mod downloads;
 mod export;
 mod inbox;
 pub mod json;
+mod last_messages;
 pub mod lines;
 pub mod listing;
 pub(crate) mod meter;
@@ -292,6 +293,14 @@ impl Output {
     /// Fails if stdout is closed or cannot be written.
     pub fn flush(&mut self) -> Result<(), OutputError> {
         Ok(self.out.flush()?)
+    }
+}
+
+/// Describes the rejection of a request that names these users.
+fn account_rejection(code: ErrorCode, users: &[String]) -> String {
+    match code {
+        ErrorCode::NoSuchAccount => format!("{}: {code}", render::sanitize(&users.join(" or "))),
+        _ => code.to_string(),
     }
 }
 

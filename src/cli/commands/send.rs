@@ -10,13 +10,14 @@ use crossbeam_channel::{Receiver, after, never, select};
 use super::json;
 use super::lines::{self, InputLine};
 use super::render;
+use crate::cli::args::message::MessageOptions;
 use crate::cli::commands::{self, ConnectionStatus, Output, OutputError, print_error};
 use crate::client::core::calls::{DeliveryStatus, Event, Options, Query, Ticket, room_name, user_name};
 use crate::client::core::notifications::NotificationEvent;
 use crate::client::key::idempotency_key;
 use crate::client::link::{Client, ClientStopped};
 use crate::limits;
-use crate::model::{ErrorCode, INVALID_TOKEN, Notice, Operation, Outcome};
+use crate::model::{ErrorCode, INVALID_TOKEN, Operation, Outcome};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Seq};
 use crate::util::plain_text::{InvalidText, PlainText, SEQUENCES_REMOVED};
@@ -57,6 +58,10 @@ impl SendOptions {
     pub(super) fn explain(&self, code: ErrorCode) -> String {
         match code {
             ErrorCode::LoginNeeded if commands::remembering::uses_token() => INVALID_TOKEN.to_string(),
+            ErrorCode::NoSuchAccount if !self.to.is_empty() => commands::account_rejection(code, &self.to),
+            ErrorCode::NoSuchRoom if !self.create && !self.room.starts_with('@') => {
+                format!("{code} (`syncnet send ROOM` creates it, unless --no-create is given)")
+            }
             _ => code.message_for_room(&render::sanitize(&self.room)),
         }
     }
@@ -104,8 +109,13 @@ pub fn run(options: Options, trust: TlsConnector, send: SendOptions) -> u8 {
 /// Like [`run`], but each message is a reply to the message with the number `parent`, if that is given.
 #[must_use]
 pub fn run_reply(options: Options, trust: TlsConnector, send: SendOptions, parent: Option<Seq>) -> u8 {
+    run_with(options, trust, send, MessageOptions::replying_to(parent))
+}
+
+pub(crate) fn run_with(options: Options, trust: TlsConnector, send: SendOptions, message: MessageOptions) -> u8 {
     let started = (|| {
         let input = match &send.text {
+            None if message.is_multiline => lines::whole_stdin()?,
             None => lines::stdin()?,
             Some(text) => {
                 let (sender, receiver) = crossbeam_channel::bounded(1);
@@ -125,7 +135,7 @@ pub fn run_reply(options: Options, trust: TlsConnector, send: SendOptions, paren
             return commands::EXIT_REJECTED;
         }
     };
-    let mut sender = LineSender { parent, ..LineSender::new(send, client) };
+    let mut sender = LineSender { message, ..LineSender::new(send, client) };
     let result = sender.start().and_then(|()| sender.event_loop(&input, &events, &interrupts));
     sender.flush();
     let code = match result {
@@ -141,8 +151,7 @@ pub fn run_reply(options: Options, trust: TlsConnector, send: SendOptions, paren
 
 struct LineSender {
     send: SendOptions,
-    /// The message that all lines reply to.
-    parent: Option<Seq>,
+    message: MessageOptions,
     client: Client,
     room: RoomLookup,
     /// The line that is waiting for the room to be resolved.
@@ -164,7 +173,7 @@ impl LineSender {
     fn new(send: SendOptions, client: Client) -> LineSender {
         LineSender {
             send,
-            parent: None,
+            message: MessageOptions::default(),
             client,
             room: RoomLookup::NotRequested,
             waiting_line: None,
@@ -196,7 +205,7 @@ impl LineSender {
         interrupts: &Receiver<()>,
     ) -> Result<(), u8> {
         let nothing = never();
-        let mut open = true;
+        let (mut open, mut has_input) = (true, false);
         while open || self.waiting() > 0 {
             // Stop reading input while the outbox is full. Every pending operation eventually completes and wakes this
             // loop.
@@ -213,7 +222,7 @@ impl LineSender {
                 _ => never(),
             };
             select! {
-                recv(input) -> line => match line {
+                recv(input) -> line => match line.inspect(|_| has_input = true) {
                     // Start the timeout now rather than when the line was read, so that time spent blocked on a slow
                     // reader of stdout does not count against the server.
                     Ok(Ok(line)) => self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?,
@@ -221,7 +230,12 @@ impl LineSender {
                         print_error(&format!("cannot read stdin: {error}"));
                         self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
                     }
-                    Err(_) => open = false,
+                    Err(_) => {
+                        open = false;
+                        if !has_input {
+                            self.on_empty_input()?;
+                        }
+                    }
                 },
                 recv(events) -> event => self.handle_event(event.map_err(|_| client_ended(ClientStopped))?)?,
                 recv(give_up) -> _ => {
@@ -241,32 +255,38 @@ impl LineSender {
         Ok(())
     }
 
+    /// Posts the title alone, so that an alert is not lost because the failed command printed nothing.
+    fn on_empty_input(&mut self) -> Result<(), u8> {
+        if self.message.has_title() {
+            let line = InputLine { number: 1, text: PlainText::read(Vec::new()) };
+            return self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout));
+        }
+        if self.message.is_alert() {
+            print_error("nothing was posted, because stdin is empty and there is no --title");
+        }
+        Ok(())
+    }
+
     /// Submits a line that times out at `deadline`.
     fn submit_line(&mut self, line: InputLine, deadline: Option<Instant>) -> Result<(), u8> {
-        let text = match &line.text {
-            Ok(plain) => {
-                if plain.had_sequences && !std::mem::replace(&mut self.warned_about_sequences, true) {
-                    print_error(SEQUENCES_REMOVED);
-                }
-                &plain.text
+        let notice = line.text.clone().and_then(|plain| {
+            if plain.had_sequences && !std::mem::replace(&mut self.warned_about_sequences, true) {
+                print_error(SEQUENCES_REMOVED);
             }
+            self.message.notice(plain.text, self.send.replace.as_deref())
+        });
+        let notice = match notice {
+            Ok(notice) => notice,
             Err(error) => {
-                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::Invalid(*error) });
+                self.pending.push_back(PendingLine { line: line.number, status: LineStatus::Invalid(error) });
                 self.report_invalid();
                 return Ok(());
             }
         };
         match self.room {
             RoomLookup::Resolved(room) => {
-                let (text, dedup) = (text.clone(), self.send.id.as_deref().map(|id| idempotency_key(id, line.number)));
-                let operation = match (self.send.replace.clone(), self.parent) {
-                    (None, None) => Operation::Post { room, text: text.into(), dedup },
-                    (key, parent) => {
-                        let notice =
-                            Notice { text: text.into(), key: key.unwrap_or_default().into(), ..Notice::default() };
-                        Operation::Notify { room, notice: notice.replying_to(parent).into(), dedup }
-                    }
-                };
+                let dedup = self.send.id.as_deref().map(|id| idempotency_key(id, line.number));
+                let operation = Operation::posting(room, notice, dedup);
                 let ticket = self.client.submit(operation, deadline).map_err(client_ended)?;
                 self.pending.push_back(PendingLine { line: line.number, status: LineStatus::InFlight(ticket, line) });
             }
@@ -413,8 +433,9 @@ impl LineSender {
             _ => {}
         }
         if let Outcome::Posted { seq, .. } = outcome
-            && let Some(parent) = self.parent.take_if(|parent| *parent >= *seq)
+            && let Some(parent) = self.message.parent.filter(|parent| parent >= seq)
         {
+            self.message.forget_parent();
             print_error(&format!("the room has no message {parent}, so the text was not posted as a reply"));
         }
         self.report_invalid();
@@ -453,6 +474,9 @@ impl LineSender {
         if self.send.json {
             let text = json::rejected(line, &self.send.room, code, message);
             self.print(&text);
+        } else if self.message.is_multiline {
+            let is_long = code == ErrorCode::TextTooLong.name();
+            print_error(&format!("{message}{}", if is_long { "; --file - attaches longer input" } else { "" }));
         } else {
             print_error(&format!("line {line}: {message}"));
         }

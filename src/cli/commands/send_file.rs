@@ -8,12 +8,13 @@ use super::requester::Failure;
 use super::send::{POSTED_ELSEWHERE, SendOptions};
 use super::transfer::{ProgressLine, TransferConnection, rejection_of};
 use super::{EXIT_INTERRUPTED, EXIT_OK, EXIT_REJECTED, HISTORY_CHANGED, Output, json, print_error};
+use crate::cli::args::message::MessageOptions;
 use crate::client::core::calls::{Event, Options, Query};
 use crate::client::core::files::{TransferError, Upload};
 use crate::client::files::{self, FileFailure, FileSource, Uploaded};
 use crate::client::key::idempotency_key;
 use crate::limits;
-use crate::model::{ErrorCode, Notice, Outcome};
+use crate::model::{ErrorCode, Outcome};
 use crate::tls::trust::TlsConnector;
 use crate::types::{RoomId, Seq};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
@@ -34,6 +35,17 @@ pub fn run(
     path: &Path,
     name: Option<&str>,
 ) -> u8 {
+    run_with(options, trust, send, &MessageOptions::replying_to(parent), path, name)
+}
+
+pub(crate) fn run_with(
+    options: Options,
+    trust: TlsConnector,
+    send: &SendOptions,
+    message: &MessageOptions,
+    path: &Path,
+    name: Option<&str>,
+) -> u8 {
     let is_stdin = path == Path::new("-");
     let own_name = path.file_name().filter(|_| !is_stdin).map_or(STDIN_NAME.into(), |name| name.to_string_lossy());
     let name = name.unwrap_or(&own_name);
@@ -47,7 +59,7 @@ pub fn run(
         Err(failure) => return report(failure),
     };
     connection.ui.start(name);
-    let result = upload(&mut connection, &mut source, (send, parent), name);
+    let result = upload(&mut connection, &mut source, (send, message), name);
     connection.ui.file = None;
     let code = match result {
         Ok((room, Uploaded { outcome: Outcome::Posted { room: stored_in, seq, lamport, .. }, attachment }))
@@ -72,18 +84,18 @@ pub fn run(
 fn upload(
     connection: &mut Connection,
     source: &mut FileSource,
-    (send, parent): (&SendOptions, Option<Seq>),
+    (send, message): (&SendOptions, &MessageOptions),
     name: &str,
 ) -> Result<(RoomId, Uploaded), FileFailure<Failure>> {
-    let plain = PlainText::read(send.text.clone().unwrap_or_default().into_bytes());
-    let plain = plain.map_err(|error| {
+    let notice = PlainText::read(send.text.clone().unwrap_or_default().into_bytes()).and_then(|plain| {
+        if plain.had_sequences {
+            print_error(SEQUENCES_REMOVED);
+        }
+        message.notice(plain.text, send.replace.as_deref())
+    });
+    let notice = notice.map_err(|error| {
         FileFailure::Transfer(TransferError::Rejected { code: error.code(), text: error.to_string() })
     })?;
-    if plain.had_sequences {
-        print_error(SEQUENCES_REMOVED);
-    }
-    let key = send.replace.clone().unwrap_or_default().into();
-    let notice = Notice { text: plain.text.into(), key, ..Notice::default() }.replying_to(parent);
     let dedup = send.id.as_deref().map(|id| idempotency_key(id, 1));
     let _ = connection.client.open();
     loop {

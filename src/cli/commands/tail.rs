@@ -8,6 +8,7 @@ use crossbeam_channel::{Receiver, RecvTimeoutError};
 use super::backlog::Backlog;
 use super::downloads::Downloads;
 use super::export::Export;
+use super::last_messages::LastMessages;
 use super::render;
 pub use super::tail_options::{StartPosition, TailOptions};
 use super::timeline::Timeline;
@@ -77,6 +78,7 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
         was_awaited: false,
         room: None,
         resume_point: None,
+        search: None,
         backlog: Backlog::new(Position(0)),
         timeline: Timeline::default(),
         export: None,
@@ -116,6 +118,8 @@ struct TailReader {
     room: Option<RoomId>,
     /// Set from a change of the history until the room is found again.
     resume_point: Option<ResumePoint>,
+    /// Set while the start of `--last` is being determined. Nothing is printed meanwhile.
+    search: Option<LastMessages>,
     backlog: Backlog,
     timeline: Timeline,
     /// Set once the room is found, if the output is a Markdown timeline.
@@ -214,7 +218,7 @@ impl TailReader {
         match event {
             Event::Room { ticket, room, fresh } if ticket == self.lookup => {
                 self.is_lookup_fresh = fresh;
-                if !listing::is_direct_name(&self.tail.room) {
+                if room.is_some() || !model::is_direct_name(&self.tail.room) {
                     return self.on_looked_up(room);
                 }
                 self.lookup = self.client.query(Query::OwnRooms).unwrap_or(ticket);
@@ -227,6 +231,11 @@ impl TailReader {
             Event::AskRefused { code, text, .. } | Event::SubscribeRefused { code, text, .. } => {
                 print_error(&render::sanitize(&text));
                 return Err(TailExit::Code(commands::rejection_code(code)));
+            }
+            Event::Item(_) | Event::Gap { .. } | Event::End { .. } | Event::HistoryChanged(_)
+                if self.search.is_some() =>
+            {
+                self.continue_search(event);
             }
             Event::HistoryChanged(change) => {
                 self.show(Backlog::finish)?;
@@ -311,19 +320,53 @@ impl TailReader {
         // With `--until`, keep replaced messages, because the replacement may fall after the cutoff and never be
         // printed.
         self.backlog.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
+        if let StartPosition::Last(count) = self.tail.begin
+            && !(self.was_awaited || self.tail.events || self.backlog.keeps_replaced)
+            && let Some(search) = LastMessages::new(count, info)
+        {
+            return self.read_window(info.room, search);
+        }
         let from = match self.tail.begin {
             StartPosition::After(seq) => model::StartAt::AfterSeq(seq),
             StartPosition::Last(_) if self.was_awaited => model::StartAt::AfterSeq(Seq(0)),
             StartPosition::Last(count) => subscriptions::last(count, info),
             StartPosition::Since(time_ms) => model::StartAt::Time(time_ms),
         };
+        self.print_from(info.room, from);
+    }
+
+    fn read_window(&mut self, room: RoomId, search: LastMessages) {
+        let _ = self.client.subscribe(room, search.window(), StopAt::Here, true);
+        self.search = Some(search);
+    }
+
+    fn continue_search(&mut self, event: Event) {
+        let Some(mut search) = self.search.take() else { return };
+        match event {
+            Event::End { room, .. } => {
+                return match search.end_window() {
+                    Some(from) => self.print_from(room, from),
+                    None => self.read_window(room, search),
+                };
+            }
+            Event::HistoryChanged(_) => {
+                self.room = None;
+                return self.look_up_room();
+            }
+            Event::Item(room_event) => search.push(room_event),
+            _ => {}
+        }
+        self.search = Some(search);
+    }
+
+    fn print_from(&self, room: RoomId, from: model::StartAt) {
         let until = match (self.tail.follow, self.tail.stale) {
             (true, _) => StopAt::Forever,
             (false, true) => StopAt::Here,
             (false, false) => StopAt::Now,
         };
         // This fails only if the client thread has exited, which the event loop detects from the closed channel.
-        let _ = self.client.subscribe(info.room, from, until, self.tail.stale);
+        let _ = self.client.subscribe(room, from, until, self.tail.stale);
     }
 
     fn show(&mut self, next: impl FnOnce(&mut Backlog) -> Vec<RoomEvent<'static>>) -> Result<(), TailExit> {

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use crate::cli::args::Parsed;
 use crate::cli::args::accounts::AccountCommand;
-use crate::cli::args::syncnet::{Args, Command, Listing, TailStart, parse};
+use crate::cli::args::message::MessageOptions;
+use crate::cli::args::syncnet::{Args, Command, Listing, TailStart, parse_line};
 use crate::cli::commands::chat::terminal;
 use crate::cli::commands::listing::{self, Format};
 use crate::cli::commands::render::Style;
@@ -32,8 +33,8 @@ pub fn main(commit: Option<&str>) -> ExitCode {
     if let Some(commit) = commit {
         build::set_commit(commit);
     }
-    let args = match parse(std::env::args_os().skip(1)) {
-        Ok(Parsed::Run(args)) => args,
+    let (args, message) = match parse_line(std::env::args_os().skip(1)) {
+        Ok(Parsed::Run(line)) => line,
         Ok(Parsed::Print(text)) => {
             // A closed stdout is not an error.
             let _ = std::io::stdout().write_all(text.as_bytes());
@@ -45,10 +46,11 @@ pub fn main(commit: Option<&str>) -> ExitCode {
             return ExitCode::from(error.code);
         }
     };
-    ExitCode::from(run(args))
+    message.hints.iter().for_each(|hint| print_error(hint));
+    ExitCode::from(run(args, message))
 }
 
-fn run(mut args: Args) -> u8 {
+fn run(mut args: Args, message: MessageOptions) -> u8 {
     let environment = Environment::from_process();
     if let Command::Own(command) = args.command {
         return run_account(command, &args.common, &environment);
@@ -87,20 +89,17 @@ fn run(mut args: Args) -> u8 {
         Command::Chat { room } => run_chat(context, room, environment),
         Command::Send { room, to, text, id, replace, create } => {
             let (json, timeout) = (context.common.json, context.timeout(Some(SEND_TIMEOUT)));
-            if text.as_deref().is_some_and(|text| text.split([' ', '=']).next() == Some("--file")) {
-                print_error("--file is sent as text here; to attach a file, put the option before ROOM");
-            }
             let send = send::SendOptions { room, to, text, id, replace, create, json, timeout };
             match &args.files.file {
-                Some(path) => send_file::run(
+                Some(path) => send_file::run_with(
                     context.options,
                     context.trust,
                     &send,
-                    args.reply_to,
+                    &message,
                     path,
                     args.files.name.as_deref(),
                 ),
-                None => send::run_reply(context.options, context.trust, send, args.reply_to),
+                None => send::run_with(context.options, context.trust, send, message),
             }
         }
         Command::Search { words, count } => run_search(context, &words, count),

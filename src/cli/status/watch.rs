@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::cli::commands::render::wrap_line;
 use crate::limits;
 use crate::model::ClusterEvent;
 use crate::types::ServerId;
@@ -36,21 +37,7 @@ impl EventFilter {
 
 /// Breaks lines that are wider than `columns` at spaces, and indents their continuations.
 pub(crate) fn wrap(text: &str, columns: usize) -> String {
-    const INDENT: &str = "    ";
-    let mut wrapped = String::new();
-    for line in text.lines() {
-        let mut width = 0;
-        for word in line.split_inclusive(' ') {
-            if width > INDENT.len() && width + word.trim_end().chars().count() > columns {
-                wrapped = format!("{}\n{INDENT}", wrapped.trim_end_matches(' '));
-                width = INDENT.len();
-            }
-            wrapped += word;
-            width += word.chars().count();
-        }
-        wrapped.push('\n');
-    }
-    wrapped
+    text.lines().map(|line| wrap_line(line, columns, "    ") + "\n").collect()
 }
 
 #[cfg(test)]

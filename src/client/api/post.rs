@@ -100,12 +100,7 @@ impl Post {
     }
 
     pub(super) fn into_operation(self, room: RoomId) -> Operation<'static> {
-        let Post { notice, idempotency_key: dedup } = self;
-        if notice.len() == notice.text.len() && notice.priority == Notice::DEFAULT_PRIORITY {
-            Operation::Post { room, text: notice.text, dedup }
-        } else {
-            Operation::Notify { room, notice: Box::new(notice), dedup }
-        }
+        Operation::posting(room, self.notice, self.idempotency_key)
     }
 }
 

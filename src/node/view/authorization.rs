@@ -5,7 +5,7 @@ use crate::chat::Room;
 use crate::chat::accounts::Principal;
 use crate::chat::authorization::{Permission, RoomRef, authorize};
 use crate::chat::command::KeyId;
-use crate::model::{AuthMode, ErrorCode, Operation, Privacy};
+use crate::model::{AuthMode, ErrorCode, Operation, Privacy, direct_participants, is_direct_name};
 use crate::node::connections::Caller;
 use crate::protocol::Codec;
 use crate::types::{AccountId, ConnId, Origin, RoomId, SessionId};
@@ -92,8 +92,11 @@ impl View {
     /// The caller must still authorize the access.
     pub fn direct_message_named(&self, conn: ConnId, name: &str) -> Option<&Room> {
         let account = self.account_on(conn)?;
+        let wanted = is_direct_name(name).then(|| direct_participants(name));
+        let is_wanted =
+            |other: &str| wanted.as_ref().map_or(other == name, |users| direct_participants(other) == *users);
         let mut direct = self.state.rooms_of(account).filter(|room| room.privacy() == Privacy::Direct);
-        direct.find(|room| *self.state.room_name(Some(account), room) == *name)
+        direct.find(|room| is_wanted(&self.state.room_name(Some(account), room)))
     }
 
     /// Returns the key that a connection authenticates with.

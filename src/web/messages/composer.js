@@ -290,6 +290,10 @@ export class Composer {
       this.#warned = body;
       throw new CommandError(`/msg works only at the start of the text. Send again to post all lines in ${title}.`);
     }
+    if (body !== this.#warned && /^\s*(?![/`"'(])[^\p{L}\p{N}\s]+(msg|tell)(\s|$)/iu.test(body)) {
+      this.#warned = body;
+      throw new CommandError(`Did you mean /msg? Send again to post this in ${title}.`);
+    }
   }
 
   /**

@@ -169,6 +169,15 @@ impl ChatInput {
             | ChatInput::Wrong(_) => false,
         }
     }
+
+    /// Describes where later lines go, if the input switches rooms.
+    pub(super) fn destination(&self) -> Option<String> {
+        match self {
+            ChatInput::Tell(to, text) if text.is_empty() => Some(format!("the conversation with {}", to.join(","))),
+            ChatInput::Create(room) | ChatInput::Private(room) | ChatInput::Join(room) => Some(room.clone()),
+            _ => None,
+        }
+    }
 }
 
 /// Default number of messages for `/history`.
@@ -335,6 +344,16 @@ pub fn parse(line: &str) -> ChatInput {
 fn is_direct_message(line: &str) -> bool {
     let word = line.strip_prefix('/').and_then(|command| command.split(char::is_whitespace).next());
     word.is_some_and(|word| canonical(word) == "msg")
+}
+
+/// Returns the command that a message probably stands for: any command after a backslash, or `msg` after any other
+/// punctuation, since its text is private.
+pub(super) fn mistyped_command(line: &str) -> Option<String> {
+    let word = line.split_whitespace().next().filter(|word| !word.starts_with(['/', '`', '"', '\'', '(']))?;
+    let (prefix, name) = word.split_at(word.find(char::is_alphanumeric)?);
+    let name = canonical(name);
+    let is_command = prefix == "\\" && matches!(help_on(&name), ChatInput::HelpOn(_));
+    (is_command || (name == "msg" && !prefix.is_empty())).then_some(name)
 }
 
 /// Returns a command's name in lower case, and resolves the aliases that the help does not list.

@@ -9,3 +9,4 @@ mod paths;
 mod screen;
 pub mod terminal;
 mod transfers;
+mod wrap;

@@ -6,6 +6,7 @@
 use crate::util::plain_text::without_sequences;
 
 const ESCAPE: u8 = 0x1b;
+const BELL: u8 = 0x07;
 const CTRL_C: u8 = 0x03;
 const PASTE_START: &[u8] = b"\x1b[200~";
 const PASTE_END: &[u8] = b"\x1b[201~";
@@ -26,6 +27,17 @@ impl PasteFilter {
         for &byte in input {
             match (self.sequence.as_slice(), byte) {
                 ([], _) => self.on_byte(byte, &mut output),
+                // A character set, as from `tput sgr0`, or a hyperlink. `end_paste` removes those in a bracketed paste.
+                ([ESCAPE], b'(' | b')' | b']') if self.pasted.is_none() => self.sequence.push(byte),
+                ([_, b'(' | b')'], b' '..=b'~') | ([_, b']'], BELL) | ([_, b']', ESCAPE], b'\\') => {
+                    self.sequence.clear()
+                }
+                ([_, b']'], ESCAPE) => self.sequence.push(byte),
+                ([_, b']'], b' '..) => {}
+                ([_, b']', ESCAPE], _) => {
+                    self.sequence.truncate(1);
+                    output.extend(self.feed(&[byte]));
+                }
                 // rxvt ends some keys with bytes that are not final bytes in ECMA-48.
                 ([_, _, _], b'$' | 0x1e) | ([_, _, ..], b'@'..=b'~') => self.end_sequence(byte, &mut output),
                 ([ESCAPE], b'[') | ([_, _, ..], b' '..=b'?') => self.sequence.push(byte),
@@ -41,14 +53,14 @@ impl PasteFilter {
         output
     }
 
-    /// Returns whether the last byte is either the Escape key or the start of a sequence.
+    /// Returns whether the last bytes are either a key, such as Escape or Alt-], or the start of a sequence.
     pub fn holds_escape(&self) -> bool {
-        self.pasted.is_none() && self.sequence == [ESCAPE]
+        self.pasted.is_none() && matches!(self.sequence[..], [ESCAPE] | [ESCAPE, b'(' | b')' | b']', ..])
     }
 
-    /// Returns the held Escape key, once it is clear that no sequence follows.
+    /// Returns the held Escape key, once it is clear that no sequence follows. The other held keys have no function.
     pub fn release_escape(&mut self) -> Vec<u8> {
-        std::mem::take(&mut self.sequence)
+        Some(std::mem::take(&mut self.sequence)).filter(|held| *held == [ESCAPE]).unwrap_or_default()
     }
 
     fn on_byte(&mut self, byte: u8, output: &mut Vec<u8>) {
@@ -67,6 +79,7 @@ impl PasteFilter {
             PASTE_START => self.pasted = Some(Vec::new()),
             PASTE_END => self.end_paste(output),
             // Not every terminal brackets a paste, so sequences are also dropped outside of one.
+            [.., b'm' | b'K'] => {}
             [_, _, parameters @ .., _] if self.pasted.is_none() && may_be_key(parameters) => output.extend(&sequence),
             _ => {}
         }
@@ -115,10 +128,21 @@ mod tests {
 
     #[test]
     fn colors_are_dropped_with_or_without_brackets() {
-        for color in ["0m", "01;34m", "1;31;40m", "38;5;196m", "38:5:1m", "91m", "?25l"] {
+        for color in ["0m", "01;34m", "1;31;40m", "38;5;196m", "38:5:1m", "91m", "?25l", "m", "31;1m", "2K", "m\x1b(B"]
+        {
             assert_eq!(filtered(&format!("a\x1b[{color}5m")), "a5m");
             assert_eq!(filtered(&format!("\x1b[200~a\x1b[{color}5m\x1b[A\x1b[201~")), "\x1b[200~a5m\x1b[201~");
         }
+    }
+
+    #[test]
+    fn hyperlinks_leave_only_their_text() {
+        for end in ["\x07", "\x1b\\", "\x1b[0m"] {
+            assert_eq!(filtered(&format!("a \x1b]8;;file:///é{end}b\x1b]8;;{end} c")), "a b c");
+        }
+        let mut filter = PasteFilter::default();
+        assert!(filter.feed(b"\x1b]").is_empty() && filter.holds_escape() && filter.release_escape().is_empty());
+        assert_eq!(filter.feed(b"typed"), b"typed");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 
+use super::wrap::wrap;
 use crate::types::{RoomId, Seq};
 use crate::util::plain_text::without_sequences;
 
@@ -36,6 +37,11 @@ impl AbovePrompt {
         }
     }
 
+    /// Wraps text to the width of the terminal.
+    pub fn wrapped(&self, text: &str) -> String {
+        wrap(text, self.size.1)
+    }
+
     pub fn printed(&mut self, message: Option<(RoomId, Seq)>, text: &str) {
         let Some(rows) = self.rows(text) else { return self.forget() };
         self.lines.push_back(PrintedLine { message, text: text.to_string(), rows });
@@ -45,11 +51,11 @@ impl AbovePrompt {
     }
 
     /// Returns the output that replaces the line of `message` with `text`, or `None` if that line is no longer tracked.
-    pub fn rewrite(&mut self, message: (RoomId, Seq), text: String) -> Option<String> {
+    pub fn rewrite(&mut self, message: (RoomId, Seq), text: &str) -> Option<String> {
         let at = self.lines.iter().rposition(|line| line.message == Some(message))?;
         let mut redrawn = self.lines.split_off(at);
         let up: usize = redrawn.iter().map(|line| line.rows).sum();
-        redrawn.front_mut()?.text = text;
+        redrawn.front_mut()?.text = self.wrapped(text);
         redrawn.iter().for_each(|line| self.printed(line.message, &line.text));
         let texts: Vec<&str> = redrawn.iter().map(|line| line.text.as_str()).collect();
         Some(format!("\r\x1b[{up}A\x1b[J{}", texts.join("\n")))
@@ -79,7 +85,7 @@ mod tests {
         screen.resize((10, 10));
         screen.printed(Some(FIRST), "old");
         below.iter().for_each(|line| screen.printed(None, line));
-        screen.rewrite(FIRST, "new".to_string())
+        screen.rewrite(FIRST, "new")
     }
 
     #[test]

@@ -322,7 +322,7 @@ impl TerminalChat {
                 }
                 recv(reports) -> report => report.into_iter().for_each(|report| self.show_report(report)),
                 recv(interrupts) -> _ => self.model.quit(),
-                default(SLOW_ACK) => if self.model.pending() > 0 { self.model.report_slow() },
+                default(SLOW_ACK) => self.model.report_slow(),
             }
             events = new_events.unwrap_or(events);
             if key_checked.elapsed() >= SLOW_ACK {
@@ -362,7 +362,7 @@ impl TerminalChat {
             match effect {
                 Effect::Print(line) => self.print(&line),
                 Effect::Message(of, line) => self.print_as(Some(of), &line),
-                Effect::Rewrite { of, line, or } => match self.screen().rewrite(of, line) {
+                Effect::Rewrite { of, line, or } => match self.screen().rewrite(of, &line) {
                     Some(lines) => self.write(&lines),
                     None => fallback = Some(*or),
                 },
@@ -394,7 +394,7 @@ impl TerminalChat {
         };
         let (key, line) = ((TRANSFER_LINES, Seq(number)), format!("-- {text}"));
         if !self.is_exiting
-            && let Some(lines) = self.screen().rewrite(key, line.clone())
+            && let Some(lines) = self.screen().rewrite(key, &line)
         {
             self.write(&lines);
         } else if has_ended || self.transfers.try_reprint(number) {
@@ -477,8 +477,9 @@ impl TerminalChat {
     }
 
     fn print_as(&mut self, message: Option<(RoomId, Seq)>, line: &str) {
-        self.screen().printed(message, line);
-        self.write(line);
+        let rows = self.screen().wrapped(line);
+        self.screen.printed(message, &rows);
+        self.write(&rows);
     }
 
     fn write(&mut self, line: &str) {

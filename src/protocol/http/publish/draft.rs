@@ -3,11 +3,11 @@
 
 use super::actions::{self, Action};
 use crate::limits;
+use crate::model::decoration::{self, add_line, tags, title};
 use crate::model::{Notice, with_reply_tag};
 use crate::protocol::http::error::HttpError;
 use crate::types::Seq;
 use crate::util::plain_text::{InvalidText, repair, repair_line};
-use crate::util::truncate::shorten;
 
 /// The text that is substituted for an empty message, as in ntfy.
 const TRIGGERED: &str = "triggered";
@@ -115,49 +115,11 @@ impl Draft {
     }
 }
 
-/// Appends the concatenation of `parts` as a new line, unless it is empty.
-fn add_line(text: &mut String, parts: &[&str]) {
-    if !text.is_empty() && parts.iter().any(|part| !part.is_empty()) {
-        text.push('\n');
-    }
-    text.extend(parts.iter().copied());
-}
-
-/// Returns the title as one line. If it has to be truncated, adds all of it to `text`.
-fn title(title: &str, text: &mut String) -> String {
-    let line = repair_line(title);
-    if line.len() <= limits::NOTICE_LINE_BYTES_MAX {
-        return line.into_owned();
-    }
-    add_line(text, &[&repair(title)]);
-    shorten(&line, limits::NOTICE_LINE_BYTES_MAX)
-}
-
-/// Returns as many whole tags as fit in a notice, and adds the others to `text`.
-fn tags(tags: &str, text: &mut String) -> String {
-    let tags = repair_line(tags);
-    if tags.len() <= limits::NOTICE_LINE_BYTES_MAX {
-        return tags.into_owned();
-    }
-    let end = tags.bytes().take(limits::NOTICE_LINE_BYTES_MAX + 1).rposition(|byte| byte == b',');
-    let (kept, others) = tags.split_at(end.unwrap_or_default());
-    add_line(text, &["Tags: ", others.trim_start_matches([',', ' '])]);
-    kept.to_string()
-}
-
 pub fn priority(text: &str) -> Result<u8, HttpError> {
-    Ok(match text.trim().to_lowercase().as_str() {
-        "" | "0" | "3" | "default" => 3,
-        "1" | "min" => 1,
-        "2" | "low" => 2,
-        "4" | "high" => 4,
-        "5" | "max" | "urgent" => 5,
-        _ => {
-            let text: String = text.chars().take(40).collect();
-            let text = format!("invalid priority \"{text}\": use 1 to 5, min, low, default, high or urgent");
-            return Err(HttpError::new(400, "bad_priority", &text));
-        }
-    })
+    match text.trim() {
+        "" | "0" => Ok(Notice::DEFAULT_PRIORITY),
+        _ => decoration::priority(text).map_err(|text| HttpError::new(400, "bad_priority", &text)),
+    }
 }
 
 pub fn rejection(invalid: InvalidText) -> HttpError {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::cli::commands::render::sanitize;
+use crate::model::ACCESS_CHANGED;
 use crate::types::ServerId;
 
 /// The server that the client is connected to.
@@ -19,6 +20,8 @@ pub(super) struct ConnectedServer {
 pub(super) struct ChatConnection {
     current: Option<ConnectedServer>,
     was_connected: bool,
+    /// Whether the server closed the connection only to end a subscription. The chat then reports the room instead.
+    is_resubscribing: bool,
     /// Unreachable addresses already reported during this outage.
     failures: BTreeSet<String>,
     /// The last known leader. It may be out of date while there is no quorum.
@@ -28,7 +31,14 @@ pub(super) struct ChatConnection {
 
 impl ChatConnection {
     pub fn new() -> ChatConnection {
-        ChatConnection { current: None, was_connected: false, failures: BTreeSet::new(), leader: None, quorum: true }
+        ChatConnection {
+            current: None,
+            was_connected: false,
+            is_resubscribing: false,
+            failures: BTreeSet::new(),
+            leader: None,
+            quorum: true,
+        }
     }
 
     /// Returns the current server, or `None` while disconnected.
@@ -46,6 +56,7 @@ impl ChatConnection {
             // The search for a quorum visits every server again and again.
             (Some(_), _) if !quorum && !self.quorum => None,
             (Some(_), _) => Some("switched to"),
+            (None, true) if self.is_resubscribing => None,
             (None, true) => Some("reconnected to"),
             (None, false) => Some("connected to"),
         };
@@ -66,13 +77,16 @@ impl ChatConnection {
         change
     }
 
-    pub fn disconnected(&mut self, reason: &str) -> String {
+    pub fn disconnected(&mut self, reason: &str) -> Option<String> {
+        self.is_resubscribing = reason == ACCESS_CHANGED;
         let from = self.current.take().map_or_else(String::new, |endpoint| format!(" to {}", endpoint.server));
-        format!("connection{from} lost ({}); trying the other servers", sanitize(reason))
+        (!self.is_resubscribing)
+            .then(|| format!("connection{from} lost ({}); trying the other servers", sanitize(reason)))
     }
 
     /// Records a failed connection attempt. Each address is reported once per outage.
     pub fn unreachable(&mut self, address: &str, reason: &str) -> Option<String> {
+        self.is_resubscribing = false;
         let is_new = self.failures.insert(address.to_string());
         is_new.then(|| format!("cannot reach {} ({}); retrying", sanitize(address), sanitize(reason)))
     }

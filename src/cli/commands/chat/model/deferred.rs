@@ -35,10 +35,7 @@ impl DeferredLines {
 
     /// Removes the lines before the next one that switches rooms.
     pub fn take_until_switch(&mut self) -> Vec<String> {
-        let switches_room = |line: &String| match input::parse(line) {
-            ChatInput::Tell(_, text) => text.is_empty(),
-            input => matches!(input, ChatInput::Create(_) | ChatInput::Private(_) | ChatInput::Join(_)),
-        };
+        let switches_room = |line: &String| input::parse(line).destination().is_some();
         let next = self.0.iter().position(switches_room).unwrap_or(self.0.len());
         self.0.drain(..next).collect()
     }

@@ -28,7 +28,7 @@ impl ChatModel {
             }
             Event::Disconnected { reason, .. } => {
                 let change = self.connection.disconnected(&reason);
-                self.note(&change);
+                self.note_change(change);
                 self.report_slow();
             }
             Event::Unreachable { address, reason } => {
@@ -38,6 +38,7 @@ impl ChatModel {
             Event::NoQuorum => {
                 self.connection.quorum_lost();
                 self.note("no reachable server has a quorum; your messages are queued");
+                self.announce_switch();
             }
             Event::Elsewhere { leader } => self.note(&commands::leader_excluded_warning(&leader)),
             Event::QuorumBack => {
@@ -72,7 +73,7 @@ impl ChatModel {
             Event::File(_) => {}
             Event::AskRefused { ticket, code, text } => self.on_query_rejected(ticket, code, &text),
             Event::Notifications(event) => self.on_notification_event(event),
-            Event::Room { ticket, room, .. } => self.show_topic(ticket, room),
+            Event::Room { ticket, room, fresh } => self.on_looked_up(ticket, room, fresh),
             Event::Rooms { ticket, rooms, more } => self.show_rooms(ticket, &rooms, more),
             Event::Who { ticket, users, away } => self.show_members(ticket, &users, &away),
             Event::Messages { ticket, page } => self.on_message_page(ticket, page),
@@ -107,10 +108,13 @@ impl ChatModel {
                 self.report_unsent(&text, "the conversation could not be opened")
             }
             Some(PendingRequest::Confirm(text)) => self.note(&format!("? this may or may not have happened: {text}")),
+            Some(PendingRequest::Delete(_, name)) => {
+                self.note(&format!("? {} may or may not have been deleted", render::sanitize(&name)));
+            }
             // A join is safe whether or not the request took effect, and deferred input is waiting for the room.
             Some(PendingRequest::Create(room) | PendingRequest::Join(room)) => self.join(room),
             // Do not fall back to a join here, because a public room may have the same name.
-            Some(PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) => {
+            Some(PendingRequest::OpenDirect(_) | PendingRequest::CreatePrivate(_)) => {
                 self.rooms.current = None;
                 self.drop_deferred();
             }
@@ -120,12 +124,21 @@ impl ChatModel {
         }
     }
 
-    fn show_topic(&mut self, ticket: Ticket, room: Option<RoomInfo>) {
-        if self.requests.remove(ticket) == Some(PendingRequest::ShowTopic) {
-            match room.map(|info| info.topic).filter(|topic| !topic.is_empty()) {
-                Some(topic) => self.note(&format!("topic: {}", render::sanitize(&topic))),
-                None => self.note("the room has no topic"),
+    fn on_looked_up(&mut self, ticket: Ticket, room: Option<RoomInfo>, fresh: bool) {
+        match (self.requests.remove(ticket), room) {
+            (Some(PendingRequest::ShowTopic), Some(info)) if !info.topic.is_empty() => {
+                self.note(&format!("topic: {}", render::sanitize(&info.topic)));
             }
+            (Some(PendingRequest::ShowTopic), _) => self.note("the room has no topic"),
+            (Some(PendingRequest::FindForWho(_)), Some(info)) => {
+                self.query(PendingRequest::Who(info.name), Query::Who { room: info.room });
+            }
+            (Some(PendingRequest::FindForWho(name)), None) => match name.strip_prefix('#') {
+                Some(plain) => self.who(Some(plain.trim_start_matches('#').to_string())),
+                None if fresh => self.note(&format!("room {} does not exist", render::sanitize(&name))),
+                None => self.note(&format!("no quorum, and this server has no room {}", render::sanitize(&name))),
+            },
+            _ => {}
         }
     }
 
@@ -211,11 +224,11 @@ impl ChatModel {
             }
             (PendingRequest::Reopen(lost), outcome) => self.on_reopened(lost, outcome),
             // Naming the recipients also reveals a second name that was taken for the start of the text.
-            (PendingRequest::Post { announced, to, .. }, _) if announced || !to.is_empty() => {
+            (PendingRequest::Post { announced, to, text }, _) if announced || !to.is_empty() => {
                 let to = if to.is_empty() { String::new() } else { format!(" to {}", render::sanitize(&to.join(","))) };
                 let left = self.pending();
                 let more = if left > 0 { format!(", {left} pending") } else { String::new() };
-                self.note(&format!("✓ sent{to}{more}"));
+                self.note(&format!("✓ sent{to}{more}: {}", render::excerpt(&text)));
             }
             (PendingRequest::Create(room) | PendingRequest::CreatePrivate(room), Outcome::Room { .. }) => {
                 self.join(room)
@@ -226,13 +239,15 @@ impl ChatModel {
                 let operation = Operation::Post { room, text: text.clone().into(), dedup: None };
                 self.submit(PendingRequest::Post { text, announced, to }, operation);
             }
-            (PendingRequest::OpenDirect, Outcome::Room { room, name, topic, position, .. }) => {
+            (PendingRequest::OpenDirect(_), Outcome::Room { room, name, topic, position, .. }) => {
                 self.follow_direct(room, name.to_string(), position, StartAt::Last(SHOWN_AT_JOIN));
                 self.on_joined(room, name.to_string(), &topic, position);
             }
             // The room's subscription will be rejected too, and that rejection is shown to the user.
             (PendingRequest::Rejoin, Outcome::Refused(ErrorCode::NoSuchRoom | ErrorCode::NotPermitted)) => {}
-            (PendingRequest::DirectMessage { text, .. }, Outcome::Refused(code)) => self.report_unsent(&text, code),
+            (PendingRequest::DirectMessage { text, to, .. }, Outcome::Refused(code)) => {
+                self.report_unsent(&text, commands::account_rejection(code, &to))
+            }
             (PendingRequest::Join(_), Outcome::Room { room, name, topic, position, .. }) => {
                 self.on_joined(room, name.to_string(), &topic, position);
             }
@@ -241,7 +256,7 @@ impl ChatModel {
                     Some(plain) => self.join(plain.to_string()),
                     None => {
                         self.note(&missing_room(&render::sanitize(&room)));
-                        self.drop_deferred();
+                        self.on_switch_rejected();
                     }
                 }
             }
@@ -263,15 +278,26 @@ impl ChatModel {
                 }
             }
             // This is how an aborted deletion ends. The server sends the cause separately.
-            (PendingRequest::Change, Outcome::Refused(ErrorCode::Busy)) => self.note("nothing was changed; try again"),
+            (
+                PendingRequest::Change | PendingRequest::Role(_) | PendingRequest::Delete(..),
+                Outcome::Refused(ErrorCode::Busy),
+            ) => self.note("nothing was changed; try again"),
+            (PendingRequest::Delete(room, name), Outcome::Done) => {
+                self.rooms.remove(room);
+                self.note(&format!("✓ deleted {}; /rooms lists the other rooms", render::sanitize(&name)));
+            }
             (PendingRequest::Confirm(text), Outcome::Done) => self.note(&text),
             (PendingRequest::Name(name), Outcome::Done) => {
                 self.note(&format!("you are now {}", render::sanitize(&name)));
                 self.name = name;
             }
             (pending_request, Outcome::Refused(code)) => {
-                self.note(&code.to_string());
-                if matches!(pending_request, PendingRequest::OpenDirect | PendingRequest::CreatePrivate(_)) {
+                self.note(&match &pending_request {
+                    PendingRequest::OpenDirect(users) => commands::account_rejection(code, users),
+                    PendingRequest::Role(user) => commands::account_rejection(code, std::slice::from_ref(user)),
+                    _ => code.to_string(),
+                });
+                if matches!(pending_request, PendingRequest::OpenDirect(_) | PendingRequest::CreatePrivate(_)) {
                     // The user's next line is probably meant to be private, so do not post it to the previous room.
                     self.rooms.current = None;
                 }
@@ -279,15 +305,22 @@ impl ChatModel {
                     pending_request,
                     PendingRequest::Create(_)
                         | PendingRequest::Join(_)
-                        | PendingRequest::OpenDirect
+                        | PendingRequest::OpenDirect(_)
                         | PendingRequest::CreatePrivate(_)
                 ) {
-                    self.drop_deferred();
+                    self.on_switch_rejected();
                 }
             }
             _ => {}
         }
         self.run_deferred();
+    }
+
+    fn on_switch_rejected(&mut self) {
+        if let Some(name) = self.rooms.current_name() {
+            self.note(&format!("you are still in {}", render::sanitize(&name)));
+        }
+        self.drop_deferred();
     }
 
     pub(super) fn on_joined(&mut self, room: RoomId, name: String, topic: &str, position: Position) {
@@ -491,8 +524,11 @@ impl ChatModel {
     /// Handles losing access to a room. The chat does not switch to another room, because the user's next line may have
     /// been meant for the lost one.
     fn on_room_lost(&mut self, room: RoomId) {
-        let Some(lost) = self.rooms.joined.remove(&room) else { return };
-        self.rooms.current = self.rooms.current.filter(|current| *current != room);
+        let Some(lost) = self.rooms.remove(room) else { return };
+        // The result of the user's own deletion follows.
+        if self.requests.contains(&PendingRequest::Delete(room, lost.name.clone())) {
+            return;
+        }
         self.note(&format!(
             "{} was deleted or you no longer have access; /rooms lists the available rooms",
             render::sanitize(&lost.name)

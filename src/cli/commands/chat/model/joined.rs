@@ -67,6 +67,12 @@ impl ChatRooms {
         self.has_message_elsewhere = false;
     }
 
+    /// Removes a room without switching to another one.
+    pub fn remove(&mut self, room: RoomId) -> Option<JoinedRoom> {
+        self.current.take_if(|current| *current == room);
+        self.joined.remove(&room)
+    }
+
     /// Removes all rooms, and returns each with whether it was the current one.
     pub fn take_all(&mut self) -> Vec<(RoomId, JoinedRoom, bool)> {
         let current = self.current.take();

@@ -23,7 +23,7 @@ use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{self, search};
 use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
 use crate::limits;
-use crate::model::{Amendment, Operation, Outcome, RoomChange, RoomRole, StartAt, StopAt};
+use crate::model::{Amendment, Operation, Outcome, RoomChange, RoomRole, StartAt, StopAt, is_direct_name};
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
 use connection::ChatConnection;
@@ -67,6 +67,10 @@ pub struct ChatModel {
     /// Whether the user's most recent line was not sent. If so, `/edit` asks for confirmation, because the user may
     /// mean that line rather than the last posted message.
     has_unsent_line: bool,
+    /// The last line, if it looked like a mistyped command. Entering it again posts it.
+    unconfirmed_line: Option<String>,
+    /// The destination of a room switch in progress, until the user has been told that it is delayed.
+    unannounced_switch: Option<String>,
     /// For each room that had unread messages at startup, the last message that had been read. `None` until a server
     /// has reported the read markers.
     read_markers: Option<BTreeMap<RoomId, Seq>>,
@@ -93,6 +97,8 @@ impl ChatModel {
             own_messages: VecDeque::new(),
             rooms: ChatRooms::default(),
             has_unsent_line: false,
+            unconfirmed_line: None,
+            unannounced_switch: None,
             read_markers: None,
             listed_alerts: Vec::new(),
             inbox: InboxFollower::default(),
@@ -177,11 +183,29 @@ impl ChatModel {
         if self.inbox.awaits_upgrade {
             self.follow_inbox();
         }
-        let input = input::parse(&plain.text);
-        if input.needs_room() && self.is_switching() {
-            return self.defer(&plain.text);
+        let is_confirmed = self.unconfirmed_line.take().as_ref() == Some(&plain.text);
+        if let Some(command) = input::mistyped_command(&plain.text).filter(|_| !is_confirmed) {
+            self.report_unsent(&plain.text, format!("did you mean /{command}? To post it, enter it again"));
+            self.unconfirmed_line = Some(plain.text);
+            return;
         }
-        self.execute(input, false);
+        let input = input::parse(&plain.text);
+        self.unannounced_switch = input.destination().or(self.unannounced_switch.take());
+        if input.needs_room() && self.is_switching() {
+            self.defer(&plain.text);
+        } else {
+            self.execute(input, false);
+        }
+        if self.must_queue() {
+            self.announce_switch();
+        }
+    }
+
+    /// Tells the user where the next lines go while a room switch is delayed.
+    fn announce_switch(&mut self) {
+        if let Some(destination) = self.unannounced_switch.take().filter(|_| self.is_switching()) {
+            self.note(&format!("… opening {}; your next lines are queued for it", render::sanitize(&destination)));
+        }
     }
 
     /// Executes parsed input. `was_deferred` is true if it was deferred during a room switch.
@@ -203,13 +227,7 @@ impl ChatModel {
                 None => self.report_no_room(room.as_deref()),
             },
             ChatInput::Rooms => self.query(PendingRequest::Rooms { first: true }, Query::Rooms),
-            ChatInput::Who(room) => match self.rooms.named(room.as_deref()) {
-                Some(id) => {
-                    let name = self.rooms.joined.get(&id).map(|room| room.name.clone());
-                    self.query(PendingRequest::Who(name.unwrap_or_default()), Query::Who { room: id });
-                }
-                None => self.report_no_room(room.as_deref()),
-            },
+            ChatInput::Who(room) => self.who(room),
             ChatInput::WhereAmI => self.where_am_i(),
             ChatInput::History(count) => self.history(count),
             ChatInput::Private(room) => self.create_private_room(room),
@@ -276,6 +294,7 @@ impl ChatModel {
 
     /// Tells the user that messages are still waiting to be acknowledged. Each message triggers this only once.
     pub fn report_slow(&mut self) {
+        self.announce_switch();
         if self.requests.announce_messages() {
             self.report_pending();
         }
@@ -317,6 +336,9 @@ impl ChatModel {
         {
             self.execute(input, true);
         }
+        if !self.is_switching() {
+            self.unannounced_switch = None;
+        }
     }
 
     /// Discards the lines that were waiting for a room switch that failed, up to the next line that switches rooms.
@@ -352,7 +374,7 @@ impl ChatModel {
 
     /// Joins a room, or switches to a conversation by its full name, which no room can have.
     fn switch_room(&mut self, name: String) {
-        let id = self.rooms.named(Some(&name)).filter(|_| name.contains(" & "));
+        let id = self.rooms.named(Some(&name)).filter(|_| is_direct_name(&name));
         match id.and_then(|id| Some((id, self.rooms.joined.get(&id)?))) {
             Some((id, room)) => self.on_joined(id, room.name.clone(), "", room.seen),
             None => self.join(name),
@@ -394,14 +416,17 @@ impl ChatModel {
     fn direct_message(&mut self, to: Vec<String>, text: String, was_deferred: bool) {
         let gather = Operation::Gather { name: None, people: to.iter().map(|name| user_name(name)).collect() };
         if text.is_empty() {
-            return self.submit(PendingRequest::OpenDirect, gather);
+            return self.submit(PendingRequest::OpenDirect(to), gather);
         }
         self.submit_message(PendingRequest::DirectMessage { text, announced: was_deferred, to }, gather);
     }
 
     fn set_role(&mut self, user: &str, role: Option<RoomRole>) {
         let Some(room) = self.rooms.current else { return self.report_no_room(None) };
-        self.submit(PendingRequest::Change, Operation::Place { room, person: user_name(user), standing: role });
+        self.submit(
+            PendingRequest::Role(user.to_string()),
+            Operation::Place { room, person: user_name(user), standing: role },
+        );
     }
 
     fn change_room(&mut self, change: RoomChange) {
@@ -411,9 +436,14 @@ impl ChatModel {
 
     /// Deletes the current room. This is irreversible, so the user must confirm it by naming the room.
     fn delete_room(&mut self, name: &str) {
-        match self.rooms.current_name() {
-            Some(_) if self.rooms.named(Some(name)) == self.rooms.current => self.change_room(RoomChange::Deleted),
-            Some(current) => {
+        match self.rooms.current.zip(self.rooms.current_name()) {
+            Some((room, current)) if self.rooms.named(Some(name)) == Some(room) => {
+                self.submit(
+                    PendingRequest::Delete(room, current),
+                    Operation::Change { room, change: RoomChange::Deleted },
+                );
+            }
+            Some((_, current)) => {
                 let current = render::sanitize(&current);
                 self.note(&format!("you are in {current}; type /delete {current} to delete it and all its messages"));
             }
@@ -522,6 +552,19 @@ impl ChatModel {
         match search::parse_query(&search::split(text), &self.clock, jiff::Timestamp::now()) {
             Ok(search) => self.query(PendingRequest::Search, Query::Search { search, before: None }),
             Err(text) => self.note(&render::sanitize(&text)),
+        }
+    }
+
+    fn who(&mut self, name: Option<String>) {
+        match (self.rooms.named(name.as_deref()), name) {
+            (Some(room), _) => {
+                let name = self.rooms.joined.get(&room).map(|room| room.name.clone());
+                self.query(PendingRequest::Who(name.unwrap_or_default()), Query::Who { room });
+            }
+            (None, Some(name)) => {
+                self.query(PendingRequest::FindForWho(name.clone()), Query::Lookup { name, fresh: true })
+            }
+            (None, None) => self.report_no_room(None),
         }
     }
 

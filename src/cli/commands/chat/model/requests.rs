@@ -27,8 +27,12 @@ pub(super) enum PendingRequest {
     Reopen(LostRoom),
     Leave(RoomId),
     Topic,
-    /// Changes a room, a membership or a message. The result appears as a room event.
+    /// Changes a room or a message. The result appears as a room event.
     Change,
+    /// Changes the role of this user.
+    Role(String),
+    /// Deletes the room with this id and name.
+    Delete(RoomId, String),
     /// Opens a direct conversation in order to post this text to it.
     DirectMessage {
         text: String,
@@ -36,7 +40,7 @@ pub(super) enum PendingRequest {
         to: Vec<String>,
     },
     /// Opens a direct conversation in order to make it the current room.
-    OpenDirect,
+    OpenDirect(Vec<String>),
     /// Creates a private room in order to join it.
     CreatePrivate(String),
     OwnRooms,
@@ -45,6 +49,8 @@ pub(super) enum PendingRequest {
     Rooms {
         first: bool,
     },
+    /// Finds a room that the user has not joined, in order to list its users.
+    FindForWho(String),
     Who(String),
     ShowTopic,
     Search,
@@ -65,8 +71,11 @@ pub(super) enum PendingRequest {
 impl PendingRequest {
     /// Returns true for a command that changes something that outlasts this chat, other than by posting a message.
     pub fn is_change(&self) -> bool {
-        use PendingRequest::{AlertAction, Change, Confirm, Create, CreatePrivate, Topic};
-        matches!(self, Change | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_))
+        use PendingRequest::{AlertAction, Change, Confirm, Create, CreatePrivate, Delete, Role, Topic};
+        matches!(
+            self,
+            Change | Role(_) | Delete(..) | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_)
+        )
     }
 }
 
@@ -158,7 +167,7 @@ impl PendingRequests {
         self.table.values().any(|request| match request {
             PendingRequest::Create(_)
             | PendingRequest::Join(_)
-            | PendingRequest::OpenDirect
+            | PendingRequest::OpenDirect(_)
             | PendingRequest::CreatePrivate(_) => true,
             PendingRequest::Leave(room) => current == Some(*room),
             PendingRequest::Reopen(lost) => lost.was_current,

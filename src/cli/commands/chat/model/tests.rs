@@ -198,7 +198,7 @@ fn messages_typed_while_disconnected_stay_pending_until_acknowledged() {
     assert!(chat.printed("✓ sent, 1 pending"));
     let ticket = chat.last_ticket();
     chat.done(ticket, posted());
-    assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent");
+    assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent: second");
     assert_eq!(chat.model.pending(), 0);
 }
 
@@ -215,13 +215,14 @@ fn a_direct_message_is_pending_until_it_is_posted() {
     assert_eq!(chat.model.pending(), 1);
     let ticket = chat.last_ticket();
     chat.done(ticket, posted());
-    assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent to bob");
+    assert_eq!(chat.lines.last().unwrap(), "-- ✓ sent to bob: secret");
     assert_eq!(chat.model.pending(), 0);
 }
 
 #[test]
 fn a_sent_direct_message_names_its_recipients() {
-    for (line, confirmation) in [("/msg bob cat hi", "-- ✓ sent to bob"), ("/msg @bob,cat hi", "-- ✓ sent to bob,cat")]
+    for (line, confirmation) in
+        [("/msg bob cat hi", "-- ✓ sent to bob: cat hi"), ("/msg @bob,cat hi", "-- ✓ sent to bob,cat: hi")]
     {
         let mut chat = Harness::in_lobby();
         chat.typed(line);
@@ -283,6 +284,16 @@ fn input_typed_ahead_goes_to_the_requested_room() {
         _ => None,
     });
     assert_eq!(posts.collect::<Vec<_>>(), [(RoomId(2), "secret"), (ROOM, "hello")]);
+}
+
+#[test]
+fn a_rejected_join_says_where_the_next_line_goes() {
+    for code in [ErrorCode::NoSuchRoom, ErrorCode::NotPermitted] {
+        let mut chat = Harness::in_lobby();
+        chat.typed("/join plans");
+        chat.done(chat.last_ticket(), Outcome::Refused(code));
+        assert_eq!(chat.lines.last().unwrap(), "-- you are still in lobby");
+    }
 }
 
 #[test]
