@@ -31,20 +31,9 @@ pub(super) fn accepted(old: &str, new: &str) -> Config {
 
 #[test]
 fn shipped_file_matches_the_defaults() {
-    let mut minimal = "[cluster]\nname = 'syncnet'\n[heartbeat]\nmulticast = '239.255.83.78:8020'\n".to_string();
-    for n in 0..3 {
-        minimal += &format!(
-            "[[server]]\nid = 'server{}'\nring_position = {n}\nhost = '127.0.0.1'\nclient_port = {}\nhttp_port = {}\n\
-             heartbeat_port = {}\npeer_port = {}\n",
-            n + 1,
-            8000 + n,
-            8010 + n,
-            8020 + n,
-            8030 + n
-        );
-    }
+    let minimal = include_str!("../cli/status/demo.toml");
     let values = |text| Config { omitted: OmittedKeys::default(), ..validate(text).unwrap() };
-    assert_eq!(values(&SHIPPED), values(&minimal));
+    assert_eq!(values(&SHIPPED), values(minimal));
     let config = validate(&SHIPPED).unwrap();
     assert_eq!(config.timing.heartbeat_interval, Span::from_ms(100));
     assert_eq!(config.timing.election_timeout, Span::from_ms(500));

@@ -23,7 +23,7 @@ use crate::tls::trust::{TlsConnector, TlsMode};
 use crate::types::{ServerId, Span};
 use crate::util::shell;
 
-const CONFIG: &str = include_str!("../../../conf/cluster.toml");
+const CONFIG: &str = include_str!("demo.toml");
 /// How long to wait for the cluster to become healthy before showing its status anyway.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
