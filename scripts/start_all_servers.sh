@@ -49,7 +49,7 @@ is_listening() {
 }
 
 started=()
-declare -A pids ports
+declare -A pids ports log_starts
 abort_start() {
     local id
     echo >&2
@@ -57,7 +57,7 @@ abort_start() {
     for id in "${started[@]}"; do
         echo >&2
         echo "--- last lines of logs/$id.log:" >&2
-        tail -n 15 "$root/logs/$id.log" >&2 || true
+        tail -c "+$((log_starts[$id] + 1))" "$root/logs/$id.log" | tail -n 15 >&2 || true
     done
     stop_servers "${started[@]}" >&2
     exit 1
@@ -70,6 +70,7 @@ for n in "${!ids[@]}"; do
         echo "$id is already running (pid $pid)"
         continue
     fi
+    log_starts[$id]=$(stat -Lc %s "$root/logs/$id.log" 2>/dev/null || echo 0)
     # Use a new session, so that Ctrl-C in this terminal does not reach the servers.
     setsid "$bin/syncnetd" --config "$config" --server-id "$id" --data-dir "$root/data/$id" "$@" \
         </dev/null >>"$root/logs/$id.log" 2>&1 9>&- &

@@ -76,6 +76,8 @@ fn text_stays_text_and_mistakes_are_reported() {
         assert!(sent.stderr.contains(cause), "{sent:?}");
     }
     assert_eq!(cluster.messages("server1", "ops").json().len(), 6);
+    assert!(cluster.syncnet(&["send", "disk is full"], "").code(0).stderr.contains("the first argument is the room"));
+    assert_eq!(syncnet("send --priority 5 ops", "a\nb\nc\n").code(0).stderr.matches("--multiline").count(), 1);
 }
 
 #[test]

@@ -205,7 +205,7 @@ impl LineSender {
         interrupts: &Receiver<()>,
     ) -> Result<(), u8> {
         let nothing = never();
-        let (mut open, mut has_input) = (true, false);
+        let (mut open, mut lines_read) = (true, 0_u64);
         while open || self.waiting() > 0 {
             // Stop reading input while the outbox is full. Every pending operation eventually completes and wakes this
             // loop.
@@ -222,17 +222,23 @@ impl LineSender {
                 _ => never(),
             };
             select! {
-                recv(input) -> line => match line.inspect(|_| has_input = true) {
+                recv(input) -> line => match line {
                     // Start the timeout now rather than when the line was read, so that time spent blocked on a slow
                     // reader of stdout does not count against the server.
-                    Ok(Ok(line)) => self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?,
+                    Ok(Ok(line)) => {
+                        lines_read += 1;
+                        if lines_read == 2 && self.message.is_alert() {
+                            print_error("each line is a separate message; --multiline posts them as one");
+                        }
+                        self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout))?;
+                    }
                     Ok(Err(error)) => {
                         print_error(&format!("cannot read stdin: {error}"));
                         self.exit_code = self.exit_code.max(commands::EXIT_REJECTED);
                     }
                     Err(_) => {
                         open = false;
-                        if !has_input {
+                        if lines_read == 0 {
                             self.on_empty_input()?;
                         }
                     }
@@ -261,7 +267,9 @@ impl LineSender {
             let line = InputLine { number: 1, text: PlainText::read(Vec::new()) };
             return self.submit_line(line, self.send.timeout.map(|timeout| Instant::now() + timeout));
         }
-        if self.message.is_alert() {
+        if self.send.to.is_empty() && self.send.room.contains(char::is_whitespace) {
+            print_error("nothing was posted: the first argument is the room, and the text follows it");
+        } else if self.message.is_alert() {
             print_error("nothing was posted, because stdin is empty and there is no --title");
         }
         Ok(())

@@ -284,7 +284,7 @@ pub fn parse(line: &str) -> ChatInput {
         "rename" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Title),
         "archive" => ChatInput::Archive(true),
         "reopen" => ChatInput::Archive(false),
-        "delete" => argument().map_or_else(|| usage("ROOM"), ChatInput::Delete),
+        "delete" => argument().map_or_else(|| usage("ROOM (to delete a message, use /undo)"), ChatInput::Delete),
         "edit" => argument()
             .map_or_else(|| usage("TEXT"), |text| ChatInput::Amend(Amendment::Text(text.into()), String::new())),
         "undo" => ChatInput::Amend(Amendment::Deleted, rest.to_string()),

@@ -147,7 +147,11 @@ impl ChatModel {
             let names =
                 |users: &[String]| users.iter().map(|user| self.style.name(user)).collect::<Vec<_>>().join(", ");
             let away = if away.is_empty() { String::new() } else { format!("; away: {}", names(away)) };
-            self.print(format!("in {}: {}{away}", render::sanitize(&room), names(users)));
+            let present = if users.is_empty() { "no one".to_string() } else { names(users) };
+            self.print(format!("in {}: {present}{away}", render::sanitize(&room)));
+            if !self.connection.has_quorum() {
+                self.note("no quorum; users who are listed as away may be connected");
+            }
         }
     }
 

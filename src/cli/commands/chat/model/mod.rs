@@ -445,7 +445,9 @@ impl ChatModel {
             }
             Some((_, current)) => {
                 let current = render::sanitize(&current);
-                self.note(&format!("you are in {current}; type /delete {current} to delete it and all its messages"));
+                self.note(&format!(
+                    "/undo deletes a message; type /delete {current} to delete this room and all its messages"
+                ));
             }
             None => self.report_no_room(None),
         }
