@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 #
-# Regenerates docs/images/web-ui.png: starts a temporary cluster and plays the conversation in
-# tests/page/screenshot.mjs. Takes about a minute.
+# Regenerates the pictures in docs/images by playing tests/page/screenshot.mjs and tests/page/failover_pictures.mjs on
+# temporary clusters. Takes about three minutes.
 #
-# Has the same requirements as scripts/page.sh. To match the committed image, also install the Inter font (Debian:
-# fonts-inter).
+# Needs tmux, and what scripts/page.sh needs. To match the committed images, also install the fonts Inter and DejaVu
+# Sans Mono (Debian: fonts-inter, fonts-dejavu-core).
 
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.."
 
-ONLY=screenshot PICTURES=$PWD/docs/images scripts/page.sh
-echo "wrote docs/images/web-ui.png"
+ONLY=screenshot,failover_pictures PICTURES=$PWD/docs/images scripts/page.sh
+echo wrote docs/images/*.png

@@ -46,14 +46,14 @@ export async function until(what, holds, patience = PATIENCE) {
  * Starts a cluster of three. `chat` follows [chat] in its configuration, and may start other sections. `server` returns
  * the address settings of a server, given its index and HTTP port.
  */
-export async function cluster(chat = "", server = () => 'host = "127.0.0.1"') {
+export async function cluster(chat = "", server = () => 'host = "127.0.0.1"', cluster_name = "page") {
   const folder = mkdtempSync(join(tmpdir(), "syncnet-page-"));
   const ports = await free_ports(12);
   const names = ["client_port", "http_port", "heartbeat_port", "peer_port"];
   const servers = [0, 1, 2].map((n) => `[[server]]\nid = "server${n + 1}"\nring_position = ${n + 1}\n${server(n, ports[4 * n + 1])}\n`
     + names.map((name, at) => `${name} = ${ports[4 * n + at]}\n`).join(""));
   writeFileSync(join(folder, "secret"), randomBytes(32).toString("base64"), { mode: 0o600 });
-  writeFileSync(join(folder, "cluster.toml"), `[cluster]\nname = "page"\nsecret_file = "secret"\n[chat]\n${chat}\n${servers.join("")}`);
+  writeFileSync(join(folder, "cluster.toml"), `[cluster]\nname = "${cluster_name}"\nsecret_file = "secret"\n[chat]\n${chat}\n${servers.join("")}`);
   if (chat.includes("[tls]")) execFileSync(join(dirname(syncnetd), "syncnetctl"), ["cert", "--config", "cluster.toml"], { cwd: folder });
   let log = "";
   const start = (n) => {
@@ -81,7 +81,7 @@ export async function cluster(chat = "", server = () => 'host = "127.0.0.1"') {
   const program = (name, words, input = "") => execFileSync(join(dirname(syncnetd), name), ["-s", `127.0.0.1:${ports[0]}`, ...words], {
     cwd: folder, input, encoding: "utf8", env: { ...process.env, HOME: folder, SYNCNET_PASSWORD: "correct horse battery" }, stdio: ["pipe", "ignore", "inherit"],
   });
-  return { http, folder, log: () => log, program, running, end, again: (n) => (running[n] = start(n)), post: (path, body, headers) =>
+  return { http, clients: [0, 4, 8].map((at) => ports[at]), folder, log: () => log, program, running, end, again: (n) => (running[n] = start(n)), post: (path, body, headers) =>
     fetch(`http://127.0.0.1:${http[1]}/${path}`, { method: "POST", body, headers }) };
 }
 
