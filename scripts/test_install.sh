@@ -227,7 +227,7 @@ check_newcomer() {
     echo "ok: a newcomer joins with a link, and a host that lost power rejoins at boot"
 }
 
-# Follows "Reset a lost password" in docs/security.md and "Change a server's address" in docs/operations.md.
+# Follows "Reset a lost password" in docs/security.md and "Change a server's address" in docs/membership.md.
 check_maintenance() {
     local host moved=10.0.0.22
     password='another good password'

@@ -1,13 +1,9 @@
 //! Runs the README's quick start, and the commands that the demo suggests, in a temporary checkout.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::Path;
 
-use tempfile::TempDir;
-
-use crate::support::cluster::current_build;
+use crate::support::checkout::{Checkout, commands, has_curl};
 use crate::support::run::{Running, spawn};
 use crate::support::{package_dir, wait_until};
 
@@ -25,14 +21,6 @@ const STEPS: &[(&str, &[&str])] = &[
     ("syncnetctl status", &["3/3 servers online", "HEALTHY"]),
 ];
 
-/// Replaces `cargo build --profile PROFILE`, so that the tests need no second build. It provides the test's programs.
-const CARGO: &str = r#"#!/bin/sh
-[ "$1 $2" = 'build --profile' ] && grep -qx "\[profile.$3\]" Cargo.toml && mkdir -p "target/$3" || exit 101
-for program in syncnet syncnetctl syncnetd; do
-    ln "$PROGRAMS/$program" "target/$3" 2>/dev/null || cp "$PROGRAMS/$program" "target/$3"
-done
-"#;
-
 /// Runs each input line, and prints its exit status after it.
 const SHELL: &str = r#"trap 'kill $! 2>/dev/null' EXIT
 while read -r line; do eval "$line" </dev/null 2>&1; printf '\n[exit %s]\n' $?; done"#;
@@ -41,42 +29,17 @@ fn read(path: &str) -> String {
     fs::read_to_string(package_dir().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-fn succeeds(program: &str, args: &[&str]) -> bool {
-    Command::new(program).args(args).output().is_ok_and(|output| output.status.success())
-}
-
-/// A shell in a temporary checkout whose path needs quoting.
+/// A shell in a temporary checkout.
 struct Terminal {
     shell: Running,
     commands: usize,
-    root: PathBuf,
-    _directory: TempDir,
+    checkout: Checkout,
 }
 
 impl Terminal {
-    /// Opens the terminal in private namespaces if it can, because the demo has fixed ports.
     fn open() -> Terminal {
-        let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
-        let root = directory.path().join("ann's checkout");
-        for name in ["scripts", "tools", "home", "tmp"] {
-            fs::create_dir_all(root.join(name)).expect("a writable directory");
-        }
-        // The scripts find the checkout by resolving their own path, so they must be copies.
-        for file in [DEMO, "scripts/common.sh", "Cargo.toml"] {
-            fs::copy(package_dir().join(file), root.join(file)).expect("a writable directory");
-        }
-        fs::write(root.join("tools/cargo"), CARGO).expect("a writable directory");
-        fs::set_permissions(root.join("tools/cargo"), fs::Permissions::from_mode(0o755)).expect("our own file");
-        let mut shell = Command::new("env");
-        if succeeds("unshare", &["-rnpf", "ip", "link", "set", "lo", "up"]) {
-            shell.args(["unshare", "-rnpf", "--kill-child", "sh", "-c", r#"ip link set lo up && exec "$@""#, "sh"]);
-        }
-        shell.args(["bash", "-c", SHELL]).current_dir(&root);
-        // Keep the user's own settings, keys and proxies out of the test.
-        let path = format!("{}:{}", root.join("tools").display(), std::env::var("PATH").expect("a PATH"));
-        shell.env_clear().env("PATH", path).env("PROGRAMS", current_build()).env("USER", "ann");
-        shell.env("HOME", root.join("home")).env("TMPDIR", root.join("tmp"));
-        Terminal { shell: spawn(shell), commands: 0, root, _directory: directory }
+        let checkout = Checkout::create();
+        Terminal { shell: spawn(checkout.command(&["bash", "-c", SHELL])), commands: 0, checkout }
     }
 
     /// Runs a command, and returns its output and exit status.
@@ -101,7 +64,7 @@ impl Terminal {
     /// Starts the demo in the background, and returns what it prints.
     fn start_demo(&mut self) -> String {
         self.run(&format!("{DEMO} >demo.log 2>&1 &"));
-        let log = || fs::read_to_string(self.root.join("demo.log")).unwrap_or_default();
+        let log = || fs::read_to_string(self.checkout.root.join("demo.log")).unwrap_or_default();
         wait_until("the demo starts or fails", || log().contains("Ctrl-C stops") || log().contains("syncnetctl:"));
         let output = log();
         assert!(output.contains("HEALTHY") && output.lines().any(|line| line.trim() == WEB_UI), "{output}");
@@ -113,12 +76,9 @@ fn is_empty(directory: &Path) -> bool {
     fs::read_dir(directory).expect("a readable directory").next().is_none()
 }
 
-/// One test, because without namespaces only one demo can run at a time.
 #[test]
 fn the_quick_start_and_the_demo_work_as_printed() {
-    if !succeeds("curl", &["--version"]) {
-        assert!(std::env::var("CI").as_deref() != Ok("true"), "curl is required in CI");
-        eprintln!("skipped: curl is not installed");
+    if !has_curl() {
         return;
     }
     run_the_quick_start();
@@ -128,9 +88,7 @@ fn the_quick_start_and_the_demo_work_as_printed() {
 fn run_the_quick_start() {
     let readme = read("README.md");
     assert!(readme.contains(&format!("<{WEB_UI}> | `{DEMO}` |")), "README.md does not link to {WEB_UI}");
-    let (_, section) = readme.split_once("\n## Quick start\n").expect("a quick start section");
-    let lines = section.lines().take_while(|line| !line.starts_with("## "));
-    let commands: Vec<&str> = lines.filter_map(|line| line.strip_prefix("$ ")).collect();
+    let commands = commands("README.md", "Quick start");
     assert_eq!(commands.len(), 1 + STEPS.len(), "update STEPS to match the README: {commands:#?}");
     assert_eq!(commands[0].split("  #").next().map(str::trim_end), Some(DEMO));
 
@@ -145,7 +103,7 @@ fn run_the_quick_start() {
         }
     }
     terminal.run("kill -INT $! && wait $!");
-    assert!(is_empty(&terminal.root.join("tmp")), "temporary files were left behind");
+    assert!(is_empty(&terminal.checkout.root.join("tmp")), "temporary files were left behind");
 }
 
 fn run_the_hints_and_kill_the_demo() {
@@ -165,7 +123,7 @@ fn run_the_hints_and_kill_the_demo() {
     assert_eq!(lobby.lines().collect::<Vec<_>>(), ["hello", "backup done", "after the failover"]);
 
     terminal.run("kill -KILL $!");
-    wait_until("the demo's directory is removed", || is_empty(&terminal.root.join("tmp")));
+    wait_until("the demo's directory is removed", || is_empty(&terminal.checkout.root.join("tmp")));
     for port in [8010, 8011, 8012] {
         // curl exits with 7 if it cannot connect.
         wait_until("the servers exit", || terminal.try_run(&format!("curl -s 127.0.0.1:{port}/healthz")).1 == "7");

@@ -19,6 +19,7 @@ mod terminal;
 #[allow(dead_code)]
 #[path = "../src/util/test_length.rs"]
 mod test_length;
+mod workflow;
 
 /// Cargo does not discover test files here, so a file that nothing declares would never run.
 #[test]

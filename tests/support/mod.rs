@@ -6,6 +6,7 @@
 #![allow(dead_code)]
 
 pub mod checker;
+pub mod checkout;
 pub mod cluster;
 pub mod copies;
 pub mod data;

@@ -1,0 +1,140 @@
+//! Types the README's workflow, the manual's failover test and its alert script into a shell on a terminal.
+
+use std::fs;
+
+use crate::support::checkout::{Checkout, commands, has_curl, section};
+use crate::support::terminal::Terminal;
+
+const START: &str = "scripts/start_all_servers.sh";
+const ALERTS: &str = "curl -s 127.0.0.1:8010/api/v1/alerts";
+const NO_ALERTS: &str = r#""alerts":[]"#;
+
+/// Runs each typed line, and prints its exit status after it. Like an interactive shell, it survives Ctrl-C.
+const SHELL: &str = r#"trap : INT; while read -r line; do echo '[start]'; eval "$line"; echo "[exit $?]"; done"#;
+
+struct Shell {
+    terminal: Terminal,
+    commands: usize,
+    checkout: Checkout,
+}
+
+impl Shell {
+    fn open() -> Shell {
+        let checkout = Checkout::create();
+        let terminal =
+            Terminal::start(checkout.command(&["bash", "-c", SHELL]).env("TERM", "xterm").env("NO_COLOR", "1"));
+        Shell { terminal, commands: 0, checkout }
+    }
+
+    fn with_cluster() -> Shell {
+        let mut shell = Shell::open();
+        shell.run(&format!("{START} && export PATH=$PWD/target/release:$PATH"), 0, &["HEALTHY"]);
+        shell
+    }
+
+    /// Runs a command while `user` operates it. Checks its exit status and output, and returns the output.
+    #[track_caller]
+    fn operate(&mut self, line: &str, user: impl FnOnce(&mut Terminal), status: u8, expected: &[&str]) -> String {
+        self.terminal.send_keys(format!("{line}\n"));
+        self.commands += 1;
+        user(&mut self.terminal);
+        self.terminal.wait_until(line, |it| it.raw().matches("[exit ").count() == self.commands);
+        let output = self.terminal.raw().rsplit("[start]").next().expect("some output").to_string();
+        for text in expected.iter().chain([&format!("[exit {status}]").as_str()]) {
+            assert!(output.contains(text), "expected {text:?} from {line}\n{output}");
+        }
+        output
+    }
+
+    #[track_caller]
+    fn run(&mut self, line: &str, status: u8, expected: &[&str]) -> String {
+        self.operate(line, |_| (), status, expected)
+    }
+}
+
+#[test]
+fn the_workflow_of_the_readme_works_as_printed() {
+    if !has_curl() {
+        return;
+    }
+    let lines = commands("README.md", "Run a cluster and kill its leader");
+    let [start, path, chat, pipe, open, kill, watch, alerts, resolve, tail, stop] = &lines[..] else {
+        panic!("update the test to match the README: {lines:#?}")
+    };
+    let mut shell = Shell::open();
+    // Under multicast, all servers receive heartbeats on the group's port.
+    shell.run(start, 0, &["HEALTHY", "8002/8020"]);
+    shell.run(path, 0, &[]);
+    let user = |terminal: &mut Terminal| {
+        terminal.expect_text("you are in lobby");
+        terminal.enter("hello");
+        terminal.enter_last("/quit");
+    };
+    shell.operate(chat, user, 0, &[]);
+    shell.run(pipe, 0, &[]);
+    shell.run(open, 0, &[]);
+    shell.run("until syncnetctl status | grep 'server3  online  server3'; do sleep 0.1; done", 0, &[]);
+    shell.run(kill, 0, &[]);
+    let user = |terminal: &mut Terminal| {
+        terminal.wait_until("there is a new leader", |it| it.raw().contains("DEGRADED - server3 is offline"));
+        terminal.send_keys("\x03");
+    };
+    shell.operate(watch, user, 0, &[]);
+    shell.run(alerts, 0, &[r#""state":"firing""#, r#""title":"db1""#]);
+    shell.run(resolve, 0, &[]);
+    shell.run(alerts, 0, &[NO_ALERTS]);
+    shell.run(tail, 0, &["ann: Filesystem", "\n         | ", "#resolved"]);
+    shell.run(stop, 0, &["server1 stopped", "server2 stopped"]);
+    shell.run(&format!("{START} && syncnet tail --no-follow lobby"), 0, &["ann: hello"]);
+}
+
+#[test]
+fn the_failover_test_of_the_manual_works_as_printed() {
+    let mut shell = Shell::open();
+    let lines = commands("docs/operations.md", "Test a failover");
+    let output: String = lines.iter().map(|line| shell.run(line, 0, &[])).collect();
+    assert_eq!(output.matches("server3 started").count(), 3, "{output}");
+    assert!(output.contains("\nall 100 messages, once and in order"), "{output}");
+}
+
+#[test]
+fn the_alert_script_of_the_manual_works_under_cron_through_a_leader_kill() {
+    if !has_curl() {
+        return;
+    }
+    let mut shell = Shell::with_cluster();
+    let text = section("docs/scripting.md", "Open and resolve an alert");
+    let script = text.split("```").find_map(|block| block.strip_prefix("sh\n")).expect("a script");
+    fs::write(shell.checkout.root.join("job"), script).unwrap();
+    let cron = |command: &str| format!(r#": | env -i HOME="$HOME" LOGNAME=ann PATH="$PATH" sh job backup {command}"#);
+    shell.run(&cron("false"), 0, &[]);
+    shell.run(ALERTS, 0, &[r#""title":"backup failed""#, r#""count":1"#]);
+    shell.run(&format!("kill -9 $(cat run/server3.pid); {}", cron("ls /missing")), 0, &[]);
+    shell.run(ALERTS, 0, &["/missing", r#""count":2"#]);
+    shell.run(&cron(r#"sh -c 'printf "caf\351"; false'"#), 0, &["not valid UTF-8"]);
+    shell.run(ALERTS, 0, &[r#""count":3"#]);
+    shell.run(&cron("true"), 0, &[]);
+    shell.run(&cron("true"), 0, &[]);
+    shell.run(ALERTS, 0, &[NO_ALERTS]);
+    shell.run("syncnet tail --json --no-follow ops", 0, &[r#""seq":4,"#]);
+}
+
+#[test]
+fn settings_and_backups_work_on_the_cluster_of_the_start_scripts() {
+    let mut shell = Shell::with_cluster();
+    let set = "syncnetctl config set failure_timeout 10s && syncnetctl config set election lcr && syncnetctl status";
+    let output = shell.run(set, 0, &["failure_timeout = 10s"]);
+    assert!(!output.contains("in force"), "{output}");
+
+    shell.run("syncnet send ops kept", 0, &[]);
+    let error = shell.run("syncnetctl backup create backup", 2, &["stop all servers and start them again"]);
+    let [_, command, _, setting, _] = error.split('`').collect::<Vec<_>>()[..] else { panic!("{error}") };
+    shell.run(command, 0, &[]);
+    shell.run(&format!(r"sed -i '/^\[cluster]/a {setting}' conf/cluster.toml"), 0, &[]);
+    shell.run(&format!("scripts/stop_all_servers.sh && {START}"), 0, &["HEALTHY"]);
+    shell.run("syncnetctl backup create backup && syncnetctl backup verify backup", 0, &["1 readable message"]);
+
+    // The start script still gets the status of a closed cluster, in any directory.
+    shell.run("SYNCNET_PASSWORD='correct horse' syncnetctl user add bob && syncnetctl config set auth closed", 0, &[]);
+    shell.run(&format!("(cd home && ../{START})"), 0, &["HEALTHY"]);
+}
