@@ -92,7 +92,12 @@ fn general(decoder: &str) -> Vec<Vec<u8>> {
         "identity" => vec![identity()],
         "backup_manifest" => vec![include_bytes!("../cases/backup/manifest").to_vec()],
         "backup_entries" => vec![b"\x01\x01\x01m\x02\x00\x00\xfb\x2c\x01\x02\x03abc".to_vec()],
-        "configuration" => vec![include_bytes!("../../conf/cluster.toml").to_vec(), CONFIGURATION.into()],
+        "configuration" => {
+// Uncomment the defaults, so that mutations reach their values.
+let lines = include_str!("../../conf/cluster.toml").split_inclusive('\n');
+let shipped = lines.map(|line| line.strip_prefix('#').filter(|rest| !rest.starts_with(' ')).unwrap_or(line));
+vec![shipped.collect::<String>().into(), CONFIGURATION.into()]
+}
         "setting" => {
             ["chat.auth closed", "retention '20GiB'", "messages_per_second 1_000", "timing.failure_timeout 2s"]
                 .map(Vec::from)
