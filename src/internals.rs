@@ -12,6 +12,7 @@ pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::types::{Blob, ConnId, LogIndex, Now, Tick};
 
 pub use crate::chat::retention::RetentionCommand;
+pub use crate::limits::eviction::shrink_tables;
 
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 

@@ -28,7 +28,7 @@ impl Editable {
     }
 
     pub fn push(&mut self, lamport: Lamport, message: RecentMessage) {
-        if self.len >= limits::EDITABLE_MAX {
+        if self.len >= limits::evicting(limits::EDITABLE_MAX) {
             self.shrink(message.time_ms);
         }
         let messages = self.by_author.entry(message.author).or_default();
@@ -57,7 +57,7 @@ impl Editable {
     /// most.
     fn shrink(&mut self, now_ms: u64) {
         let mut quota = limits::RECENT_MAX;
-        while self.len > limits::EDITABLE_MAX / 2 {
+        while self.len > limits::evicting(limits::EDITABLE_MAX) / 2 {
             self.by_author.retain(|_, messages| {
                 self.len -= drop_oldest(messages, quota, now_ms);
                 !messages.is_empty()

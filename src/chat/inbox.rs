@@ -81,9 +81,9 @@ pub(crate) struct Inbox {
 /// Returns the index of an audience's table, the account in its keys, and its capacity.
 fn locate(audience: Audience) -> (usize, AccountId, usize) {
     match audience {
-        Audience::Account(account) => (0, account, limits::INBOX_PERSONAL_MAX),
-        Audience::Readers => (1, NO_ACCOUNT, limits::INBOX_SHARED_MAX),
-        Audience::Followers => (2, NO_ACCOUNT, limits::INBOX_SHARED_MAX),
+        Audience::Account(account) => (0, account, limits::evicting(limits::INBOX_PERSONAL_MAX)),
+        Audience::Readers => (1, NO_ACCOUNT, limits::evicting(limits::INBOX_SHARED_MAX)),
+        Audience::Followers => (2, NO_ACCOUNT, limits::evicting(limits::INBOX_SHARED_MAX)),
     }
 }
 

@@ -98,7 +98,7 @@ impl PrivateNames {
         }
         let rank = if was_used { USED_RANK | room.0 } else { room.0 };
         let entry = Entry { owner: Owner::Account(account), rank, value: room };
-        self.former.insert_evicting((account, name), entry, limits::FORMER_NAMES_MAX);
+        self.former.insert_evicting((account, name), entry, limits::evicting(limits::FORMER_NAMES_MAX));
     }
 
     /// If `name` is blocked for `account`, returns the room that it last referred to, or [`CONTESTED`].

@@ -77,7 +77,7 @@ impl Versions {
 
     pub fn set_tenure(&mut self, name: &Name, owner: Owner, tenure: Tenure) {
         let entry = Entry { owner, rank: tenure.since.0, value: tenure };
-        self.tenures.insert_evicting(name.folded.clone(), entry, limits::AUTHOR_NAMES_MAX);
+        self.tenures.insert_evicting(name.folded.clone(), entry, limits::evicting(limits::AUTHOR_NAMES_MAX));
     }
 
     fn tenure_start(&self, name: &Name, author: KeyId) -> Option<Lamport> {
@@ -143,7 +143,7 @@ impl Versions {
         self.remove((room, seq));
         self.by_slot.extend([(room, entry.value.key, seq), (room, entry.value.id, seq)]);
         self.messages.insert((room, seq), entry);
-        if let Some(victim) = self.messages.victim(limits::VERSIONS_MAX) {
+        if let Some(victim) = self.messages.victim(limits::evicting(limits::VERSIONS_MAX)) {
             self.remove(victim);
         }
     }

@@ -90,5 +90,5 @@ pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, Status
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub(crate) use room::{DIRECT_SEPARATOR, direct_participants, is_direct_name};
 pub use search::{Hit, Hits, Search};
-pub use selection::{MessagePage, MessageQuery, Selection, UserInfo};
+pub use selection::{HistoryAnchor, HistoryInfo, HistoryRange, MessagePage, MessageQuery, Selection, UserInfo};
 pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};

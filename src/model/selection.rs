@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::RoomEvent;
-use crate::types::{RoomId, Seq};
+use crate::types::{Position, RoomId, Seq};
 
 /// Which messages of a room to read. The order of variants is part of the native protocol, and their names are those
 /// of the WebSocket protocol.
@@ -17,6 +17,63 @@ pub enum Selection {
     Thread(Seq),
     /// At most `limits::MESSAGES_PER_PAGE` messages, by number.
     Numbers(Vec<Seq>),
+    /// One page of the room's history, in its current state. The query's `after` is ignored.
+    History(HistoryRange),
+}
+
+/// A point between two events of a room. The order of variants is part of the native protocol, and their names are
+/// those of the WebSocket protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum HistoryAnchor {
+    /// After the latest event.
+    End,
+    /// Before the message with this number.
+    Message(Seq),
+    /// Before the event at this position.
+    Position(Position),
+    /// Before the first event since this Unix time in milliseconds.
+    Time(u64),
+}
+
+/// The extent of a page of history. A server returns less if the page would be too large, but always the event after
+/// the anchor or, if there is none or `after` is 0, the one before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HistoryRange {
+    pub at: HistoryAnchor,
+    /// The number of messages before the anchor, including replaced and deleted ones.
+    #[serde(default)]
+    pub before: u32,
+    /// The number of messages after the anchor.
+    #[serde(default)]
+    pub after: u32,
+}
+
+impl HistoryRange {
+    #[must_use]
+    pub fn new(at: HistoryAnchor, before: u32, after: u32) -> HistoryRange {
+        HistoryRange { at, before, after }
+    }
+}
+
+/// Where a page lies in its room's history. The field names are those of the WebSocket protocol, and the order of the
+/// fields is part of the native protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HistoryInfo {
+    /// The page has every event from `first` up to, but not including, `next`. They anchor the adjacent pages.
+    pub first: Position,
+    pub next: Position,
+    /// The position of the first event after the anchor.
+    pub anchor: Position,
+    /// The room's oldest event that has not expired.
+    pub oldest: Position,
+    /// The room's latest event that the page reflects.
+    pub latest: Position,
+    /// For each message on the page that has replies, the numbers of the latest ones.
+    pub replies: Vec<(Seq, Vec<Seq>)>,
 }
 
 /// A request for one page of selected messages. The order of the fields is part of the native protocol.
@@ -42,15 +99,20 @@ impl MessageQuery {
 #[non_exhaustive]
 pub struct MessagePage {
     /// The messages, oldest first. An edited message has an empty text, and is followed by its latest edit.
+    ///
+    /// For [`Selection::History`], these are the events of the range, and those outside it that bring its messages to
+    /// their current state, all in order of position. A text that was edited or replaced is empty.
     pub events: Vec<RoomEvent<'static>>,
     /// The `after` of the next page, if there is one.
     pub more: Option<Seq>,
     /// False if the server could not confirm with a quorum that it has the latest state.
     pub fresh: bool,
+    /// Set for [`Selection::History`].
+    pub history: Option<Box<HistoryInfo>>,
 }
 
 impl MessagePage {
-    /// Returns each message with its current text, and the name of its last editor.
+    /// Returns each message with its current text, and the name of its last editor. Not for a page of history.
     pub fn messages(&self) -> impl Iterator<Item = (RoomEvent<'static>, Option<&str>)> {
         self.events.chunk_by(|_, next| !next.what.is_message()).filter_map(|events| {
             let (mut message, edit) = (events.first()?.clone(), events.get(1));

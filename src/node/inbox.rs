@@ -67,7 +67,7 @@ impl Inboxes {
         if self.cached.insert(key, content).is_none() {
             self.cache_order.push_back(key);
         }
-        if self.cache_order.len() > limits::INBOX_CACHED_MAX
+        if self.cache_order.len() > limits::evicting(limits::INBOX_CACHED_MAX)
             && let Some(oldest) = self.cache_order.pop_front()
         {
             self.cached.remove(&oldest);

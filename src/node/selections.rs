@@ -99,6 +99,7 @@ impl Selections {
         match selection {
             Selection::Pinned => active.want(cx.state.pinned(room).filter_map(latest_version)),
             Selection::Numbers(numbers) => active.want(numbers.into_iter().filter(|seq| *seq <= last)),
+            Selection::History(_) => return cx.reject(conn, id, ErrorCode::NotYet),
             Selection::Thread(parent) if parent > last => {}
             Selection::Thread(parent) => {
                 active.want(latest_version(parent).into_iter().chain([parent]));

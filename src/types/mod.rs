@@ -174,6 +174,8 @@ impl FeatureLevel {
     pub(crate) const ISSUERS: FeatureLevel = FeatureLevel(8);
     /// Starting at this level, sending cannot create every room, and tokens follow the former names of their rooms.
     pub(crate) const GUARDED_ROOMS: FeatureLevel = FeatureLevel(8);
+    /// Starting at this level, full tables free themselves, and commands carry the facts that tables have evicted.
+    pub(crate) const AGING: FeatureLevel = FeatureLevel(8);
 }
 
 impl Lamport {

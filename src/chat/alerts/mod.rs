@@ -194,7 +194,9 @@ impl Alerts {
             None => self.open_counts.add(alert.owner, 1),
         }
         self.alerts.insert(id, alert);
-        if let Some((_, oldest)) = self.closed.first().filter(|_| self.closed.len() > limits::CLOSED_ALERTS_MAX) {
+        if let Some((_, oldest)) =
+            self.closed.first().filter(|_| self.closed.len() > limits::evicting(limits::CLOSED_ALERTS_MAX))
+        {
             self.remove(*oldest);
         }
     }

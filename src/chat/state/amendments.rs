@@ -59,7 +59,7 @@ impl State {
                 let entry = self.entry(author.owner, position);
                 // Below feature level 6, all entries have the same owner and rank, so the entry with the lowest key is
                 // evicted.
-                self.edited.insert_evicting((room, seq), entry, limits::EDITED_MAX);
+                self.edited.insert_evicting((room, seq), entry, limits::evicting(limits::EDITED_MAX));
                 self.versions.mark_quoted((room, seq), self.applied);
                 self.update_reminders((room, seq), (&user, author.owner), text);
                 if self.has_notifications() {

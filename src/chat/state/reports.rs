@@ -186,7 +186,7 @@ impl State {
         let is_current = key.is_empty() || self.alerts.key_versions.get(&slot).is_none_or(|latest| version >= *latest);
         if is_current && !key.is_empty() {
             let entry = self.entry(owner, version);
-            self.alerts.key_versions.insert_evicting(slot, entry, limits::KEY_VERSIONS_MAX);
+            self.alerts.key_versions.insert_evicting(slot, entry, limits::evicting(limits::KEY_VERSIONS_MAX));
         }
         is_current
     }

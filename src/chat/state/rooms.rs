@@ -340,7 +340,7 @@ impl State {
         if let Some(room) = self.rooms.get(id).filter(|room| self.is_hardened() && room.privacy() == Privacy::Everybody)
         {
             let (name, entry) = (room.name.folded.clone(), self.entry(by, ()));
-            self.rooms.private.vacated.insert_evicting(name, entry, limits::VACATED_NAMES_MAX);
+            self.rooms.private.vacated.insert_evicting(name, entry, limits::evicting(limits::VACATED_NAMES_MAX));
         }
     }
 

@@ -137,7 +137,7 @@ impl State {
         for key in keys {
             let kind = if self.accounts.is_token(key) { FormerKey::RevokedToken } else { login_kind };
             let entry = self.entry(Owner::Account(account), kind);
-            self.accounts.former_keys.insert_evicting(*key, entry, limits::REVOKED_KEYS_MAX);
+            self.accounts.former_keys.insert_evicting(*key, entry, limits::evicting(limits::REVOKED_KEYS_MAX));
         }
         self.drop_sessions_of(keys);
     }

@@ -3,7 +3,7 @@
 use super::accounts;
 use super::fields::{FieldReader, FieldWriter};
 use super::{MAGIC, RECORDS_VERSION, VERSIONS};
-use crate::model::{BackupRequest, Request, Search, SequencedOperation, StartAt, StopAt};
+use crate::model::{BackupRequest, Request, Search, Selection, SequencedOperation, StartAt, StopAt};
 use crate::protocol::wire::{Error, command, common_version, frame, varint};
 use crate::types::Blob;
 
@@ -39,6 +39,7 @@ const FILE: u8 = 29;
 const BACKUP_FILES: u8 = 30;
 const MESSAGES: u8 = 31;
 const USERS: u8 = 32;
+const HISTORY: u8 = 33;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,6 +101,10 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             Request::Alerts { id, after, watch } => out.field(ALERTS).field((id, after, watch)),
             Request::Inbox { id, from, watch } => out.field(INBOX).field((id, start_fields(*from), watch)),
             Request::NotificationSettings { id, room } => out.field(NOTIFICATION_SETTINGS).field((id, room)),
+            // An older server rejects an unknown tag, but would close the connection on an unknown selection.
+            Request::Messages { id, query } if matches!(query.selection, Selection::History(_)) => {
+                out.field(HISTORY).field((id, query))
+            }
             Request::Messages { id, query } => out.field(MESSAGES).field((id, query)),
             Request::Users { id, after } => out.field(USERS).field((id, after)),
             Request::File { id, request } => out.field(FILE).field((id, request)),
@@ -193,7 +198,9 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         NOTIFICATION_SETTINGS if version >= RECORDS_VERSION => {
             Request::NotificationSettings { id: fields.field()?, room: fields.field()? }
         }
-        MESSAGES if version >= RECORDS_VERSION => Request::Messages { id: fields.field()?, query: fields.field()? },
+        MESSAGES | HISTORY if version >= RECORDS_VERSION => {
+            Request::Messages { id: fields.field()?, query: fields.field()? }
+        }
         USERS if version >= RECORDS_VERSION => Request::Users { id: fields.field()?, after: fields.field()? },
         FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },
         BACKUP_FILES if version >= RECORDS_VERSION => {

@@ -162,7 +162,8 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
             Response::MembersChanged { id, result } => out.field((MEMBERS_CHANGED, id, result)),
             Response::Done { id } => out.field((DONE, id)),
             Response::Messages { id, page } => {
-                out.field((MESSAGES, id, page.more, page.fresh)).records(&page.events, write_nested_event)
+                out.field((MESSAGES, id, page.more, page.fresh)).records(&page.events, write_nested_event);
+                if page.history.is_some() { out.field(&page.history) } else { out }
             }
             Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
             Response::File { id, response } => out.field((FILE, id, response)),
@@ -339,7 +340,7 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         MESSAGES if version >= RECORDS_VERSION => {
             let (id, more, fresh) = fields.field()?;
             let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
-            Response::Messages { id, page: MessagePage { events, more, fresh } }
+            Response::Messages { id, page: MessagePage { events, more, fresh, history: fields.field()? } }
         }
         USERS if version >= RECORDS_VERSION => {
             let (id, more) = fields.field()?;

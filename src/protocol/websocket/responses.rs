@@ -8,9 +8,9 @@ use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
 use crate::model::{
-    Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, Hit, HomesJson, InboxItem,
-    InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Problem, QuorumJson, Response,
-    RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
+    Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, HistoryInfo, Hit, HomesJson,
+    InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Problem, QuorumJson,
+    Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -143,6 +143,8 @@ enum WebSocketResponse<'a> {
         items: Vec<EventJson<'a>>,
         more: Option<Seq>,
         fresh: bool,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        history: Option<&'a HistoryInfo>,
     },
     Refused {
         id: u64,
@@ -404,7 +406,13 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Users { id, users, more } => WebSocketResponse::Users { id: *id, users, more: *more },
         Response::Messages { id, page } => {
             let items = page.events.iter().map(event_json).collect();
-            WebSocketResponse::Messages { id: *id, items, more: page.more, fresh: page.fresh }
+            WebSocketResponse::Messages {
+                id: *id,
+                items,
+                more: page.more,
+                fresh: page.fresh,
+                history: page.history.as_deref(),
+            }
         }
         Response::Refused { id, code, text } => WebSocketResponse::Refused { id: *id, code: code.name(), text },
         Response::Fatal { text } => WebSocketResponse::Fatal { text },
