@@ -143,7 +143,7 @@ groups:
           summary: "The disk of {{ $labels.instance }} rejects files"
           description: Uploads fail unless a majority can store them. Free up space, check the disk, or lower `files.total_quota`.
       - alert: SyncNetFileQuotaNearlyFull
-        expr: max(syncnet_files_bytes{job="syncnet"} / (syncnet_files_quota_bytes{job="syncnet"} > 0)) > 0.9
+        expr: max(syncnet_files_bytes{job="syncnet"} / (syncnet_files_quota_bytes{job="syncnet"} > 0)) > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -191,7 +191,7 @@ groups:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} leader changes in 15 minutes"
           description: A server keeps losing its connection, or the timeouts are too short for the network.
       - alert: SyncNetNearlyFull
-        expr: syncnet_used_ratio{job="syncnet", of!~".*_bytes|questions"} > 0.7
+        expr: syncnet_used_ratio{job="syncnet", of!~".*_bytes|questions|alerts"} > 0.7
         for: 5m
         labels: {severity: warning}
         annotations:

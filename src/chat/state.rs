@@ -305,7 +305,7 @@ impl State {
             ("alerts", self.alerts.open_count(), limits::ALERTS_MAX),
             ("notification_levels", self.notification_settings.level_count(), limits::NOTIFICATION_LEVELS_MAX),
             ("pins", self.pins.len(), limits::PINS_MAX),
-            ("files", self.files.len(), limits::FILES_MAX),
+            ("files", self.files.len(), self.files.capacity(self.level)),
             ("uploads", self.files.uploads().count(), limits::FILE_UPLOADS_MAX),
         ])
     }

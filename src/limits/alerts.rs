@@ -2,8 +2,8 @@
 
 use crate::types::tick::Span;
 
-/// Maximum open alerts. Each takes up to 2 KiB, and 32 bytes per tracked member of its group. Further alerts are
-/// posted but not listed, and the cluster reports itself as degraded.
+/// Maximum open alerts. Each takes up to 2 KiB, and 32 bytes per tracked member of its group. A further alert
+/// displaces one of its sender's. If it cannot, it is posted but not listed, and the cluster reports itself as degraded.
 pub(crate) const ALERTS_MAX: usize = 4096;
 /// Maximum closed alert groups that are remembered in order to recognize outdated notifications.
 pub(crate) const CLOSED_ALERTS_MAX: usize = 2048;
@@ -33,7 +33,7 @@ pub(crate) const ALERT_TIME_TOLERANCE: Span = Span::from_ms(60_000);
 pub(crate) const CLOSED_ALERT_KEY_HOLD: Span = Span::from_ms(3_600_000);
 /// Minimum interval at which repeats of an untaken alert notify again. Copies from several senders arrive sooner.
 pub(crate) const ALERT_RENOTIFY_INTERVAL: Span = Span::from_ms(300_000);
-/// How long the cluster reports itself as degraded after an alert did not fit into the table.
+/// How long the cluster reports that an alert was displaced, or did not fit into the table.
 pub(crate) const UNTRACKED_ALERT_WARNING: Span = Span::from_ms(3_600_000);
 /// Maximum replacement keys whose latest version number is remembered, at about 250 bytes each.
 pub(crate) const KEY_VERSIONS_MAX: usize = 16_384;

@@ -16,8 +16,8 @@ pub(crate) const BACKUP_FILES_PER_PAGE: usize = 1024;
 pub(crate) const BACKUP_BLOCK_BYTES_MAX: usize = 1024 * 1024;
 /// Size at which a pack is closed, in bytes. A terabyte takes 16,384 files, and pruning rewrites at most one of them.
 pub(crate) const BACKUP_PACK_BYTES: u64 = 64 * 1024 * 1024;
-/// Maximum size of a manifest that is read, in bytes. This is enough for 30 TB of packs, or for 1.5 million files.
-pub(crate) const BACKUP_MANIFEST_BYTES_MAX: u64 = 64 * 1024 * 1024;
+/// Maximum size of a manifest that is read, in bytes. This is enough for 30 TB of packs and `FILES_CEILING` files.
+pub(crate) const BACKUP_MANIFEST_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// How long a backup waits for a response before it tries the next server. It is longer than `READ_TIMEOUT`, and
 /// shorter than the ten seconds that container runtimes allow for stopping.
 pub(crate) const BACKUP_RESPONSE_TIMEOUT: Span = Span::from_ms(5_000);

@@ -15,8 +15,17 @@ pub(crate) const FILE_TOTAL_QUOTA_DEFAULT: u64 = 10 << 30;
 pub(crate) const FILE_BYTES_CEILING: u64 = 16 << 30;
 /// The lowest value of `files.retention`.
 pub(crate) const FILE_RETENTION_MIN: Span = Span::from_ms(1_000);
-/// Maximum reserved and posted files. Each takes up to 1 KiB of memory.
-pub(crate) const FILES_MAX: usize = 65_536;
+/// Maximum reserved and posted files below feature level 8.
+pub(crate) const LEGACY_FILES_MAX: usize = 65_536;
+/// A quota allows one file per this many bytes, and at least as many as its default does. A file takes up to 1 KiB of
+/// memory, so empty files cannot take more memory than 3% of the quota. Ordinary files reach the quota's bytes first.
+pub(crate) const QUOTA_BYTES_PER_FILE: u64 = 32 * 1024;
+/// Maximum reserved and posted files with any quota. A backup's manifest must be able to list them.
+pub(crate) const FILES_CEILING: usize = 1 << 22;
+/// The cluster reports a problem when files use this percentage of `files.total_quota`, by size or by number.
+pub(crate) const FILE_QUOTA_WARNING_PERCENT: u128 = 80;
+/// Changing the record of one file costs about as much as applying this many messages.
+pub(crate) const MESSAGES_PER_FILE: usize = 8;
 /// Maximum length of a file's name, in bytes. Common file systems allow no more.
 pub(crate) const FILE_NAME_BYTES_MAX: usize = 255;
 /// Maximum length of the extension that a shortened name keeps, in bytes.
@@ -127,13 +136,18 @@ pub(crate) const FILE_JOBS_MAX: usize = 256;
 /// Bytes written to a file between syncs. A sync of the log may have to wait for this many, so its latency during an upload
 /// is about proportional to this value.
 pub(crate) const FILE_SYNC_BYTES: u64 = 1 << 20;
-/// The minimum interval between comparisons of the file table with the disk's contents. With a full table, one takes a
-/// few milliseconds.
+/// The minimum interval between comparisons of the file table with the disk's contents.
 pub(crate) const FILE_SWEEP_INTERVAL: Span = Span::from_ms(1_000);
+/// The interval between comparisons for each file, if that is longer. A file takes about a microsecond, so comparisons
+/// use a few percent of the event loop however many files there are.
+pub(crate) const FILE_SWEEP_INTERVAL_PER_FILE: Span = Span(25);
 /// Maximum files that a comparison visits per iteration of the event loop.
 pub(crate) const FILE_SWEEP_STEP: usize = 2_048;
-/// The interval at which a server checks that its files still exist.
+/// The minimum interval at which a server checks that its files still exist.
 pub(crate) const FILE_SCAN_INTERVAL: Span = Span::from_ms(5_000);
+/// The interval between such checks for each file, if that is longer. Transfers wait while the directory is listed, for
+/// about a microsecond per file.
+pub(crate) const FILE_SCAN_INTERVAL_PER_FILE: Span = Span(250);
 /// The pause between two pieces that the scrubber verifies, which limits it to about 8 MB/s.
 pub(crate) const FILE_SCRUB_PAUSE: Span = Span::from_ms(30);
 /// The delay before the first pass of the scrubber, and the pause between passes.

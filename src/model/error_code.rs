@@ -217,7 +217,7 @@ error_codes! {
         "the file is larger than files.size_max; send a smaller file, or ask an administrator to raise the limit";
     /// The file does not fit into the caller's `files.user_quota`.
     FileQuotaExceeded = 55, "file_quota_exceeded",
-        "the file exceeds your quota (files.user_quota); delete some of your messages with files";
+        "the file exceeds your quota (files.user_quota); list and delete your files with /files in the chat";
     /// The file does not fit into `files.total_quota` or the file table.
     FilesFull = 56, "files_full",
         "the file exceeds the cluster's quota (files.total_quota); ask an administrator to delete files or raise it";

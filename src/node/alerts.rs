@@ -6,7 +6,7 @@ use super::watchers::Watchers;
 use crate::chat::alerts::{Alert, AlertId};
 use crate::chat::{Room, State};
 use crate::limits;
-use crate::model::{ErrorCode, Escalation, NotificationSettings, OpenAlert, Response, Watched};
+use crate::model::{ErrorCode, Escalation, NotificationSettings, OpenAlert, Problem, Response, Severity, Watched};
 use crate::types::{AccountId, ConnId, FeatureLevel, RoomId};
 
 /// Rejects a request about alerts or notifications that this server cannot answer for this client. Returns whether
@@ -81,6 +81,16 @@ pub(super) fn has_untracked_alerts(view: &View) -> bool {
     view.state.alerts().overflow_ms.is_some_and(|at_ms| view.now.wall_ms < until_ms(at_ms))
 }
 
+/// Reports recent displacements. A sender of routine notices causes them all the time, so the cluster stays healthy.
+pub(super) fn displacement_note(view: &View) -> Option<Problem> {
+    let displaced = view.state.alerts().displaced;
+    let until_ms = displaced.last_ms.saturating_add(limits::UNTRACKED_ALERT_WARNING.as_ms());
+    let cause = "in the last hour, new alerts have displaced older, unresolved ones from the list of open alerts";
+    let remedy = "close old alerts with /done-all ROOM in the chat, and send routine notices with priority 3";
+    (displaced.count > 0 && view.now.wall_ms < until_ms)
+        .then(|| Problem::new("alerts_displaced", Severity::Note, [], cause, remedy))
+}
+
 fn open_alert(
     state: &State,
     account: Option<AccountId>,
@@ -96,7 +106,7 @@ fn open_alert(
         user: alert.user.clone(),
         key: alert.key.clone(),
         title: alert.title.clone(),
-        text: alert.text.clone(),
+        text: alert.shown_text().to_string(),
         link: alert.link.clone(),
         priority: alert.priority,
         state: alert.state()?,

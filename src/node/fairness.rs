@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use super::view::View;
 use crate::chat::RoomAction;
-use crate::chat::command::{Change, Command};
+use crate::chat::command::{Change, Command, LeaderCommand, ServerCommand};
+use crate::chat::{LeaderFileCommand, ServerFileCommand};
 use crate::limits;
 use crate::model::{
     AccountRequest, AdminRequest, FileRequest, Operation, Report, Request, RoomChange, RoomRole, is_direct_name,
@@ -70,6 +71,15 @@ pub(super) fn command_cost(view: &View, command: &Command<'_>) -> usize {
         Command::Account(command) if let Change::Room(room, RoomAction::Delete) = command.change => {
             extra_cost(view, &Operation::Change { room, change: RoomChange::Deleted })
         }
+        Command::Server(ServerCommand::Files(ServerFileCommand::Stored { copies, .. })) => {
+            copies.len() * limits::MESSAGES_PER_FILE
+        }
+        Command::Server(ServerCommand::Files(ServerFileCommand::Lost { files, .. })) => {
+            files.len() * limits::MESSAGES_PER_FILE
+        }
+        Command::Leader(LeaderCommand::Files(
+            LeaderFileCommand::ForgetHolder { .. } | LeaderFileCommand::Expire | LeaderFileCommand::Remove { .. },
+        )) => view.state.files().len().min(limits::FILES_PER_COMMAND_MAX) * limits::MESSAGES_PER_FILE,
         _ => 0,
     }
 }

@@ -1,6 +1,6 @@
 //! The node's metrics and status.
 
-use super::alerts::has_untracked_alerts;
+use super::alerts::{displacement_note, has_untracked_alerts};
 use super::members::write_member_metrics;
 use super::{Node, feature_levels};
 use crate::config::ServerConfig;
@@ -69,6 +69,8 @@ impl Node {
         metrics.labeled("gauge", "syncnet_cache_used_ratio", help, "of", self.view.state.cache_usage().map(ratio));
         let help = "1 if an alert was posted in the last hour that the full table of open alerts does not list.";
         metrics.gauge("syncnet_alerts_untracked", help, u8::from(has_untracked_alerts(&self.view)));
+        let help = "Untaken alerts that a newer alert of their sender has displaced from the list of open alerts.";
+        metrics.counter("syncnet_alerts_displaced_total", help, self.view.state.alerts().displaced.count);
         metrics.gauge(
             "syncnet_messages",
             "Total number of messages ever posted in all rooms.",
@@ -104,6 +106,8 @@ impl Node {
         problems.extend(super::retention::problems::overdue_history(&self.view, &self.maintenance.erasure));
         problems.extend(self.maintenance.low_space_problem(self.view.me).filter(|_| !self.appender.is_disk_full));
         problems.extend(self.joining.problems(&self.view));
+        problems.extend(displacement_note(&self.view));
+        problems.extend(super::files::quota_problem(&self.view.state));
         problems
     }
 

@@ -11,7 +11,7 @@ use crate::chat::command::{Command, LeaderCommand, Stamp};
 use crate::chat::inbox::Audience;
 use crate::chat::{EventLocation, Room};
 use crate::model::{Amendment, Operation, Privacy, Response, Watched};
-use crate::types::{AccountId, ConnId, RoomId};
+use crate::types::{AccountId, ConnId, LogIndex, RoomId};
 
 /// The connections that watch one thing, and the changes that they have not been told about.
 #[derive(Clone, Debug, Default)]
@@ -65,6 +65,8 @@ impl WatchList {
 pub(super) struct Watchers {
     alerts: WatchList,
     inbox: WatchList,
+    /// The number of displaced alerts and the trim point. Both change alerts without an event in their rooms.
+    removals: (u64, LogIndex),
 }
 
 impl Watchers {
@@ -128,6 +130,8 @@ impl Watchers {
     }
 
     pub fn notify(&mut self, cx: &mut Context<'_>) {
+        let removals = (cx.state.alerts().displaced.count, cx.state.trimmed());
+        self.alerts.is_all_changed |= std::mem::replace(&mut self.removals, removals) != removals;
         for watched in [Watched::Alerts, Watched::Inbox] {
             for conn in self.list(watched).take_affected(|room| cx.state.room(room)) {
                 cx.reply(conn, Response::Changed(watched));

@@ -12,7 +12,7 @@ use super::shares::{Counts, Owner, SharedTable, has_share};
 use super::versions::Slot;
 use crate::limits;
 use crate::model::{AlertState, Notice};
-use crate::types::{Position, RoomId, Seq};
+use crate::types::{LogIndex, Position, RoomId, Seq};
 pub(super) use group::{GroupState, Merged};
 
 /// An alert's room and the number of the message that opened it.
@@ -28,6 +28,8 @@ pub(super) enum Status {
     Done(u64),
     /// The source resolved the alert at this log age.
     Resolved(u64),
+    /// A newer alert of its sender took its place at this log age. It may still be firing.
+    Displaced(u64),
 }
 
 /// The order of the fields is part of the checkpoint format. Times that end in `_at` are log ages.
@@ -42,7 +44,7 @@ pub(crate) struct Alert {
     pub position: Position,
     pub user: String,
     pub key: String,
-    /// Excerpts of the latest notice that was firing. Empty once the alert is closed.
+    /// Excerpts of the latest notice that was firing. Empty once the alert is closed or its message has expired.
     pub title: String,
     pub text: String,
     pub link: String,
@@ -60,6 +62,17 @@ pub(crate) struct Alert {
     pub escalation: Option<Seq>,
     /// For an alert group: a hash of its key and of the sender's credential, and its members.
     pub(super) group: Option<(Slot, Box<GroupState>)>,
+    /// The entry with the latest message, or a later one. 0 below feature level 8. It has its own checkpoint record.
+    #[serde(skip)]
+    pub(super) index: LogIndex,
+}
+
+/// The alerts that newer ones have displaced. The order of the fields is part of the checkpoint format.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Displacements {
+    pub count: u64,
+    /// When the last one was displaced, as Unix time in milliseconds.
+    pub last_ms: u64,
 }
 
 impl Alert {
@@ -69,12 +82,25 @@ impl Alert {
             Status::Open if self.assignee.is_some() => Some(AlertState::Taken),
             Status::Open => Some(AlertState::Firing),
             Status::Disputed => Some(AlertState::Done),
-            Status::Done(_) | Status::Resolved(_) => None,
+            Status::Done(_) | Status::Resolved(_) | Status::Displaced(_) => None,
         }
     }
 
     pub(super) fn closed_at(&self) -> Option<u64> {
-        if let Status::Done(at) | Status::Resolved(at) = self.status { Some(at) } else { None }
+        if let Status::Done(at) | Status::Resolved(at) | Status::Displaced(at) = self.status { Some(at) } else { None }
+    }
+
+    /// Returns the text to show for an open alert, which is a placeholder if its message has expired.
+    pub fn shown_text(&self) -> &str {
+        let has_expired = self.index > LogIndex(0) && self.title.is_empty() && self.text.is_empty();
+        if has_expired { "(the message has expired)" } else { &self.text }
+    }
+
+    /// Erases the excerpts if retention has removed their message.
+    pub(super) fn expire_text(&mut self, trimmed: LogIndex) {
+        if (LogIndex(1)..=trimmed).contains(&self.index) {
+            [self.title, self.text, self.link] = Default::default();
+        }
     }
 
     pub(super) fn describe(&mut self, notice: &Notice<'_>) {
@@ -108,6 +134,9 @@ pub(crate) struct Alerts {
     escalations: BTreeSet<(u64, AlertId)>,
     /// The untaken alerts without a key, by owner and age.
     unkeyed: BTreeSet<(Owner, u64, AlertId)>,
+    /// The open, untaken alerts by owner, priority and age.
+    untaken: BTreeSet<(Owner, u8, u64, AlertId)>,
+    pub displaced: Displacements,
     open_counts: Counts<Owner>,
     /// When an alert last did not fit into the table, as Unix time in milliseconds.
     pub overflow_ms: Option<u64>,
@@ -166,11 +195,20 @@ impl Alerts {
     }
 
     pub(super) fn has_share(&self, owner: Owner) -> bool {
-        has_share(self.open_counts.get(owner), self.open_count(), limits::ALERTS_MAX)
+        has_share(self.open_counts.get(owner), self.open_count(), limits::evicting(limits::ALERTS_MAX))
     }
 
-    /// Removes an owner's oldest untaken alert without a key. Returns false if there is none. No source resolves such
-    /// alerts, so they would otherwise keep new ones from being listed and escalated.
+    /// Returns an owner's oldest untaken alert that has at most this priority.
+    pub(super) fn oldest_untaken(&self, owner: Owner, priority_max: u8) -> Option<AlertId> {
+        let oldest_of = |priority| {
+            let first = self.untaken.range((owner, priority, 0, AlertId::default())..).next()?;
+            ((first.0, first.1) == (owner, priority)).then_some((first.2, first.3))
+        };
+        (0..=priority_max).filter_map(oldest_of).min().map(|(_, id)| id)
+    }
+
+    /// Removes an owner's oldest untaken alert without a key, as feature level 7 does at the limit. Returns false if there
+    /// is none.
     pub(super) fn evict_unkeyed(&mut self, owner: Owner) -> bool {
         let oldest = self.unkeyed.range((owner, 0, AlertId::default())..).next().filter(|(other, ..)| *other == owner);
         oldest.map(|(.., id)| *id).and_then(|id| self.remove(id)).is_some()
@@ -185,6 +223,9 @@ impl Alerts {
         self.by_latest.insert((room, alert.seq), seq);
         if alert.key.is_empty() && alert.assignee.is_none() {
             self.unkeyed.insert((alert.owner, alert.first_ms, id));
+        }
+        if alert.state() == Some(AlertState::Firing) {
+            self.untaken.insert((alert.owner, alert.priority, alert.first_ms, id));
         }
         self.by_group.extend(alert.group.as_ref().map(|(group, _)| (room, *group, seq)));
         self.by_escalation.extend(alert.escalation.map(|message| ((room, message), seq)));
@@ -206,6 +247,7 @@ impl Alerts {
         self.by_slot.remove(&(room, alert.slot));
         self.by_latest.remove(&(room, alert.seq));
         self.unkeyed.remove(&(alert.owner, alert.first_ms, id));
+        self.untaken.remove(&(alert.owner, alert.priority, alert.first_ms, id));
         if let Some((group, _)) = &alert.group {
             self.by_group.remove(&(room, *group, seq));
         }
@@ -229,6 +271,24 @@ impl Alerts {
             (alert.first_ms, alert.last_ms) = (alert.first_ms.min(max_ms), alert.last_ms.min(max_ms));
         }
         self.unkeyed = self.unkeyed.iter().map(|&(owner, first_ms, id)| (owner, first_ms.min(max_ms), id)).collect();
+        self.untaken =
+            self.untaken.iter().map(|&(owner, priority, ms, id)| (owner, priority, ms.min(max_ms), id)).collect();
+        self.displaced.last_ms = self.displaced.last_ms.min(max_ms);
+    }
+
+    /// Records an alert's entry. Returns false if the alert is missing or already has one.
+    pub(super) fn set_index(&mut self, id: AlertId, index: LogIndex) -> bool {
+        self.alerts.get_mut(&id).is_some_and(|alert| std::mem::replace(&mut alert.index, index) == LogIndex(0))
+    }
+
+    /// Gives all alerts the same entry, because theirs were not recorded.
+    pub(super) fn set_indexes(&mut self, index: LogIndex) {
+        self.alerts.values_mut().for_each(|alert| alert.index = index);
+    }
+
+    /// Erases the excerpts of the messages that retention has removed. Their alerts stay open.
+    pub(super) fn expire_texts(&mut self, trimmed: LogIndex) {
+        self.alerts.values_mut().for_each(|alert| alert.expire_text(trimmed));
     }
 
     pub(super) fn forget_room(&mut self, room: RoomId) {

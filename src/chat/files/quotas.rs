@@ -6,7 +6,7 @@ use super::super::shares::{Owner, has_share};
 use super::Files;
 use crate::limits;
 use crate::model::{ErrorCode, format_bytes};
-use crate::types::Origin;
+use crate::types::{FeatureLevel, Origin};
 
 /// The limit that an upload would exceed. Sizes are in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,6 +15,8 @@ pub(crate) enum ExceededLimit {
     Size { size: u64, limit: u64 },
     UserQuota { size: Option<u64>, used: u64, limit: u64 },
     TotalQuota { size: Option<u64>, used: u64, limit: u64 },
+    UserCount { limit: usize },
+    TotalCount { limit: usize },
     Table { own: usize, total: usize },
     Uploads { own: usize, total: usize },
 }
@@ -23,8 +25,10 @@ impl ExceededLimit {
     pub fn code(self) -> ErrorCode {
         match self {
             ExceededLimit::Disabled | ExceededLimit::Size { .. } => ErrorCode::FileTooLarge,
-            ExceededLimit::UserQuota { .. } => ErrorCode::FileQuotaExceeded,
-            ExceededLimit::TotalQuota { .. } | ExceededLimit::Table { .. } => ErrorCode::FilesFull,
+            ExceededLimit::UserQuota { .. } | ExceededLimit::UserCount { .. } => ErrorCode::FileQuotaExceeded,
+            ExceededLimit::TotalQuota { .. } | ExceededLimit::TotalCount { .. } | ExceededLimit::Table { .. } => {
+                ErrorCode::FilesFull
+            }
             ExceededLimit::Uploads { .. } => ErrorCode::TooManyUploads,
         }
     }
@@ -33,6 +37,7 @@ impl ExceededLimit {
 impl fmt::Display for ExceededLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const RAISE: &str = "or ask an administrator to raise the limit";
+        const DELETE: &str = "list and delete your files with /files in the chat";
         // Guests cannot delete messages.
         const RETAIN: &str = "or to set files.retention";
         let file = |size: Option<u64>| size.map_or("the file".into(), |it| format!("the file ({})", format_bytes(it)));
@@ -44,24 +49,31 @@ impl fmt::Display for ExceededLimit {
             }
             ExceededLimit::UserQuota { size, used, limit } => write!(
                 f,
-                "{} exceeds your quota: files.user_quota is {}, and you use {}; delete messages with files, {RAISE} {RETAIN}",
+                "{} exceeds your quota: files.user_quota is {}, and you use {}; {DELETE}, {RAISE} {RETAIN}",
                 file(size),
                 format_bytes(limit),
                 format_bytes(used)
             ),
             ExceededLimit::TotalQuota { size, used, limit } => write!(
                 f,
-                "{} exceeds the cluster's quota: files.total_quota is {}, and {} are in use; delete messages with \
-                 files, {RAISE} {RETAIN}",
+                "{} exceeds the cluster's quota: files.total_quota is {}, and {} are in use; \
+                 {DELETE}, {RAISE} {RETAIN}",
                 file(size),
                 format_bytes(limit),
                 format_bytes(used)
             ),
+            ExceededLimit::UserCount { limit } => {
+                write!(f, "you have too many files: files.user_quota allows {limit}; {DELETE}, {RAISE} {RETAIN}")
+            }
+            ExceededLimit::TotalCount { limit } => write!(
+                f,
+                "the cluster has too many files: files.total_quota allows {limit}; {DELETE}, {RAISE} {RETAIN}"
+            ),
             ExceededLimit::Table { own, total } => write!(
                 f,
-                "too many files: the cluster has {total} of at most {}, and {own} are yours; delete messages with \
-                 files, or ask an administrator to set files.retention",
-                limits::FILES_MAX
+                "too many files: the cluster has {total} of at most {}, and {own} are yours; {DELETE}, \
+                 or ask an administrator to upgrade all servers",
+                limits::LEGACY_FILES_MAX
             ),
             ExceededLimit::Uploads { own, total } => write!(
                 f,
@@ -74,10 +86,24 @@ impl fmt::Display for ExceededLimit {
     }
 }
 
+/// Returns the number of files that a quota allows.
+fn files_within(quota: u64, default: u64) -> usize {
+    (quota.max(default) / limits::QUOTA_BYTES_PER_FILE).min(limits::FILES_CEILING as u64) as usize
+}
+
 impl Files {
+    /// Returns the maximum number of files in the cluster.
+    pub fn capacity(&self, level: FeatureLevel) -> usize {
+        if level < FeatureLevel::AGING {
+            return limits::LEGACY_FILES_MAX;
+        }
+        files_within(self.limits().total_quota, limits::FILE_TOTAL_QUOTA_DEFAULT)
+    }
+
     /// Returns how many bytes to reserve for a new upload. For an unknown size, that is all that the limits allow.
     pub(in crate::chat) fn allowance(
         &self,
+        level: FeatureLevel,
         owner: Owner,
         origin: Origin,
         size: Option<u64>,
@@ -94,10 +120,23 @@ impl Files {
             Err(ExceededLimit::UserQuota { size, used: usage.bytes, limit: limits.user_quota })
         } else if needed > total_left {
             Err(ExceededLimit::TotalQuota { size, used: self.bytes(), limit: limits.total_quota })
-        } else if !has_share(usage.files, self.len(), limits::FILES_MAX) {
-            Err(ExceededLimit::Table { own: usage.files, total: self.len() })
         } else {
+            self.check_count(level, usage.files)?;
             self.check_uploads(owner, origin).map(|()| size.unwrap_or(limits.size_max.min(own_left).min(total_left)))
+        }
+    }
+
+    fn check_count(&self, level: FeatureLevel, own: usize) -> Result<(), ExceededLimit> {
+        let (total, capacity) = (self.len(), self.capacity(level));
+        let own_max = files_within(self.limits().user_quota, limits::FILE_USER_QUOTA_DEFAULT);
+        if level < FeatureLevel::AGING && !has_share(own, total, capacity) {
+            Err(ExceededLimit::Table { own, total })
+        } else if own >= own_max {
+            Err(ExceededLimit::UserCount { limit: own_max })
+        } else if total >= capacity {
+            Err(ExceededLimit::TotalCount { limit: capacity })
+        } else {
+            Ok(())
         }
     }
 

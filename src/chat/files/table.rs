@@ -30,8 +30,8 @@ pub(crate) struct Files {
     by_slot: BTreeSet<(RoomId, Slot, FileId)>,
     /// The posted files, oldest first.
     by_age: BTreeSet<(LogIndex, FileId)>,
-    /// The number of posted files for each sorted list of holders. There are few distinct lists.
-    holder_sets: BTreeMap<Vec<DirectoryId>, usize>,
+    /// The posted files for each sorted list of holders. There are few distinct lists.
+    holder_sets: BTreeMap<Vec<DirectoryId>, BTreeSet<FileId>>,
     /// The deleted rooms whose posted files are not all removed yet.
     deleted_rooms: BTreeSet<RoomId>,
     usage: BTreeMap<Owner, FileUsage>,
@@ -88,7 +88,18 @@ impl Files {
 
     /// Returns each distinct, sorted list of holders with the number of posted files that have it.
     pub fn holder_sets(&self) -> impl Iterator<Item = (&[DirectoryId], usize)> {
-        self.holder_sets.iter().map(|(holders, count)| (&holders[..], *count))
+        self.holder_sets.iter().map(|(holders, files)| (&holders[..], files.len()))
+    }
+
+    /// Returns the `count` lowest ids of the files that a data directory holds.
+    pub(in crate::chat) fn held_by(&self, directory: DirectoryId, count: usize) -> Vec<FileId> {
+        let sets = self.holder_sets.iter().filter(|(holders, _)| holders.contains(&directory));
+        let mut held: Vec<_> = sets.flat_map(|(_, files)| files.iter().copied().take(count)).collect();
+        let uploads = self.reservations().filter(|(_, record, _)| record.holders.contains(&directory));
+        held.extend(uploads.map(|(id, ..)| id));
+        held.sort_unstable();
+        held.truncate(count);
+        held
     }
 
     /// Returns the posted files, oldest first.
@@ -138,7 +149,7 @@ impl Files {
                 self.by_message.insert((record.room, post.seq), id);
                 self.by_slot.extend(post.slots.map(|slot| (record.room, slot, id)));
                 self.by_age.insert((post.index, id));
-                *self.holder_sets.entry(sorted(&record.holders)).or_default() += 1;
+                self.holder_sets.entry(sorted(&record.holders)).or_default().insert(id);
             }
         }
         let usage = self.usage.entry(record.owner).or_default();
@@ -177,7 +188,7 @@ impl Files {
                 self.by_age.remove(&(post.index, id));
                 let holders = sorted(&record.holders);
                 match self.holder_sets.get_mut(&holders) {
-                    Some(count) if *count > 1 => *count -= 1,
+                    Some(files) if files.len() > 1 => _ = files.remove(&id),
                     _ => _ = self.holder_sets.remove(&holders),
                 }
             }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::super::accounts::{FormerKey, Issuer};
-use super::super::alerts::{Alert, AlertId};
+use super::super::alerts::{Alert, AlertId, Displacements};
 use super::super::command::KeyId;
 use super::super::files::{FileRecord, FileStage, Receiver};
 use super::super::grants::{Grant, waiting_name};
@@ -71,6 +71,8 @@ enum Record {
     UploadReceiver(FileId, Receiver),
     Issuer(KeyId, Issuer),
     RoomNames(RoomId, Vec<Arc<str>>),
+    AlertIndex(AlertId, LogIndex),
+    DisplacedAlerts(Displacements),
 }
 
 impl Records {
@@ -100,6 +102,7 @@ impl Records {
             .chain(state.rooms.renamed.iter().map(|(room, index)| Record::Renamed(*room, *index)))
             .chain(each(state.rooms.private.contested.iter().cloned(), Record::ContestedName))
             .chain(state.alerts.overflow_ms.map(Record::AlertOverflow))
+            .chain(Some(state.alerts.displaced).filter(|it| it.count > 0).map(Record::DisplacedAlerts))
             .chain((backup.index > LogIndex(0)).then_some(Record::LastBackup(backup.index, backup.time_ms)))
             .chain(each(state.alerts.key_versions.iter(), Record::KeyVersion))
             .chain(state.inbox.all().map(|(audience, id, entry)| Record::InboxItem(audience, id, entry)))
@@ -122,7 +125,11 @@ impl Records {
             .chain(state.rooms.former_names.iter().map(|(room, names)| Record::RoomNames(*room, names.clone())))
             .chain(each(state.pins.iter(), Record::Pin));
         // An alert can be much larger than the other records, so each has its own row.
-        let alerts = state.alerts.all().map(|(id, alert)| vec![Record::Alert(id, alert.clone().into())]);
+        let alerts = state.alerts.all().map(|(id, alert)| {
+            let index = (alert.index > LogIndex(0)).then_some(Record::AlertIndex(id, alert.index));
+            let alert = Alert { index: LogIndex(0), ..alert.clone() };
+            [Record::Alert(id, alert.into())].into_iter().chain(index).collect()
+        });
         chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
     }
 
@@ -200,6 +207,12 @@ impl Record {
                 let fits = alert.closed_at().is_some() || state.alerts.open_count() < limits::ALERTS_MAX;
                 (exists((id.0, alert.seq)) && alert.is_valid() && can_escalate && fits)
                     .then(|| state.alerts.insert(id, *alert))
+            }
+            Record::AlertIndex(id, index) => {
+                (index <= state.applied && state.alerts.set_index(id, index)).then_some(())
+            }
+            Record::DisplacedAlerts(displaced) => {
+                (std::mem::replace(&mut state.alerts.displaced, displaced).count == 0).then_some(())
             }
             Record::AlertOverflow(time_ms) => state.alerts.overflow_ms.replace(time_ms).is_none().then_some(()),
             Record::LastBackup(index, time_ms) => (state.last_backup.index < index && index < state.applied)
@@ -290,7 +303,7 @@ fn restore_file(state: &mut State, id: FileId, record: FileRecord) -> Option<()>
         }
     };
     let is_next = (1..=state.clock.lamport.0).contains(&id.0) && files.after(id.previous()).next().is_none();
-    let has_space = files.len() < limits::FILES_MAX && files.bytes().checked_add(record.size()).is_some();
+    let has_space = files.len() < limits::FILES_CEILING && files.bytes().checked_add(record.size()).is_some();
     let deleted_room = room.is_none().then_some(record.room);
     (state.level >= FeatureLevel::FILES && fits && is_next && has_space && record.is_valid()).then(|| {
         state.files.insert(id, record);

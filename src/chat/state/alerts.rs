@@ -1,6 +1,6 @@
 //! Opens, updates and closes alerts when messages are posted and amended, and escalates them.
 
-use super::super::alerts::{Alert, AlertId, Status, excerpt};
+use super::super::alerts::{Alert, AlertId, Displacements, Status, excerpt};
 use super::super::command::LeaderCommand;
 use super::super::dedup::PostedMessage;
 use super::super::shares::Owner;
@@ -9,7 +9,7 @@ use super::reports::GroupUpdate;
 use super::{EventLocations, State};
 use crate::limits;
 use crate::model::{Amendment, Notice, format_delay};
-use crate::types::{Lamport, RoomId, Seq};
+use crate::types::{FeatureLevel, Lamport, LogIndex, RoomId, Seq};
 
 /// What a notice means for the inboxes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -90,6 +90,9 @@ impl State {
         }
         (alert.seq, alert.position, alert.last_ms) = (posted.seq, posted.position, posted.time_ms);
         (alert.user, alert.assignee, alert.count) = (user.to_string(), assignee, alert.count.saturating_add(1));
+        if self.level >= FeatureLevel::AGING {
+            alert.index = self.applied;
+        }
         let is_repeat = notice.title == alert.title && notice.text == alert.text;
         if update.as_ref().is_none_or(|update| update.describes_alert) || alert.title.len() + alert.text.len() == 0 {
             alert.describe(notice);
@@ -112,15 +115,28 @@ impl State {
             alert.notified_at = now;
         }
         let is_full = is_firing && !was_open && !self.alerts.has_share(owner);
-        if is_full || (is_firing && !fits) {
-            self.alerts.overflow_ms = Some(self.clock.time_ms);
-        }
-        if fits && (!is_full || self.alerts.evict_unkeyed(owner)) {
+        if fits && (!is_full || self.displace_alert(owner, alert.priority)) {
             let group = alert.group.as_ref().map(|(group, _)| *group);
             self.store_alert(id, alert);
             group.into_iter().for_each(|group| self.limit_sites(room, group));
+        } else if is_firing {
+            self.alerts.overflow_ms = Some(self.clock.time_ms);
         }
         urgency
+    }
+
+    /// Makes space for a new alert of a sender that is at its limit. Returns false if none of its alerts may give way.
+    fn displace_alert(&mut self, owner: Owner, priority: u8) -> bool {
+        if self.level < FeatureLevel::AGING {
+            self.alerts.overflow_ms = Some(self.clock.time_ms);
+            return self.alerts.evict_unkeyed(owner);
+        }
+        let oldest = self.alerts.oldest_untaken(owner, priority);
+        let Some((id, alert)) = oldest.and_then(|id| Some((id, self.alerts.remove(id)?))) else { return false };
+        self.store_alert(id, Alert { status: Status::Displaced(self.clock.age_ms), ..alert });
+        let count = self.alerts.displaced.count.saturating_add(1);
+        self.alerts.displaced = Displacements { count, last_ms: self.clock.time_ms };
+        true
     }
 
     /// Removes the alerts that a notice replaces. Returns the one that it continues, and the assignee. If several alerts
@@ -155,6 +171,7 @@ impl State {
             escalate_at: None,
             escalation: None,
             group: None,
+            index: LogIndex(0),
         }
     }
 
@@ -169,6 +186,7 @@ impl State {
             }
             [alert.title, alert.text, alert.link] = Default::default();
         }
+        alert.expire_text(self.trimmed);
         self.alerts.insert(id, alert);
     }
 
@@ -239,7 +257,7 @@ impl State {
         let (alert, policy) = (self.alerts.get(id)?, self.notification_settings.escalation(room)?);
         let names = policy.accounts.iter().filter_map(|account| self.accounts.get(*account));
         let names: String = names.map(|account| format!("@{} ", account.name.shown)).collect();
-        let subject = if alert.title.is_empty() { &alert.text } else { &alert.title };
+        let subject = if alert.title.is_empty() { alert.shown_text() } else { &alert.title };
         let text = format!("{names}no one has taken this alert for {}: {subject}", format_delay(policy.after_ms));
         Some(LeaderCommand::Escalate {
             room,

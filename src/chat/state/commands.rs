@@ -177,6 +177,7 @@ impl State {
         self.trimmed = self.trimmed.max(until.min(index.previous()));
         self.digest.trimmed(self.trimmed);
         self.expire_files();
+        self.alerts.expire_texts(self.trimmed);
     }
 
     pub(super) fn leave_all_rooms(&mut self, id: SessionId, events: &mut EventLocations) {

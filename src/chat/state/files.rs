@@ -43,7 +43,7 @@ impl State {
             return Ok(posted.outcome());
         }
         self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
-        let size_max = self.files.allowance(author.owner, origin, size).map_err(ExceededLimit::code)?;
+        let size_max = self.files.allowance(self.level, author.owner, origin, size).map_err(ExceededLimit::code)?;
         let stage = FileStage::Uploading(Reservation {
             key,
             session: id,
@@ -62,7 +62,7 @@ impl State {
     /// Returns the limit that a session's upload would exceed now.
     pub(crate) fn exceeded_file_limit(&self, id: SessionId, size: Option<u64>) -> Option<ExceededLimit> {
         let (session, author) = self.author_in(id).ok()?;
-        self.files.allowance(author.owner, session.origin, size).err()
+        self.files.allowance(self.level, author.owner, session.origin, size).err()
     }
 
     pub(super) fn cancel_file(&mut self, id: SessionId, file: FileId) {
@@ -152,8 +152,7 @@ impl State {
                 self.remove_files(bound.map(|(file, _)| *file).collect());
             }
             LeaderFileCommand::ForgetHolder { directory } => {
-                let held = self.files.after(FileId(0)).filter(|(_, record)| record.holders.contains(directory));
-                let held: Vec<_> = held.map(|(file, _)| file).take(FILES_PER_COMMAND_MAX).collect();
+                let held = self.files.held_by(*directory, FILES_PER_COMMAND_MAX);
                 self.remove_holder(*directory, &held);
             }
         }

@@ -97,7 +97,11 @@ impl State {
         let unique = |n: u64| format!("{base}~{n:x}");
         // The table protects only the keys of the alerts in it. The group's plain key may belong to a firing message of
         // another site that is not, so a resolution without its alert never takes it, and nor does an untracked alert.
-        let is_tracked = update.state.is_firing() && update.fits && self.alerts.has_share(author.owner);
+        // Once an alert has been displaced, no new site does, because its recovery would show that alert as resolved.
+        let is_tracked = update.state.is_firing()
+            && update.fits
+            && self.alerts.has_share(author.owner)
+            && self.alerts.displaced.count == 0;
         let site = report.members.first().map_or(0, |alert| alert.fingerprint) ^ report.group;
         let keys =
             is_tracked.then(|| notice.key.to_string()).into_iter().chain([site, self.clock.lamport.0].map(unique));

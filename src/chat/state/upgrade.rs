@@ -12,6 +12,9 @@ use crate::types::{FeatureLevel, Lamport, Origin, RoomId, SessionId};
 impl State {
     pub(super) fn raise_level(&mut self, level: FeatureLevel) {
         let was_hardened = self.is_hardened();
+        if self.level < FeatureLevel::AGING && level >= FeatureLevel::AGING {
+            self.alerts.set_indexes(self.applied);
+        }
         if self.level < FeatureLevel::TIMED_RETENTION && level >= FeatureLevel::TIMED_RETENTION {
             self.retention.is_unconfirmed = self.messages > 0;
         }

@@ -256,3 +256,62 @@ fn an_untaken_alert_is_escalated_once() {
     log.perform(ann, Operation::Change { room, change: RoomChange::Archived(true) });
     assert_eq!(log.open_alerts(), []);
 }
+
+/// Returns a log at feature level 8 in which a sender is at its limit with three alerts.
+fn with_small_table() -> (TestLog, [SessionId; 3]) {
+    let (mut log, sessions) = with_notifications();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    crate::internals::shrink_tables(Some(4));
+    (log, sessions)
+}
+
+#[test]
+fn a_new_alert_displaces_its_senders_oldest_untaken_one_of_at_most_its_priority() {
+    let (mut log, [ann, bob, _]) = with_small_table();
+    let post = |log: &mut TestLog, sender, key, priority| {
+        assert!(is_posted(&log.perform(sender, notice(key, priority))));
+        log.open_alerts().iter().map(|alert| alert.0).collect::<Vec<_>>()
+    };
+    post(&mut log, ann, "taken", 4);
+    log.amend(bob, LOBBY, 1, Amendment::Taken);
+    post(&mut log, ann, "urgent", 5);
+    assert_eq!(post(&mut log, ann, "routine", 4), [1, 2, 3]);
+    assert_eq!(post(&mut log, ann, "", 4), [1, 2, 4]);
+    assert_eq!(post(&mut log, ann, "database", 5), [1, 4, 5]);
+    assert_eq!(post(&mut log, ann, "database", 5), [1, 4, 5], "an update needs no space");
+    assert_eq!(post(&mut log, ann, "urgent", 5), [1, 5, 7], "a repeat lists a displaced alert again");
+    assert_eq!((log.state.alerts.displaced.count, log.state.alerts.overflow_ms), (3, None));
+    assert_eq!(post(&mut log, ann, "routine", 4), [1, 5, 7]);
+    assert!(log.state.alerts.overflow_ms.is_some());
+    assert_eq!(post(&mut log, bob, "", 5), [1, 5, 7], "no one displaces another sender's alert");
+}
+
+#[test]
+fn only_its_own_site_resolves_a_displaced_alert() {
+    let (mut log, [ann, ..]) = with_small_table();
+    let key = |log: &mut TestLog, site, state, time| log.report(ann, group(&[(site, state, time)], 0)).unwrap().0;
+    let keys: Vec<_> = (1..=10).map(|site| key(&mut log, site, FIRING, 10)).collect();
+    assert_eq!(key(&mut log, 7, RESOLVED, 20), keys[6]);
+    assert_eq!(key(&mut log, 10, RESOLVED, 20), keys[9]);
+    assert_eq!(log.open_alerts().len(), 2);
+    assert!(!keys.contains(&key(&mut log, 11, FIRING, 30)), "the table has space, and has forgotten the first site");
+}
+
+#[test]
+fn an_alert_outlives_its_message_without_the_text() {
+    let (mut log, [ann, bob, _]) = with_notifications();
+    log.perform(ann, notice("before the upgrade", 5));
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    log.perform(ann, notice("expires", 5));
+    log.perform(ann, notice("repeats", 5));
+    let until = log.state.applied();
+    log.perform(ann, notice("repeats", 5));
+    log.apply(&Command::Leader(LeaderCommand::Trim { index: until }));
+    let texts: Vec<_> = log.state.alerts.all().map(|(_, alert)| (&*alert.title, alert.shown_text())).collect();
+    let expired = ("", "(the message has expired)");
+    assert_eq!(texts, [expired, expired, ("disk", "")]);
+
+    log.amend(bob, LOBBY, 1, Amendment::Settled);
+    log.perform(ann, notice("expires", 3));
+    assert_eq!(log.open_alerts(), [(3, AlertState::Firing, None)]);
+}

@@ -213,7 +213,7 @@ fn the_end_of_the_table_is_reserved_for_users_with_few_files() {
     let (mut log, [ann, bob, _]) = with_notifications();
     let file = log.share(ann, LOBBY, "");
     let mut record = log.file(file).clone();
-    for n in 1..limits::FILES_MAX as u64 * 3 / 4 {
+    for n in 1..limits::LEGACY_FILES_MAX as u64 * 3 / 4 {
         let FileStage::Posted(post) = &mut record.stage else { panic!("not posted") };
         post.seq = post.seq.next();
         log.state.files.insert(FileId(1 << 40 | n), record.clone());
@@ -221,6 +221,33 @@ fn the_end_of_the_table_is_reserved_for_users_with_few_files() {
     assert_eq!(log.reserve(ann, LOBBY, Some(1)), Err(ErrorCode::FilesFull));
     assert!(log.explanation(ann, None).contains("49152 of at most 65536, and 49152 are yours"));
     log.reserve(bob, LOBBY, Some(1)).unwrap();
+}
+
+#[test]
+fn the_byte_quotas_set_the_number_of_files() {
+    let (mut log, [ann, bob, _]) = with_notifications();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    let file = log.share(ann, LOBBY, "");
+    let mut record = log.file(file).clone();
+    let mut fill = |log: &mut TestLog, count: u64| {
+        for n in log.state.files.len() as u64..count {
+            let FileStage::Posted(post) = &mut record.stage else { panic!("not posted") };
+            post.seq = Seq(1 << 40 | n);
+            log.state.files.insert(FileId(1 << 40 | n), record.clone());
+        }
+    };
+    fill(&mut log, 65_535);
+    log.share(ann, LOBBY, "");
+    assert_eq!(log.reserve(ann, LOBBY, Some(1)), Err(ErrorCode::FileQuotaExceeded));
+    assert!(log.explanation(ann, None).contains("user_quota allows 65536; list and delete your files with /files"));
+
+    let limits = FileLimits { user_quota: 20 << 30, ..FileLimits::default() };
+    log.decide(LeaderFileCommand::Limits(limits));
+    fill(&mut log, 327_679);
+    log.share(ann, LOBBY, "");
+    assert_eq!(log.reserve(bob, LOBBY, Some(1)), Err(ErrorCode::FilesFull));
+    log.decide(LeaderFileCommand::Limits(FileLimits { total_quota: 11 << 30, ..limits }));
+    log.share(bob, LOBBY, "");
 }
 
 #[test]

@@ -4,11 +4,32 @@ use std::collections::BTreeMap;
 
 use super::FileService;
 use super::leader::has_majority;
+use crate::chat::State;
 use crate::limits;
-use crate::model::{FileHealth, Member};
+use crate::model::{FileHealth, Member, Problem, Severity, format_bytes};
 use crate::node::view::View;
 use crate::storage::files::StoreError;
 use crate::types::{FileId, Tick};
+
+/// Warns before the cluster's quota ends all uploads.
+pub(in crate::node) fn quota_problem(state: &State) -> Option<Problem> {
+    let (table, percent) = (state.files(), limits::FILE_QUOTA_WARNING_PERCENT);
+    let (quota, capacity) = (table.limits().total_quota, table.capacity(state.level()));
+    let is_near = |used: u64, limit: u64| limit > 0 && u128::from(used) * 100 >= u128::from(limit) * percent;
+    // An upload of unknown size reserves far more than it is likely to use.
+    let reserved: u64 = table.reservations().map(|(_, record, _)| record.size()).sum();
+    let cause = if table.limits().size_max == 0 {
+        return None;
+    } else if is_near(table.bytes() - reserved, quota) {
+        format!("files use at least {percent}% of files.total_quota ({})", format_bytes(quota))
+    } else if is_near(table.len() as u64, capacity as u64) {
+        format!("the cluster has at least {percent}% of the {capacity} files that files.total_quota allows")
+    } else {
+        return None;
+    };
+    let remedy = "raise files.total_quota, set files.retention, or ask users to delete files with /files in the chat";
+    Some(Problem::new("files_nearly_full", Severity::Warning, [], cause, remedy))
+}
 
 /// What a sweep has counted so far.
 #[derive(Clone, Debug, Default)]

@@ -16,7 +16,7 @@ use crate::model::FileContent;
 use crate::node::context::Context;
 use crate::node::view::View;
 use crate::storage::files::FileJob;
-use crate::types::{FileId, Tick};
+use crate::types::{FileId, Span, Tick};
 use crate::util::rng::mix;
 
 /// What the file store has reported about a copy.
@@ -42,6 +42,8 @@ struct Sweep {
 pub(super) struct Inventory {
     copies: BTreeMap<FileId, LocalCopy>,
     is_scanned: bool,
+    /// What the first scan has found and is not in `copies` yet. Adding it all at once would hold the event loop.
+    unloaded: Vec<(FileId, Option<FileContent>)>,
     /// Whether there has been a file since the start. A failed removal may have left a copy of it.
     has_had_files: bool,
     /// When to scan the directory again. `None` while a scan is running.
@@ -61,7 +63,20 @@ pub(super) struct Inventory {
 
 impl Inventory {
     pub fn is_scanned(&self) -> bool {
-        self.is_scanned
+        self.is_scanned && !self.is_loading()
+    }
+
+    pub fn is_loading(&self) -> bool {
+        !self.unloaded.is_empty()
+    }
+
+    /// Adds the next part of the first scan.
+    pub fn load_step(&mut self) {
+        let step = match self.unloaded.len().saturating_sub(limits::FILE_SWEEP_STEP) {
+            0 => std::mem::take(&mut self.unloaded),
+            rest => self.unloaded.split_off(rest),
+        };
+        self.add_found(step);
     }
 
     pub fn is_empty(&self) -> bool {
@@ -84,8 +99,18 @@ impl Inventory {
     }
 
     pub fn on_scanned(&mut self, now: Tick, found: Vec<(FileId, Option<FileContent>)>, missing: &[FileId]) {
-        (self.is_scanned, self.scan_at) = (true, Some(now.after(limits::FILE_SCAN_INTERVAL)));
+        let interval = for_files(limits::FILE_SCAN_INTERVAL_PER_FILE, self.copies.len() + found.len());
+        self.scan_at = Some(now.after(interval.max(limits::FILE_SCAN_INTERVAL)));
         missing.iter().for_each(|file| self.on_removed(*file));
+        if std::mem::replace(&mut self.is_scanned, true) {
+            self.add_found(found);
+        } else {
+            self.unloaded = found;
+            self.load_step();
+        }
+    }
+
+    fn add_found(&mut self, found: Vec<(FileId, Option<FileContent>)>) {
         for (file, content) in found {
             self.set(file, content.map_or(LocalCopy::Corrupt, LocalCopy::Intact));
         }
@@ -200,8 +225,12 @@ impl FileService {
     }
 
     fn end_sweep(&mut self, view: &View, Sweep { mut missing, counts, .. }: Sweep) {
-        self.inventory.sweep_at = view.now.tick.after(limits::FILE_SWEEP_INTERVAL);
-        if !self.monitor.publish(view, counts) || !missing.is_empty() {
+        let is_published = self.monitor.publish(view, counts);
+        // The status of a server that is catching up waits for the next sweep.
+        let files = if is_published { view.state.files().len() } else { 0 };
+        let interval = for_files(limits::FILE_SWEEP_INTERVAL_PER_FILE, files);
+        self.inventory.sweep_at = view.now.tick.after(interval.max(limits::FILE_SWEEP_INTERVAL));
+        if !is_published || !missing.is_empty() {
             self.inventory.is_swept = false;
         }
         // While the log is being replayed, the table lists files that were removed long ago.
@@ -239,6 +268,10 @@ impl FileService {
         }
         !has_copy && listed.is_some()
     }
+}
+
+fn for_files(each: Span, files: usize) -> Span {
+    Span(each.0 * files as u64)
 }
 
 /// Hashes everything outside this server's disk on which the result of a sweep depends.

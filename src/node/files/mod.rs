@@ -21,6 +21,7 @@ mod scrub;
 mod transfers;
 mod uploads;
 
+pub(super) use health::quota_problem;
 pub(super) use messages::explain_file_limit;
 pub(super) use receivers::bind_uploads;
 
@@ -177,7 +178,7 @@ impl FileService {
     /// Does the work that is due. Runs once per iteration, after entries were applied.
     pub fn advance(&mut self, cx: &mut Context<'_>) {
         if !self.inventory.is_scanned() {
-            return;
+            return self.inventory.load_step();
         }
         self.expire_piece_requests(cx);
         self.advance_file_monitor(cx);
@@ -192,7 +193,7 @@ impl FileService {
     pub fn deadline(&self, view: &View) -> Option<Tick> {
         let FileService { inventory, transfers, pieces, uploads, scrubber, .. } = self;
         if !inventory.is_scanned() {
-            return None;
+            return inventory.is_loading().then_some(view.now.tick);
         }
         // Uploads and transfers have several timeouts, none of which needs precision.
         let is_active = !transfers.is_idle() || !uploads.is_empty() || view.state.files().uploads().next().is_some();

@@ -237,8 +237,10 @@ impl FileService {
 
     /// Starts repairs, writes the pieces that have arrived, and requests more.
     pub(super) fn advance_transfers(&mut self, cx: &mut Context<'_>) {
+        // Files whose fetch has failed recently start no repair, and there can be any number of them.
+        let postponed = self.transfers.wanted.len().saturating_sub(limits::FILE_SWEEP_STEP);
         while cx.now.tick >= self.transfers.paused_until
-            && !self.transfers.wanted.is_empty()
+            && self.transfers.wanted.len() > postponed
             && self.transfers.repairs(cx).count() < limits::FILE_REPAIRS_MAX
             && let Some(file) = self.transfers.wanted.pop()
         {
