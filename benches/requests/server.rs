@@ -12,7 +12,7 @@ use syncnet::model::{Operation, OperationHeader, Outcome, Request, Response, Seq
 use syncnet::node::{Effect, HashResult, Input, Node, Setup};
 use syncnet::protocol::Codec;
 use syncnet::protocol::native::{RequestFrame, decode_request, encode_request, encode_response};
-use syncnet::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest, ReadResponse};
+use syncnet::storage::log::{EventRef, FoundEvent, LinkResult, ReadFrom, ReadRequest, ReadResponse};
 use syncnet::types::{Boot, ClientSeq, ConnId, DirectoryId, LogIndex, Now, Origin, RoomId, Seq, Tick};
 use syncnet::{config, limits};
 
@@ -216,6 +216,9 @@ impl Server {
                 let events =
                     self.events[&room][start.0 as usize - 1..].iter().take(bytes_max.div_ceil(64)).map(load).collect();
                 ReadResponse::Items { token, room, start, before: Seq(0), items: events }
+            }
+            ReadRequest::Links { token, .. } => {
+                ReadResponse::Links { token, result: LinkResult::Edits(Vec::new()).into() }
             }
             ReadRequest::Search { token, .. } => {
                 let hits = self.events[&self.message.0].iter().rev().take(limits::SEARCH_HITS);

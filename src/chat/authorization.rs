@@ -62,6 +62,10 @@ pub enum Permission<'a> {
     FindServers,
     /// Post a message or a file. Implied by `Write`.
     Post(RoomRef<'a>),
+    /// Delete a message as its author or a moderator. Unlike `Write`, it holds in an archived room and for a muted user.
+    Delete(RoomRef<'a>),
+    /// Delete one's own message after the edit window.
+    DeleteOld(RoomRef<'a>),
 }
 
 impl<'a> Permission<'a> {
@@ -71,6 +75,8 @@ impl<'a> Permission<'a> {
             Permission::Read(room_ref)
             | Permission::Write(room_ref)
             | Permission::Post(room_ref)
+            | Permission::Delete(room_ref)
+            | Permission::DeleteOld(room_ref)
             | Permission::Create(room_ref)
             | Permission::Resign(room_ref)
             | Permission::Moderate(room_ref)
@@ -125,6 +131,7 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
             | Permission::Administer
             | Permission::CopyData
             | Permission::ManageOwnAccount
+            | Permission::DeleteOld(_)
             | Permission::Resign(_)
             | Permission::Moderate(_)
             | Permission::Govern(_),
@@ -149,12 +156,14 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
             let is_permitted = match permission {
                 Permission::ViewCluster | Permission::FindServers | Permission::OpenSession => true,
                 Permission::Read(room) => is_in_scope(room),
-                Permission::Write(room) | Permission::Post(room) | Permission::Create(room) => {
-                    token_scope.scope >= Scope::Write && is_in_scope(room)
-                }
-                Permission::Resign(room) | Permission::Moderate(room) | Permission::Govern(room) => {
-                    token_scope.scope == Scope::All && is_in_scope(room)
-                }
+                Permission::Write(room)
+                | Permission::Post(room)
+                | Permission::Delete(room)
+                | Permission::Create(room) => token_scope.scope >= Scope::Write && is_in_scope(room),
+                Permission::Resign(room)
+                | Permission::DeleteOld(room)
+                | Permission::Moderate(room)
+                | Permission::Govern(room) => token_scope.scope == Scope::All && is_in_scope(room),
                 Permission::CopyData => false,
                 Permission::ManageOwnAccount => is_unrestricted,
                 // In open mode even guests may transfer leadership, so ordinary accounts may too.
@@ -171,6 +180,7 @@ pub fn authorize(auth: AuthMode, principal: Principal<'_>, permission: Permissio
             Principal::Guest,
             Permission::Administer
             | Permission::ManageOwnAccount
+            | Permission::DeleteOld(_)
             | Permission::Resign(_)
             | Permission::Moderate(_)
             | Permission::Govern(_),
@@ -220,7 +230,12 @@ fn check_room_role(
         }
         // In a public room, a muted user could otherwise lift the mute by giving up their role.
         Permission::Resign(_) if role == Some(RoomRole::Muted) && !is_private(group) => return Err(ErrorCode::Muted),
-        Permission::Read(_) | Permission::Write(_) | Permission::Post(_) | Permission::Resign(_)
+        Permission::Read(_)
+        | Permission::Write(_)
+        | Permission::Post(_)
+        | Permission::Resign(_)
+        | Permission::Delete(_)
+        | Permission::DeleteOld(_)
             if role == Some(RoomRole::Banned) =>
         {
             return Err(ErrorCode::NotPermitted);
@@ -233,6 +248,8 @@ fn check_room_role(
         | Permission::Write(_)
         | Permission::Post(_)
         | Permission::Create(_)
+        | Permission::Delete(_)
+        | Permission::DeleteOld(_)
         | Permission::Resign(_)
         | Permission::ManageOwnAccount
         | Permission::Administer

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::files::{LeaderFileCommand, ServerFileCommand};
 use super::homes::{LeaderHomeCommand, RoomAction, ServerHomeCommand};
 use super::mentions::Mentions;
+use super::recall::Recall;
 use super::retention::RetentionCommand;
 use crate::config::{Setting, SettingSet};
 use crate::limits;
@@ -64,6 +65,8 @@ pub enum Command<'a> {
     Account(Box<AccountCommand<'a>>),
     /// From a session, with the mentions that its server has resolved. Requires feature level 7.
     Mentioning(Box<(SequencedOperation<'a>, Mentions)>),
+    /// From a session, with facts about an earlier message that its server has read from the log. Requires feature level 8.
+    Recalled(Box<(SequencedOperation<'a>, Option<Mentions>, Recall)>),
 }
 
 // Each command is moved several times, at up to 100,000 commands per second, so rare large variants are boxed.
@@ -379,6 +382,7 @@ impl<'a> Command<'a> {
         match self {
             Command::Act(operation) => Some(operation),
             Command::Mentioning(mentioning) => Some(&mentioning.0),
+            Command::Recalled(recalled) => Some(&recalled.0),
             Command::Open(_) | Command::Server(_) | Command::Leader(_) | Command::Account(_) => None,
         }
     }
@@ -391,6 +395,7 @@ impl<'a> Command<'a> {
                 Some(head)
             }
             Command::Mentioning(mentioning) => Some(&mentioning.0.head),
+            Command::Recalled(recalled) => Some(&recalled.0.head),
             Command::Open(_)
             | Command::Server(
                 ServerCommand::Touch { .. }
@@ -410,7 +415,7 @@ impl<'a> Command<'a> {
     pub fn event(&self, stamp: &Stamp, (room, position, seq): (RoomId, Position, Seq)) -> Option<RoomEvent<'_>> {
         let none = (SessionId(0), ClientSeq(0));
         let (session, client_seq, user, kind) = match self {
-            Command::Act(_) | Command::Mentioning(_) => {
+            Command::Act(_) | Command::Mentioning(_) | Command::Recalled(_) => {
                 let SequencedOperation { head, user, act: operation } = self.operation()?;
                 (head.session, head.seq, user, operation.event_kind())
             }

@@ -1,15 +1,32 @@
 //! Deleted messages. They stay in the log until retention removes them, and are hidden when history is read.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{Hash, Hasher};
+
+use roaring::RoaringTreemap;
 
 use super::shares::{Entry, SharedTable};
 use super::versions::Slot;
 use crate::model::RoomEvent;
 use crate::types::{RoomId, Seq};
 
+/// Message numbers, at 2 bytes each or less.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Numbers(RoaringTreemap);
+
+impl Eq for Numbers {}
+
+impl Hash for Numbers {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.iter().for_each(|number| number.hash(state));
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Deletions {
-    /// The deleted messages. If a message has a replacement key, the value is the hash of that key (see `Slot`).
+    /// The messages that were deleted from feature level 8 on.
+    numbers: BTreeMap<RoomId, Numbers>,
+    /// The earlier deletions, and those with too many versions to list. The value is the slot of the replacement key.
     messages: SharedTable<(RoomId, Seq), Option<Slot>>,
     /// An index of `messages` by slot. It is used to hide all earlier versions of a deleted message without storing an
     /// entry for each version.
@@ -22,7 +39,20 @@ impl Deletions {
     }
 
     pub fn contains(&self, room: RoomId, seq: Seq) -> bool {
-        self.messages.get(&(room, seq)).is_some()
+        self.numbers.get(&room).is_some_and(|numbers| numbers.0.contains(seq.0))
+            || self.messages.get(&(room, seq)).is_some()
+    }
+
+    pub fn add(&mut self, room: RoomId, seq: Seq) {
+        self.numbers.entry(room).or_default().0.insert(seq.0);
+    }
+
+    pub fn numbers(&self) -> impl Iterator<Item = (RoomId, impl Iterator<Item = Seq>)> {
+        self.numbers.iter().map(|(room, numbers)| (*room, numbers.0.iter().map(Seq)))
+    }
+
+    pub fn forget_room(&mut self, room: RoomId) {
+        self.numbers.remove(&room);
     }
 
     /// Returns whether an event is an earlier version of a deleted message.

@@ -1,4 +1,4 @@
-//! The messages that each account may still edit or delete. From feature level 6 on, this table is used instead of
+//! The recent messages of each account, as proof of authorship. From feature level 6 on, this table is used instead of
 //! `RecentMessages`.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -37,9 +37,10 @@ impl Editable {
         self.len += 1;
     }
 
-    pub fn is_author(&self, account: AccountId, room: RoomId, seq: Seq, now_ms: u64) -> bool {
-        let mut messages = self.by_author.get(&account).into_iter().flatten().rev();
-        messages.any(|(_, message)| (message.room, message.seq) == (room, seq) && !is_expired(message, now_ms))
+    /// Returns when an account has posted a message, if that was recently.
+    pub fn posted_ms(&self, account: AccountId, posted: (RoomId, Seq)) -> Option<u64> {
+        let (_, message) = self.by_author.get(&account)?.iter().rfind(|(_, it)| (it.room, it.seq) == posted)?;
+        Some(message.time_ms)
     }
 
     pub fn has_posted_in(&self, account: AccountId, room: RoomId) -> bool {

@@ -25,6 +25,7 @@ mod operations;
 mod permissions;
 mod pins;
 mod posts;
+mod recall;
 mod reports;
 mod restore;
 mod rooms;
@@ -230,9 +231,18 @@ impl State {
     fn dispatch(&mut self, stamp: &Stamp, command: &Command<'_>, events: &mut EventLocations) -> Reply {
         let index = self.applied;
         match command {
-            Command::Act(operation) => self.apply_operation(index, stamp, (operation, None), events),
+            Command::Act(operation) => self.apply_operation(index, stamp, (operation, None, None), events),
+            Command::Recalled(recalled) => {
+                let (operation, mentions, recall) = &**recalled;
+                self.apply_operation(
+                    index,
+                    stamp,
+                    (operation, mentions.as_ref(), Some(recall).filter(|_| self.recalls())),
+                    events,
+                )
+            }
             Command::Mentioning(mentioning) => {
-                self.apply_operation(index, stamp, (&mentioning.0, Some(&mentioning.1)), events)
+                self.apply_operation(index, stamp, (&mentioning.0, Some(&mentioning.1), None), events)
             }
             Command::Open(open) => Reply::Opened { secret: open.secret, result: self.open_session(index, open) },
             Command::Server(command) => self.server_command(command),
@@ -296,7 +306,8 @@ impl State {
     /// Returns the name, size and capacity of every table that rejects new entries when it is full.
     pub(crate) fn table_usage(&self) -> impl Iterator<Item = (&'static str, usize, usize)> + use<> {
         self.main_table_usage().into_iter().chain([
-            ("deletions", self.deleted.table().len(), limits::DELETED_MAX),
+            // No deletion counts against the limit from feature level 8 on.
+            ("deletions", if self.recalls() { 0 } else { self.deleted.table().len() }, limits::DELETED_MAX),
             ("reminders", self.reminders.count(), limits::REMINDERS_MAX),
             ("read_markers", self.read_markers.count(), limits::READ_MARKERS_MAX),
             ("outcomes", self.stored_outcomes, limits::OUTCOMES_MAX),

@@ -29,7 +29,8 @@ const CLUSTER_WIDE: [fn(&Config) -> Setting; 17] = [
 ];
 
 /// The defaults of the settings that the file does not have.
-const LOG_ONLY: [Setting; 1] = [Setting::ExplicitRooms(false)];
+pub(crate) const LOG_ONLY: [Setting; 2] =
+    [Setting::ExplicitRooms(false), Setting::EditWindow(Some(crate::limits::EDIT_WINDOW))];
 
 impl SettingSet {
     /// Returns whether every cluster-wide setting of the file has a value.

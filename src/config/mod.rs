@@ -4,7 +4,7 @@
 mod files;
 mod http;
 mod implicit;
-mod keys;
+pub(crate) mod keys;
 mod local;
 mod member;
 mod public;

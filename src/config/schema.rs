@@ -60,6 +60,10 @@ impl Config {
                 .map(Setting::ExplicitRooms)
                 .map_err(|_| format!("invalid value for {key}: use true or false"));
         }
+        if let Setting::EditWindow(_) = current {
+            let window = (!value.eq_ignore_ascii_case("forever")).then(|| super::quantity::duration(value)).transpose();
+            return window.map(Setting::EditWindow).map_err(|error| format!("invalid value for {key}: {error}"));
+        }
         let is_integer = matches!(current, Setting::MessagesPerSecond(_))
             && !value.is_empty()
             && value.bytes().all(|b| b.is_ascii_digit() || b == b'_');

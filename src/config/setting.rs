@@ -33,6 +33,8 @@ pub enum Setting {
     Ordering(RoomOrdering),
     /// Whether sending to a missing room fails instead of creating it. Only the log has this setting.
     ExplicitRooms(bool),
+    /// How long authors can edit their messages, or `None` for no limit. Only the log has this setting.
+    EditWindow(Option<Span>),
 }
 
 impl Setting {
@@ -58,12 +60,17 @@ impl Setting {
             Setting::FileTotalQuota(_) => "files.total_quota",
             Setting::FileRetention(_) => "files.retention",
             Setting::ExplicitRooms(_) => "chat.explicit_rooms",
+            Setting::EditWindow(_) => "chat.edit_window",
         }
     }
 
     /// Returns the feature level at which the log can record the setting.
     pub(crate) fn level(self) -> FeatureLevel {
-        if matches!(self, Setting::ExplicitRooms(_)) { FeatureLevel::GUARDED_ROOMS } else { FeatureLevel::SETTINGS }
+        match self {
+            Setting::ExplicitRooms(_) => FeatureLevel::GUARDED_ROOMS,
+            Setting::EditWindow(_) => FeatureLevel::AGING,
+            _ => FeatureLevel::SETTINGS,
+        }
     }
 
     pub(crate) fn write_to(self, config: &mut Config) {
@@ -78,7 +85,7 @@ impl Setting {
             Setting::Leader(mode) => config.leader = mode,
             Setting::Routing(routing) => config.routing = routing,
             Setting::Ordering(ordering) => config.ordering = ordering,
-            Setting::ExplicitRooms(_) => {}
+            Setting::EditWindow(_) | Setting::ExplicitRooms(_) => {}
             Setting::HeartbeatInterval(span) => config.timing.heartbeat_interval = span,
             Setting::FailureTimeout(span) => config.timing.failure_timeout = span,
             Setting::ElectionTimeout(span) => config.timing.election_timeout = span,
@@ -114,9 +121,11 @@ impl fmt::Display for Setting {
             | Setting::FileTotalQuota(bytes) => f.write_str(&format_size(bytes)),
             Setting::Retention(Retention::Forever)
             | Setting::ReadWithoutQuorum(None)
+            | Setting::EditWindow(None)
             | Setting::FileRetention(None) => f.write_str("forever"),
             Setting::Retention(Retention::Age(span))
             | Setting::ReadWithoutQuorum(Some(span))
+            | Setting::EditWindow(Some(span))
             | Setting::FileRetention(Some(span))
             | Setting::SessionExpiry(span)
             | Setting::HeartbeatInterval(span)

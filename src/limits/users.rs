@@ -24,15 +24,14 @@ pub const MEMBERS_PER_ROOM_MAX: usize = 4096;
 pub const DIRECT_PARTICIPANTS_MAX: usize = 8;
 /// Maximum length of a direct message's room name, in bytes.
 pub const DIRECT_NAME_BYTES_MAX: usize = DIRECT_PARTICIPANTS_MAX * (NAME_BYTES_MAX + 3);
-/// How long the author of a message can edit or delete it.
+/// The default of `chat.edit_window`, and how long the state remembers the author of a message.
 pub const EDIT_WINDOW: Span = Span::from_ms(3_600_000);
-/// Number of an account's most recent messages that it can edit or delete. Below feature level 6, all accounts share
+/// Number of an account's most recent messages whose author the state remembers. Below feature level 6, all accounts share
 /// this limit.
 pub const RECENT_MAX: usize = 16_384;
-/// Maximum tracked deletions, at about 250 bytes each. They hide deleted messages that are still in the log.
+/// Maximum deletions below feature level 8, at about 250 bytes each. From then on, they take about 2 bytes and have no limit.
 pub const DELETED_MAX: usize = 262_144;
-/// Maximum edited messages whose earlier versions are excluded from search, at about 250 bytes each. Beyond this limit,
-/// a search can also match the earlier versions of some messages.
+/// Maximum latest edits in the state, at about 250 bytes each. Reads use the amendment index, which has all of them.
 pub const EDITED_MAX: usize = 65_536;
 /// Maximum length of a reaction, in bytes. The longest emoji has 35.
 pub const REACTION_BYTES_MAX: usize = 64;
@@ -126,8 +125,7 @@ pub(crate) const VERSIONS_MAX: usize = 32_768;
 /// Message versions tracked per replacement key, so that a frequently updated message such as a progress bar does not
 /// evict its author's other keys.
 pub(crate) const VERSIONS_PER_KEY: usize = 16;
-/// Maximum linked versions of a message that one deletion covers. This limit is reached only by a chain in which each
-/// version refers to the previous one by ID.
+/// Maximum versions of a message that `apply` follows in its tables, and that a deletion lists without need.
 pub(crate) const LINKED_VERSIONS_MAX: usize = 256;
 /// Maximum feature level 6 records per snapshot row. The largest record is a token with all its rooms.
 pub(crate) const SNAPSHOT_RECORDS_MAX: usize = 48;

@@ -161,7 +161,7 @@ error_codes! {
     NoSuchMessage = 36, "no_such_message", "no such message, or it was deleted; check the message number";
     /// The message belongs to another user or is too old to change.
     NotAuthor = 37, "not_author",
-        "you can only change your own messages, within an hour of posting; ask a room moderator for help";
+        "you can only change your own messages, and edit them only within the edit window (an hour by default)";
     /// The account has the maximum number of keys.
     TooManyKeys = 38, "too_many_keys",
         "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`";

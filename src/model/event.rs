@@ -55,6 +55,33 @@ impl RoomEvent<'_> {
         if let EventKind::Amended(target, _) = self.what { target } else { self.seq }
     }
 
+    /// Returns the replacement key, which is empty if there is none.
+    pub(crate) fn key(&self) -> &str {
+        self.what.notice().map_or("", |notice| &notice.key)
+    }
+
+    /// Returns an upper bound of the event's size in a native frame, in bytes.
+    pub(crate) fn size_bound(&self) -> usize {
+        const NUMBERS: usize = 96;
+        const FILE_DETAILS: usize = 1024;
+        let content = match &self.what {
+            EventKind::Notice(notice) => notice.len(),
+            // The name is sent twice as text, and twice in a URL.
+            EventKind::File(message) => message.notice.len() + 8 * message.attachment.name.len() + FILE_DETAILS,
+            EventKind::Message(text)
+            | EventKind::Topic(text)
+            | EventKind::Renamed(text)
+            | EventKind::Placed(text, _)
+            | EventKind::Titled(text) => text.len(),
+            EventKind::Amended(_, amendment) => match &**amendment {
+                Amendment::Text(text) | Amendment::Reaction(text, _) | Amendment::Reminder { text, .. } => text.len(),
+                _ => 0,
+            },
+            EventKind::Created | EventKind::Joined | EventKind::Left | EventKind::Archived(_) => 0,
+        };
+        NUMBERS + self.user.len() + content
+    }
+
     /// Replaces the content with a placeholder, for a message that was deleted.
     #[must_use]
     pub fn redacted(mut self) -> Self {
@@ -120,6 +147,14 @@ impl<'a> EventKind<'a> {
         match self {
             EventKind::Notice(notice) => Some(notice),
             EventKind::File(message) => Some(&message.notice),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn notice_mut(&mut self) -> Option<&mut Notice<'a>> {
+        match self {
+            EventKind::Notice(notice) => Some(notice),
+            EventKind::File(message) => Some(&mut message.notice),
             _ => None,
         }
     }

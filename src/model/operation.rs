@@ -269,6 +269,29 @@ fn name_bytes(names: &[Name]) -> usize {
 }
 
 impl<'a> Operation<'a> {
+    /// Returns the room and the notice that this operation posts, if any.
+    pub(crate) fn notice(&self) -> Option<(RoomId, &Notice<'a>)> {
+        match self {
+            Operation::Notify { room, notice, .. }
+            | Operation::Report { room, notice, .. }
+            | Operation::PostFile { room, notice, .. } => Some((*room, notice)),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn notice_mut(&mut self) -> Option<&mut Notice<'a>> {
+        match self {
+            Operation::Notify { notice, .. }
+            | Operation::Report { notice, .. }
+            | Operation::PostFile { notice, .. } => Some(notice),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn replacement_key(&self) -> Option<(RoomId, &str)> {
+        self.notice().map(|(room, notice)| (room, &*notice.key)).filter(|(_, key)| !key.is_empty())
+    }
+
     /// Returns the operation that posts a notice. One that has only a text becomes a plain message.
     pub(crate) fn posting(room: RoomId, notice: Notice<'a>, dedup: Option<IdempotencyKey>) -> Operation<'a> {
         if notice.len() == notice.text.len() && notice.priority == Notice::DEFAULT_PRIORITY {

@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use super::{EventKind, Notice, Operation, RoomEvent};
+use super::{Amendment, EventKind, Notice, Operation, RoomEvent};
 use crate::types::{RoomId, Seq};
 
 const TAG_PREFIX: &str = "reply-to:";
@@ -59,11 +59,12 @@ impl RoomEvent<'_> {
 }
 
 impl EventKind<'_> {
-    /// Replaces the text of a message.
+    /// Replaces the text of a message or edit.
     pub(crate) fn set_text(&mut self, text: String) {
         match self {
             EventKind::Notice(notice) => notice.text = text.into(),
             EventKind::File(message) => message.notice.text = text.into(),
+            EventKind::Amended(_, edit) => **edit = Amendment::Text(text.into()),
             kind => *kind = EventKind::Message(text.into()),
         }
     }

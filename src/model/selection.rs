@@ -37,8 +37,8 @@ pub enum HistoryAnchor {
     Time(u64),
 }
 
-/// The extent of a page of history. A server returns less if the page would be too large, but always the event after
-/// the anchor or, if there is none or `after` is 0, the one before it.
+/// The extent of a page of history. A server returns less if the page would be too large, but at least one event of
+/// the extent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HistoryRange {

@@ -152,6 +152,7 @@ impl Node {
         let (trimmed, ordering) = (self.view.state.trimmed(), self.view.state.homes().ordering());
         let extra_cost = command_cost(&self.view, command);
         let applied = self.view.state.command(stamp, command);
+        self.view.state.record_author(&mut self.recalls.authors, stamp, command, &applied.items);
         // Otherwise a user without access to a large room could use up the budget with operations on it.
         if !matches!(applied.result, Reply::Act { fate: OperationStatus::Outcome(Outcome::Refused(_)), .. }) {
             iteration.extra_cost += extra_cost;
@@ -176,9 +177,10 @@ impl Node {
                 let text = event.what.text().unwrap_or_default();
                 self.output.log_event(LogLevel::Info, format!("audit {seq}: {}: {text}", event.user));
             }
-            if self.watchers.record_change(&self.view, command, stamp, (room, position, seq)) {
-                self.inboxes
-                    .cache((room, position), event_of(&self.view, command, stamp, (room, position, seq)).as_ref());
+            if self.watchers.record_change(&self.view, command, stamp, (room, position, seq))
+                && let Some(event) = event_of(&self.view, command, stamp, (room, position, seq))
+            {
+                self.inboxes.cache((room, event.subject(), position), Some(&event));
             }
             if self.fanout.has_subscribers(room)
                 && let Some(event) = event_of(&self.view, command, stamp, (room, position, seq))
@@ -287,6 +289,10 @@ impl Node {
             }
             Operation::Change { room, .. } => {
                 self.view.apply_progress.access_changes.rooms.insert(*room);
+            }
+            &Operation::Amend { room, seq, amendment: Amendment::Text(_) } => {
+                let edit = self.view.state.room(room).map_or(Position(0), |room| room.position);
+                self.inboxes.invalidate((room, seq, Position(0))..(room, seq, edit));
             }
             // The room's encoded events still contain the deleted text.
             Operation::Amend { room, amendment: Amendment::Deleted, .. } => {

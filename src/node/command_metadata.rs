@@ -44,7 +44,7 @@ impl CommandMetadata {
                 (operation.head.lamport, false)
             }
             Command::Act(operation) => (operation.head.lamport, !creates_room),
-            Command::Server(_) | Command::Leader(_) | Command::Mentioning(_) => {
+            Command::Server(_) | Command::Leader(_) | Command::Mentioning(_) | Command::Recalled(_) => {
                 (head.map_or(Lamport(0), |head| head.lamport), true)
             }
         };

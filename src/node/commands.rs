@@ -6,6 +6,7 @@ use super::context::context;
 use super::files::{bind_uploads, explain_file_limit};
 use super::homes::explain_abort;
 use super::mentions::resolve_mentions;
+use super::recalls::{NotAdmitted, TargetRead};
 use super::view::View;
 use crate::chat::admission;
 use crate::chat::command::{Change, Command, ServerCommand};
@@ -14,7 +15,8 @@ use crate::model::{
     Ack, Amendment, ErrorCode, Operation, OperationHeader, Outcome, Report, Response, SequencedOperation,
 };
 use crate::protocol::wire::command;
-use crate::types::{ClientSeq, ConnId, FeatureLevel, Lamport, SessionId};
+use crate::storage::log::LinkResult;
+use crate::types::{Blob, ClientSeq, ConnId, FeatureLevel, Lamport, SessionId};
 
 impl Node {
     /// Queues the commands of account requests. Moving or deleting a room may need a transaction first.
@@ -28,8 +30,8 @@ impl Node {
     }
 
     /// Handles an operation from a client. `bytes` is the operation in its log encoding.
-    pub(super) fn handle_operation(&mut self, conn: ConnId, mut operation: SequencedOperation<'_>, bytes: &[u8]) {
-        let OperationHeader { session, seq, unacknowledged, .. } = operation.head;
+    pub(super) fn handle_operation(&mut self, conn: ConnId, operation: SequencedOperation<'_>, bytes: &[u8]) {
+        let head @ OperationHeader { session, seq, .. } = operation.head;
         if let Some(outcome) = self.known_outcome(conn, session, seq) {
             explain_file_limit(context!(self), conn, &operation, &outcome);
             explain_abort(context!(self), conn, session, seq);
@@ -44,31 +46,67 @@ impl Node {
             SequenceCheck::NotOpen => {
                 self.reject(conn, seq.0, ErrorCode::NotOpen);
             }
+            SequenceCheck::Next if self.recalls.queue_behind(conn, head, bytes) => {}
             SequenceCheck::Next => {
-                let head = operation.head;
-                let (command, is_modified) = match self.admit(conn, &mut operation) {
-                    Ok(is_modified) => match resolve_mentions(context!(self), &self.presence, conn, &operation) {
-                        Some(mentions) => (Command::Mentioning((operation, mentions).into()), true),
-                        None => (Command::Act(operation), is_modified),
-                    },
-                    Err(code) => {
-                        // Consume the sequence number, so that later operations are still accepted.
-                        let head = OperationHeader { session, seq, unacknowledged, lamport: Lamport::default() };
-                        // Every server must be able to decode the error code.
-                        let code =
-                            if self.view.state.level() > FeatureLevel::RELEASED { code } else { code.to_legacy() };
-                        (Command::Server(ServerCommand::Skip { head, code }), true)
-                    }
-                };
-                self.homes.route_operation(context!(self), conn, head, &command, |out| match is_modified {
-                    true => command::encode_into(&command, out),
-                    false => out.extend_from_slice(bytes),
-                });
-                if let Command::Act(SequencedOperation { act: Operation::ReserveFile { .. }, .. }) = command {
-                    bind_uploads(context!(self), conn);
+                if let Some(read) = self.propose_operation(conn, operation, bytes, None) {
+                    self.recalls.wait(self.view.now.tick, conn, *read, [(head, Blob::new(bytes))].into());
                 }
             }
         }
+    }
+
+    /// Continues with the operations that have waited for a log read.
+    pub(super) fn resume_operations(&mut self, conn: ConnId, result: LinkResult) {
+        let Some((read, mut operations)) = self.recalls.on_read(conn, result) else { return };
+        let mut read = Some(read.into());
+        while let Some((_, bytes)) = operations.front().cloned() {
+            if let Ok(operation) = command::decode_operation(&bytes)
+                && let Some(read) = self.propose_operation(conn, operation, &bytes, read.take())
+            {
+                return self.recalls.wait(self.view.now.tick, conn, *read, operations);
+            }
+            operations.pop_front();
+        }
+    }
+
+    /// Queues the command for an operation, or returns the log read that it needs first.
+    fn propose_operation(
+        &mut self,
+        conn: ConnId,
+        mut operation: SequencedOperation<'_>,
+        bytes: &[u8],
+        read: Option<Box<TargetRead>>,
+    ) -> Option<Box<TargetRead>> {
+        let (head, key) = (operation.head, operation.act.replacement_key().map(|(_, key)| key.to_string()));
+        let admitted = self.admit(conn, &mut operation).map_err(NotAdmitted::from).and_then(|is_modified| {
+            let is_rewritten = operation.act.replacement_key().map(|(_, key)| key) != key.as_deref();
+            Ok((is_modified, self.recalls.resolve(&self.view, &mut operation, is_rewritten, read)?))
+        });
+        let (command, is_modified) = match admitted {
+            Ok((is_modified, recall)) => {
+                match (resolve_mentions(context!(self), &self.presence, conn, &operation), recall) {
+                    (mentions, Some(recall)) => (Command::Recalled((operation, mentions, recall).into()), true),
+                    (Some(mentions), None) => (Command::Mentioning((operation, mentions).into()), true),
+                    (None, None) => (Command::Act(operation), is_modified),
+                }
+            }
+            Err(NotAdmitted::Waits(read)) => return Some(read),
+            Err(NotAdmitted::Rejected(code)) => {
+                // Consume the sequence number, so that later operations are still accepted.
+                let head = OperationHeader { lamport: Lamport::default(), ..head };
+                // Every server must be able to decode the error code.
+                let code = if self.view.state.level() > FeatureLevel::RELEASED { code } else { code.to_legacy() };
+                (Command::Server(ServerCommand::Skip { head, code }), true)
+            }
+        };
+        self.homes.route_operation(context!(self), conn, head, &command, |out| match is_modified {
+            true => command::encode_into(&command, out),
+            false => out.extend_from_slice(bytes),
+        });
+        if let Command::Act(SequencedOperation { act: Operation::ReserveFile { .. }, .. }) = command {
+            bind_uploads(context!(self), conn);
+        }
+        None
     }
 
     /// Returns the outcome of an operation that was already applied, so that a retry is acknowledged immediately.

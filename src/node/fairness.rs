@@ -65,6 +65,12 @@ pub(super) fn user_of(view: &View, conn: ConnId) -> User {
 pub(super) fn command_cost(view: &View, command: &Command<'_>) -> usize {
     match command {
         Command::Act(operation) => extra_cost(view, &operation.act),
+        Command::Recalled(recalled) => {
+            let (operation, mentions, recall) = &**recalled;
+            extra_cost(view, &operation.act)
+                + mentions.as_ref().map_or(0, |it| it.accounts.len() * limits::MESSAGES_PER_MENTION)
+                + recall.target.as_ref().map_or(0, |target| target.related.len())
+        }
         Command::Mentioning(mentioning) => {
             extra_cost(view, &mentioning.0.act) + mentioning.1.accounts.len() * limits::MESSAGES_PER_MENTION
         }

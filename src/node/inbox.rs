@@ -4,12 +4,12 @@
 //! earlier is sent, and a waiting request holds no texts.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::RangeBounds;
 
-use super::Effect;
 use super::alerts::reject_notification_query;
 use super::context::Context;
 use super::events::{command_of, event_of};
-use super::output::{EventKey, PendingRead};
+use super::output::PendingRead;
 use super::view::View;
 use super::watchers::Watchers;
 use crate::chat::inbox::Reference;
@@ -17,9 +17,16 @@ use crate::limits;
 use crate::model::{
     ErrorCode, EventKind, FileMessage, InboxItem, InboxPage, InboxReason, Notice, Response, RoomEvent, StartAt, Watched,
 };
-use crate::storage::log::{FoundEvent, ReadFrom, ReadRequest};
-use crate::types::{AccountId, ConnId, Lamport, Seq};
+use crate::storage::log::{LinkQuery, LinkResult};
+use crate::types::{AccountId, ConnId, Lamport, Position, RoomId, Seq};
 use crate::util::truncate::shorten;
+
+/// The room, message and event of an item.
+type TextKey = (RoomId, Seq, Position);
+
+fn text_key(item: &Reference) -> TextKey {
+    (item.room, item.seq, item.position)
+}
 
 /// A request that is being answered.
 #[derive(Clone, Copy, Debug)]
@@ -34,14 +41,15 @@ struct InboxRequest {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Inboxes {
-    /// The events, each as a notice or file message with a shortened text. `None` if retention has removed it.
-    cached: BTreeMap<EventKey, Option<RoomEvent<'static>>>,
+    /// The events or their latest edits, as notices or file messages with shortened texts. `None` if expired.
+    cached: BTreeMap<TextKey, Option<RoomEvent<'static>>>,
     /// The keys of `cached`, oldest first.
-    cache_order: VecDeque<EventKey>,
+    cache_order: VecDeque<TextKey>,
     waiting: BTreeMap<ConnId, InboxRequest>,
     /// The waiting connections that have no read in flight.
     queue: VecDeque<ConnId>,
-    in_flight: usize,
+    /// What each read is for, or `None` if the message was edited meanwhile.
+    in_flight: BTreeMap<ConnId, Option<TextKey>>,
 }
 
 impl Inboxes {
@@ -51,7 +59,15 @@ impl Inboxes {
         }
     }
 
-    pub fn cache(&mut self, key: EventKey, event: Option<&RoomEvent<'_>>) {
+    /// Drops texts that may be outdated.
+    pub fn invalidate(&mut self, keys: impl RangeBounds<TextKey> + Clone) {
+        self.in_flight.values_mut().for_each(|read| *read = read.filter(|key| !keys.contains(key)));
+        if self.cached.extract_if(keys.clone(), |_, _| true).count() > 0 {
+            self.cache_order.retain(|key| !keys.contains(key));
+        }
+    }
+
+    pub fn cache(&mut self, key: TextKey, event: Option<&RoomEvent<'_>>) {
         let content = event.map(|event| {
             let notice = event.what.notice().map(Notice::by_ref).unwrap_or_default();
             let text = shorten(event.what.text().unwrap_or_default(), limits::INBOX_TEXT_BYTES_MAX).into();
@@ -134,7 +150,7 @@ impl Inboxes {
         let range = (request.after.next()..=latest, false);
         let selection = cx.state.select_inbox(account, range, limits::INBOX_ITEMS_PER_PAGE, cx.read_filter(conn));
         let cached = &self.cached;
-        let events = selection.items.iter().map(|(_, item)| cx.state.current_event(item));
+        let events = selection.items.iter().map(|(_, item)| text_key(item));
         let missing = events.enumerate().find(|(_, key)| !cached.contains_key(key));
         let (count, stopped_at) = match missing {
             None => (selection.items.len(), selection.stopped_at),
@@ -144,9 +160,9 @@ impl Inboxes {
             }
             Some((_, key)) => return self.wait_for_event(cx, conn, request, Some(key).filter(|_| may_read)),
         };
-        let items = selection.items[..count].iter().filter_map(|(id, item)| {
-            inbox_item(cx, account, (*id, item), cached.get(&cx.state.current_event(item))?.as_ref()?)
-        });
+        let items = selection.items[..count]
+            .iter()
+            .filter_map(|(id, item)| inbox_item(cx, account, (*id, item), cached.get(&text_key(item))?.as_ref()?));
         let cursor = stopped_at.unwrap_or(latest.max(request.after));
         let page = InboxPage { items: items.collect(), cursor, more: stopped_at.is_some(), fresh: request.fresh };
         if request.watch && !page.more {
@@ -161,40 +177,40 @@ impl Inboxes {
         cx: &mut Context<'_>,
         conn: ConnId,
         mut request: InboxRequest,
-        event: Option<EventKey>,
+        event: Option<TextKey>,
     ) {
-        if let Some(key @ (room, position)) = event {
-            self.in_flight += 1;
+        if let Some(key @ (room, _, position)) = event {
+            self.in_flight.insert(conn, Some(key));
             request.reads += 1;
-            let (token, from) = (cx.output.register_read(PendingRead::Inbox(conn, key)), ReadFrom::Position(position));
-            cx.output.emit(Effect::Read(ReadRequest::Items { token, room, from, bytes_max: 1 }));
+            cx.output.read_links(PendingRead::Inbox(conn), LinkQuery::Text { room, position });
         } else {
             self.queue.push_back(conn);
         }
         self.waiting.insert(conn, request);
     }
 
-    /// Handles the result of a log read. `found` is empty if retention has removed the event, and `None` if
-    /// it is unreadable.
-    pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, key: EventKey, found: Option<&[FoundEvent]>) {
-        self.in_flight -= 1;
-        if let Some(found) = found {
-            let found = found.first().filter(|event| event.position == key.1);
-            let command = found.and_then(command_of);
-            let event =
-                command.as_ref().and_then(|(stamp, command)| event_of(cx, command, stamp, (key.0, key.1, found?.seq)));
-            self.cache(key, event.as_ref());
-            self.queue.push_back(conn);
-        } else if let Some(request) = self.waiting.remove(&conn) {
-            cx.reject(conn, request.id, ErrorCode::Busy);
+    pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, result: LinkResult) {
+        match (self.in_flight.remove(&conn).flatten(), result) {
+            (Some(key), LinkResult::Text(found)) => {
+                let command = found.as_ref().and_then(command_of);
+                let event = command.as_ref().zip(found.as_ref()).and_then(|((stamp, command), found)| {
+                    event_of(cx, command, stamp, (key.0, found.position, found.seq))
+                });
+                self.cache(key, event.as_ref());
+            }
+            (_, LinkResult::Unavailable) if let Some(request) = self.waiting.remove(&conn) => {
+                return cx.reject(conn, request.id, ErrorCode::Busy);
+            }
+            _ => {}
         }
+        self.queue.push_back(conn);
     }
 
     /// Continues a batch of the waiting requests. Returns whether more of them can continue. Call it
     /// only after the log reader has been told about this iteration's events.
     pub fn advance(&mut self, cx: &mut Context<'_>, watchers: &mut Watchers) -> bool {
         for _ in 0..limits::INBOX_READS_MAX {
-            let Some(conn) = self.queue.pop_front_if(|_| self.in_flight < limits::INBOX_READS_MAX) else {
+            let Some(conn) = self.queue.pop_front_if(|_| self.in_flight.len() < limits::INBOX_READS_MAX) else {
                 return false;
             };
             if let Some(request) = self.waiting.remove(&conn) {

@@ -13,7 +13,7 @@ use crate::consensus::message::{CheckpointId, Entry, Hole};
 use crate::limits;
 use crate::model::{Problem, Severity};
 use crate::storage::log::disk::Space;
-use crate::storage::log::{CORRUPTION_PREFIX, ReadRequest};
+use crate::storage::log::{CORRUPTION_PREFIX, LinkResult, ReadRequest};
 use crate::storage::maintenance::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::types::{Blob, ConnId, LogIndex, ServerId, Span, Tick};
 
@@ -189,6 +189,7 @@ impl Node {
         let now = self.view.now;
         match report {
             MaintenanceReport::Made { id } => {
+                self.recalls.authors.forget_until(id.at.index);
                 self.maintenance.is_checkpointing = false;
                 self.output.log_event(LogLevel::Debug, format!("created a checkpoint at entry {}", id.at.index));
                 // While a server catches up, a trim can precede the checkpoints that it needs.
@@ -280,9 +281,9 @@ impl Node {
             PendingRead::Apply => self.view.apply_progress.on_entries_read(now.tick, Vec::new()),
             PendingRead::Backup(conn) => self.backups.on_entries(context!(self), conn, &[]),
             PendingRead::Check(key) => self.continuity.on_check_read(context!(self), key, None),
-            PendingRead::Selection(conn) => self.selections.on_read(context!(self), conn, None),
-            PendingRead::Search(conn) => self.searches.on_read_failed(context!(self), conn),
-            PendingRead::Inbox(conn, key) => self.inboxes.on_read(context!(self), conn, key, None),
+            PendingRead::Selection(_) | PendingRead::Search(_) | PendingRead::Inbox(_) | PendingRead::Recall(_) => {
+                self.on_links_read(reading, LinkResult::Unavailable)
+            }
             // Stop retrying once no subscriber is waiting, because the entries may stay unreadable forever.
             PendingRead::Items(fanout_token, channel, _) if !self.fanout.mark_blocked(fanout_token, channel) => {}
             PendingRead::Items(_, (room, _), from) => {
@@ -323,6 +324,8 @@ impl Node {
         self.view.state = state;
         self.view.cluster.applied(self.view.state.applied());
         self.reset_apply_progress();
+        self.recalls.authors.forget_until(id.at.index);
+        self.inboxes.invalidate(..);
         let rooms: Vec<_> = self.view.state.room_ends().collect();
         self.fanout.reset(rooms.iter().map(|&(room, position, _)| (room, position)));
         let (index, taken) = (id.at.index, true);

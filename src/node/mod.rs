@@ -15,7 +15,7 @@
 //! - This file: one iteration.
 //! - `view`, `output`, `context`: what features share. `view` has authentication and authorization.
 //! - `connections`, `sessions`: per-client state.
-//! - `requests`, `queries`, `commands`: client requests.
+//! - `requests`, `queries`, `commands`, `recalls`: client requests.
 //! - `proposer`: what the leader adds.
 //! - `apply`: from a committed entry to acknowledgements and room events.
 //! - [`fanout`]: delivery to subscribers.
@@ -76,6 +76,7 @@ mod queries;
 mod quorum_monitor;
 pub mod rate_limiter;
 mod read_markers;
+mod recalls;
 mod rejections;
 mod requests;
 mod retention;
@@ -104,7 +105,7 @@ use crate::consensus::{Cluster, ClusterOutput, JoinPlan, ReplicaIdentity, Replic
 use crate::limits;
 use crate::model::{Ack, AuthMode, ErrorCode, Membership, Response, SequencedOperation, StopAt};
 use crate::protocol::wire::peer::{OBSOLETE_SINCE, PeerMessage};
-use crate::storage::log::{EventRef, ReadRequest, ReadResponse};
+use crate::storage::log::{EventRef, LinkResult, ReadRequest, ReadResponse};
 use crate::types::{ConnId, FeatureLevel, GroupId, LogIndex, Now, ServerId, Tick};
 use context::context;
 use output::{Output, PendingRead};
@@ -145,6 +146,7 @@ pub struct Node {
     queries: queries::PendingQueries,
     quorum: quorum_monitor::QuorumMonitor,
     read_markers: read_markers::PendingMarkers,
+    recalls: recalls::Recalls,
     searches: search::Searches,
     selections: selections::Selections,
     settings: settings::SettingsMonitor,
@@ -182,6 +184,7 @@ impl Node {
         let mut cluster = Cluster::with_plan(Arc::clone(&config), identity, recovered, plan, now, seed)?;
         cluster.applied(state.applied());
         let mut node = Node {
+            recalls: recalls::Recalls::new(state.applied()),
             view: View::new(config, me, now, cluster, state),
             output: Output::default(),
             dirty: true,
@@ -329,6 +332,7 @@ impl Node {
             notice,
             touch,
             self.read_markers.deadline(),
+            self.recalls.deadline(),
             self.presence.deadline(&self.view),
             self.output.streams.deadline(self.view.now),
         ];
@@ -442,6 +446,7 @@ impl Node {
         self.output.emit_all(iteration.deferred);
         self.continuity.advance(context!(self));
         self.files.advance(context!(self));
+        self.recalls.advance(context!(self));
         let has_waiting_inboxes = self.inboxes.advance(context!(self), &mut self.watchers);
         while let Some((&conn, _)) = self.acks.first_key_value() {
             self.send_acks(conn);
@@ -519,6 +524,16 @@ impl Node {
         context!(self).reject(conn, id, code);
     }
 
+    fn on_links_read(&mut self, read: PendingRead, result: LinkResult) {
+        match read {
+            PendingRead::Search(conn) => self.searches.on_edits(context!(self), conn, result),
+            PendingRead::Selection(conn) => self.selections.on_read(context!(self), conn, result),
+            PendingRead::Inbox(conn) => self.inboxes.on_read(context!(self), conn, result),
+            PendingRead::Recall(conn) => self.resume_operations(conn, result),
+            _ => panic!("log reader response does not match its request: {result:?}"),
+        }
+    }
+
     fn on_read_result(&mut self, response: ReadResponse) {
         let Some(read) = self.output.finish_read(response.token()) else {
             return;
@@ -538,15 +553,9 @@ impl Node {
                 self.backups.on_entries(context!(self), conn, &entries)
             }
             (PendingRead::Search(conn), ReadResponse::Found { found, next, .. }) => {
-                self.searches.on_results(context!(self), conn, &found, next)
+                self.searches.on_results(context!(self), conn, found, next)
             }
-            (PendingRead::Inbox(conn, key), ReadResponse::Items { start, items, .. }) => self.inboxes.on_read(
-                context!(self),
-                conn,
-                key,
-                Some(&items[..]).filter(|items| start > key.1 || !items.is_empty()),
-            ),
-            (PendingRead::Selection(conn), response) => self.selections.on_read(context!(self), conn, Some(response)),
+            (read, ReadResponse::Links { result, .. }) => self.on_links_read(read, *result),
             (PendingRead::Check(key), response) => self.continuity.on_check_read(context!(self), key, Some(&response)),
             (_, response) => panic!("log reader response does not match its request: {response:?}"),
         }

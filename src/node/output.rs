@@ -17,7 +17,7 @@ use crate::model::Response;
 use crate::protocol::http::RejectedRequest;
 use crate::protocol::wire::command;
 use crate::protocol::wire::peer::PeerMessage;
-use crate::storage::log::ReadFrom;
+use crate::storage::log::{LinkQuery, ReadFrom, ReadRequest};
 use crate::types::{Blob, BlobBuilder, ConnId, GroupId, LogIndex, LogLevel, Origin, Position, RoomId, ServerId, Tick};
 
 /// The room and position of an event.
@@ -34,10 +34,12 @@ pub(super) enum PendingRead {
     Items(u64, Channel, ReadFrom),
     /// A search by the client of this connection.
     Search(ConnId),
-    /// A step of a request for selected messages, by the client of this connection.
+    /// A request for selected messages, by the client of this connection.
     Selection(ConnId),
     /// The event of an inbox item, for the client of this connection.
-    Inbox(ConnId, EventKey),
+    Inbox(ConnId),
+    /// The message that an operation of this connection is about.
+    Recall(ConnId),
     /// An event whose fingerprint clients have asked about.
     Check(EventKey),
     /// Entries for the backup that the client of this connection makes.
@@ -111,6 +113,11 @@ impl Output {
         self.last_read_token += 1;
         self.pending_reads.insert(self.last_read_token, read);
         self.last_read_token
+    }
+
+    pub fn read_links(&mut self, purpose: PendingRead, query: LinkQuery) {
+        let token = self.register_read(purpose);
+        self.emit(Effect::Read(ReadRequest::Links { token, query: query.into() }));
     }
 
     /// Returns the purpose of a read that has ended, unless it was canceled.

@@ -90,6 +90,7 @@ impl Proposer {
             {
                 return;
             }
+            Ok(Command::Recalled(_)) if level < FeatureLevel::AGING => return,
             Ok(Command::Server(ServerCommand::Files(_))) if level < FeatureLevel::FILES => return,
             Ok(Command::Server(ServerCommand::Homes(_))) if level < FeatureLevel::HOMES => return,
             Ok(Command::Account(it)) if it.needs_level_8() && level < FeatureLevel(8) => {

@@ -155,6 +155,7 @@ impl Node {
         self.accounts.forget(conn);
         self.watchers.forget(conn);
         self.inboxes.forget(conn);
+        self.recalls.forget(conn);
         self.continuity.forget(conn);
         self.backups.forget(conn);
         self.files.forget(conn);

@@ -12,9 +12,10 @@ use super::view::View;
 use crate::chat::admission::fold_room;
 use crate::limits::{SEARCH_HITS, SEARCH_RESPONSE_BYTES, SEARCH_WORDS_BYTES_MAX, SEARCH_WORDS_MAX, SEARCHES_MAX};
 use crate::model::{ErrorCode, EventKind, Hit, Hits, Response, Search};
+use crate::protocol::wire::entry::timestamps;
 use crate::protocol::wire::search::PreparedQuery;
-use crate::storage::log::{FoundEvent, ReadRequest};
-use crate::types::{ConnId, Lamport, LogIndex, RoomId};
+use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, ReadRequest};
+use crate::types::{ConnId, Lamport, LogIndex, RoomId, Seq};
 
 /// A search in progress.
 #[derive(Clone, Debug)]
@@ -23,8 +24,13 @@ struct ActiveSearch {
     id: u64,
     user: User,
     query: Arc<PreparedQuery>,
-    hits: Vec<Hit>,
+    /// The hits so far, each with whether its text is outdated. They are checked again when the page is sent.
+    hits: Vec<(RoomId, FoundEvent, bool)>,
     bytes: usize,
+    /// The matches whose edits are being looked up, each with the message that it posts or edits.
+    candidates: Vec<((RoomId, Seq), FoundEvent)>,
+    /// Where the search continues.
+    next: Option<LogIndex>,
 }
 
 /// The searches in progress, at most one per connection. Each has one log read in flight.
@@ -63,60 +69,71 @@ impl Searches {
                     query.restrict_to(cx.readable_rooms(conn, RoomId(0)).map(|room| room.id).collect());
                 }
                 let query = Arc::new(query);
-                self.active.insert(conn, ActiveSearch { id, user, query, hits: Vec::new(), bytes: 0 });
-                self.search_before(cx, conn, cx.state.applied().next());
+                let (hits, candidates, next) = (Vec::new(), Vec::new(), Some(cx.state.applied().next()));
+                self.advance(cx, conn, ActiveSearch { id, user, query, hits, bytes: 0, candidates, next });
             }
         }
     }
 
-    fn search_before(&mut self, cx: &mut Context<'_>, conn: ConnId, end: LogIndex) {
-        let Some(query) = self.active.get(&conn).map(|active| Arc::clone(&active.query)) else { return };
-        let token = cx.output.register_read(PendingRead::Search(conn));
-        cx.output.emit(Effect::Read(ReadRequest::Search { token, sought: query, end }));
+    /// Starts the next read, or sends the last page.
+    fn advance(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSearch) {
+        if let Some((_, oldest)) = active.candidates.last() {
+            let messages = active.candidates.iter().map(|(message, _)| *message).collect();
+            cx.output.read_links(PendingRead::Search(conn), LinkQuery::Edits { messages, since: oldest.entry.index });
+        } else if let Some(end) = active.next {
+            let token = cx.output.register_read(PendingRead::Search(conn));
+            cx.output.emit(Effect::Read(ReadRequest::Search { token, sought: Arc::clone(&active.query), end }));
+        } else {
+            return send_page(cx, conn, &active, None);
+        }
+        self.active.insert(conn, active);
     }
 
-    /// Handles a batch of results from the log reader. A page ends only at a hit that the client may read, or at the
-    /// end of the log. The client therefore cannot infer the number of matches in rooms that it may not read.
+    fn take(&mut self, view: &View, conn: ConnId) -> Option<ActiveSearch> {
+        self.active.remove(&conn).filter(|_| view.connections.get(conn).is_some())
+    }
+
+    /// Handles a batch of matches from the log reader.
     pub fn on_results(
         &mut self,
         cx: &mut Context<'_>,
         conn: ConnId,
-        found: &[(RoomId, FoundEvent)],
+        found: Vec<(RoomId, FoundEvent)>,
         next: Option<LogIndex>,
     ) {
-        let Some(mut active) = self.active.remove(&conn) else { return };
-        if cx.connections.get(conn).is_none() {
-            return;
-        }
-        for (room, found) in found {
-            let Some(hit) = hit(cx, conn, &active.query, *room, found) else { continue };
-            let bytes = encoded_len(&hit.item.what);
-            let is_full = active.hits.len() >= SEARCH_HITS || active.bytes + bytes > SEARCH_RESPONSE_BYTES;
-            if let Some(last) = active.hits.last().filter(|_| is_full) {
-                let more = Some(last.item.lamport);
-                return cx.reply(conn, Response::Found { id: active.id, hits: Hits { hits: active.hits, more } });
-            }
-            active.bytes += bytes;
-            active.hits.push(hit);
-        }
-        match next {
-            Some(next) => {
-                self.active.insert(conn, active);
-                self.search_before(cx, conn, next);
-            }
-            None => {
-                let hits = Hits { hits: active.hits, more: None };
-                cx.reply(conn, Response::Found { id: active.id, hits });
-            }
-        }
+        let Some(active) = self.take(cx, conn) else { return };
+        let candidate = |(room, found)| Some(((room, visible_event(cx, room, &found)?.subject()), found));
+        let candidates = found.into_iter().filter_map(candidate).collect();
+        self.advance(cx, conn, ActiveSearch { candidates, next, ..active });
     }
 
-    /// Rejects a search as busy because the log is unreadable. The client will retry.
-    pub fn on_read_failed(&mut self, cx: &mut Context<'_>, conn: ConnId) {
-        if let Some(active) = self.active.remove(&conn) {
-            cx.reject(conn, active.id, ErrorCode::Busy);
+    /// Handles the edits of the matches. A page ends only at a hit that the client may read, or at the end of the log. The
+    /// client therefore cannot infer the number of matches in rooms that it may not read.
+    pub fn on_edits(&mut self, cx: &mut Context<'_>, conn: ConnId, result: LinkResult) {
+        let Some(mut active) = self.take(cx, conn) else { return };
+        let edits = match result {
+            LinkResult::Edits(edits) => BTreeMap::from_iter(edits),
+            LinkResult::Incomplete => return self.advance(cx, conn, active),
+            _ => return cx.reject(conn, active.id, ErrorCode::Busy),
+        };
+        for (message @ (room, _), found) in std::mem::take(&mut active.candidates) {
+            let is_outdated = edits.get(&message) > Some(&found.position);
+            let candidate = (room, found, is_outdated);
+            let Some(hit) = hit(cx, conn, &active.query, &candidate) else { continue };
+            active.bytes += encoded_len(&hit.item.what);
+            let is_full = active.hits.len() >= SEARCH_HITS || active.bytes > SEARCH_RESPONSE_BYTES;
+            if let Some((_, last, _)) = active.hits.last().filter(|_| is_full) {
+                return send_page(cx, conn, &active, timestamps(&last.entry.payload, last.part).map(|(id, _)| id));
+            }
+            active.hits.push(candidate);
         }
+        self.advance(cx, conn, active);
     }
+}
+
+fn send_page(cx: &mut Context<'_>, conn: ConnId, active: &ActiveSearch, more: Option<Lamport>) {
+    let hits = active.hits.iter().filter_map(|found| hit(cx, conn, &active.query, found)).collect();
+    cx.reply(conn, Response::Found { id: active.id, hits: Hits { hits, more } });
 }
 
 /// Finds the room of `in:ROOM`. `#ops` means `ops`, unless a room has that very name.
@@ -134,10 +151,15 @@ fn searched_room(view: &View, conn: ConnId, name: &str) -> Result<RoomId, ErrorC
 }
 
 /// Returns a hit if the client may read it and the message was not deleted, edited or trimmed.
-fn hit(view: &View, conn: ConnId, query: &PreparedQuery, room: RoomId, found: &FoundEvent) -> Option<Hit> {
-    let room = view.readable_room(conn, room)?;
+fn hit(
+    view: &View,
+    conn: ConnId,
+    query: &PreparedQuery,
+    (room, found, is_outdated): &(RoomId, FoundEvent, bool),
+) -> Option<Hit> {
+    let room = view.readable_room(conn, *room)?;
     let mut event = visible_event(view, room.id, found)?;
-    let is_shown = !view.state.is_outdated(&event) || reduce_to_file(query, &mut event.what);
+    let is_shown = !is_outdated || reduce_to_file(query, &mut event.what);
     is_shown.then(|| Hit { room: view.state.room_name(view.account_on(conn), room).to_string(), item: event })
 }
 

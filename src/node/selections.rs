@@ -1,23 +1,18 @@
-//! Answers requests for selected messages: the pinned ones, a thread, or some by number.
+//! Answers requests for selected messages: the pinned ones, a thread, some by number, or a page of history.
 //!
-//! A request first determines the numbers of one page, for a thread by searching the log. It then reads one event at a
-//! time. Authorization and deletions are checked again when the page is sent.
+//! The log reader finds the messages and their amendments. Authorization and deletions are checked when the page is sent.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::collections::BTreeMap;
 
-use super::Effect;
 use super::context::Context;
-use super::events::{encoded_len, visible_event};
+use super::events::{command_of, encoded_len, event_of, visible_event};
 use super::fairness::{User, has_share, user_of};
 use super::output::PendingRead;
 use super::view::View;
 use crate::limits;
-use crate::model::{Amendment, ErrorCode, EventKind, MessagePage, MessageQuery, Response, RoomEvent, Selection};
-use crate::protocol::wire::entry;
-use crate::protocol::wire::search::PreparedQuery;
-use crate::storage::log::{ReadFrom, ReadRequest, ReadResponse};
-use crate::types::{ConnId, FeatureLevel, LogIndex, Position, RoomId, Seq};
+use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
+use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
+use crate::types::{ConnId, FeatureLevel, Lamport, RoomId};
 use crate::util::truncate::shorten;
 
 /// The requests in progress, at most one per connection. Each has one log read in flight.
@@ -30,59 +25,16 @@ pub(super) struct Selections {
 struct ActiveSelection {
     id: u64,
     user: User,
-    room: RoomId,
-    after: Seq,
-    /// The messages that are not on the page yet. If there is a next page, the last of them is its first.
-    wanted: BTreeSet<Seq>,
-    /// The number of messages that have been looked for, and the last of them.
-    progress: (usize, Seq),
-    step: Step,
-    page: MessagePage,
-    bytes: usize,
-}
-
-/// What the read in flight is for.
-#[derive(Clone, Debug)]
-enum Step {
-    /// The first event that can be a reply to one of these messages. Its time bounds the search.
-    ThreadStart(Vec<Seq>),
-    Replies(Arc<PreparedQuery>),
-    /// The position that follows the first wanted message. The log cannot seek to a message itself.
-    Locate,
-    /// The first wanted message, which is at this position unless it has expired.
-    Message(Position),
-    /// The latest edit of this message.
-    Edit(Position, Box<RoomEvent<'static>>),
-}
-
-impl ActiveSelection {
-    fn want(&mut self, numbers: impl IntoIterator<Item = Seq>) {
-        self.wanted.extend(numbers.into_iter().filter(|seq| *seq > self.after));
-        while self.wanted.len() > limits::MESSAGES_PER_PAGE + 1 {
-            self.wanted.pop_last();
-        }
-    }
-
-    /// Moves on from the first wanted message, given its events. Returns false if they do not fit on the page.
-    fn advance(&mut self, events: Vec<RoomEvent<'static>>) -> bool {
-        self.bytes += events.iter().map(|event| encoded_len(&event.what)).sum::<usize>();
-        if self.bytes > limits::SEARCH_RESPONSE_BYTES && !self.page.events.is_empty() {
-            return false;
-        }
-        self.page.events.extend(events);
-        self.progress = (self.progress.0 + 1, self.wanted.pop_first().unwrap_or_default());
-        self.progress.0 < limits::MESSAGES_PER_PAGE
-    }
+    query: MessageQuery,
+    fresh: bool,
 }
 
 impl Selections {
     pub fn start(&mut self, cx: &mut Context<'_>, conn: ConnId, id: u64, query: MessageQuery, fresh: bool) {
-        let MessageQuery { room, selection, after } = query;
-        let last = match last_readable_message(cx, conn, room) {
-            Ok(last) => last,
-            Err(code) => return cx.reject(conn, id, code),
-        };
-        if selection == Selection::Pinned && cx.state.level() < FeatureLevel::PINS {
+        if let Err(code) = authorize(cx, conn, query.room) {
+            return cx.reject(conn, id, code);
+        }
+        if query.selection == Selection::Pinned && cx.state.level() < FeatureLevel::PINS {
             let text = cx.upgrade_needed_message(FeatureLevel::PINS);
             return cx.reply(conn, Response::Refused { id, code: ErrorCode::NotYet, text });
         }
@@ -91,124 +43,116 @@ impl Selections {
         if self.active.contains_key(&conn) || !has_share(own, self.active.len(), limits::MESSAGE_QUERIES_MAX) {
             return cx.reject(conn, id, ErrorCode::Busy);
         }
-        let (wanted, page) = (BTreeSet::new(), MessagePage { fresh, ..MessagePage::default() });
-        let (progress, step) = ((0, after), Step::Locate);
-        let mut active = ActiveSelection { id, user, room, after, wanted, progress, step, page, bytes: 0 };
-        // An outdated version alone could show an alert as resolved that is firing again.
-        let latest_version = |seq| cx.state.versions_of(room, seq).pop_last();
-        match selection {
-            Selection::Pinned => active.want(cx.state.pinned(room).filter_map(latest_version)),
-            Selection::Numbers(numbers) => active.want(numbers.into_iter().filter(|seq| *seq <= last)),
-            Selection::History(_) => return cx.reject(conn, id, ErrorCode::NotYet),
-            Selection::Thread(parent) if parent > last => {}
-            Selection::Thread(parent) => {
-                active.want(latest_version(parent).into_iter().chain([parent]));
-                let versions = Vec::from_iter(cx.state.versions_of(room, parent));
-                active.after = versions.first().map_or(after, |first| after.max(*first));
-                if active.after < last {
-                    let from = ReadFrom::AfterSeq(active.after);
-                    return self.read(cx, conn, active, from, Step::ThreadStart(versions));
+        self.read(cx, conn, ActiveSelection { id, user, query, fresh });
+    }
+
+    fn read(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSelection) {
+        let MessageQuery { room, selection, after } = active.query.clone();
+        let messages = |wanted| LinkQuery::Messages { room, wanted, after };
+        let query = match selection {
+            Selection::Numbers(numbers) => messages(Wanted::Numbers(numbers)),
+            Selection::Thread(parent) => messages(Wanted::Thread(parent)),
+            // A pin from before feature level 8 can be on a version that has expired.
+            Selection::Pinned => messages(Wanted::LatestVersions(
+                cx.state.pinned(room).filter_map(|seq| cx.state.versions_of(room, seq).pop_last()).collect(),
+            )),
+            Selection::History(mut range) => {
+                let (resets, mut misdated) = (cx.state.time_resets(), Lamport(0));
+                if let HistoryAnchor::Time(time_ms) = &mut range.at {
+                    *time_ms = resets.start_time(*time_ms, cx.now.wall_ms);
+                    misdated = resets.last_before(*time_ms);
                 }
+                LinkQuery::Page { room, range, misdated }
             }
-        }
-        self.locate_next(cx, conn, active);
-    }
-
-    fn search_replies(
-        &mut self,
-        cx: &mut Context<'_>,
-        conn: ConnId,
-        active: ActiveSelection,
-        query: Arc<PreparedQuery>,
-        end: LogIndex,
-    ) {
-        let token = cx.output.register_read(PendingRead::Selection(conn));
-        cx.output.emit(Effect::Read(ReadRequest::Search { token, sought: Arc::clone(&query), end }));
-        self.active.insert(conn, ActiveSelection { step: Step::Replies(query), ..active });
-    }
-
-    fn locate_next(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSelection) {
-        match active.wanted.first() {
-            Some(&seq) => self.read(cx, conn, active, ReadFrom::AfterSeq(seq), Step::Locate),
-            None => send_selection(cx, conn, active),
-        }
-    }
-
-    fn read(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSelection, from: ReadFrom, step: Step) {
-        let token = cx.output.register_read(PendingRead::Selection(conn));
-        cx.output.emit(Effect::Read(ReadRequest::Items { token, room: active.room, from, bytes_max: 1 }));
-        self.active.insert(conn, ActiveSelection { step, ..active });
-    }
-
-    /// Handles the result of a log read, which is `None` if the log is unreadable.
-    pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, response: Option<ReadResponse>) {
-        let Some(mut active) = self.active.remove(&conn).filter(|_| cx.connections.get(conn).is_some()) else {
-            return;
         };
-        let events = match (std::mem::replace(&mut active.step, Step::Locate), response) {
-            (Step::ThreadStart(parents), Some(ReadResponse::Items { items, .. })) => {
-                let start = items.first().and_then(|first| entry::timestamps(&first.entry.payload, first.part));
-                let resets = cx.state.time_resets();
-                let since_ms = start.map_or(0, |(lamport, time_ms)| resets.ordered_time(lamport, time_ms));
-                let query = PreparedQuery::replies(active.room, parents, since_ms).across(resets);
-                return self.search_replies(cx, conn, active, query.into(), cx.state.applied().next());
+        cx.output.read_links(PendingRead::Selection(conn), query);
+        self.active.insert(conn, active);
+    }
+
+    pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, result: LinkResult) {
+        let Some(active) = self.active.remove(&conn).filter(|_| cx.connections.get(conn).is_some()) else { return };
+        let (id, room, fresh) = (active.id, active.query.room, active.fresh);
+        if let Err(code) = authorize(cx, conn, room) {
+            return cx.reject(conn, id, code);
+        }
+        let page = match result {
+            LinkResult::Incomplete => return self.read(cx, conn, active),
+            LinkResult::Messages { messages, more } => {
+                let events = messages.iter().filter_map(|(message, edit)| with_edit(cx, room, message, edit.as_ref()));
+                MessagePage { events: events.flatten().collect(), more, fresh, history: None }
             }
-            (Step::Replies(query), Some(ReadResponse::Found { found, next, .. })) => {
-                active.want(found.iter().map(|(_, reply)| reply.seq));
-                return match next {
-                    Some(end) => self.search_replies(cx, conn, active, query, end),
-                    None => self.locate_next(cx, conn, active),
-                };
+            // The state may no longer record which of the trimmed messages were deleted.
+            LinkResult::Page { events, .. } if events.iter().any(|it| it.found.entry.index <= cx.state.trimmed()) => {
+                return self.read(cx, conn, active);
             }
-            (Step::Locate, Some(ReadResponse::Items { start, .. })) => {
-                let at = Position(start.0.saturating_sub(1));
-                return self.read(cx, conn, active, ReadFrom::Position(at), Step::Message(at));
+            LinkResult::Page { events, mut info } => {
+                let mut events = events.iter().filter_map(|event| page_event(cx, room, event)).collect();
+                fit_in_frame(&mut events, &info);
+                info.replies.retain_mut(|(_, replies)| {
+                    replies.retain(|seq| !cx.state.is_deleted(room, *seq));
+                    !replies.is_empty()
+                });
+                MessagePage { events, more: None, fresh, history: Some(info.into()) }
             }
-            (Step::Message(at), Some(ReadResponse::Items { start, items, .. })) if start > at || !items.is_empty() => {
-                let found = items.first().filter(|found| active.wanted.first() == Some(&found.seq));
-                let message = found.and_then(|found| visible_event(cx, active.room, found));
-                match (message.as_ref().and_then(|message| cx.state.latest_edit(active.room, message.seq)), message) {
-                    (Some(at), Some(message)) => {
-                        return self.read(cx, conn, active, ReadFrom::Position(at), Step::Edit(at, message.into()));
-                    }
-                    (_, message) => Vec::from_iter(message),
-                }
-            }
-            (Step::Edit(at, message), Some(ReadResponse::Items { start, items, .. }))
-                if start > at || !items.is_empty() =>
-            {
-                let edit = items.first().filter(|found| found.position == at);
-                edit.and_then(|edit| visible_event(cx, active.room, edit))
-                    .map_or(Vec::new(), |edit| edited(*message, edit))
-            }
-            _ => return cx.reject(conn, active.id, ErrorCode::Busy),
+            _ => return cx.reject(conn, id, ErrorCode::Busy),
         };
-        if active.advance(events) { self.locate_next(cx, conn, active) } else { send_selection(cx, conn, active) }
+        cx.reply(conn, Response::Messages { id, page });
     }
 }
 
-fn last_readable_message(view: &View, conn: ConnId, room: RoomId) -> Result<Seq, ErrorCode> {
-    Ok(view.room_for(conn, room)?.ok_or(ErrorCode::NoSuchRoom)?.seq)
+fn authorize(view: &View, conn: ConnId, room: RoomId) -> Result<(), ErrorCode> {
+    view.room_for(conn, room)?.map(drop).ok_or(ErrorCode::NoSuchRoom)
 }
 
-fn send_selection(
-    cx: &mut Context<'_>,
-    conn: ConnId,
-    ActiveSelection { id, room, wanted, progress, mut page, .. }: ActiveSelection,
-) {
-    if let Err(code) = last_readable_message(cx, conn, room) {
-        return cx.reject(conn, id, code);
-    }
-    page.events.retain(|event| !cx.state.is_deleted(room, event.subject()));
-    page.more = (!wanted.is_empty()).then_some(progress.1);
-    cx.reply(conn, Response::Messages { id, page });
-}
-
-/// Returns a message without its outdated text, followed by its edit.
-fn edited(mut message: RoomEvent<'static>, mut edit: RoomEvent<'static>) -> Vec<RoomEvent<'static>> {
+/// Returns a message that was not deleted. If it was edited, it lacks its outdated text and is followed by the edit.
+fn with_edit(
+    view: &View,
+    room: RoomId,
+    message: &FoundEvent,
+    edit: Option<&FoundEvent>,
+) -> Option<Vec<RoomEvent<'static>>> {
+    let mut message = visible_event(view, room, message)?;
+    let Some(edit) = edit else { return Some(vec![message]) };
+    let mut edit = visible_event(view, room, edit)?;
     message.what.set_text(String::new());
-    let bytes_max = limits::EDITED_MESSAGE_BYTES_MAX.saturating_sub(encoded_len(&message.what));
-    let text = shorten(edit.what.text().unwrap_or_default(), bytes_max);
-    edit.what = EventKind::Amended(message.seq, Amendment::Text(text.into()).into());
-    vec![message, edit]
+    cut_text(&mut edit, limits::EDITED_MESSAGE_BYTES_MAX.saturating_sub(encoded_len(&message.what)));
+    Some(vec![message, edit])
+}
+
+fn page_event(
+    view: &View,
+    room: RoomId,
+    PageEvent { found, is_outdated, replaces }: &PageEvent,
+) -> Option<RoomEvent<'static>> {
+    let (stamp, command) = command_of(found)?;
+    let mut event = event_of(view, &command, &stamp, (room, found.position, found.seq))?;
+    if view.state.is_redacted(&command, &event) {
+        event = event.redacted();
+    } else if *is_outdated && event.what.text().is_some() {
+        event.what.set_text(String::new());
+    }
+    if let Some((notice, id)) = event.what.notice_mut().zip(*replaces) {
+        notice.key = id.message_id().into();
+    }
+    Some(event.into_owned())
+}
+
+/// Shortens a page that has a single message of nearly the maximum size, together with its amendments.
+fn fit_in_frame(events: &mut Vec<RoomEvent<'static>>, info: &HistoryInfo) {
+    let text_bytes = |event: &RoomEvent<'_>| event.what.text().map_or(0, str::len);
+    let replies: usize = info.replies.iter().map(|(_, replies)| size_of_val(&replies[..])).sum();
+    let mut rest = replies + events.iter().map(|event| event.size_bound() - text_bytes(event)).sum::<usize>();
+    events.retain(|event| {
+        let is_needed = (info.first..info.next).contains(&event.position) || text_bytes(event) > 0;
+        let is_kept = is_needed || rest <= limits::HISTORY_PAGE_BYTES_MAX;
+        rest -= if is_kept { 0 } else { event.size_bound() };
+        is_kept
+    });
+    events.iter_mut().for_each(|event| cut_text(event, limits::PAYLOAD_BYTES_MAX.saturating_sub(rest)));
+}
+
+fn cut_text(event: &mut RoomEvent<'_>, bytes_max: usize) {
+    if let Some(text) = event.what.text().filter(|text| text.len() > bytes_max) {
+        event.what.set_text(shorten(text, bytes_max));
+    }
 }

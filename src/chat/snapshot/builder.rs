@@ -95,6 +95,7 @@ impl SnapshotBuilder {
         self.finish_session()?;
         let mut state = self.state;
         state.rooms.private.tracks_history = state.is_hardened();
+        state.versions.recalls = state.recalls();
         if self.section.is_none() {
             return Err(SnapshotError::Missing("head row"));
         }

@@ -18,7 +18,7 @@ use super::super::retention::RetentionState;
 use super::super::shares::{Entry, Owner};
 use super::super::state::{LastBackup, MemberAudit, State};
 use super::super::time_resets::TimeReset;
-use super::super::versions::{Slot, Tenure, Version};
+use super::super::versions::{Forgotten, Slot, Tenure, Version};
 use super::{SnapshotError, chunks};
 use crate::limits;
 use crate::model::{FileLimits, NotificationLevel, RoomOrdering};
@@ -73,6 +73,9 @@ enum Record {
     RoomNames(RoomId, Vec<Arc<str>>),
     AlertIndex(AlertId, LogIndex),
     DisplacedAlerts(Displacements),
+    DeletedNumbers(RoomId, Vec<Seq>),
+    ForgottenVersions(RoomId, Forgotten),
+    FollowedVersion((RoomId, Seq), Version),
 }
 
 impl Records {
@@ -93,6 +96,11 @@ impl Records {
             .chain(each(state.rooms.private.former.iter(), Record::FormerName))
             .chain(each(state.editable.iter(), Record::Editable))
             .chain(each(state.deleted.table().iter(), Record::Deleted))
+            .chain(state.deleted.numbers().flat_map(|(room, numbers)| {
+                chunks(numbers, limits::SNAPSHOT_DELETIONS_MAX).map(move |it| Record::DeletedNumbers(room, it))
+            }))
+            .chain(state.versions.forgotten.iter().map(|(room, it)| Record::ForgottenVersions(*room, *it)))
+            .chain(each(state.versions.followed(), Record::FollowedVersion))
             .chain(each(state.edited.iter(), Record::Edited))
             .chain(each(state.versions.table().iter(), Record::Version))
             .chain(each(state.versions.tenures.iter(), Record::Tenure))
@@ -173,8 +181,19 @@ impl Record {
             Record::Editable(lamport, message) => {
                 (message.time_ms <= state.clock.time_ms).then(|| state.editable.push(lamport, message))
             }
-            Record::Deleted(message, entry) => (exists(message) && state.deleted.table().len() < limits::DELETED_MAX)
+            Record::Deleted(message, entry) => (exists(message)
+                && (state.recalls() || state.deleted.table().len() < limits::DELETED_MAX))
                 .then(|| state.deleted.insert(message, entry)),
+            Record::DeletedNumbers(room, numbers) => (state.recalls()
+                && numbers.iter().all(|seq| exists((room, *seq))))
+            .then(|| numbers.into_iter().for_each(|seq| state.deleted.add(room, seq))),
+            Record::ForgottenVersions(room, forgotten) => {
+                let is_valid = state.recalls() && exists((room, forgotten.evicted.max(forgotten.compacted)));
+                (is_valid && state.versions.forgotten.insert(room, forgotten).is_none()).then_some(())
+            }
+            Record::FollowedVersion(message, version) => {
+                (state.recalls() && exists(message)).then(|| state.versions.insert_followed(message, version))
+            }
             Record::Edited(message, entry) => {
                 exists(message).then(|| state.edited.insert_evicting(message, entry, limits::EDITED_MAX))
             }

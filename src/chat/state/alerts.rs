@@ -35,7 +35,7 @@ impl State {
         if self.alerts.get((room, seq)).is_some() {
             return Some((room, seq));
         }
-        let Some(version) = self.versions.table().get(&(room, seq)) else {
+        let Some(version) = self.versions.get((room, seq)) else {
             return self.alerts.with_latest(room, seq);
         };
         let id = [version.key, version.id].into_iter().find_map(|slot| self.alerts.in_slot(room, slot));
@@ -49,7 +49,7 @@ impl State {
             return None;
         }
         self.alerts.in_room(room).next()?;
-        let slot = Slot::of(user, key);
+        let slot = self.versions.family(room, Slot::of(user, key));
         self.alerts.in_slot(room, slot).or_else(|| {
             Lamport::from_message_id(key)?;
             self.versions.in_slot(room, slot).find_map(|seq| self.alert_with_version(room, seq))
@@ -79,7 +79,7 @@ impl State {
         }
 
         let key = if notice.key.is_empty() { posted.lamport.message_id().into() } else { notice.key.clone() };
-        let slot = Slot::of(user, &key);
+        let slot = self.versions.family(room, Slot::of(user, &key));
         let was_open = previous.as_ref().is_some_and(|(_, alert)| alert.state().is_some());
         let is_worse = previous.as_ref().is_none_or(|(_, alert)| notice.priority > alert.priority)
             || update.as_ref().is_some_and(|update| update.merged.has_new_alert);
@@ -211,7 +211,11 @@ impl State {
         }
         // A reminder may have been set on another version.
         if matches!(amendment, Amendment::Taken | Amendment::Settled) && self.has_reminders(room) {
-            for version in self.versions.linked(room, alert.seq).into_iter().chain([id.1]) {
+            let mut versions = self.versions.linked(room, alert.seq);
+            versions.extend(
+                self.versions.in_slot(room, alert.slot).filter(|seq| self.recalls() && self.is_followed((room, *seq))),
+            );
+            for version in versions.into_iter().chain([id.1]) {
                 self.reminders.cancel(room, version);
             }
         }
@@ -285,6 +289,7 @@ impl State {
         events.push(location);
         self.messages += 1;
         self.versions.mark_quoted((room, alert.seq), self.applied);
+        self.versions.mark_evicted((room, location.2));
         self.notify_escalation(location, alert.owner, alert.seq);
         alert.escalation = Some(location.2);
         self.store_alert(id, alert);

@@ -6,13 +6,16 @@ use super::super::accounts::Principal;
 use super::super::authorization::{Permission, authorize};
 use super::super::command::{Command, LeaderCommand};
 use super::super::mentions::Mentions;
+use super::super::recall::Target;
 use super::super::reminders::{Creator, Reminder};
 use super::super::rooms::Room;
 use super::super::shares::{Entry, Owner, has_share};
+use super::super::versions::Slot;
 use super::{EventLocations, State};
+use crate::config::Setting;
 use crate::limits;
 use crate::model::{Amendment, ErrorCode, Outcome, RoomEvent, TokenScope};
-use crate::types::{LogIndex, Position, RoomId, Seq, SessionId};
+use crate::types::{LogIndex, RoomId, Seq, SessionId};
 
 /// Returns the key range that covers all messages of `room`, for tables that are keyed by (room, message number).
 pub(super) fn messages_of(room: RoomId) -> RangeInclusive<(RoomId, Seq)> {
@@ -25,16 +28,11 @@ impl State {
         &mut self,
         id: SessionId,
         (room, seq): (RoomId, Seq),
-        (amendment, mentions): (&Amendment<'_>, Option<&Mentions>),
+        (amendment, mentions, target): (&Amendment<'_>, Option<&Mentions>, Option<&Target>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
-        let target_room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
-        if seq == Seq(0) || seq > target_room.seq || self.is_deleted(room, seq) {
-            return Err(ErrorCode::NoSuchMessage);
-        }
-        if let Amendment::Text(_) | Amendment::Deleted = amendment {
-            self.authorize_change(id, target_room, seq, amendment)?;
-        }
+        let target_room = self.amendable_room((room, seq))?;
+        self.authorize_change(id, (room, seq), amendment, target)?;
         let (session, author) = self.author_in(id)?;
         let (user, key, position) = (session.name.shown.clone(), session.key, target_room.position.next());
         self.amend_alert((room, seq), &user, amendment);
@@ -51,7 +49,8 @@ impl State {
                     self.reminders.add(self.clock.age_ms, (room, seq), reminder)?;
                 }
             }
-            Amendment::Deleted => self.delete(room, seq, author.owner)?,
+            Amendment::Deleted if self.recalls() => self.delete((room, seq), author.owner, target),
+            Amendment::Deleted => self.delete_within_quota(room, seq, author.owner)?,
             Amendment::Taken | Amendment::Settled => {
                 self.reminders.cancel(room, seq);
             }
@@ -66,7 +65,7 @@ impl State {
                     self.notify_edit(id, (room, position, seq), &self.mentions_in(text, mentions));
                 }
             }
-            Amendment::Pinned(is_on) => self.set_pinned((room, seq), author.owner, *is_on)?,
+            Amendment::Pinned(is_on) => self.set_pinned((room, seq), author.owner, *is_on, target)?,
             Amendment::Reaction(..) | Amendment::Released => {}
         }
         if let Some(room) = self.rooms.get_mut(room) {
@@ -75,23 +74,48 @@ impl State {
         Ok(Outcome::Done)
     }
 
-    /// Checks that a session may edit or delete a message. This is allowed for moderators, and for the author if the
-    /// message is recent.
-    fn authorize_change(
+    /// Returns the room of a message that exists and was not deleted.
+    pub(super) fn amendable_room(&self, (room, seq): (RoomId, Seq)) -> Result<&Room, ErrorCode> {
+        let room = self.rooms.get(room).ok_or(ErrorCode::NoSuchRoom)?;
+        let exists = (Seq(1)..=room.seq).contains(&seq) && !self.is_deleted(room.id, seq);
+        exists.then_some(room).ok_or(ErrorCode::NoSuchMessage)
+    }
+
+    fn is_in_edit_window(&self, time_ms: u64) -> bool {
+        let window = match self.recorded.get(Setting::EditWindow(None)) {
+            Some(Setting::EditWindow(window)) => window,
+            _ => Some(limits::EDIT_WINDOW),
+        };
+        window.is_none_or(|window| self.clock.time_ms.saturating_sub(time_ms) <= window.as_ms())
+    }
+
+    /// Checks that a session may edit or delete a message. Moderators may do both. The author may do both within the edit
+    /// window, and delete at any age from feature level 8 on.
+    pub(super) fn authorize_change(
         &self,
         id: SessionId,
-        room: &Room,
-        seq: Seq,
+        message @ (_, seq): (RoomId, Seq),
         amendment: &Amendment<'_>,
+        target: Option<&Target>,
     ) -> Result<(), ErrorCode> {
+        if !matches!(amendment, Amendment::Text(_) | Amendment::Deleted) {
+            return Ok(());
+        }
+        let room = self.amendable_room(message)?;
         let principal @ Principal::Account(account, _) = self.principal_of(id)? else {
             return Err(ErrorCode::LoginNeeded);
         };
-        let now_ms = self.clock.time_ms;
-        if self.editable.is_author(account.id, room.id, seq, now_ms)
-            || self.recent.author(room.id, seq, now_ms) == Some(account.id)
+        let posted_ms = match target {
+            Some(target) if target.author.account == Some(account.id) => Some(target.time_ms),
+            _ => self.editable.posted_ms(account.id, message).map(|time_ms| target.map_or(time_ms, |it| it.time_ms)),
+        };
+        if posted_ms.is_some_and(|time_ms| self.is_in_edit_window(time_ms))
+            || self.recent.author(room.id, seq, self.clock.time_ms) == Some(account.id)
         {
             return Ok(());
+        }
+        if posted_ms.is_some() && self.recalls() && *amendment == Amendment::Deleted {
+            return authorize(self.auth, principal, Permission::DeleteOld(room.into()));
         }
         // Moderators must edit under their account's name. If they took the author's name, the edit would appear to
         // come from the author.
@@ -102,8 +126,41 @@ impl State {
         authorize(self.auth, principal, Permission::Moderate(room.into())).map_err(|_| ErrorCode::NotAuthor)
     }
 
-    /// Hides a message and all its versions.
-    fn delete(&mut self, room: RoomId, seq: Seq, owner: Owner) -> Result<(), ErrorCode> {
+    /// Hides a message, its versions, and the posts that quote them.
+    fn delete(&mut self, (room, seq): (RoomId, Seq), owner: Owner, target: Option<&Target>) {
+        let mut messages = self.versions.linked(room, seq);
+        let last = self.rooms.get(room).map_or(seq, |room| room.seq);
+        if let Some(target) = target {
+            // The table has the versions that were posted after the log was read.
+            let is_newer = |seq: &Seq| *seq > target.latest.0 && !self.is_deleted(room, target.latest.0);
+            let tracked: Vec<Seq> = self.versions.in_slot(room, target.family).take_while(is_newer).collect();
+            let latest = tracked.first().copied().unwrap_or(target.latest.0.min(last));
+            if target.is_partial || !tracked.is_empty() {
+                self.deleted.insert((room, latest), self.entry(owner, Some(target.family)));
+                self.remove_deleted_file(room, latest, Some(target.family));
+            }
+            messages.extend(target.related.iter().copied().filter(|seq| *seq <= last).chain(tracked));
+        }
+        for &seq in &messages {
+            self.deleted.add(room, seq);
+            self.remove_references(room, seq, None);
+        }
+        let reminded = self.reminders.creators.range(messages_of(room)).map(|((_, seq), _)| *seq);
+        for seq in reminded.filter(|seq| messages.contains(seq)).chain([seq]).collect::<Vec<_>>() {
+            self.reminders.cancel(room, seq);
+        }
+    }
+
+    /// Removes the pin, alert, inbox items and file of a deleted message.
+    fn remove_references(&mut self, room: RoomId, seq: Seq, slot: Option<Slot>) {
+        self.pins.remove(&(room, seq));
+        self.delete_alert(room, seq);
+        self.withdraw_items(room, seq);
+        self.remove_deleted_file(room, seq, slot);
+    }
+
+    /// Hides a message and its tracked versions below feature level 8.
+    fn delete_within_quota(&mut self, room: RoomId, seq: Seq, owner: Owner) -> Result<(), ErrorCode> {
         let mut versions = self.versions.linked(room, seq);
         versions.retain(|seq| !self.is_deleted(room, *seq));
         let table = self.deleted.table();
@@ -116,10 +173,7 @@ impl State {
             let slot = self.versions.table().get(&(room, seq)).map(|version| version.key);
             self.deleted.insert((room, seq), self.entry(owner, slot));
             self.reminders.cancel(room, seq);
-            self.pins.remove(&(room, seq));
-            self.delete_alert(room, seq);
-            self.withdraw_items(room, seq);
-            self.remove_deleted_file(room, seq, slot);
+            self.remove_references(room, seq, slot);
         }
         Ok(())
     }
@@ -149,6 +203,8 @@ impl State {
 
     /// Removes the deletion, version, edit and pin records of a deleted room.
     pub(super) fn forget_messages(&mut self, room: RoomId) {
+        self.deleted.forget_room(room);
+        self.versions.forget_room(room);
         let all = || messages_of(room);
         let messages = self.deleted.table().keys(all()).chain(self.versions.table().keys(all()));
         for message in messages.chain(self.edited.keys(all())).chain(self.pins.keys(all())).collect::<Vec<_>>() {
@@ -212,6 +268,7 @@ impl State {
             events.push(target_room.next_event(true));
             self.messages += 1;
             reminder.record_repeat(target_room.seq);
+            self.versions.mark_evicted((room, target_room.seq));
             self.versions.mark_quoted((room, seq), self.applied);
             // Cannot fail: `take_due` just made room in the table.
             let _ = self.reminders.add(self.clock.age_ms, (room, seq), reminder);
@@ -237,14 +294,9 @@ impl State {
         self.deleted.hides_version(event)
     }
 
-    /// Returns whether a later edit has replaced the text of an event.
+    /// Returns whether one of the latest edits has replaced the text of an event. Only the log has all edits.
     #[must_use]
     pub fn is_outdated(&self, event: &RoomEvent<'_>) -> bool {
-        self.latest_edit(event.room, event.subject()).is_some_and(|edit| edit > event.position)
-    }
-
-    /// Returns the position of a message's latest edit, if that is still tracked.
-    pub(crate) fn latest_edit(&self, room: RoomId, seq: Seq) -> Option<Position> {
-        self.edited.get(&(room, seq)).copied()
+        self.edited.get(&(event.room, event.subject())).is_some_and(|edit| *edit > event.position)
     }
 }

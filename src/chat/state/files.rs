@@ -102,7 +102,10 @@ impl State {
         let outcome = self.post((id, author), stamp, (*room, *dedup), (operation, mentions), events)?;
         if let Outcome::Posted { seq, lamport, .. } = outcome {
             let own = Slot::of(&user, &lamport.message_id());
-            let slots = [own, if notice.key.is_empty() { own } else { Slot::of(&user, &notice.key) }];
+            let slots = [
+                own,
+                if notice.key.is_empty() { own } else { self.versions.family(*room, Slot::of(&user, &notice.key)) },
+            ];
             let (index, age_ms, name) = (self.applied, self.clock.age_ms, attachment.name.clone());
             let post = Post { seq, name, index, age_ms, author: author.id, slots };
             self.files.update(file, |record| record.stage = FileStage::Posted(post));
@@ -196,8 +199,8 @@ impl State {
         self.remove_files(self.files.of_message(room, seq).into_iter().chain(earlier).collect());
     }
 
-    /// Removes the files of the messages that a new message with this key replaces.
-    pub(super) fn remove_replaced_files(&mut self, (user, author): (&str, Author), new: &PostedMessage, key: &str) {
+    /// Removes the files of the messages that a new message replaces. `slots` are those of its key and its family.
+    pub(super) fn remove_replaced_files(&mut self, author: Author, new: &PostedMessage, slots: [Slot; 2]) {
         let room = new.room;
         if self.files.in_room(room).next().is_none() {
             return;
@@ -208,7 +211,8 @@ impl State {
                 && (author.id != KeyId::PROXY || self.files.get(*file).is_some_and(|it| it.owner == author.owner))
         };
         let linked = self.versions.linked(room, new.seq).into_iter().filter_map(|seq| self.files.of_message(room, seq));
-        self.remove_files(self.files.in_slot(room, Slot::of(user, key)).chain(linked).filter(is_own).collect());
+        let named = slots.chunk_by(Slot::eq).flat_map(|slot| self.files.in_slot(room, slot[0]));
+        self.remove_files(named.chain(linked).filter(is_own).collect());
     }
 
     fn post_of(&self, file: FileId) -> Option<&Post> {

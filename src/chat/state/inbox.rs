@@ -9,7 +9,7 @@ use super::super::rooms::Room;
 use super::State;
 use crate::limits;
 use crate::model::{INBOX_TOPIC_PREFIX, InboxReason, NotificationLevel, Privacy};
-use crate::types::{AccountId, Lamport, Position, RoomId};
+use crate::types::{AccountId, Lamport};
 
 /// The references for one page of an inbox.
 #[derive(Debug, Default)]
@@ -84,11 +84,6 @@ impl State {
             && *index > self.trimmed
             && !self.is_deleted(room.id, item.quotes)
             && is_readable(room)
-    }
-
-    /// Returns the event that has an item's current text.
-    pub(crate) fn current_event(&self, item: &Reference) -> (RoomId, Position) {
-        (item.room, self.edited.get(&(item.room, item.seq)).map_or(item.position, |edit| item.position.max(*edit)))
     }
 
     /// Returns the Lamport time after which an account's inbox items are from `time_ms` or later.

@@ -5,6 +5,7 @@ use super::super::authorization::{Permission, authorize};
 use super::super::command::Stamp;
 use super::super::groups::Group;
 use super::super::mentions::Mentions;
+use super::super::recall::{Recall, Target};
 use super::super::rooms::Room;
 use super::posts::Author;
 use super::{EventLocations, OperationStatus, Reply, State};
@@ -13,16 +14,19 @@ use crate::limits;
 use crate::model::{AuthMode, ErrorCode, Name, Operation, OperationHeader, Outcome, RoomRole, SequencedOperation};
 use crate::types::{FeatureLevel, LogIndex, Position, RoomId, SessionId};
 
+/// An operation with what its admission has added.
+type Admitted<'a> = (&'a SequencedOperation<'a>, Option<&'a Mentions>, Option<&'a Recall>);
+
 impl State {
     pub(super) fn apply_operation(
         &mut self,
         index: LogIndex,
         stamp: &Stamp,
-        (operation, mentions): (&SequencedOperation<'_>, Option<&Mentions>),
+        admitted: Admitted<'_>,
         events: &mut EventLocations,
     ) -> Reply {
-        let SequencedOperation { head, user, act: operation } = operation;
-        let status = self.apply_in_sequence(index, stamp, head, Ok((user, operation, mentions)), events);
+        let head = &admitted.0.head;
+        let status = self.apply_in_sequence(index, stamp, head, Ok(admitted), events);
         Reply::Act { session: head.session, seq: head.seq, fate: status }
     }
 
@@ -33,14 +37,13 @@ impl State {
         Reply::Act { session: head.session, seq: head.seq, fate: status }
     }
 
-    /// Applies an operation if it is next in its session's sequence. `operation` holds the sender's name, the
-    /// operation and its mentions, or the error from admission.
+    /// Applies an operation if it is next in its session's sequence. An error is that of its admission.
     fn apply_in_sequence(
         &mut self,
         index: LogIndex,
         stamp: &Stamp,
         head: &OperationHeader,
-        operation: Result<(&str, &Operation<'_>, Option<&Mentions>), ErrorCode>,
+        admitted: Result<Admitted<'_>, ErrorCode>,
         events: &mut EventLocations,
     ) -> OperationStatus {
         let id = head.session;
@@ -65,11 +68,11 @@ impl State {
         let Some(session) = self.sessions.get(id) else { return OperationStatus::Forgotten };
         let principal = self.accounts.principal(&session.key, self.clock.time_ms);
         let author = Author::of(principal, session);
-        let mentions = operation.ok().and_then(|(.., mentions)| mentions);
-        let operation = operation.and_then(|(user, operation, _)| {
+        let (mentions, recall) = admitted.map_or((None, None), |(_, mentions, recall)| (mentions, recall));
+        let operation = admitted.and_then(|(SequencedOperation { user, act: operation, .. }, ..)| {
             if !named && operation.needs_name() {
                 Err(ErrorCode::NameTaken)
-            } else if *user != *session.name.shown {
+            } else if **user != *session.name.shown {
                 Err(ErrorCode::WrongName)
             } else if self.auth == AuthMode::Open && self.accounts.is_unused() {
                 // Fast path for clusters without accounts.
@@ -95,8 +98,13 @@ impl State {
                 }
             }
         });
-        let result =
-            operation.and_then(|operation| self.execute(index, stamp, (id, author), (operation, mentions), events));
+        if operation.and(admitted).is_ok_and(|(operation, ..)| self.needs_readmission(operation, recall)) {
+            return OperationStatus::Gap { expected };
+        }
+        let target = recall.and_then(|recall| recall.target.as_ref());
+        let result = operation
+            .and_then(|operation| self.execute(index, stamp, (id, author), (operation, mentions, target), events));
+        self.evict_versions();
         OperationStatus::Outcome(self.record_outcome(id, result))
     }
 
@@ -106,9 +114,12 @@ impl State {
         index: LogIndex,
         stamp: &Stamp,
         (id, author): (SessionId, Author),
-        (operation, mentions): (&Operation<'_>, Option<&Mentions>),
+        (operation, mentions, target): (&Operation<'_>, Option<&Mentions>, Option<&Target>),
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
+        if let Some(target) = target {
+            self.restore_versions(operation, author.owner, target);
+        }
         match operation {
             Operation::Post { room, dedup, .. }
             | Operation::Notify { room, dedup, .. }
@@ -135,7 +146,9 @@ impl State {
             }
             Operation::Place { room, person: user, standing: role } => self.set_role(id, *room, user, *role, events),
             Operation::Change { room, change } => self.change_room(id, *room, change, events),
-            Operation::Amend { room, seq, amendment } => self.amend(id, (*room, *seq), (amendment, mentions), events),
+            Operation::Amend { room, seq, amendment } => {
+                self.amend(id, (*room, *seq), (amendment, mentions, target), events)
+            }
             Operation::Close => {
                 self.leave_all_rooms(id, events);
                 self.release_name(id);

@@ -4,7 +4,7 @@ use super::super::accounts::Principal;
 use super::super::authorization::{Permission, RoomRef, authorize};
 use super::super::command::KeyId;
 use super::State;
-use crate::model::{AuthMode, ErrorCode, Name, Operation, RoomChange};
+use crate::model::{Amendment, AuthMode, ErrorCode, Name, Operation, RoomChange};
 use crate::types::RoomId;
 
 impl State {
@@ -48,6 +48,9 @@ impl State {
             // A bot only finds the room, with `room_for_bot`.
             Operation::Create { or_find: true, .. } if is_bot => Permission::OpenSession,
             _ if is_bot => return Err(ErrorCode::NotPermitted),
+            Operation::Amend { room, amendment: Amendment::Deleted, .. } if self.recalls() => {
+                Permission::Delete(room_ref(*room)?)
+            }
             Operation::Topic { room, .. } | Operation::Amend { room, .. } => Permission::Write(room_ref(*room)?),
             Operation::Create { room, or_find: true } if let Some(room) = self.renamed_room(key, &room.folded) => {
                 Permission::Create(room.into())

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::super::shares::{Owner, has_share};
+use super::super::recall::Target;
+use super::super::shares::{Entry, Owner, has_share};
+use super::super::versions::Slot;
 use super::State;
 use super::amendments::messages_of;
 use crate::limits;
@@ -20,8 +22,28 @@ impl State {
         self.versions.linked(room, seq)
     }
 
+    /// Moves the pin of a message to its new version `seq`.
+    pub(super) fn move_pin(&mut self, (room, seq): (RoomId, Seq), family: Slot) {
+        let mut pins = self.pins.range(messages_of(room)).map(|(message, pin)| (*message, pin.owner));
+        let pin = pins.find(|(message, _)| self.versions.get(*message).is_some_and(|version| version.key == family));
+        drop(pins);
+        if let Some((message, owner)) = pin {
+            self.pins.remove(&message);
+            self.pins.insert((room, seq), self.entry(owner, ()));
+        }
+    }
+
     /// Pins or unpins a message. Of a message with several versions, only one is pinned.
-    pub(super) fn set_pinned(&mut self, (room, seq): (RoomId, Seq), owner: Owner, on: bool) -> Result<(), ErrorCode> {
+    pub(super) fn set_pinned(
+        &mut self,
+        (room, seq): (RoomId, Seq),
+        owner: Owner,
+        on: bool,
+        target: Option<&Target>,
+    ) -> Result<(), ErrorCode> {
+        if on && self.recalls() && target.is_none() {
+            return Err(ErrorCode::NoSuchMessage);
+        }
         let versions = self.versions.linked(room, seq);
         let is_new = on && !self.pinned(room).any(|pinned| versions.contains(&pinned));
         let fits = self.pinned(room).count() < limits::PINS_PER_ROOM_MAX
@@ -31,12 +53,15 @@ impl State {
         }
         // An existing pin stays charged to its owner, so that no user can exceed their share by pinning again.
         let mut owner = owner;
-        for version in versions {
+        for &version in &versions {
             owner = self.pins.entry(&(room, version)).map_or(owner, |pin| pin.owner);
             self.pins.remove(&(room, version));
         }
         if on {
-            self.pins.insert((room, seq), self.entry(owner, ()));
+            // From feature level 8 on, the pin is on the latest version, and expires with it.
+            let seq = versions.last().copied().filter(|_| self.recalls()).unwrap_or(seq);
+            let index = target.filter(|target| target.latest.0 == seq).map_or(self.applied, |target| target.latest.1);
+            self.pins.insert((room, seq), Entry { rank: index.0, ..self.entry(owner, ()) });
             // The pin must lead to the latest version, however many follow.
             self.versions.mark_quoted((room, seq), self.applied);
         }

@@ -182,12 +182,14 @@ impl State {
 
     /// Links a message to the earlier messages that it replaces, updates their reminders and removes their files.
     fn add_version(&mut self, user: &str, author: Author, posted: &PostedMessage, notice: &Notice<'_>) {
-        let (room, key, rank) = (posted.room, Slot::of(user, &notice.key), self.applied.0);
-        let entry =
-            |id| Entry { owner: author.owner, rank, value: Version { author: author.id, key, id, is_quoted: false } };
+        let (room, named, rank) = (posted.room, Slot::of(user, &notice.key), self.applied.0);
+        let key = self.versions.family(room, named);
+        let version = |id| Version { author: author.id, key, id, is_quoted: key != named };
+        let entry = |id| Entry { owner: author.owner, rank, value: version(id) };
         // A message without a replacement key is not tracked until another message replaces it by id. Start tracking it
-        // now. A bot must not link its message to one of its account's.
+        // now, unless it was recalled. A bot must not link its message to one of its account's.
         if let (Owner::Account(account), Some(id)) = (author.owner, Lamport::from_message_id(&notice.key))
+            && !self.recalls()
             && author.id == holder_of(account)
             && let Some(target) = self.editable.find(account, id).filter(|target| target.room == room)
             && self.versions.table().get(&(room, target.seq)).is_none()
@@ -198,7 +200,10 @@ impl State {
         if self.has_reminders(room) {
             self.update_reminders((room, posted.seq), (user, author.owner), &notice.plain());
         }
-        self.remove_replaced_files((user, author), posted, &notice.key);
+        if self.recalls() {
+            self.move_pin((room, posted.seq), key);
+        }
+        self.remove_replaced_files(author, posted, [named, key]);
         self.versions.compact(room, key);
     }
 }

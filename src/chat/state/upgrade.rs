@@ -22,6 +22,9 @@ impl State {
         if self.is_hardened() && !was_hardened {
             self.harden();
         }
+        if self.recalls() && !self.versions.recalls {
+            self.versions.start_recalling(self.rooms.after(RoomId(0)).map(|room| (room.id, room.seq)));
+        }
     }
 
     /// Migrates the state to feature level 6. References by name are replaced with the id of the account or room that

@@ -8,7 +8,8 @@ use crate::model::{
     AccountRequest, Amendment, InboxItem, InboxPage, InboxReason, KeySecret, KeySpec, Notice, NotificationLevel,
     RoomRole, SecretString, Watched,
 };
-use crate::storage::log::FoundEvent;
+use crate::protocol::wire::links;
+use crate::storage::log::{EventRef, FoundEvent, LinkQuery, LinkResult};
 
 const BOB: ConnId = ConnId(2);
 const CY: ConnId = ConnId(3);
@@ -61,11 +62,21 @@ impl Team {
                 Effect::Reply(to, response) if to == conn => responses.push(response),
                 reply @ Effect::Reply(..) => others.push(reply),
                 Effect::Index(events) => self.events.extend(events),
-                Effect::Read(ReadRequest::Items { token, room, from: ReadFrom::Position(start), .. }) => {
-                    let event = self.events.iter().find(|event| (event.room, event.position) == (room, start)).unwrap();
-                    let entry = self.server.node.cluster().entry(event.index).unwrap().clone();
-                    let items = vec![FoundEvent { position: start, seq: event.seq, entry, part: event.part }];
-                    self.server.step(Input::Read(ReadResponse::Items { token, room, start, before: Seq(0), items }));
+                Effect::Read(ReadRequest::Links { token, query }) => {
+                    let LinkQuery::Text { room, position } = *query else { panic!("{query:?}") };
+                    let later = self.events.iter().filter(|event| event.room == room && event.position >= position);
+                    let later = later.map(|&EventRef { position, seq, index, part, .. }| {
+                        let entry = self.server.node.cluster().entry(index).unwrap().clone();
+                        (
+                            links::event(&entry.payload, part, (room, position, seq)).unwrap(),
+                            FoundEvent { position, seq, entry, part },
+                        )
+                    });
+                    let latest = later.reduce(|one, next| {
+                        if next.0.subject() == one.0.subject() && next.0.what.text().is_some() { next } else { one }
+                    });
+                    let result = LinkResult::Text(latest.map(|(_, found)| found)).into();
+                    self.server.step(Input::Read(ReadResponse::Links { token, result }));
                 }
                 _ => {}
             }

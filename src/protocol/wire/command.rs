@@ -50,6 +50,7 @@ command_kinds! {
     SERVER_FILES = 51,
     LEADER_FILES = 52,
     RETENTION = 53,
+    RECALLED = 56,
     ACCOUNT = 64,
 }
 
@@ -69,6 +70,11 @@ pub fn encode_into(command: &Command<'_>, out: &mut Vec<u8>) {
             let mut operation = Vec::new();
             encode_operation(&mentioning.0, &mut operation);
             write_command(MENTIONING, (&mentioning.1, Blob::new(&operation)), out);
+        }
+        Command::Recalled(recalled) => {
+            let mut operation = Vec::new();
+            encode_operation(&recalled.0, &mut operation);
+            write_command(RECALLED, (&recalled.1, &recalled.2, Blob::new(&operation)), out);
         }
         Command::Open(open) => {
             let OpenCommand { name, key, secret, lamport, is_guess, origin } = open;
@@ -236,6 +242,10 @@ pub fn decode(bytes: &[u8]) -> Result<Command<'_>, Error> {
         MENTIONING => {
             let (mentions, operation): (_, &[u8]) = read_body(body, "mentioning")?;
             Command::Mentioning((decode_operation(operation)?, mentions).into())
+        }
+        RECALLED => {
+            let (mentions, recall, operation): (_, _, &[u8]) = read_body(body, "recalled")?;
+            Command::Recalled((decode_operation(operation)?, mentions, recall).into())
         }
         ADMIT => Command::Leader(LeaderCommand::Admit { auth: read_body(body, "auth")? }),
         version => return Err(Error::Upgrade { what: "command kind", version }),

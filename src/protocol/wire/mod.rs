@@ -19,6 +19,7 @@ pub mod files;
 pub mod frame;
 pub(crate) mod health;
 pub mod homes;
+pub(crate) mod links;
 mod no_prealloc;
 pub mod operator;
 pub mod peer;

@@ -13,13 +13,12 @@ use super::entry::{parse_commands, timestamps};
 use crate::chat::command::Command;
 use crate::chat::time_resets::TimeResets;
 use crate::model::{Amendment, Notice, Operation, Search, SequencedOperation, bot_label};
-use crate::types::{Lamport, Part, RoomId, Seq};
+use crate::types::{Lamport, Part, RoomId};
 
-/// The hash of a word, the start of a word, an author, a room or a thread. Collisions are possible but rare.
+/// The hash of a word, the start of a word, an author or a room. Collisions are possible but rare.
 pub type SearchTerm = u32;
 
-/// The number of characters of a word's start that are indexed. A shorter prefix cannot use the index. This is part of
-/// the index format.
+/// Each start of a word with up to this many characters is indexed. This is part of the index format.
 const PREFIX_CHARS: usize = 4;
 
 /// A word or phrase of a query, folded.
@@ -40,7 +39,7 @@ impl Pattern {
     fn add_terms(&self, terms: &mut Vec<SearchTerm>) {
         let whole = if self.is_prefix { self.text.trim_end_matches(is_word_char) } else { &self.text };
         each_word(whole, |word| terms.push(term(TermKind::Word, word.as_bytes())));
-        terms.extend(prefix_term(&self.text[whole.len()..]));
+        terms.extend(prefix_terms(&self.text[whole.len()..]).last());
     }
 }
 
@@ -49,8 +48,7 @@ impl Pattern {
 pub struct PreparedQuery {
     words: Vec<Pattern>,
     user: Option<String>,
-    /// If not empty, only replies to these messages match.
-    parents: Vec<Seq>,
+
     /// The rooms to search, in ascending order. `None` means all rooms.
     rooms: Option<Vec<RoomId>>,
     since_ms: u64,
@@ -76,23 +74,13 @@ impl PreparedQuery {
         PreparedQuery {
             words,
             user,
-            parents: Vec::new(),
+
             rooms,
             since_ms: search.since_ms,
             before,
             time_resets: TimeResets::default(),
             terms,
         }
-    }
-
-    /// Prepares a query for the replies to any of `parents` since a Unix time in milliseconds.
-    pub(crate) fn replies(room: RoomId, parents: Vec<Seq>, since_ms: u64) -> PreparedQuery {
-        let mut query = PreparedQuery::new(&Search { since_ms, ..Search::default() }, Some(room), None);
-        // The index cannot look for one term or another.
-        if let [parent] = parents[..] {
-            query.terms = vec![thread_term(room, parent)];
-        }
-        PreparedQuery { parents, ..query }
     }
 
     /// Makes the time range work on a log whose time has been set back.
@@ -143,7 +131,6 @@ impl PreparedQuery {
                     .contains(&self.time_resets.ordered_time(stamp.lamport, stamp.time_ms))
                 && self.covers(content.room)
                 && self.user.as_ref().is_none_or(|user| *user == fold_author(content.user))
-                && (self.parents.is_empty() || content.reply_to.is_some_and(|parent| self.parents.contains(&parent)))
                 && self.has_words(content.texts);
             if is_match {
                 found.push((part, content.room));
@@ -176,11 +163,11 @@ pub(crate) fn terms_by_room(payload: &[u8], mut add: impl FnMut(RoomId, SearchTe
         let mut add = |term| add(content.room, term);
         add(term(TermKind::User, fold_author(content.user).as_bytes()));
         add(term(TermKind::Room, &content.room.0.to_le_bytes()));
-        content.reply_to.into_iter().for_each(|parent| add(thread_term(content.room, parent)));
+
         for text in content.texts {
             each_word(&fold(text), |word| {
                 add(term(TermKind::Word, word.as_bytes()));
-                prefix_term(word).into_iter().for_each(&mut add);
+                prefix_terms(word).for_each(&mut add);
             });
         }
     }
@@ -190,7 +177,6 @@ struct Searchable<'a> {
     room: RoomId,
     user: &'a str,
     texts: [&'a str; 4],
-    reply_to: Option<Seq>,
 }
 
 /// Returns the searchable content of a command, if it has any.
@@ -200,11 +186,10 @@ fn searchable<'a>(command: &'a Command<'_>) -> Option<Searchable<'a>> {
         room,
         user,
         texts: [&notice.title, &notice.text, notice.other_tags(), file],
-        reply_to: notice.reply_to(),
     };
     Some(match operation {
         Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
-            Searchable { room: *room, user, texts: [text, "", "", ""], reply_to: None }
+            Searchable { room: *room, user, texts: [text, "", "", ""] }
         }
         Operation::Notify { room, notice, .. } | Operation::Report { room, notice, .. } => of_notice(*room, notice, ""),
         Operation::PostFile { room, notice, attachment, .. } => of_notice(*room, notice, &attachment.name),
@@ -218,20 +203,15 @@ enum TermKind {
     User,
     Room,
     Prefix,
-    Thread,
 }
 
 fn term(kind: TermKind, bytes: &[u8]) -> SearchTerm {
     crc32c::crc32c_append(kind as u32, bytes)
 }
 
-fn prefix_term(word: &str) -> Option<SearchTerm> {
-    let (at, last) = word.char_indices().nth(PREFIX_CHARS - 1)?;
-    Some(term(TermKind::Prefix, &word.as_bytes()[..at + last.len_utf8()]))
-}
-
-fn thread_term(room: RoomId, parent: Seq) -> SearchTerm {
-    term(TermKind::Thread, [room.0.to_le_bytes(), parent.0.to_le_bytes()].as_flattened())
+fn prefix_terms(word: &str) -> impl Iterator<Item = SearchTerm> {
+    let ends = word.char_indices().take(PREFIX_CHARS).map(|(at, last)| at + last.len_utf8());
+    ends.map(|end| term(TermKind::Prefix, &word.as_bytes()[..end]))
 }
 
 /// Folds case, accents and apostrophes. Any change to this needs a new version of the index format.

@@ -36,6 +36,7 @@ pub mod data_directory;
 pub(crate) mod data_loss;
 pub mod disk;
 pub mod index;
+mod link_query;
 pub mod reader;
 pub mod recovery;
 pub mod scrubber;
@@ -48,6 +49,7 @@ pub mod threads;
 pub mod writer;
 
 pub use crate::consensus::message::{HardState, Record, Recovered};
+pub use link_query::{FoundTarget, LinkQuery, LinkResult, PageEvent, Wanted};
 
 use std::sync::Arc;
 
@@ -117,6 +119,8 @@ pub enum ReadRequest {
         sought: Arc<PreparedQuery>,
         end: LogIndex,
     },
+    /// Reads messages together with the later events that refer to them.
+    Links { token: u64, query: Box<LinkQuery> },
 }
 
 /// The log reader's response.
@@ -147,6 +151,8 @@ pub enum ReadResponse {
         /// The file, the offset and a description of the problem.
         what: String,
     },
+    /// The response to [`ReadRequest::Links`].
+    Links { token: u64, result: Box<LinkResult> },
 }
 
 impl ReadResponse {
@@ -156,6 +162,7 @@ impl ReadResponse {
             ReadResponse::Entries { token, .. }
             | ReadResponse::Items { token, .. }
             | ReadResponse::Found { token, .. }
+            | ReadResponse::Links { token, .. }
             | ReadResponse::Damaged { token, .. } => *token,
         }
     }

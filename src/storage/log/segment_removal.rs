@@ -1,12 +1,14 @@
-//! Removes old segments with their index files and search indexes.
+//! Removes old segments with their indexes.
 
 use std::io;
 
 use super::disk::{Disk, DiskFile};
+use super::index::amendments;
+use super::index::authors::AuthorFile;
 use super::index::entries::SharedIndex;
 use super::index::{file, search};
 use super::segment::{DIR_NAME, base_of, file_name};
-use crate::types::Lsn;
+use crate::types::{GroupId, Lsn};
 
 /// Removes the segments that end at or before `before`, with their index files, but never the active segment. Returns
 /// how many were removed.
@@ -22,9 +24,12 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
     let mut removed = 0;
     let names = disk.list(DIR_NAME)?;
     let oldest = names.iter().find_map(|name| base_of(name));
-    let orphans = names
-        .iter()
-        .filter(|name| file::base_of(name).or(search::base_of(name)).is_some_and(|base| Some(base) < oldest));
+    let orphans = names.iter().filter(|name| {
+        file::base_of(name)
+            .or(search::base_of(name))
+            .or(amendments::base_of(name))
+            .is_some_and(|base| Some(base) < oldest)
+    });
     for orphan in orphans {
         disk.remove(&format!("{DIR_NAME}/{orphan}"))?;
     }
@@ -39,6 +44,10 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
         remove_segment_files(disk, base)?;
         removed += 1;
     }
+    let first = index.read().first(GroupId::ROOT);
+    for file in AuthorFile::list(disk)?.into_iter().filter(|file| file.last < first) {
+        remove_index(disk, &file.name())?;
+    }
     Ok(removed)
 }
 
@@ -46,13 +55,17 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
 pub(super) fn remove_segment_files<D: Disk>(disk: &D, base: Lsn) -> io::Result<()> {
     disk.remove(&file_name(base))?;
     disk.sync_dir(DIR_NAME)?;
-    for index_name in [file::file_name(base), search::file_name(base)] {
-        match disk.remove(&index_name) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
+    for index_name in [file::file_name(base), search::file_name(base), amendments::file_name(base)] {
+        remove_index(disk, &index_name)?;
     }
     Ok(())
+}
+
+fn remove_index<D: Disk>(disk: &D, name: &str) -> io::Result<()> {
+    match disk.remove(name) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
 }
 
 #[cfg(test)]

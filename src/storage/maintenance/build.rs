@@ -1,7 +1,7 @@
 //! Builds checkpoints and index files by replaying the log. To build a checkpoint, the worker loads an older one and
 //! applies the later entries, which it reads back from disk. The result is kept only if its digest matches that of the
 //! live state, which detects disk faults and nondeterminism early. The replay produces every room event, so it is also
-//! used to write the index files of full segments.
+//! used to write the index files of full segments, and the author index.
 
 use std::io;
 
@@ -10,6 +10,7 @@ use super::progress::{Build, BuildError, BuildGoal};
 use super::replay::{Replay, load};
 use super::segment_rescan::entry_positions;
 use super::worker::MaintenanceWorker;
+use crate::chat::authors::AuthorLog;
 use crate::consensus::message::{CheckpointId, Entry};
 use crate::limits;
 use crate::protocol::wire::checkpoint::{self, TransferHeader};
@@ -56,7 +57,10 @@ impl Build {
         let end = self.end();
         let Some(replay) = &mut self.replay else {
             let replay = match self.goal {
-                BuildGoal::Checkpoint(index, _) => worker.replay_before(index.previous(), None)?,
+                BuildGoal::Checkpoint(index, _) => {
+                    let replay = worker.replay_before(index.previous(), None)?;
+                    Replay { authors: Some(AuthorLog::after(replay.at.index)), ..replay }
+                }
                 BuildGoal::Index(target) => worker.replay_before(target.last, Some(target.first.previous()))?,
             };
             if let BuildGoal::Index(target) = self.goal {
@@ -107,6 +111,7 @@ impl Build {
                     worker.report(MaintenanceReport::Differs { index, live, made: replayed });
                     return Ok(true);
                 }
+                worker.write_authors(replay)?;
                 worker.write_checkpoint(replay, false)?;
                 Ok(true)
             }

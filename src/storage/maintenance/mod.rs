@@ -15,6 +15,7 @@
 
 mod build;
 mod erasure;
+mod history_index;
 pub(crate) mod import;
 pub mod last_membership;
 pub mod offline;

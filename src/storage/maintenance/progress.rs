@@ -1,4 +1,4 @@
-//! The state that the maintenance worker keeps between steps: a build, an erasure, the scrub, and search indexing.
+//! The state that the maintenance worker keeps between steps: a build, an erasure, the scrub, and indexing.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -11,8 +11,10 @@ use crate::model::Privacy;
 use crate::storage::log::checked_file::FileError;
 use crate::storage::log::checkpoint::CheckpointInfo;
 use crate::storage::log::disk::Disk;
+use crate::storage::log::index::authors::AuthorFile;
 use crate::storage::log::index::entries::IndexedSegment;
 use crate::storage::log::index::search::SearchIndexWriter;
+use crate::storage::log::reader::LinkScan;
 use crate::storage::log::scrubber::Scrubber;
 use crate::storage::log::segment::Segment;
 use crate::types::{LogIndex, Lsn, RoomId, Span};
@@ -164,4 +166,23 @@ impl SearchIndexProgress {
         let public = state.rooms().after(RoomId(0)).filter(|room| room.privacy() == Privacy::Everybody);
         self.checkpointed_public = public.map(|room| room.id).collect();
     }
+}
+
+/// The progress of the amendment and author indexes.
+#[derive(Debug, Default)]
+pub(super) struct HistoryIndexProgress {
+    /// The counters of the entry index when the missing files were last listed.
+    pub planned_at: Option<[u64; 3]>,
+    /// The segments without an amendment index. The last one is being scanned.
+    pub segments: Vec<(IndexedSegment, LinkScan)>,
+    /// The entries without an author index. `replay` is for the last of these ranges.
+    pub gaps: Vec<AuthorFile>,
+    pub replay: Option<AuthorReplay>,
+}
+
+#[derive(Debug)]
+pub(super) struct AuthorReplay {
+    pub replay: Replay,
+    /// The number of events since the last file.
+    pub events: usize,
 }

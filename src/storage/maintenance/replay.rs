@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::chat::State;
+use crate::chat::authors::AuthorLog;
 use crate::consensus::chain::chain;
 use crate::consensus::message::{Entry, EntryKind, LogPosition};
 use crate::protocol::wire::checkpoint::{CheckpointAssembler, TransferHeader};
@@ -28,6 +29,8 @@ pub(crate) struct Replay {
     pub pending: Vec<EventRef>,
     /// Each room's last event position and last message number as of entry `indexed`.
     pub ends: BTreeMap<RoomId, (Position, Seq)>,
+    /// If set, the replay records the authors of messages.
+    pub authors: Option<AuthorLog>,
 }
 
 impl Replay {
@@ -41,6 +44,7 @@ impl Replay {
             indexed: LogIndex(0),
             pending: Vec::new(),
             ends: BTreeMap::new(),
+            authors: None,
         }
     }
 
@@ -56,7 +60,16 @@ impl Replay {
             let number = if event.seq == Seq(0) { before.1 } else { event.seq.previous() };
             *before = (event.position.previous(), number);
         }
-        Replay { state, at: head.at, chain: head.chain, members: Some(head.members.clone()), indexed, pending, ends }
+        Replay {
+            state,
+            at: head.at,
+            chain: head.chain,
+            members: Some(head.members.clone()),
+            indexed,
+            pending,
+            ends,
+            authors: None,
+        }
     }
 
     /// Starts after a checkpoint whose room events are not needed, or before the first entry if there is none.
@@ -88,7 +101,11 @@ impl Replay {
                 self.state.begin(index);
                 for (part, opened) in (0..).zip(entry::parse_commands(&entry.payload).map_err(unreadable)?) {
                     let (stamp, command) = opened.map_err(unreadable)?;
-                    for &(room, position, seq) in self.state.command(&stamp, &command).items.iter() {
+                    let events = self.state.command(&stamp, &command).items;
+                    if let Some(authors) = &mut self.authors {
+                        self.state.record_author(authors, &stamp, &command, &events);
+                    }
+                    for &(room, position, seq) in events.iter() {
                         self.pending.push(EventRef {
                             room,
                             position,

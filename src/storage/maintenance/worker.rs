@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use super::progress::{Build, BuildError, Erasure, ScrubProgress, SearchIndexProgress};
+use super::progress::{Build, BuildError, Erasure, HistoryIndexProgress, ScrubProgress, SearchIndexProgress};
 use super::{MaintenanceJob, MaintenanceReport, RetentionStatus};
 use crate::limits;
 use crate::storage::log::CORRUPTION_PREFIX;
@@ -39,6 +39,7 @@ pub struct MaintenanceWorker<D: Disk> {
     pub(super) erasure: Option<Erasure>,
     pub(super) scrub_progress: ScrubProgress<D>,
     pub(super) search_indexing: SearchIndexProgress,
+    pub(super) history_indexing: HistoryIndexProgress,
     /// Whether the last rewrite of an index file failed because the disk is full. If so, the worker sleeps before
     /// retrying.
     is_full: bool,
@@ -78,6 +79,7 @@ impl<D: Disk> MaintenanceWorker<D> {
             build: None,
             erasure: None,
             search_indexing: SearchIndexProgress::default(),
+            history_indexing: HistoryIndexProgress::default(),
             is_full: false,
             backing_off: false,
             trimmed: LogIndex(0),
@@ -123,7 +125,7 @@ impl<D: Disk> MaintenanceWorker<D> {
     }
 
     /// Runs one step. Queued jobs have the highest priority, followed by an erasure and a build. When there is nothing
-    /// else to do, the step advances search indexing and the scrub.
+    /// else to do, the step advances indexing and the scrub.
     ///
     /// # Errors
     /// Returns any disk error, after which the worker must not be stepped again.
@@ -165,6 +167,9 @@ impl<D: Disk> MaintenanceWorker<D> {
             self.build = Some(Build::index(indexed));
             return Ok(MaintenanceStep::More);
         }
+        if self.build_history_indexes()? {
+            return Ok(MaintenanceStep::More);
+        }
         let is_indexing = self.build_search_index()?;
         let pause = match self.scrub() {
             // The next scrub will find the same problem again.
@@ -183,7 +188,10 @@ impl<D: Disk> MaintenanceWorker<D> {
     /// file to be rebuilt, or if there are obsolete segments to remove.
     #[must_use]
     pub fn has_urgent_work(&self) -> bool {
-        !self.backing_off && (self.shared.read().obsolete_before().is_some() || self.next_lost_index().is_some())
+        !self.backing_off
+            && (self.shared.read().obsolete_before().is_some()
+                || self.next_lost_index().is_some()
+                || self.is_history_plan_outdated())
     }
 
     fn run_job(&mut self, job: MaintenanceJob) -> io::Result<()> {

@@ -9,7 +9,7 @@
 //! ```text
 //! block 0, 4096 bytes:
 //!  0 8 bytes "SYNCWRD\n"    16 u64 segment base LSN          40 u64 last entry   64 u64 entries per bucket
-//!  8 u32 version: 3         24 u64 segment size              48 u64 terms        72 u64 sections
+//!  8 u32 version: 4         24 u64 segment size              48 u64 terms        72 u64 sections
 //! 12 u32 checksum           32 u64 first entry               56 u64 postings
 //! then blocks of 4096 bytes, each: u32 checksum, u32 0, 4088 bytes of
 //!  terms      u32 term, u32 its first posting; ascending in each section          511 per block
@@ -31,7 +31,7 @@ use crate::storage::log::segment::{DIR_NAME, Segment};
 use crate::types::{DirectoryId, LogIndex, Lsn, RoomId};
 
 const MAGIC: &[u8; 8] = b"SYNCWRD\n";
-const VERSION: u32 = 3;
+const VERSION: u32 = 4;
 const SUFFIX: &str = ".wrd";
 const TERM_BYTES: usize = 8;
 const TERMS_PER_BLOCK: u64 = ((BLOCK - BLOCK_HEADER_BYTES) / TERM_BYTES) as u64;

@@ -3,9 +3,10 @@
 //! see everything written, whether synced or not.
 //!
 //! `entries` reads records at known positions, `room_history` finds a room's events, `search` finds messages by their
-//! words, and [`queue`] holds jobs for the reader thread.
+//! words, `links` finds their amendments, and [`queue`] holds jobs for the reader thread.
 
 mod entries;
+mod links;
 pub mod queue;
 mod room_history;
 mod search;
@@ -29,6 +30,8 @@ use crate::consensus::message::{Entry, Hole};
 use crate::limits::{READ_ENTRIES_MAX, READ_FILES_MAX, READ_INDEXES_MAX, READ_SEGMENTS_MAX};
 use crate::types::{DirectoryId, GroupId, LogIndex, Lsn, Position, RoomId, Seq};
 use entries::EntryBatch;
+
+pub(crate) use links::rows::LinkScan;
 
 /// The maximum number of attempts for a request that races with segment removal.
 const ATTEMPTS_MAX: usize = 4;
@@ -54,6 +57,10 @@ pub struct LogReader<D: Disk> {
     /// Segments in which a read failed despite retries. Later reads of these segments are not retried, because that
     /// would delay other requests.
     retries_exhausted: Vec<Segment>,
+    /// The entry of the latest event in `rooms`.
+    last_event_at: LogIndex,
+    /// The links of the parts of the log that have no amendment index, by their first entry.
+    scans: BTreeMap<LogIndex, LinkScan>,
 }
 
 /// A requested entry and its location.
@@ -103,6 +110,8 @@ impl<D: Disk> LogReader<D> {
             files: Vec::new(),
             indexes: Vec::new(),
             retries_exhausted: Vec::new(),
+            last_event_at: LogIndex(0),
+            scans: BTreeMap::new(),
         }
     }
 
@@ -137,6 +146,7 @@ impl<D: Disk> LogReader<D> {
     /// If a room's events are missing or out of order.
     pub fn seed(&mut self, rooms: impl IntoIterator<Item = (RoomId, Position, Seq)>, pending: &[EventRef]) {
         self.rooms.seed(rooms);
+        self.scans.clear();
         self.index(pending);
         // Force a refresh, since index files may already cover some of the events.
         self.generation = u64::MAX;
@@ -148,6 +158,7 @@ impl<D: Disk> LogReader<D> {
     /// If a room's events are missing or out of order. The node reports all events in order.
     pub fn index(&mut self, events: &[EventRef]) {
         events.iter().for_each(|event| self.rooms.put(event));
+        self.last_event_at = self.last_event_at.max(events.last().map_or(LogIndex(0), |event| event.index));
         let indexed = |group| self.indexed.get(&group).and_then(|indexed| indexed.last());
         if events.iter().any(|event| indexed(event.group).is_some_and(|indexed| event.index <= indexed.last)) {
             self.generation = u64::MAX;
@@ -175,6 +186,8 @@ impl<D: Disk> LogReader<D> {
     ///   10,000 segments opens 14 files and reads about ten 4 KiB blocks from each. Reading the segment's index then
     ///   takes one block per thousand entries or events.
     /// - Search: `SEARCH_BYTES`, plus the results.
+    /// - Links: a few blocks of each amendment index, the rows of the messages, and the results. Entries without an index
+    ///   are scanned in steps of `SEARCH_BYTES`.
     ///
     /// # Errors
     /// Returns any disk error. Corrupt records are reported as [`ReadResponse::Damaged`] instead.
@@ -194,7 +207,7 @@ impl<D: Disk> LogReader<D> {
         let (token, group) = match request {
             ReadRequest::Entries { token, group, .. } => (*token, *group),
             ReadRequest::Items { token, room, .. } => (*token, self.rooms.group(*room)),
-            ReadRequest::Search { token, .. } => (*token, GroupId::ROOT),
+            ReadRequest::Search { token, .. } | ReadRequest::Links { token, .. } => (*token, GroupId::ROOT),
         };
         match (failure, request) {
             (ReadError::Io(error), _) => Err(error),
@@ -204,14 +217,15 @@ impl<D: Disk> LogReader<D> {
             (ReadError::SegmentRemoved, &ReadRequest::Entries { from, .. }) => {
                 Ok(ReadResponse::Entries { token, group, from, entries: Vec::new() })
             }
-            (ReadError::SegmentRemoved, ReadRequest::Items { .. } | ReadRequest::Search { .. }) => {
-                Ok(ReadResponse::Damaged {
-                    token,
-                    group,
-                    holes: Vec::new(),
-                    what: "segments are being removed faster than they can be read".to_owned(),
-                })
-            }
+            (
+                ReadError::SegmentRemoved,
+                ReadRequest::Items { .. } | ReadRequest::Search { .. } | ReadRequest::Links { .. },
+            ) => Ok(ReadResponse::Damaged {
+                token,
+                group,
+                holes: Vec::new(),
+                what: "segments are being removed faster than they can be read".to_owned(),
+            }),
         }
     }
 
@@ -226,6 +240,9 @@ impl<D: Disk> LogReader<D> {
             &ReadRequest::Items { token, room, from, bytes_max } => {
                 let (start, before, events) = self.read_events(room, from, bytes_max)?;
                 Ok(ReadResponse::Items { token, room, start, before, items: events })
+            }
+            ReadRequest::Links { token, query } => {
+                Ok(ReadResponse::Links { token: *token, result: links::answer(self, query)?.into() })
             }
             ReadRequest::Search { token, sought: query, end } => {
                 let (found, next) = self.search(query, *end)?;

@@ -1,7 +1,7 @@
 //! Finds a room's events anywhere in its history: old ones by binary search in index files, recent ones in memory.
 
 use super::{EntryLocation, LogReader, ReadError, WantedEntry};
-use crate::limits::{READ_ENTRIES_MAX, READ_SEGMENTS_MAX};
+use crate::limits::{ENTRY_COMMANDS_MAX, READ_ENTRIES_MAX, READ_SEGMENTS_MAX};
 use crate::protocol::wire::entry::timestamps;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::{IndexedSegment, Lookup};
@@ -30,13 +30,13 @@ impl<D: Disk> LogReader<D> {
     ) -> Result<RoomPage, ReadError> {
         let group = self.rooms.group(room);
         let visible = self.visible(group, room)?;
-        let start = self.start(&visible, group, room, from)?;
+        let start = self.start(&visible, room, from)?;
         let mut entry_batch = EntryBatch::new(bytes_max);
         let (mut begin, mut locations) = (None, Vec::<IndexedEvent>::new());
         let mut next = start;
         for _ in 0..READ_SEGMENTS_MAX {
             let left = READ_ENTRIES_MAX - locations.len().min(READ_ENTRIES_MAX);
-            let batch = match self.event_locations(&visible, group, room, next, left) {
+            let batch = match self.event_locations(&visible, room, next, left) {
                 Ok(batch) => batch,
                 Err(error) => {
                     entry_batch = entry_batch.or_error(error)?;
@@ -79,7 +79,7 @@ impl<D: Disk> LogReader<D> {
         Ok((start, before, events.collect()))
     }
 
-    fn visible(&mut self, group: GroupId, room: RoomId) -> Result<VisibleHistory, ReadError> {
+    pub(super) fn visible(&mut self, group: GroupId, room: RoomId) -> Result<VisibleHistory, ReadError> {
         let held = self.entries.read().first(group).previous();
         let hidden = self.trimmed.max(held);
         let indexed = self.indexed.get(&group).map_or(&[][..], Vec::as_slice);
@@ -105,10 +105,9 @@ impl<D: Disk> LogReader<D> {
 
     /// Returns the position to start reading at. It is never later than the position that the room's next event will
     /// have.
-    fn start(
+    pub(super) fn start(
         &mut self,
         visible: &VisibleHistory,
-        group: GroupId,
         room: RoomId,
         from: ReadFrom,
     ) -> Result<Position, ReadError> {
@@ -116,7 +115,7 @@ impl<D: Disk> LogReader<D> {
         let (next, count) = self.rooms.next(room);
         let position = match from {
             ReadFrom::Position(position) => position,
-            ReadFrom::Since(lamport, time_ms) => self.since(visible, (group, room), lamport, time_ms)?,
+            ReadFrom::Since(lamport, time_ms) => self.since(visible, room, lamport, time_ms)?,
             ReadFrom::AfterSeq(seq) if seq <= messages => first,
             ReadFrom::AfterSeq(seq) if seq > count => next,
             ReadFrom::AfterSeq(seq) => match self.rooms.position_of(room, seq) {
@@ -132,21 +131,15 @@ impl<D: Disk> LogReader<D> {
     fn since(
         &mut self,
         visible: &VisibleHistory,
-        (group, room): (GroupId, RoomId),
+        room: RoomId,
         lamport: Lamport,
         time_ms: u64,
     ) -> Result<Position, ReadError> {
         let (mut low, mut high) = (visible.first.0, self.rooms.next(room).0);
         while low < high {
             let middle = Position(low.0.midpoint(high.0));
-            let (_, _, locations) = self.event_locations(visible, group, room, middle, 1)?;
-            let mut entry_batch = EntryBatch::new(0);
-            for location in &locations {
-                let wanted = self.locate(&[location])?;
-                self.fetch(&wanted, &mut entry_batch)?;
-            }
-            let timestamp = locations.first().zip(entry_batch.entries().pop());
-            let timestamp = timestamp.and_then(|(location, entry)| timestamps(&entry.payload, location.part));
+            let timestamp =
+                self.read_event(visible, room, middle)?.and_then(|found| timestamps(&found.entry.payload, found.part));
             // An entry that has not been written to this server's log yet is treated as newer than the requested time.
             if timestamp.is_some_and(|(timestamp, at_ms)| timestamp <= lamport || at_ms < time_ms) {
                 low = middle.next();
@@ -155,6 +148,55 @@ impl<D: Disk> LogReader<D> {
             }
         }
         Ok(low)
+    }
+
+    /// Reads the first event from a position on, unless its entry has not been written yet.
+    pub(super) fn read_event(
+        &mut self,
+        visible: &VisibleHistory,
+        room: RoomId,
+        from: Position,
+    ) -> Result<Option<FoundEvent>, ReadError> {
+        let Some(location) = self.event_locations(visible, room, from, 1)?.2.pop() else { return Ok(None) };
+        let (wanted, mut batch) = (self.locate(&[&location])?, EntryBatch::new(0));
+        self.fetch(&wanted, &mut batch)?;
+        let IndexedEvent { position, seq, part, .. } = location;
+        Ok(batch.entries().pop().map(|entry| FoundEvent { position, seq, entry, part }))
+    }
+
+    /// Locates a room's events of entry `index`, and some later ones. `segment` is `None` if the entry has no index file.
+    pub(super) fn events_from(
+        &mut self,
+        segment: Option<IndexedSegment>,
+        room: RoomId,
+        index: LogIndex,
+    ) -> Result<Vec<IndexedEvent>, ReadError> {
+        let Some(indexed) = segment else {
+            return Ok(self.rooms.range(room, self.rooms.first_after(room, index.previous()), ENTRY_COMMANDS_MAX));
+        };
+        let Some(row) = self.row(indexed, room)? else { return Ok(Vec::new()) };
+        let skipped = self.index_file(indexed.segment, |file| file.events_up_to(&row, index.previous()))?;
+        Ok(self.filed_events(indexed, &row, skipped, ENTRY_COMMANDS_MAX)?.1)
+    }
+
+    /// Locates up to `count` of a room's events in an index file. Also returns the number of messages before them.
+    fn filed_events(
+        &mut self,
+        indexed: IndexedSegment,
+        row: &RoomRow,
+        skipped: u32,
+        count: usize,
+    ) -> Result<(Seq, Vec<IndexedEvent>), ReadError> {
+        let before = self.index_file(indexed.segment, |file| file.messages_before(row, skipped))?;
+        let before = Seq(row.messages.0 + u64::from(before));
+        let events = self.index_file(indexed.segment, |file| file.events(row, skipped, count))?;
+        let mut messages = before.0;
+        let locations = events.iter().zip(row.position.0 + u64::from(skipped) + 1..).map(|(event, position)| {
+            messages += u64::from(event.message);
+            let (position, seq) = (Position(position), Seq(if event.message { messages } else { 0 }));
+            IndexedEvent { position, seq, group: indexed.group, index: event.index, part: event.part }
+        });
+        Ok((before, locations.collect()))
     }
 
     /// Returns the position after message `seq`, which is no longer in memory and must be looked up in the index files.
@@ -175,10 +217,9 @@ impl<D: Disk> LogReader<D> {
     /// Locates up to `count` events starting at `from`, either in memory or in a single index file. Returns the
     /// position of the first event, the number of messages before it, and the events. That position is later than
     /// `from` if older events were removed.
-    pub(super) fn event_locations(
+    fn event_locations(
         &mut self,
         visible: &VisibleHistory,
-        group: GroupId,
         room: RoomId,
         from: Position,
         count: usize,
@@ -188,22 +229,8 @@ impl<D: Disk> LogReader<D> {
             && let Some((indexed, row)) = self.last_row(&visible.indexed, room, |row| row.position < from)?
             && from.0 - row.position.0 <= u64::from(row.items)
         {
-            let skipped = (from.0 - row.position.0 - 1) as u32;
-            let before = self.index_file(indexed.segment, |file| file.messages_before(&row, skipped))?;
-            let before = Seq(row.messages.0 + u64::from(before));
-            let events = self.index_file(indexed.segment, |file| file.events(&row, skipped, count))?;
-            let mut messages = before.0;
-            let locations = events.iter().zip(from.0..).map(|(event, position)| {
-                messages += u64::from(event.message);
-                IndexedEvent {
-                    position: Position(position),
-                    seq: Seq(if event.message { messages } else { 0 }),
-                    group,
-                    index: event.index,
-                    part: event.part,
-                }
-            });
-            return Ok((from, before, locations.collect()));
+            let (before, events) = self.filed_events(indexed, &row, (from.0 - row.position.0 - 1) as u32, count)?;
+            return Ok((from, before, events));
         }
         let from = from.max(memory);
         let locations = self.rooms.range(room, from, count);
@@ -233,7 +260,7 @@ impl<D: Disk> LogReader<D> {
         Ok(found)
     }
 
-    pub(super) fn row(&mut self, indexed: IndexedSegment, room: RoomId) -> Result<Option<RoomRow>, ReadError> {
+    fn row(&mut self, indexed: IndexedSegment, room: RoomId) -> Result<Option<RoomRow>, ReadError> {
         self.index_file(indexed.segment, |file| file.room(room))
     }
 

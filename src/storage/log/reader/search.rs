@@ -1,18 +1,15 @@
 //! Searches for messages by their words, newest first. Uses a segment's search index if it has one, and otherwise scans
 //! the entries.
 
-use super::room_history::VisibleHistory;
 use super::{LogReader, ReadError};
 use crate::consensus::message::{Entry, EntryKind};
-use crate::limits::{
-    ENTRY_COMMANDS_MAX, READ_BYTES_MAX, SEARCH_BYTES, SEARCH_ENTRIES, SEARCH_HITS, SEARCH_SEGMENT_BYTES,
-};
+use crate::limits::{READ_BYTES_MAX, SEARCH_BYTES, SEARCH_ENTRIES, SEARCH_HITS, SEARCH_SEGMENT_BYTES};
 use crate::protocol::wire::search::PreparedQuery;
 use crate::storage::log::FoundEvent;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::index::entries::IndexedSegment;
 use crate::storage::log::index::search::{SearchIndexFile, file_name};
-use crate::types::{GroupId, LogIndex, Part, Position, RoomId, Seq};
+use crate::types::{GroupId, LogIndex, Part, RoomId};
 
 /// The matches, newest first, and a continuation index. If the index is set, the entries before it have not been
 /// searched yet.
@@ -140,17 +137,7 @@ impl<D: Disk> LogReader<D> {
         entry: &Entry,
         part: Part,
     ) -> Result<Option<FoundEvent>, ReadError> {
-        let before = entry.index.previous();
-        let from = match segment {
-            Some(indexed) => {
-                let Some(row) = self.row(indexed, room)? else { return Ok(None) };
-                let events = self.index_file(indexed.segment, |file| file.events_up_to(&row, before))?;
-                Position(row.position.0 + u64::from(events) + 1)
-            }
-            None => self.rooms.first_after(room, before),
-        };
-        let visible = VisibleHistory { first: (Position(0), Seq(0)), indexed: segment.into_iter().collect() };
-        let (_, _, locations) = self.event_locations(&visible, GROUP, room, from, ENTRY_COMMANDS_MAX)?;
+        let locations = self.events_from(segment, room, entry.index)?;
         let location = locations.iter().find(|location| (location.index, location.part) == (entry.index, part));
         Ok(location.map(|location| FoundEvent {
             position: location.position,

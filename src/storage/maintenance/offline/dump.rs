@@ -320,6 +320,16 @@ fn command(command: &Command) -> Fields {
                 .with("mentions", FieldValue::Rows(accounts.collect()))
                 .with("mentions_everyone", FieldValue::Flag(mentions.everyone))
         }
+        Command::Recalled(recalled) => {
+            let (operation, mentions, recall) = (**recalled).clone();
+            let plain = match mentions {
+                Some(mentions) => Command::Mentioning((operation, mentions).into()),
+                None => Command::Act(operation),
+            };
+            let related = recall.target.iter().flat_map(|target| &target.related);
+            self::command(&plain)
+                .with("related", FieldValue::Rows(related.map(|seq| Fields::new().number("seq", seq.0)).collect()))
+        }
         Command::Open(open) => of("open").text("name", &*open.name.shown).hex("key", &open.key.0),
         // Show only a summary, to avoid exposing hashes.
         Command::Account(command) => {

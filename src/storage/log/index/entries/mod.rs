@@ -18,6 +18,8 @@ pub struct EntryIndex {
     groups: BTreeMap<GroupId, GroupEntries>,
     /// Segments whose index files are unreadable.
     lost: BTreeSet<Lsn>,
+    /// How often the reader has missed an amendment or author index.
+    pub(crate) rebuild_requests: u64,
     /// The base of the segment in which all groups were last restarted after a checkpoint. Earlier segments are
     /// obsolete.
     obsolete_before: Lsn,

@@ -1,0 +1,138 @@
+//! Decides when an operation needs [recalled facts](super::super::recall), and adds them to the tables.
+//!
+//! Admission and `apply` use the same rule. If the facts are missing or outdated when the operation is applied, it has no
+//! effect and its client sends it again.
+
+use super::super::authors::{AuthorLog, Authorship};
+use super::super::command::{Command, Stamp};
+use super::super::recall::{Recall, Sought, Target};
+use super::super::shares::Owner;
+use super::super::versions::Version;
+use super::{EventLocations, State};
+use crate::model::{Amendment, ErrorCode, Operation, SequencedOperation};
+use crate::types::{FeatureLevel, Lamport, RoomId, Seq, SessionId};
+
+impl State {
+    pub(crate) fn recalls(&self) -> bool {
+        self.level >= FeatureLevel::AGING
+    }
+
+    pub(crate) fn authorship(&self, session: SessionId) -> Authorship {
+        self.author_in(session).map_or(Authorship::default(), |(_, author)| Authorship {
+            id: author.id,
+            account: if let Owner::Account(account) = author.owner { Some(account) } else { None },
+        })
+    }
+
+    /// Records the author of the command that was just applied, if it has posted a message.
+    pub(crate) fn record_author(
+        &self,
+        log: &mut AuthorLog,
+        stamp: &Stamp,
+        command: &Command<'_>,
+        events: &EventLocations,
+    ) {
+        if let ([(_, _, Seq(1..))], Some(head)) = (&events[..], command.head()) {
+            log.record((head.session, stamp.lamport), self.applied, || self.authorship(head.session));
+        }
+    }
+
+    /// Returns the message that must be read from the log before an operation can be applied.
+    pub(crate) fn recall_needed(&self, operation: &SequencedOperation<'_>) -> Option<(RoomId, Sought)> {
+        let (id, user) = (operation.head.session, &*operation.user);
+        let sought = match &operation.act {
+            _ if !self.recalls() => return None,
+            Operation::Amend { room, seq, amendment } => {
+                self.lacks_facts(id, (*room, *seq), amendment).then_some((*room, Sought::Number(*seq)))?
+            }
+            other => {
+                let ((room, key), (session, author)) = (other.replacement_key()?, self.author_in(id).ok()?);
+                let is_known = self.versions.knows_key(room, &session.name, author.id, key, self.clock.lamport);
+                (!is_known).then(|| (room, Sought::Key { user: user.to_string(), key: key.to_string() }))?
+            }
+        };
+        // The duration of a read would reveal something about a room that the sender cannot see.
+        let credential = (&self.sessions.get(id)?.key, self.principal_of(id).ok()?);
+        self.authorize_operation(credential, &operation.act).ok().map(|()| sought)
+    }
+
+    fn lacks_facts(&self, id: SessionId, message @ (room, seq): (RoomId, Seq), amendment: &Amendment<'_>) -> bool {
+        let is_unknown = || !self.versions.knows_family(message);
+        let has_alerts = || self.alerts.in_room(room).next().is_some();
+        let lacks_author = || self.lacks_author(id, message, amendment);
+        self.amendable_room(message).is_ok()
+            && match amendment {
+                Amendment::Reaction(..) => false,
+                // Only the log knows when a message expires.
+                Amendment::Pinned(true) => true,
+                Amendment::Pinned(false) | Amendment::Reminder { .. } => is_unknown(),
+                Amendment::Taken | Amendment::Released | Amendment::Settled => {
+                    has_alerts() && self.alert_of(room, seq).is_none() && is_unknown()
+                }
+                Amendment::Text(_) => lacks_author() || ((has_alerts() || self.has_reminders(room)) && is_unknown()),
+                Amendment::Deleted => lacks_author() || self.versions.get(message).is_some() || is_unknown(),
+            }
+    }
+
+    /// Returns whether a session needs proof of its authorship in order to edit or delete a message.
+    pub(crate) fn lacks_author(&self, id: SessionId, message: (RoomId, Seq), amendment: &Amendment<'_>) -> bool {
+        self.authorize_change(id, message, amendment, None) == Err(ErrorCode::NotAuthor)
+    }
+
+    /// Returns whether an operation has a replacement key that admission would rewrite.
+    pub(crate) fn has_unsafe_key(&self, operation: &SequencedOperation<'_>) -> bool {
+        let key = operation.act.replacement_key();
+        key.is_some_and(|(room, key)| self.qualified_key(operation.head.session, room, key).is_some())
+    }
+
+    pub(super) fn needs_readmission(&self, operation: &SequencedOperation<'_>, recall: Option<&Recall>) -> bool {
+        let id = operation.head.session;
+        let Some(recall) = recall else {
+            return self.recalls() && (self.recall_needed(operation).is_some() || self.has_unsafe_key(operation));
+        };
+        recall.sender != self.authorship(id).id
+            || self.recall_needed(operation).is_some_and(|(room, sought)| {
+                let Some((last, lamport)) = recall.read_at else { return true };
+                let is_newer = match sought {
+                    Sought::Number(seq) => seq > last,
+                    Sought::Key { key, .. } => {
+                        Lamport::from_message_id(&key).is_some_and(|id| lamport < id && id <= self.clock.lamport)
+                    }
+                };
+                is_newer || self.versions.forgotten(room).evicted > last
+            })
+    }
+
+    /// Tracks the recalled versions again, so that the operation finds them. A deletion uses its list instead.
+    pub(super) fn restore_versions(&mut self, operation: &Operation<'_>, owner: Owner, target: &Target) {
+        let room = match operation {
+            Operation::Amend { amendment: Amendment::Deleted, .. } => None,
+            Operation::Amend { .. } if !target.has_versions() => None,
+            other => other.room_id().and_then(|room| self.rooms.get(room)),
+        };
+        let Some((room, last)) = room.map(|room| (room.id, room.seq)) else { return };
+        for &seq in target.related.iter().chain([&target.latest.0, &target.seq]).filter(|seq| **seq <= last) {
+            let known = self.versions.get((room, seq)).map(|version| version.id);
+            let id = if seq == target.seq { target.id } else { known.unwrap_or(target.family) };
+            let version = Version { author: target.author.id, key: target.family, id, is_quoted: true };
+            self.versions.insert((room, seq), self.entry(owner, version));
+        }
+    }
+
+    /// Returns whether a message is pinned or has a reminder. Both must follow its later versions.
+    pub(crate) fn is_followed(&self, message: (RoomId, Seq)) -> bool {
+        self.pins.get(&message).is_some() || self.reminders.creators.contains_key(&message)
+    }
+
+    /// Shrinks the table of versions to its capacity, after an operation has used them.
+    pub(super) fn evict_versions(&mut self) {
+        while let Some(message) = self.versions.victim() {
+            self.versions.evict(message, self.is_followed(message));
+            // Waiting until half of them are unused spreads the cost of the scan.
+            if self.versions.followed().len() > 2 * (self.pins.len() + self.reminders.count()) {
+                let unused = self.versions.followed().map(|(message, _)| message).filter(|it| !self.is_followed(*it));
+                unused.collect::<Vec<_>>().into_iter().for_each(|message| self.versions.remove(message));
+            }
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! Holds the operations whose admission needs [facts from the log](crate::chat::recall), and reads those facts.
+//!
+//! A session's operations must reach the log in sequence, so the later ones wait too. They count against the connection's
+//! limits like all pending operations.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::context::Context;
+use super::events::{command_of, visible_event};
+use super::output::PendingRead;
+use super::view::View;
+use crate::chat::authors::{AuthorLog, Authorship};
+use crate::chat::recall::{Recall, Sought, Target};
+use crate::chat::versions::{Slot, with_author_suffix};
+use crate::limits;
+use crate::model::{Amendment, ErrorCode, Operation, OperationHeader, SequencedOperation};
+use crate::storage::log::{FoundTarget, LinkQuery, LinkResult};
+use crate::types::{Blob, ConnId, Lamport, LogIndex, RoomId, Seq, SessionId, Tick};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Recalls {
+    /// The authors since the last checkpoint. The author index has the earlier ones.
+    pub authors: AuthorLog,
+    /// Each of these connections is in `ready` or `delayed`, or has a read in flight.
+    waiting: BTreeMap<ConnId, Waiting>,
+    ready: VecDeque<ConnId>,
+    delayed: VecDeque<(Tick, ConnId)>,
+    in_flight: usize,
+}
+
+#[derive(Clone, Debug)]
+struct Waiting {
+    read: TargetRead,
+    /// The encoded operations. The read is for the first.
+    operations: VecDeque<(OperationHeader, Blob)>,
+}
+
+/// A read for one operation.
+#[derive(Clone, Debug)]
+pub(super) struct TargetRead {
+    sought: (RoomId, Sought),
+    /// See `Recall::read_at`.
+    started_at: (Seq, Lamport),
+    result: LinkResult,
+    failures: u32,
+}
+
+/// Why an operation cannot be proposed as it is.
+pub(super) enum NotAdmitted {
+    Rejected(ErrorCode),
+    Waits(Box<TargetRead>),
+}
+
+impl From<ErrorCode> for NotAdmitted {
+    fn from(code: ErrorCode) -> NotAdmitted {
+        NotAdmitted::Rejected(code)
+    }
+}
+
+impl Recalls {
+    pub fn new(applied: LogIndex) -> Recalls {
+        Recalls { authors: AuthorLog::after(applied), ..Recalls::default() }
+    }
+
+    pub fn deadline(&self) -> Option<Tick> {
+        self.delayed.front().map(|(at, _)| *at)
+    }
+
+    pub fn forget(&mut self, conn: ConnId) {
+        self.waiting.remove(&conn);
+    }
+
+    /// Queues an operation if an earlier one of its connection is waiting. Returns whether it did.
+    pub fn queue_behind(&mut self, conn: ConnId, head: OperationHeader, bytes: &[u8]) -> bool {
+        let Some(Waiting { operations, .. }) = self.waiting.get_mut(&conn) else { return false };
+        // The client may have been asked to resend.
+        while operations.pop_back_if(|(held, _)| held.session != head.session || held.seq >= head.seq).is_some() {}
+        operations.push_back((head, Blob::new(bytes)));
+        true
+    }
+
+    pub fn wait(&mut self, now: Tick, conn: ConnId, read: TargetRead, operations: VecDeque<(OperationHeader, Blob)>) {
+        match read.result {
+            LinkResult::Incomplete => self.ready.push_back(conn),
+            _ => self.delayed.push_back((now.after(limits::RECALL_RETRY_INTERVAL), conn)),
+        }
+        self.waiting.insert(conn, Waiting { read, operations });
+    }
+
+    /// Starts reads. Call it only after the log reader has been told about this iteration's events.
+    pub fn advance(&mut self, cx: &mut Context<'_>) {
+        while let Some((_, conn)) = self.delayed.pop_front_if(|(at, _)| *at <= cx.now.tick) {
+            self.ready.push_back(conn);
+        }
+        while let Some(conn) = self.ready.pop_front_if(|_| self.in_flight < limits::RECALLS_MAX) {
+            let Some(Waiting { read, .. }) = self.waiting.get_mut(&conn) else { continue };
+            let (room, sought) = read.sought.clone();
+            read.started_at = (cx.state.room(room).map_or(Seq(0), |room| room.seq), cx.state.clock().lamport);
+            self.in_flight += 1;
+            let query = LinkQuery::Target { room, sought, authors_until: self.authors.start() };
+            cx.output.read_links(PendingRead::Recall(conn), query);
+        }
+    }
+
+    /// Returns the finished read, and the operations to admit again.
+    pub fn on_read(
+        &mut self,
+        conn: ConnId,
+        result: LinkResult,
+    ) -> Option<(TargetRead, VecDeque<(OperationHeader, Blob)>)> {
+        self.in_flight -= 1;
+        self.waiting.remove(&conn).map(|Waiting { read, operations }| (TargetRead { result, ..read }, operations))
+    }
+
+    /// Returns what the command of an operation must carry. `is_rewritten` says whether admission has changed its
+    /// replacement key, which this may also do.
+    pub fn resolve(
+        &self,
+        view: &View,
+        operation: &mut SequencedOperation<'_>,
+        is_rewritten: bool,
+        read: Option<Box<TargetRead>>,
+    ) -> Result<Option<Recall>, NotAdmitted> {
+        let session = operation.head.session;
+        let recall = |read_at, target| Recall { sender: view.state.authorship(session).id, read_at, target };
+        let Some(sought) = view.state.recall_needed(operation) else {
+            let depends_on_sender = view.state.recalls() && (is_rewritten || view.state.has_unsafe_key(operation));
+            return Ok(depends_on_sender.then(|| recall(None, None)));
+        };
+        let Some(mut read) = read.filter(|read| read.sought == sought) else {
+            let read =
+                TargetRead { sought, started_at: Default::default(), result: LinkResult::Incomplete, failures: 0 };
+            return Err(NotAdmitted::Waits(read.into()));
+        };
+        let is_amendment = matches!(operation.act, Operation::Amend { .. });
+        let target = match &read.result {
+            LinkResult::Incomplete => return Err(NotAdmitted::Waits(read)),
+            LinkResult::Target(Some(found))
+                if !is_amendment || visible_event(view, sought.0, &found.message).is_some() =>
+            {
+                self.target(view, sought.0, operation, found).map(Some)
+            }
+            LinkResult::Target(_) => Some(None),
+            _ => None,
+        };
+        let Some(target) = target else {
+            read.failures += 1;
+            return Err(if read.failures < limits::RECALL_ATTEMPTS {
+                NotAdmitted::Waits(read)
+            } else {
+                ErrorCode::Busy.into()
+            });
+        };
+        let mut recall = recall(Some(read.started_at), target);
+        if let Some(notice) = operation.act.notice_mut()
+            && recall.target.take_if(|target| target.author.id != recall.sender).is_some()
+        {
+            notice.key = with_author_suffix(&notice.key, recall.sender, Lamport(0)).into();
+        }
+        Ok(Some(recall))
+    }
+
+    /// Returns `None` if the operation depends on the author, and the author index is being rebuilt.
+    fn target(
+        &self,
+        view: &View,
+        room: RoomId,
+        operation: &SequencedOperation<'_>,
+        found: &FoundTarget,
+    ) -> Option<Target> {
+        let (state, message) = (&view.state, &found.message);
+        let (stamp, command) = command_of(message)?;
+        let event = command.event(&stamp, (room, message.position, message.seq))?;
+        let author = match event.session {
+            SessionId(0) => Some(Authorship::default()),
+            session => found.author.or_else(|| self.authors.get(session, event.lamport, message.entry.index)),
+        };
+        let is_deletion = matches!(operation.act, Operation::Amend { amendment: Amendment::Deleted, .. });
+        let versions = found.versions.iter().rev().copied();
+        let related = match is_deletion {
+            true => versions.chain(found.quotes.iter().copied()).take(limits::DELETED_TOGETHER_MAX).collect(),
+            false => {
+                versions.filter(|seq| state.is_followed((room, *seq))).take(limits::RECALLED_VERSIONS_MAX).collect()
+            }
+        };
+        // Otherwise a token could delete any old message by first replacing it.
+        let (id, time_ms) = found.oldest.filter(|_| is_deletion).unwrap_or((event.lamport, event.time_ms));
+        let target = Target {
+            seq: event.seq,
+            id: Slot::of(&event.user, &event.id()),
+            family: found.family,
+            author: author.unwrap_or_default(),
+            time_ms: state.time_resets().ordered_time(id, time_ms),
+            latest: found.latest,
+            related,
+            is_partial: found.is_partial,
+        };
+        let needs_author = match &operation.act {
+            Operation::Amend { amendment, .. } if is_deletion || !target.has_versions() => {
+                state.lacks_author(operation.head.session, (room, event.seq), amendment)
+            }
+            _ => true,
+        };
+        (author.is_some() || !needs_author).then_some(target)
+    }
+}

@@ -1,0 +1,188 @@
+//! Extracts the *links* of room events: their references to earlier messages. The amendment index stores them, which lets
+//! the log find a message's versions, amendments and replies without understanding commands.
+
+use std::ops::RangeInclusive;
+
+use super::entry::parse_commands;
+pub(crate) use crate::chat::authors::Authorship;
+pub(crate) use crate::chat::command::KeyId;
+use crate::chat::command::{Command, LeaderCommand};
+pub(crate) use crate::chat::recall::Sought;
+pub(crate) use crate::chat::versions::Slot;
+use crate::model::{Amendment, MARKED_DONE_TAG, Notice, Operation, RoomEvent};
+use crate::types::{Lamport, Part, Position, RoomId, Seq};
+
+/// How an event names earlier messages of its room. The two highest bits are the kind. This is part of the index format.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Reference(pub u128);
+
+const KEY: u128 = 1 << 126;
+const ID: u128 = 2 << 126;
+/// The bits of a reference by id that identify the user name.
+const USER_BITS: u32 = 62;
+
+impl Reference {
+    pub const ALL_IDS: RangeInclusive<Reference> = Reference(ID)..=Reference(u128::MAX);
+
+    pub fn number(seq: Seq) -> Reference {
+        Reference(seq.0.into())
+    }
+
+    pub fn id(user: &str, id: Lamport) -> Reference {
+        Reference(Slot::of(user, "").bits()).with_id(id)
+    }
+
+    /// Returns the reference of the message `own` with a replacement key.
+    pub fn key(user: &str, key: &str, own: Lamport) -> Reference {
+        match Lamport::from_message_id(key).filter(|id| *id < own) {
+            Some(id) => Reference::id(user, id),
+            None => Reference(KEY | (Slot::of(user, key).bits() >> 2)),
+        }
+    }
+
+    /// Returns the reference to another message under the same user name.
+    pub fn with_id(self, id: Lamport) -> Reference {
+        Reference(ID | (u128::from(id.0) << USER_BITS) | (self.0 & ((1 << USER_BITS) - 1)))
+    }
+
+    pub fn as_id(self) -> Option<Lamport> {
+        (self.0 >= ID).then_some(Lamport((self.0 >> USER_BITS) as u64))
+    }
+
+    pub fn is_key(self) -> bool {
+        (KEY..ID).contains(&self.0)
+    }
+}
+
+/// What an event is to the message that it names. The order of variants is part of the index format.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LinkKind {
+    /// A version that is not firing.
+    #[default]
+    Version,
+    Firing,
+    /// A firing version of an alert that stays marked as done.
+    Disputed,
+    Edit,
+    Delete,
+    React,
+    Unreact,
+    Take,
+    Release,
+    Settle,
+    Remind,
+    Pin,
+    Unpin,
+    Reply,
+    /// An escalation or a reminder's post, which repeats the text.
+    Quote,
+}
+
+impl LinkKind {
+    pub fn from_number(number: u8) -> Option<LinkKind> {
+        use LinkKind::*;
+        let all = [
+            Version, Firing, Disputed, Edit, Delete, React, Unreact, Take, Release, Settle, Remind, Pin, Unpin, Reply,
+            Quote,
+        ];
+        all.get(usize::from(number)).copied()
+    }
+
+    fn of_version(notice: &Notice<'_>) -> LinkKind {
+        match notice.is_firing() {
+            true if notice.has_tag(MARKED_DONE_TAG) => LinkKind::Disputed,
+            true => LinkKind::Firing,
+            false => LinkKind::Version,
+        }
+    }
+}
+
+/// A row of the amendment index, which is sorted by the fields in this order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Link {
+    pub room: RoomId,
+    pub to: Reference,
+    /// The position and message number of the event itself.
+    pub position: Position,
+    pub seq: Seq,
+    /// For a version, its id. For a reaction, a hash of its user and text.
+    pub detail: u64,
+    pub kind: LinkKind,
+}
+
+impl Link {
+    /// Describes a message as a version. Without a replacement key, it refers to nothing.
+    pub fn of_message(event: &RoomEvent<'_>) -> Link {
+        let notice = event.what.notice();
+        let keyed = notice.filter(|notice| !notice.key.is_empty());
+        Link {
+            room: event.room,
+            to: keyed.map(|notice| Reference::key(&event.user, &notice.key, event.lamport)).unwrap_or_default(),
+            position: event.position,
+            seq: event.seq,
+            detail: event.lamport.0,
+            kind: notice.map(LinkKind::of_version).unwrap_or_default(),
+        }
+    }
+
+    /// Returns the id of a version.
+    pub fn id(&self) -> Lamport {
+        Lamport(self.detail)
+    }
+
+    /// Returns the message that an amendment, a reply or a quote names.
+    pub fn target(&self) -> Seq {
+        Seq(self.to.0 as u64)
+    }
+}
+
+/// Returns the links of an entry's commands, without positions and numbers. A command may have been rejected.
+pub(crate) fn links(payload: &[u8]) -> Vec<(Part, Link)> {
+    let mut links = Vec::new();
+    let commands = parse_commands(payload).into_iter().flatten().map_while(Result::ok);
+    for (part, (stamp, command)) in (0..).map(Part).zip(commands) {
+        let mut add = |room, to, kind, detail| links.push((part, Link { room, to, kind, detail, ..Link::default() }));
+        if let Command::Leader(LeaderCommand::Remind { room, seq, .. } | LeaderCommand::Escalate { room, seq, .. }) =
+            command
+        {
+            add(room, Reference::number(seq), LinkKind::Quote, 0);
+        }
+        let Some(operation) = command.operation() else { continue };
+        if let Operation::Amend { room, seq, amendment } = &operation.act {
+            let (kind, detail) = describe(&operation.user, amendment);
+            add(*room, Reference::number(*seq), kind, detail);
+        } else if let Some((room, notice)) = operation.act.notice() {
+            if !notice.key.is_empty() {
+                let to = Reference::key(&operation.user, &notice.key, stamp.lamport);
+                add(room, to, LinkKind::of_version(notice), stamp.lamport.0);
+            }
+            if let Some(parent) = notice.reply_to() {
+                add(room, Reference::number(parent), LinkKind::Reply, 0);
+            }
+        }
+    }
+    links
+}
+
+fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
+    let kind = match amendment {
+        Amendment::Reaction(text, is_on) => {
+            return (if *is_on { LinkKind::React } else { LinkKind::Unreact }, Slot::of(user, text).bits() as u64);
+        }
+        Amendment::Text(_) => LinkKind::Edit,
+        Amendment::Deleted => LinkKind::Delete,
+        Amendment::Taken => LinkKind::Take,
+        Amendment::Released => LinkKind::Release,
+        Amendment::Settled => LinkKind::Settle,
+        Amendment::Reminder { .. } => LinkKind::Remind,
+        Amendment::Pinned(true) => LinkKind::Pin,
+        Amendment::Pinned(false) => LinkKind::Unpin,
+    };
+    (kind, 0)
+}
+
+/// Builds the event that a command of an entry has produced.
+pub(crate) fn event(payload: &[u8], part: Part, location: (RoomId, Position, Seq)) -> Option<RoomEvent<'static>> {
+    let (stamp, command) = parse_commands(payload).ok()?.nth(usize::from(part.0))?.ok()?;
+    command.event(&stamp, location).map(RoomEvent::into_owned)
+}

@@ -1,0 +1,78 @@
+//! The reads that use the amendment index. Each sees all events that the reader was told of before it.
+
+use super::FoundEvent;
+use crate::model::{HistoryInfo, HistoryRange};
+use crate::protocol::wire::links::{Authorship, Slot, Sought};
+use crate::types::{Lamport, LogIndex, Position, RoomId, Seq};
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum LinkQuery {
+    /// One page of the wanted messages with a number above `after`.
+    Messages { room: RoomId, wanted: Wanted, after: Seq },
+    /// An anchor by time lies after `misdated`, where the time of the log was set back.
+    Page { room: RoomId, range: HistoryRange, misdated: Lamport },
+    /// The latest edits of these messages in the entries from `since` on.
+    Edits { messages: Vec<(RoomId, Seq)>, since: LogIndex },
+    /// The event at a position or, if its text is outdated, the latest edit.
+    Text { room: RoomId, position: Position },
+    /// The message that an operation is about. Its author is looked up only in the entries up to `authors_until`.
+    Target { room: RoomId, sought: Sought, authors_until: LogIndex },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Wanted {
+    Numbers(Vec<Seq>),
+    LatestVersions(Vec<Seq>),
+    Thread(Seq),
+}
+
+/// The result of a [`LinkQuery`]. Expired events are left out, but deleted ones are not.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum LinkResult {
+    /// The reader has scanned a part of the log that has no index, and yields. Repeat the query.
+    Incomplete,
+    /// The reader cannot answer at present.
+    Unavailable,
+    /// Each message with its latest edit, and the `after` of the next page.
+    Messages {
+        messages: Vec<(FoundEvent, Option<FoundEvent>)>,
+        more: Option<Seq>,
+    },
+    Page {
+        events: Vec<PageEvent>,
+        info: HistoryInfo,
+    },
+    Edits(Vec<((RoomId, Seq), Position)>),
+    Text(Option<FoundEvent>),
+    Target(Option<Box<FoundTarget>>),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct PageEvent {
+    pub(crate) found: FoundEvent,
+    /// Whether a later edit or version has replaced the text.
+    pub(crate) is_outdated: bool,
+    /// The id to use as the replacement key, because the version that the event names is not on the page.
+    pub(crate) replaces: Option<Lamport>,
+}
+
+/// A message and its other versions.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct FoundTarget {
+    pub(crate) message: FoundEvent,
+    pub(crate) author: Option<Authorship>,
+    /// The slot of the first version.
+    pub(crate) family: Slot,
+    pub(crate) latest: (Seq, LogIndex),
+    /// The id and time of the oldest version since the last deletion, if any of these was replaced by its id.
+    pub(crate) oldest: Option<(Lamport, u64)>,
+    /// The versions, in ascending order.
+    pub(crate) versions: Vec<Seq>,
+    /// The escalations and reminder posts that repeat their texts.
+    pub(crate) quotes: Vec<Seq>,
+    /// Whether those are left out that have no amendments, and that `family` or the quoted message suffices to hide.
+    pub(crate) is_partial: bool,
+}

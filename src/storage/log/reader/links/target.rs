@@ -1,0 +1,93 @@
+//! Finds the author and the versions of the message that an operation is about.
+
+use std::collections::BTreeSet;
+
+use super::family::{Family, family};
+use super::room::{Loaded, RoomReader};
+use super::rows::Interruption;
+use crate::limits;
+use crate::protocol::wire::links::{Authorship, Link, LinkKind, Reference, Sought};
+use crate::storage::log::FoundTarget;
+use crate::storage::log::disk::Disk;
+use crate::storage::log::index::authors::AuthorFile;
+use crate::storage::log::reader::{LogReader, ReadError};
+use crate::types::{Lamport, LogIndex, Seq, SessionId};
+
+pub(super) fn find<D: Disk>(
+    room: &mut RoomReader<'_, D>,
+    sought: &Sought,
+    authors_until: LogIndex,
+) -> Result<Option<FoundTarget>, Interruption> {
+    let message = match sought {
+        Sought::Number(seq) => room.message(*seq)?,
+        Sought::Key { user, key } => replaced_by(room, user, key)?,
+    };
+    let Some(message) = message else { return Ok(None) };
+    let Family { slot, root, mut versions, links } = family(room, &message)?;
+    // A version that an earlier deletion has missed belongs to the deleted message, not to the one after it.
+    let deletions = || links.iter().filter(|link| link.kind == LinkKind::Delete).map(|link| link.position);
+    let start = deletions().rfind(|at| *at < message.event.position).unwrap_or_default();
+    let end = deletions().find(|at| *at > message.event.position).unwrap_or(room.positions.end);
+    versions.retain(|version| (start..end).contains(&version.position));
+
+    let latest = room.event(versions.last().ok_or(Interruption::Unavailable)?.position)?.found;
+    let oldest = versions.first().filter(|_| versions.iter().any(|version| version.to.as_id().is_some()));
+    let oldest =
+        oldest.map(|first| room.event(first.position)).transpose()?.map(|it| (it.event.lamport, it.event.time_ms));
+    let is_own = |link: &Link| versions.binary_search_by_key(&link.target(), |version| version.seq).is_ok();
+    let (mut quotes, named) = quotes(room, links.into_iter().filter(is_own).collect())?;
+    let is_partial = versions.len() + quotes.len() > limits::evicting(limits::LINKED_VERSIONS_MAX);
+    if is_partial {
+        versions.retain(|version| version.to != root || version.seq == latest.seq || named.contains(&version.seq));
+        quotes.retain(|seq| named.contains(seq));
+    }
+    let is_filed = message.found.entry.index <= authors_until && message.event.session != SessionId(0);
+    Ok(Some(FoundTarget {
+        author: if is_filed { author(room.log, &message)? } else { None },
+        message: message.found,
+        family: slot,
+        latest: (latest.seq, latest.entry.index),
+        oldest,
+        versions: versions.iter().map(|version| version.seq).collect(),
+        quotes,
+        is_partial,
+    }))
+}
+
+/// Returns the message that a new one with this user name and replacement key would replace.
+fn replaced_by<D: Disk>(room: &mut RoomReader<'_, D>, user: &str, key: &str) -> Result<Option<Loaded>, Interruption> {
+    if let Some(id) = Lamport::from_message_id(key)
+        && let Some(message) = room.message_with_id(user, id)?
+    {
+        return Ok(Some(message));
+    }
+    // The key counts as an id only in the messages after the one with that id.
+    let references = [Lamport(0), Lamport(u64::MAX)].map(|own| Reference::key(user, key, own));
+    let latest = room.links(references, LogIndex(0), usize::MAX)?.iter().map(|version| version.position).max();
+    latest.map(|position| room.event(position)).transpose()
+}
+
+/// Follows the quotes among `links`, and the quotes of those. Also returns the messages that are amended or quoted.
+fn quotes<D: Disk>(
+    room: &mut RoomReader<'_, D>,
+    mut links: Vec<Link>,
+) -> Result<(Vec<Seq>, BTreeSet<Seq>), Interruption> {
+    let (mut quotes, mut named) = (Vec::new(), BTreeSet::new());
+    while !links.is_empty() {
+        named.extend(links.iter().filter(|link| link.kind != LinkKind::Reply).map(Link::target));
+        let known = quotes.len();
+        quotes.extend(links.iter().filter(|link| link.kind == LinkKind::Quote).map(|quote| quote.seq));
+        links = room.links(quotes[known..].iter().copied().map(Reference::number), LogIndex(0), usize::MAX)?;
+    }
+    Ok((quotes, named))
+}
+
+/// Returns `None` while the author index is being rebuilt.
+fn author<D: Disk>(log: &LogReader<D>, Loaded { found, event }: &Loaded) -> Result<Option<Authorship>, ReadError> {
+    let file = AuthorFile::list(&log.disk)?.into_iter().find(|file| file.covers(found.entry.index));
+    let author = file.and_then(|file| file.find(&log.disk, log.directory, event.session, event.lamport).ok());
+    if author.is_none() {
+        log.request_rebuild(file.map(AuthorFile::name));
+    }
+    Ok(author)
+}

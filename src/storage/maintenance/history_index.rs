@@ -1,0 +1,125 @@
+//! Builds the amendment and author indexes that are missing: of new segments, after an upgrade, or after corruption.
+
+use std::collections::BTreeSet;
+use std::io;
+
+use super::progress::{AuthorReplay, BuildError};
+use super::replay::Replay;
+use super::worker::MaintenanceWorker;
+use crate::chat::authors::AuthorLog;
+use crate::limits;
+use crate::storage::log::disk::{Disk, is_full};
+use crate::storage::log::index::amendments;
+use crate::storage::log::index::authors::AuthorFile;
+use crate::storage::log::reader::LinkScan;
+use crate::storage::log::segment::DIR_NAME;
+use crate::types::{GroupId, LogIndex};
+
+impl<D: Disk> MaintenanceWorker<D> {
+    /// Runs one step, and returns whether there was any work. What fails is left until the next plan.
+    pub(super) fn build_history_indexes(&mut self) -> io::Result<bool> {
+        if self.history_indexing.segments.is_empty() && self.history_indexing.gaps.is_empty() {
+            self.plan_history_indexes()?;
+        }
+        let result = if !self.history_indexing.segments.is_empty() {
+            self.index_amendments().map_err(BuildError::Io)
+        } else if let Some(gap) = self.history_indexing.gaps.pop() {
+            self.index_authors(gap)
+        } else {
+            return Ok(false);
+        };
+        match result {
+            Err(BuildError::Io(error)) if !is_full(&error) => Err(error),
+            _ => Ok(true),
+        }
+    }
+
+    /// Returns whether a segment was indexed, an entry was repaired, or the reader has missed a file since the last plan.
+    pub(super) fn is_history_plan_outdated(&self) -> bool {
+        self.history_indexing.planned_at != Some(self.history_counters())
+    }
+
+    fn history_counters(&self) -> [u64; 3] {
+        let index = self.shared.read();
+        [index.generation(), index.changes(), index.rebuild_requests]
+    }
+
+    fn plan_history_indexes(&mut self) -> io::Result<()> {
+        if !self.is_history_plan_outdated() {
+            return Ok(());
+        }
+        self.history_indexing.planned_at = Some(self.history_counters());
+        let filed = BTreeSet::from_iter(self.disk.list(DIR_NAME)?.iter().filter_map(|name| amendments::base_of(name)));
+        let segments = self.shared.read().indexed_after(GroupId::ROOT, LogIndex(0));
+        let missing = segments.into_iter().filter(|indexed| !filed.contains(&indexed.segment.base));
+        let scan = |next: LogIndex| LinkScan { next: next.max(self.unneeded().next()), links: BTreeSet::new() };
+        self.history_indexing.segments = missing.map(|indexed| (indexed, scan(indexed.first))).collect();
+        self.history_indexing.gaps = self.author_gaps()?;
+        Ok(())
+    }
+
+    /// Returns the entries without an author index that can be replayed. The node has the authors after the newest
+    /// checkpoint.
+    fn author_gaps(&self) -> io::Result<Vec<AuthorFile>> {
+        let first = self.shared.read().first(GroupId::ROOT);
+        let checkpoints = self.checkpoints.list().iter().map(|info| info.id.at.index.next());
+        let mut starts = [LogIndex(1)].into_iter().chain(checkpoints).filter(|start| *start >= first);
+        let (Some(start), Some(end)) = (starts.next(), starts.next_back()) else { return Ok(Vec::new()) };
+        let (mut gaps, mut next) = (Vec::new(), start.max(self.trimmed.next()));
+        for file in AuthorFile::list(&self.disk)?.into_iter().chain([AuthorFile { first: end, last: end }]) {
+            let last = file.first.min(end).previous();
+            gaps.extend((next <= last).then_some(AuthorFile { first: next, last }));
+            next = next.max(file.last.next());
+        }
+        Ok(gaps)
+    }
+
+    fn index_amendments(&mut self) -> io::Result<()> {
+        let Some((indexed, mut scan)) = self.history_indexing.segments.pop() else { return Ok(()) };
+        if self.shared.read().indexed_segment(indexed.segment) != Some(indexed) {
+            return Ok(());
+        }
+        if scan.next > indexed.last {
+            amendments::write(&self.disk, self.directory, indexed, &scan.links)?;
+        } else if self.reader.scan_links(indexed, &mut scan)? {
+            self.history_indexing.segments.push((indexed, scan));
+        }
+        Ok(())
+    }
+
+    fn index_authors(&mut self, gap: AuthorFile) -> Result<(), BuildError> {
+        let AuthorReplay { mut replay, mut events } = match self.history_indexing.replay.take() {
+            Some(progress) => progress,
+            None => {
+                AuthorReplay { replay: self.replay_before(gap.first.previous(), Some(LogIndex(u64::MAX)))?, events: 0 }
+            }
+        };
+        let next = replay.at.index.next();
+        if next == gap.first {
+            (replay.authors, events) = (Some(AuthorLog::after(replay.at.index)), 0);
+        }
+        let last = if next < gap.first { gap.first.previous() } else { gap.last };
+        for entry in self.entries(next, last, limits::READ_BYTES_MAX)? {
+            replay.apply(&entry).map_err(BuildError::Unavailable)?;
+        }
+        events += std::mem::take(&mut replay.pending).len();
+        if replay.at.index == gap.last || events >= limits::AUTHOR_FILE_EVENTS {
+            self.write_authors(&mut replay)?;
+            events = 0;
+        }
+        if replay.at.index < gap.last {
+            self.history_indexing.gaps.push(gap);
+            self.history_indexing.replay = Some(AuthorReplay { replay, events });
+        }
+        Ok(())
+    }
+
+    /// Moves the authors that a replay has recorded to a file.
+    pub(super) fn write_authors(&self, replay: &mut Replay) -> io::Result<()> {
+        let Some(authors) = &mut replay.authors else { return Ok(()) };
+        let file = AuthorFile { first: authors.start().next(), last: replay.at.index };
+        file.write(&self.disk, self.directory, authors.rows())?;
+        authors.forget_until(file.last);
+        Ok(())
+    }
+}
