@@ -43,7 +43,7 @@ groups:
           summary: "Only {{ $value }} voters count, so the next failure ends the quorum"
           description: Replicas and learners do not count. Run `syncnetctl member list`, and restart or replace the missing voters.
       - alert: SyncNetProblem
-        # The excluded codes have rules of their own.
+        # The excluded codes have rules of their own. limit_near is included, because it also covers the quotas of single users.
         expr: >-
           max by (code) (syncnet_problem{job="syncnet",
           code!~"certificate|clock_skew|data_lost|disconnected|disk_low|files_.*|link_missing|no_commits|time_in_future"}) > 0
@@ -196,7 +196,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its {{ $labels.of }}"
-          description: From 75%, requests from users above their fair share are rejected. At 100%, requests from all users are rejected.
+          description: From 75%, requests from users above their fair share are rejected. At 100%, requests from all users are rejected. docs/limits.md names the setting that raises the limit, or what frees the table.
       - alert: SyncNetAlertsUntracked
         expr: max(syncnet_alerts_untracked{job="syncnet"}) > 0
         labels: {severity: warning}

@@ -9,6 +9,7 @@ use super::bots::Bots;
 use super::command::{KeyId, NewKey, PasswordHash};
 use super::grants::{Grant, Grants};
 use super::shares::{Ledger, Owner, SharedTable};
+use crate::config::Capacity;
 use crate::limits;
 use crate::model::{AccountRole, ErrorCode, Name, TokenScope, is_bot};
 use crate::types::{AccountId, Origin, RoomId};
@@ -40,7 +41,7 @@ pub struct AccountKey {
     pub reach: TokenScope,
     /// Creation time, as Unix time in milliseconds.
     pub since_ms: u64,
-    /// When the key last opened a session, as Unix time in milliseconds, or 0 if it never has.
+    /// When the key last had a connected session, as Unix time in milliseconds, or 0 if it never has.
     pub used_ms: u64,
     /// When the key expires, as Unix time in milliseconds, or 0 if it never does.
     pub expires_ms: u64,
@@ -231,7 +232,7 @@ impl Accounts {
     /// # Errors
     /// [`ErrorCode::AccountsFull`] if the account limit is reached.
     pub fn add(&mut self, account: Account) -> Result<(), ErrorCode> {
-        if self.accounts.len() >= limits::ACCOUNTS_MAX {
+        if self.accounts.len() >= Capacity::Accounts.ceiling() {
             return Err(ErrorCode::AccountsFull);
         }
         self.by_name.insert(account.name.folded.clone(), account.id);
@@ -259,6 +260,13 @@ impl Accounts {
         }
         let expired = self.keys_of(account).find(|(_, key)| key.is_expired(now_ms)).map(|(id, _)| *id);
         expired.map(Some).ok_or(ErrorCode::TooManyKeys)
+    }
+
+    /// Returns the least recently used login key if the account has as many as it may.
+    pub(super) fn login_to_replace(&self, account: AccountId) -> Option<KeyId> {
+        let logins = || self.keys_of(account).filter(|(id, _)| !self.is_token(id));
+        let (id, _) = logins().min_by_key(|(_, key)| key.used_ms.max(key.since_ms))?;
+        (logins().count() >= limits::evicting(limits::KEYS_PER_ACCOUNT_MAX)).then_some(*id)
     }
 
     /// Adds a key to an account, or updates it. Returns false if nothing changed.
@@ -338,7 +346,7 @@ impl Accounts {
         self.accounts.values_mut().map(|account| &mut account.since_ms).chain(keys)
     }
 
-    /// Records that the key has opened a session.
+    /// Records that the key has a connected session.
     pub fn mark_used(&mut self, id: &KeyId, now_ms: u64) {
         if let Some(key) = self.keys.get_mut(id) {
             key.used_ms = now_ms;
@@ -423,7 +431,7 @@ impl Accounts {
     pub(super) fn restore_key(&mut self, id: KeyId, key: AccountKey) -> bool {
         let fits = self.accounts.contains_key(&key.account)
             && self.keys.last_key_value().is_none_or(|(last, _)| *last < id)
-            && self.keys.len() < limits::ACCOUNTS_MAX * limits::KEYS_PER_ACCOUNT_MAX;
+            && self.keys.len() < Capacity::Accounts.ceiling() * 2 * limits::KEYS_PER_ACCOUNT_MAX;
         if fits {
             self.by_account.insert((key.account, id));
             self.keys.insert(id, key);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::limits;
+use crate::config::Capacity;
 use crate::model::ErrorCode;
 use crate::types::{Network, Origin};
 
@@ -48,14 +48,14 @@ impl Bans {
     ///
     /// # Errors
     /// [`ErrorCode::BansFull`] if the table is still full.
-    pub(super) fn add(&mut self, network: Network, ban: Ban) -> Result<bool, ErrorCode> {
+    pub(super) fn add(&mut self, network: Network, ban: Ban, capacity: usize) -> Result<bool, ErrorCode> {
         if let Some(existing) = self.by_network.get_mut(&network).filter(|existing| existing.is_active(ban.since_ms)) {
             return Ok(std::mem::replace(&mut existing.expires_ms, ban.expires_ms) != ban.expires_ms);
         }
-        if self.by_network.len() >= limits::BANS_MAX {
+        if self.by_network.len() >= capacity {
             self.by_network.retain(|_, other| other.is_active(ban.since_ms));
         }
-        if self.by_network.len() >= limits::BANS_MAX {
+        if self.by_network.len() >= capacity {
             return Err(ErrorCode::BansFull);
         }
         self.by_network.insert(network, ban);
@@ -75,7 +75,7 @@ impl Bans {
     /// Restores a ban from a snapshot. Returns false if it is out of order or over the limit.
     pub(super) fn restore(&mut self, network: Network, ban: Ban) -> bool {
         let is_valid = self.by_network.last_key_value().is_none_or(|(last, _)| *last < network)
-            && self.by_network.len() < limits::BANS_MAX;
+            && self.by_network.len() < Capacity::Bans.ceiling();
         if is_valid {
             self.by_network.insert(network, ban);
         }

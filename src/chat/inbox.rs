@@ -9,7 +9,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use super::shares::{Entry, SharedTable};
+use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::InboxReason;
 use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq};
@@ -52,12 +52,15 @@ struct Table {
     by_message: BTreeSet<(RoomId, Seq, AccountId, Lamport)>,
     /// The items that mention everyone, so that counting them does not scan a room's alerts.
     mentions: BTreeSet<(RoomId, Seq, Lamport)>,
+    /// The personal items that count against their senders. From feature level 8 on, an item loses its owner when it is read.
+    unread: BTreeSet<(AccountId, RoomId, Seq, Lamport)>,
 }
 
 impl Table {
     fn remove(&mut self, key @ (account, id): (AccountId, Lamport)) {
         if let Some(reference) = self.items.remove(&key) {
             self.by_message.remove(&(reference.room, reference.seq, account, id));
+            self.unread.remove(&(account, reference.room, reference.seq, id));
             self.mentions.remove(&(reference.room, reference.seq, id));
         }
     }
@@ -105,9 +108,25 @@ impl Inbox {
         if audience == Audience::Readers && entry.value.reason == InboxReason::Mention {
             table.mentions.insert((entry.value.room, entry.value.seq, id));
         }
+        if account != NO_ACCOUNT && entry.owner != Owner::Unknown {
+            table.unread.insert((account, entry.value.room, entry.value.seq, id));
+        }
         table.items.insert((account, id), entry);
-        if let Some(victim) = table.items.victim(capacity) {
+        if let Some(victim) = table.items.victim_preferring_unowned(capacity, capacity / limits::INBOX_READ_DIVISOR) {
             table.remove(victim);
+        }
+    }
+
+    /// Makes an account's items up to its new read marker the first to be evicted.
+    pub(super) fn mark_read(&mut self, account: AccountId, room: RoomId, seq: Seq) {
+        let table = &mut self.tables[locate(Audience::Account(account)).0];
+        let read = table.unread.range((account, room, Seq(0), Lamport(0))..=(account, room, seq, Lamport(u64::MAX)));
+        // The limit bounds the work of one marker. The rest follows with the next one.
+        for key @ (.., id) in read.take(limits::PRUNED_PER_ENTRY).copied().collect::<Vec<_>>() {
+            table.unread.remove(&key);
+            if let Some(entry) = table.items.entry(&(account, id)).cloned() {
+                table.items.insert((account, id), Entry { owner: Owner::Unknown, ..entry });
+            }
         }
     }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::shares::{Counts, has_share};
+use super::shares::Counts;
 use crate::limits;
 use crate::model::{ErrorCode, NotificationLevel};
 use crate::types::{AccountId, RoomId};
@@ -21,7 +21,7 @@ pub(crate) struct NotificationTable {
     levels: BTreeMap<(AccountId, RoomId), NotificationLevel>,
     /// The keys of `levels` by room, and by whether the level is "all".
     by_room: BTreeSet<(RoomId, bool, AccountId)>,
-    counts: Counts<AccountId>,
+    pub(super) counts: Counts<AccountId>,
     pub(super) escalations: BTreeMap<RoomId, EscalationPolicy>,
 }
 
@@ -52,10 +52,9 @@ impl NotificationTable {
     }
 
     /// Checks that an account may set its level for a room.
-    pub(super) fn check_share(&self, account: AccountId, room: RoomId) -> Result<(), ErrorCode> {
+    pub(super) fn check_share(&self, account: AccountId, room: RoomId, capacity: usize) -> Result<(), ErrorCode> {
         let own = self.counts.get(account);
-        let fits = own < limits::NOTIFICATION_LEVELS_PER_ACCOUNT_MAX
-            && has_share(own, self.levels.len(), limits::NOTIFICATION_LEVELS_MAX);
+        let fits = own < capacity / limits::SHARE_DIVISOR && self.levels.len() < capacity;
         if fits || self.level(account, room).is_some() { Ok(()) } else { Err(ErrorCode::LevelsFull) }
     }
 

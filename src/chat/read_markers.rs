@@ -1,7 +1,9 @@
 //! Read markers and mentions. Unread counts are derived from them, so they match on all of a user's devices.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use super::marker_table::MarkerTable;
+use super::own_messages::OwnMessages;
 use super::shares::{Counts, has_share};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
@@ -9,14 +11,16 @@ use crate::types::{AccountId, RoomId, Seq};
 /// The read markers and mentions of all accounts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ReadMarkers {
-    /// The last message that an account has read in a room. Never decreases.
-    markers: BTreeMap<(AccountId, RoomId), Seq>,
+    pub(super) table: MarkerTable,
+    pub(super) own: OwnMessages,
+    /// The highest evicted marker of each public room. It stands in for the markers of `evicted_accounts`, so that an
+    /// eviction makes no message unread again, and later messages still count.
+    pub(super) evicted: BTreeMap<RoomId, Seq>,
+    /// The accounts that have lost a marker.
+    pub(super) evicted_accounts: BTreeSet<AccountId>,
     /// The latest messages that mention each account, oldest first.
     mentioned_in: BTreeMap<AccountId, VecDeque<(RoomId, Seq)>>,
-    /// The number of read markers that each account has.
-    counts: Counts<AccountId>,
-    /// The number of read markers and mentions per room and account, so that deleting a room does not require a full
-    /// scan.
+    /// The number of mentions per room and account, so that deleting a room does not require a full scan.
     by_room: Counts<(RoomId, AccountId)>,
 }
 
@@ -24,34 +28,62 @@ impl ReadMarkers {
     /// Returns an account's read marker in a room, or `None` if it has none.
     #[must_use]
     pub fn of(&self, account_id: AccountId, room: RoomId) -> Option<Seq> {
-        self.markers.get(&(account_id, room)).copied()
+        self.table.get(account_id, room).map(|marker| marker.seq)
     }
 
     /// Returns the rooms in which an account has a read marker.
     pub fn rooms(&self, account_id: AccountId) -> impl DoubleEndedIterator<Item = RoomId> {
-        self.markers.range((account_id, RoomId(0))..=(account_id, RoomId(u64::MAX))).map(|((_, room), _)| *room)
+        self.table.of_account(account_id).iter().map(|marker| marker.room)
     }
 
     /// Returns the number of unread messages in a room that mention an account.
     #[must_use]
     pub fn mentions(&self, account_id: AccountId, room: RoomId) -> usize {
         let after = self.of(account_id, room).unwrap_or_default();
-        let mentions = self.mentioned_in.get(&account_id).into_iter().flatten();
-        mentions.filter(|(other_room, seq)| *other_room == room && *seq > after).count()
+        self.mentions_in(account_id, room).filter(|seq| *seq > after).count()
     }
 
-    /// Advances a read marker. New markers are dropped if the table is full.
-    pub(super) fn advance(&mut self, account_id: AccountId, room: RoomId, seq: Seq) {
-        let is_full = self.markers.len() >= limits::READ_MARKERS_MAX;
-        match self.markers.get_mut(&(account_id, room)) {
-            Some(marker) => *marker = (*marker).max(seq),
-            None if is_full => {}
-            None => {
-                self.markers.insert((account_id, room), seq);
-                self.counts.add(account_id, 1);
-                self.by_room.add((room, account_id), 1);
+    /// Returns an account's read marker, or the value that stands in for an evicted one.
+    pub(super) fn last_read(&self, account: AccountId, room: RoomId) -> Option<Seq> {
+        let evicted = || self.evicted.get(&room).copied().filter(|_| self.evicted_accounts.contains(&account));
+        self.of(account, room).or_else(evicted)
+    }
+
+    /// Returns whether an inbox item is unread. An invitation has the number 0.
+    pub(crate) fn is_unread(&self, account: AccountId, room: RoomId, seq: Seq) -> bool {
+        self.last_read(account, room).is_none_or(|read| read < seq)
+            || (self.of(account, room).is_none() && self.mentions_in(account, room).any(|other| other == seq))
+    }
+
+    /// Returns the value of a marker after the account has read up to `seq`. It never decreases.
+    pub(super) fn advanced(&self, account: AccountId, room: RoomId, seq: Seq) -> Seq {
+        let before = self.of(account, room).or_else(|| {
+            let evicted = self.last_read(account, room)?;
+            let unread = self.mentions_in(account, room).filter(|mention| *mention > seq);
+            Some(unread.map(Seq::previous).fold(evicted, Seq::min))
+        });
+        seq.max(before.unwrap_or_default())
+    }
+
+    fn mentions_in(&self, account: AccountId, room: RoomId) -> impl Iterator<Item = Seq> {
+        let mentions = self.mentioned_in.get(&account).into_iter().flatten();
+        mentions.filter(move |(other, _)| *other == room).map(|(_, seq)| *seq)
+    }
+
+    /// Evicts an account's markers in `rooms`, which must be sorted. Unread mentions stay.
+    pub(super) fn evict(&mut self, account: AccountId, rooms: &[RoomId], is_public: impl Fn(RoomId) -> bool) {
+        for &room in rooms {
+            let Some(marker) = self.of(account, room) else { continue };
+            for seq in self.mentions_in(account, room).filter(|seq| *seq <= marker).collect::<Vec<_>>() {
+                self.remove_mention(account, room, seq);
+            }
+            if is_public(room) {
+                let highest = self.evicted.entry(room).or_default();
+                *highest = marker.max(*highest);
             }
         }
+        self.evicted_accounts.insert(account);
+        self.table.remove(account, rooms);
     }
 
     /// Records that a message mentions an account.
@@ -78,32 +110,34 @@ impl ReadMarkers {
         }
     }
 
-    pub(super) fn count(&self) -> usize {
-        self.markers.len()
-    }
-
-    /// Returns whether an account already has a read marker in the room, or has enough quota left to add one.
-    pub(crate) fn has_share(&self, account: AccountId, room: RoomId) -> bool {
-        self.of(account, room).is_some() || has_share(self.counts.get(account), self.count(), limits::READ_MARKERS_MAX)
+    /// Returns whether an account may store a read marker in the room at feature levels 6 and 7.
+    pub(super) fn has_share(&self, account: AccountId, room: RoomId) -> bool {
+        self.of(account, room).is_some()
+            || has_share(self.table.of_account(account).len(), self.table.len(), limits::READ_MARKERS_MAX)
     }
 
     pub(super) fn forget_room(&mut self, room: RoomId) {
-        for (_, account) in self.by_room.keys((room, AccountId(0))..=(room, AccountId(u64::MAX))) {
-            self.forget(account, room);
+        while let Some(&account) = self.table.readers(room).last() {
+            self.table.remove(account, &[room]);
         }
+        for (_, account) in self.by_room.keys((room, AccountId(0))..=(room, AccountId(u64::MAX))) {
+            self.forget_mentions(account, room);
+        }
+        self.own.forget_room(room);
+        self.evicted.remove(&room);
     }
 
     pub(super) fn forget_account(&mut self, account: AccountId) {
-        let mentioned = self.mentioned_in.get(&account).into_iter().flatten().map(|(room, _)| *room);
-        for room in self.rooms(account).chain(mentioned).collect::<Vec<_>>() {
-            self.forget(account, room);
+        let rooms: Vec<_> = self.rooms(account).collect();
+        self.table.remove(account, &rooms);
+        for (room, _) in self.mentioned_in.remove(&account).into_iter().flatten() {
+            self.by_room.clear((room, account));
         }
+        self.own.forget_account(account);
+        self.evicted_accounts.remove(&account);
     }
 
-    fn forget(&mut self, account: AccountId, room: RoomId) {
-        if self.markers.remove(&(account, room)).is_some() {
-            self.counts.decrement(account);
-        }
+    fn forget_mentions(&mut self, account: AccountId, room: RoomId) {
         if let Some(mentions) = self.mentioned_in.get_mut(&account) {
             mentions.retain(|(other, _)| *other != room);
             if mentions.is_empty() {
@@ -113,11 +147,6 @@ impl ReadMarkers {
         self.by_room.clear((room, account));
     }
 
-    /// Returns all read markers, ordered by account and room.
-    pub(super) fn all(&self) -> impl Iterator<Item = (AccountId, RoomId, Seq)> {
-        self.markers.iter().map(|((account_id, room), seq)| (*account_id, *room, *seq))
-    }
-
     /// Returns all mentions, in account order.
     pub(super) fn all_mentions(&self) -> impl Iterator<Item = (AccountId, Vec<(RoomId, Seq)>)> {
         self.mentioned_in.iter().map(|(account_id, mentions)| (*account_id, mentions.iter().copied().collect()))
@@ -125,7 +154,7 @@ impl ReadMarkers {
 
     /// Returns the highest key among the read markers.
     pub(super) fn last(&self) -> Option<(AccountId, RoomId)> {
-        self.markers.last_key_value().map(|(last, _)| *last)
+        self.table.all().next_back().map(|(account, room, _)| (account, room))
     }
 
     /// Returns the highest account id that has mentions.
@@ -147,6 +176,7 @@ pub fn mentioned_names(text: &str) -> impl Iterator<Item = String> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::marker_table::Marker;
     use super::*;
 
     #[test]
@@ -164,8 +194,10 @@ mod tests {
             markers.add_mention(ann, room, Seq(seq));
         }
         assert_eq!((markers.of(ann, room), markers.mentions(ann, room)), (None, 3));
-        markers.advance(ann, room, Seq(9));
-        markers.advance(ann, room, Seq(4));
+        for seq in [9, 4] {
+            let seq = markers.advanced(ann, room, Seq(seq));
+            markers.table.insert(ann, Marker { room, seq, is_evictable: true });
+        }
         assert_eq!((markers.of(ann, room), markers.mentions(ann, room)), (Some(Seq(9)), 1));
         markers.forget_room(room);
         assert_eq!(markers, ReadMarkers::default());

@@ -6,7 +6,7 @@ use super::groups::Group;
 use super::names::DisplayName;
 use crate::limits;
 use crate::model::{Name, Privacy, RoomRole};
-use crate::types::{AccountId, Origin, Position, RoomId, Seq};
+use crate::types::{AccountId, LogIndex, Origin, Position, RoomId, Seq};
 use crate::util::ordered_table::OrderedTable;
 
 /// A room.
@@ -25,6 +25,8 @@ pub struct Room {
     pub group: Option<Box<Group>>,
     /// The network from which the room was created.
     pub(super) creator_origin: Origin,
+    /// The entry with the latest post, or 0. Maintained from feature level 8 on, once there are accounts.
+    pub(super) last_post: LogIndex,
     /// The users present, keyed by case-folded name. Each user appears once, even if several of their sessions have
     /// joined.
     members: OrderedTable<Arc<str>, Member>,
@@ -50,6 +52,7 @@ impl Room {
             seq: Seq(0),
             group: None,
             creator_origin: Origin(0),
+            last_post: LogIndex(0),
             members: OrderedTable::default(),
         }
     }

@@ -162,6 +162,11 @@ impl Rooms {
         self.count_by_origin.get(&origin).copied().unwrap_or_default()
     }
 
+    /// Returns the highest number of rooms that were created from one remote network.
+    pub(super) fn most_from_one_network(&self) -> usize {
+        self.count_by_origin.values().max().map_or(0, |count| *count as usize)
+    }
+
     /// Returns the private rooms of which an account is a member.
     pub fn private_rooms_of(&self, account_id: AccountId) -> impl DoubleEndedIterator<Item = &Room> {
         let all = self.by_member.range((account_id, RoomId(0))..=(account_id, RoomId(u64::MAX)));

@@ -13,7 +13,7 @@ use crate::util::ordered_table::OrderedTable;
 /// The user whose quota a table entry counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Owner {
-    /// The entry was added before feature level 6, when owners were not recorded.
+    /// The entry was added before feature level 6, when owners were not recorded, or counts against no one.
     Unknown,
     Account(AccountId),
     /// All guests from one network, or all clients that use the same cluster token.
@@ -31,12 +31,11 @@ pub(crate) fn has_share(own: usize, total: usize, capacity: usize) -> bool {
 
 /// The limits of a table that has both per-user and per-network quotas.
 pub(super) struct Quota {
-    capacity: usize,
-    per_remote_user: u32,
+    pub capacity: usize,
+    pub per_remote_user: u32,
 }
 
 impl Quota {
-    pub const ROOMS: Quota = Quota { capacity: limits::ROOMS_MAX, per_remote_user: limits::ROOMS_PER_ORIGIN_MAX };
     pub const SESSIONS: Quota =
         Quota { capacity: limits::SESSIONS_MAX, per_remote_user: limits::SESSIONS_PER_ORIGIN_MAX };
 
@@ -77,6 +76,10 @@ impl<K: Ord + Copy> Counts<K> {
         }
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = (K, usize)> {
+        self.0.iter().map(|(key, count)| (*key, *count))
+    }
+
     pub fn clear(&mut self, key: K) {
         self.0.remove(&key);
     }
@@ -96,6 +99,10 @@ pub(crate) struct Ledger<K> {
 impl<K: Ord + Copy> Ledger<K> {
     pub fn count(&self, owner: Owner) -> usize {
         self.counts.get(owner)
+    }
+
+    pub fn counts(&self) -> impl Iterator<Item = (Owner, usize)> {
+        self.counts.iter()
     }
 
     pub fn charge(&mut self, key: K, owner: Owner) {
@@ -148,6 +155,11 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
 
     pub fn count(&self, owner: Owner) -> usize {
         self.counts.get(owner)
+    }
+
+    /// Returns the number of entries of the user who has the most.
+    pub fn largest_count(&self) -> Option<usize> {
+        self.by_count.last().map(|(count, _)| *count)
     }
 
     pub fn get(&self, key: &K) -> Option<&V> {
@@ -207,7 +219,20 @@ impl<K: Ord + Clone + Default, V: Clone> SharedTable<K, V> {
     /// entries.
     pub fn victim(&self, capacity: usize) -> Option<K> {
         let (_, owner) = self.by_count.last().filter(|_| self.len() > capacity)?;
-        self.by_owner.range((*owner, 0, K::default())..).next().map(|(.., key)| key.clone())
+        self.lowest_ranked(*owner)
+    }
+
+    /// Like [`SharedTable::victim`], but entries without an owner go first if there are more than `kept`, and else last.
+    pub fn victim_preferring_unowned(&self, capacity: usize, kept: usize) -> Option<K> {
+        if self.len() <= capacity {
+            return None;
+        }
+        let largest = self.by_count.iter().map(|(_, owner)| *owner).rfind(|owner| *owner != Owner::Unknown);
+        self.lowest_ranked(largest.filter(|_| self.count(Owner::Unknown) <= kept).unwrap_or(Owner::Unknown))
+    }
+
+    fn lowest_ranked(&self, owner: Owner) -> Option<K> {
+        self.by_owner.range((owner, 0, K::default())..).next().map(|(.., key)| key.clone())
     }
 
     /// Returns the next batch of entries whose rank is at most `rank`.

@@ -14,6 +14,7 @@ mod account_notices;
 mod accounts;
 mod alerts;
 mod amendments;
+mod capacities;
 mod commands;
 mod files;
 mod homes;
@@ -32,6 +33,7 @@ mod rooms;
 mod settings;
 mod time;
 mod tokens;
+mod unread;
 mod upgrade;
 
 use std::sync::Arc;
@@ -63,7 +65,7 @@ use super::sessions::{Session, Sessions};
 use super::shares::SharedTable;
 use super::time_resets::TimeResets;
 use super::versions::Versions;
-use crate::config::SettingSet;
+use crate::config::{Capacity, SettingSet};
 use crate::limits;
 use crate::model::{AuthMode, ErrorCode, Name, Operation, Outcome, Privacy};
 use crate::types::{AccountId, ClientSeq, FeatureLevel, LogIndex, Position, RoomId, Seq, SessionId};
@@ -296,26 +298,33 @@ impl State {
     #[must_use]
     pub fn main_table_usage(&self) -> [(&'static str, usize, usize); 4] {
         [
-            ("rooms", self.rooms.len(), limits::ROOMS_MAX),
+            ("rooms", self.rooms.len(), self.capacity(Capacity::Rooms)),
             ("sessions", self.sessions.len(), limits::SESSIONS_MAX),
             ("idempotency_keys", self.idempotency_keys.len(), limits::IDEMPOTENCY_KEYS_MAX),
-            ("accounts", self.accounts.count(), limits::ACCOUNTS_MAX),
+            ("accounts", self.accounts.count(), self.capacity(Capacity::Accounts)),
         ]
     }
 
     /// Returns the name, size and capacity of every table that rejects new entries when it is full.
     pub(crate) fn table_usage(&self) -> impl Iterator<Item = (&'static str, usize, usize)> + use<> {
+        let now_ms = self.clock.time_ms;
+        let limited_markers = if self.level < FeatureLevel::AGING { self.read_markers.table.len() } else { 0 };
+        let invitations = self.accounts.invitations().filter(|(_, invitation)| invitation.expires_ms > now_ms);
         self.main_table_usage().into_iter().chain([
             // No deletion counts against the limit from feature level 8 on.
             ("deletions", if self.recalls() { 0 } else { self.deleted.table().len() }, limits::DELETED_MAX),
             ("reminders", self.reminders.count(), limits::REMINDERS_MAX),
-            ("read_markers", self.read_markers.count(), limits::READ_MARKERS_MAX),
+            ("read_markers", limited_markers, limits::READ_MARKERS_MAX),
             ("outcomes", self.stored_outcomes, limits::OUTCOMES_MAX),
-            ("invitations", self.accounts.invitations().count(), limits::INVITATIONS_MAX),
-            ("bans", self.bans.all().count(), limits::BANS_MAX),
+            ("invitations", invitations.count(), limits::INVITATIONS_MAX),
+            ("bans", self.active_bans(), self.capacity(Capacity::Bans)),
             ("alerts", self.alerts.open_count(), limits::ALERTS_MAX),
-            ("notification_levels", self.notification_settings.level_count(), limits::NOTIFICATION_LEVELS_MAX),
-            ("pins", self.pins.len(), limits::PINS_MAX),
+            (
+                "notification_levels",
+                self.notification_settings.level_count(),
+                self.capacity(Capacity::NotificationLevels),
+            ),
+            ("pins", self.pins.len(), self.capacity(Capacity::Pins)),
             ("files", self.files.len(), self.files.capacity(self.level)),
             ("uploads", self.files.uploads().count(), limits::FILE_UPLOADS_MAX),
         ])
@@ -323,7 +332,7 @@ impl State {
 
     /// Returns the name, size and capacity of every table that evicts old entries. It is normal for these tables to be
     /// full.
-    pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 12] {
+    pub(crate) fn cache_usage(&self) -> [(&'static str, usize, usize); 14] {
         let [personal, urgent, ordinary] = self.inbox.sizes();
         [
             ("editable_messages", self.editable.len(), limits::EDITABLE_MAX),
@@ -335,6 +344,8 @@ impl State {
             ("revoked_keys", self.accounts.former_keys.len(), limits::REVOKED_KEYS_MAX),
             ("account_changes", self.accounts.recent_results().count(), limits::CHANGE_RESULTS_MAX),
             ("key_versions", self.alerts.key_versions.len(), limits::KEY_VERSIONS_MAX),
+            ("read_markers", self.read_markers.table.evictable(), limits::EVICTABLE_MARKERS_MAX),
+            ("own_messages", self.read_markers.own.table.len(), limits::OWN_MESSAGE_ROOMS_MAX),
             ("inbox_personal", personal, limits::INBOX_PERSONAL_MAX),
             ("inbox_urgent", urgent, limits::INBOX_SHARED_MAX),
             ("inbox_ordinary", ordinary, limits::INBOX_SHARED_MAX),

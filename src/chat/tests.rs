@@ -2,6 +2,7 @@
 
 mod accounts;
 mod alerts;
+mod capacities;
 mod file_removal;
 mod files;
 mod homes;
@@ -16,6 +17,7 @@ mod settings;
 mod shares;
 mod snapshot;
 mod time;
+mod unread;
 
 use crate::chat::command::{LeaderCommand, OpenCommand, ServerCommand};
 use crate::model::{ErrorCode, IdempotencyKey, Name, OperationHeader, Outcome};

@@ -2,7 +2,7 @@
 //! drives `syncnetctl config`, the effective configuration, reloads and the comparison of files.
 
 use super::tls::plain_by_default;
-use super::{Config, Setting, SettingSet};
+use super::{Capacity, Config, Setting, SettingSet};
 use crate::limits;
 use crate::model::AuthMode;
 use crate::util::spelling::edit_distance;
@@ -28,14 +28,18 @@ const CLUSTER_WIDE: [fn(&Config) -> Setting; 17] = [
     |config| Setting::ElectionTimeout(config.timing.election_timeout),
 ];
 
-/// The defaults of the settings that the file does not have.
-pub(crate) const LOG_ONLY: [Setting; 2] =
-    [Setting::ExplicitRooms(false), Setting::EditWindow(Some(crate::limits::EDIT_WINDOW))];
+impl Setting {
+    /// Returns the defaults of the settings that the file does not have.
+    pub(crate) fn log_only() -> impl Iterator<Item = Setting> {
+        let capacities = Capacity::ALL.map(|capacity| Setting::Capacity(capacity, capacity.by_default()));
+        [Setting::ExplicitRooms(false), Setting::EditWindow(Some(limits::EDIT_WINDOW))].into_iter().chain(capacities)
+    }
+}
 
 impl SettingSet {
     /// Returns whether every cluster-wide setting of the file has a value.
     pub(crate) fn is_complete(&self) -> bool {
-        self.iter().count() == CLUSTER_WIDE.len() + LOG_ONLY.iter().filter_map(|setting| self.get(*setting)).count()
+        self.iter().count() == CLUSTER_WIDE.len() + Setting::log_only().filter_map(|setting| self.get(setting)).count()
     }
 }
 
@@ -112,7 +116,7 @@ impl Config {
 
     /// Like [`Config::settings`], followed by the defaults of the settings that only the log has.
     pub(crate) fn all_settings(&self) -> impl Iterator<Item = Setting> + '_ {
-        self.settings().chain(LOG_ONLY)
+        self.settings().chain(Setting::log_only())
     }
 
     /// Returns the values of the cluster-wide settings that the file sets.

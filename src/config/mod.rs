@@ -1,10 +1,11 @@
 //! The cluster configuration, one TOML file shared by all servers. `schema` defines its syntax and validation. The
 //! rest of the program sees only the validated [`Config`]. [`parse`] is pure, and [`load`] reads the files.
 
+mod capacity;
 mod files;
 mod http;
 mod implicit;
-pub(crate) mod keys;
+mod keys;
 mod local;
 mod member;
 mod public;
@@ -32,6 +33,7 @@ use crate::limits;
 use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
+pub use capacity::Capacity;
 pub use http::HttpTrust;
 pub(crate) use implicit::{check_implicit, find_trusted_config};
 pub use keys::OmittedKeys;

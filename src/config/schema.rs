@@ -54,6 +54,9 @@ impl Config {
         if value.len() > limits::SETTING_TEXT_BYTES_MAX || value.contains(|c: char| c == '\'' || c.is_control()) {
             return Err(format!("invalid value for {key}: it is too long, or has a quote or a control character"));
         }
+        if let Setting::Capacity(capacity, _) = current {
+            return capacity.parse(value).map(|count| Setting::Capacity(capacity, count));
+        }
         if let Setting::ExplicitRooms(_) = current {
             let is_on = value.to_ascii_lowercase().parse();
             return is_on

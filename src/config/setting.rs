@@ -1,12 +1,11 @@
 //! The values of cluster-wide settings, as they are stored in the log.
 
 use std::fmt;
-use std::mem::discriminant;
 
 use serde::{Deserialize, Serialize};
 
 use super::quantity::{format_duration, format_size};
-use super::{Config, Election, LeaderMode, Retention, Routing};
+use super::{Capacity, Config, Election, LeaderMode, Retention, Routing};
 use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{FeatureLevel, Span};
 
@@ -35,6 +34,8 @@ pub enum Setting {
     ExplicitRooms(bool),
     /// How long authors can edit their messages, or `None` for no limit. Only the log has this setting.
     EditWindow(Option<Span>),
+    /// Only the log has these settings.
+    Capacity(Capacity, usize),
 }
 
 impl Setting {
@@ -55,6 +56,7 @@ impl Setting {
             Setting::HeartbeatInterval(_) => "timing.heartbeat_interval",
             Setting::FailureTimeout(_) => "timing.failure_timeout",
             Setting::ElectionTimeout(_) => "timing.election_timeout",
+            Setting::Capacity(capacity, _) => capacity.key(),
             Setting::FileSizeMax(_) => "files.size_max",
             Setting::FileUserQuota(_) => "files.user_quota",
             Setting::FileTotalQuota(_) => "files.total_quota",
@@ -68,7 +70,7 @@ impl Setting {
     pub(crate) fn level(self) -> FeatureLevel {
         match self {
             Setting::ExplicitRooms(_) => FeatureLevel::GUARDED_ROOMS,
-            Setting::EditWindow(_) => FeatureLevel::AGING,
+            Setting::EditWindow(_) | Setting::Capacity(..) => FeatureLevel::AGING,
             _ => FeatureLevel::SETTINGS,
         }
     }
@@ -85,7 +87,7 @@ impl Setting {
             Setting::Leader(mode) => config.leader = mode,
             Setting::Routing(routing) => config.routing = routing,
             Setting::Ordering(ordering) => config.ordering = ordering,
-            Setting::EditWindow(_) | Setting::ExplicitRooms(_) => {}
+            Setting::EditWindow(_) | Setting::ExplicitRooms(_) | Setting::Capacity(..) => {}
             Setting::HeartbeatInterval(span) => config.timing.heartbeat_interval = span,
             Setting::FailureTimeout(span) => config.timing.failure_timeout = span,
             Setting::ElectionTimeout(span) => config.timing.election_timeout = span,
@@ -114,6 +116,7 @@ impl fmt::Display for Setting {
         match *self {
             Setting::Auth(auth) => f.write_str(auth.name()),
             Setting::MessageSizeMax(bytes) => f.write_str(&format_size(bytes as u64)),
+            Setting::Capacity(_, count) => write!(f, "{count}"),
             Setting::MessagesPerSecond(rate) => write!(f, "{rate}"),
             Setting::Retention(Retention::Size(bytes))
             | Setting::FileSizeMax(bytes)
@@ -161,7 +164,7 @@ impl SettingSet {
 
     /// Returns the value for the key of `like`.
     pub(crate) fn get(&self, like: Setting) -> Option<Setting> {
-        self.iter().find(|setting| discriminant(setting) == discriminant(&like))
+        self.iter().find(|setting| setting.key() == like.key())
     }
 
     pub(crate) fn ordering(&self) -> Option<RoomOrdering> {
@@ -170,7 +173,7 @@ impl SettingSet {
 
     /// Adds or replaces a value. Returns false if the set already had it.
     pub(crate) fn insert(&mut self, new: Setting) -> bool {
-        match self.0.iter_mut().find(|setting| discriminant(&**setting) == discriminant(&new)) {
+        match self.0.iter_mut().find(|setting| setting.key() == new.key()) {
             Some(setting) => std::mem::replace(setting, new) != new,
             None => {
                 self.0.push(new);

@@ -16,7 +16,7 @@ pub(crate) const REJECTION_LOG_INTERVAL: Span = Span::from_ms(10_000);
 /// Maximum log lines about rejected credentials per `REJECTION_LOG_INTERVAL`, across all networks. Rejected requests
 /// have a separate budget of the same size. Keeps a client with many addresses from flooding the log.
 pub(crate) const REJECTION_LOG_LINES: u64 = 20;
-/// Maximum proxy sessions per account or cluster token on one server. Lets all keys of an account post at once.
+/// Maximum proxy sessions per account or cluster token on one server. Lets all tokens of an account post at once.
 pub(crate) const PROXY_SESSIONS_PER_OWNER_MAX: usize = KEYS_PER_ACCOUNT_MAX;
 const _: () = assert!(4 * PROXY_SESSIONS_PER_OWNER_MAX <= PROXY_SESSIONS_MAX);
 /// Maximum queued messages across all proxy sessions of one account or cluster token. The limit is shared so that

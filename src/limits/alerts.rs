@@ -55,9 +55,11 @@ pub(crate) const MENTION_LOOKUPS_MAX: usize = 8192;
 pub(crate) const UNICODE_LOOKUP_COST: usize = 8;
 /// Adding one inbox item costs about as much as applying this many messages.
 pub(crate) const MESSAGES_PER_MENTION: usize = 2;
-/// Maximum inbox items addressed to single accounts, at about 350 bytes each. The oldest item of the sender with the
-/// most items is evicted first.
+/// Maximum inbox items addressed to single accounts, at about 400 bytes each. Read items are evicted first, and then
+/// the oldest item of the sender with the most unread ones.
 pub(crate) const INBOX_PERSONAL_MAX: usize = 131_072;
+/// Read items keep a quarter of that table, so that unread ones of absent users do not empty the inboxes of the others.
+pub(crate) const INBOX_READ_DIVISOR: usize = 4;
 /// Maximum inbox items for all readers of a room, separately for urgent and ordinary messages. Reading an inbox scans
 /// them.
 pub(crate) const INBOX_SHARED_MAX: usize = 8192;
@@ -76,6 +78,5 @@ const _: () = assert!(
 pub(crate) const INBOX_CACHED_MAX: usize = 512;
 /// Maximum log reads in flight for inboxes. Further requests wait their turn.
 pub(crate) const INBOX_READS_MAX: usize = 8;
-/// Maximum notification levels of all accounts, at about 100 bytes each, and of one account.
+/// Default limit on the notification levels of all accounts, at about 100 bytes each. One account can have 1/64 of them.
 pub(crate) const NOTIFICATION_LEVELS_MAX: usize = 262_144;
-pub(crate) const NOTIFICATION_LEVELS_PER_ACCOUNT_MAX: usize = 4096;

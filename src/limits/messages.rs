@@ -1,6 +1,6 @@
 //! Limits of pins, of queries for selected messages, and of Markdown.
 
-/// Maximum pinned messages in all rooms, at about 200 bytes each.
+/// Default limit on the pinned messages in all rooms, at about 200 bytes each.
 pub(crate) const PINS_MAX: usize = 65_536;
 /// Maximum pinned messages in one room. More would no longer stand out.
 pub(crate) const PINS_PER_ROOM_MAX: usize = 50;

@@ -106,7 +106,7 @@ pub const MESSAGE_BYTES_CEILING: usize = 256 * 1024;
 pub const MESSAGE_BYTES_DEFAULT: usize = 64 * 1024;
 /// Default limit on the average message rate of all clients in one network.
 pub const MESSAGES_PER_SECOND_DEFAULT: u32 = 10_000;
-/// Maximum rooms per cluster, at about 300 bytes each.
+/// Default limit on the rooms of a cluster, at about 300 bytes each.
 pub const ROOMS_MAX: usize = 65_536;
 /// Maximum rooms that one session can join.
 pub const ROOMS_PER_SESSION_MAX: usize = 256;

@@ -3,9 +3,9 @@
 use super::{NAME_BYTES_MAX, PROXY_TIMEOUT, ROOMS_MAX, SESSIONS_MAX};
 use crate::types::tick::Span;
 
-/// Maximum accounts per cluster, at about 300 bytes each.
+/// Default limit on the accounts of a cluster, at about 300 bytes each.
 pub const ACCOUNTS_MAX: usize = 50_000;
-/// Maximum keys per account, across machines, browsers and scripts.
+/// Maximum login keys of an account, and maximum tokens. Below feature level 8, the limit applies to their sum.
 pub const KEYS_PER_ACCOUNT_MAX: usize = 64;
 /// Maximum rooms in a token's scope.
 pub const ROOMS_PER_KEY_MAX: usize = 16;
@@ -14,7 +14,11 @@ pub const INVITATIONS_MAX: usize = 4096;
 /// Maximum sessions per remote user (an account, a cluster token, or all guests of a network). Idle sessions count
 /// until they expire.
 pub const SESSIONS_PER_ORIGIN_MAX: u32 = 5_000;
-/// Maximum existing rooms created by one remote user.
+/// Default limit on the existing rooms that one remote account has created: an incident room per hour for two years.
+pub(crate) const ROOMS_PER_ACCOUNT_MAX: usize = ROOMS_PER_ORIGIN_MAX as usize * GUEST_ROOMS_DIVISOR;
+/// Other remote users get a quarter of that, and so do accounts below feature level 8.
+pub(crate) const GUEST_ROOMS_DIVISOR: usize = 4;
+/// Default limit on the existing rooms that such a user has created.
 pub const ROOMS_PER_ORIGIN_MAX: u32 = 4_096;
 const _: () =
     assert!(SESSIONS_PER_ORIGIN_MAX as usize * 10 < SESSIONS_MAX && ROOMS_PER_ORIGIN_MAX as usize * 10 < ROOMS_MAX);
@@ -39,8 +43,16 @@ pub const REACTION_BYTES_MAX: usize = 64;
 /// [`OUTCOMES_GUARANTEED`] outcomes must acknowledge some of them before it can continue.
 pub const OUTCOMES_MAX: usize = 524_288;
 pub const OUTCOMES_GUARANTEED: usize = 16;
-/// Maximum read markers (one per user and room) across all users, at about 80 bytes each.
+/// Maximum read markers (one per user and room) that wait at a server, and that are stored below feature level 8.
 pub const READ_MARKERS_MAX: usize = 262_144;
+/// Maximum read markers outside their accounts' private rooms, at about 40 bytes each: 2,000 for each of 500 accounts.
+pub(crate) const EVICTABLE_MARKERS_MAX: usize = 1_048_576;
+/// An eviction sorts an account's markers, so it removes 1/16 of them at once.
+pub(crate) const MARKER_EVICTION_DIVISOR: usize = 16;
+/// Maximum pairs of account and room with own messages after the read marker, at 300 to 800 bytes each.
+pub(crate) const OWN_MESSAGE_ROOMS_MAX: usize = 32_768;
+/// Maximum runs of consecutive own messages per pair, at 16 bytes each. Older runs are merged.
+pub(crate) const OWN_RUNS_MAX: usize = 32;
 /// Maximum mentions tracked for a user.
 pub const MENTIONS_MAX: usize = 64;
 /// Maximum read markers per command and per snapshot row.
@@ -59,7 +71,7 @@ pub const REMINDER_REPEATS_MAX: usize = 64;
 pub const REMINDER_INTERVAL_RANGE: (Span, Span) = (Span::from_ms(60_000), Span::from_ms(24 * 3_600_000));
 /// Maximum length of the text that a reminder repeats, in bytes.
 pub const REMINDER_BYTES_MAX: usize = 512;
-/// Maximum banned networks. Every connection is checked against each of them.
+/// Default limit on banned networks. Every connection is checked against each of them.
 pub const BANS_MAX: usize = 1024;
 /// Maximum accounts per response.
 pub const ACCOUNTS_PER_PAGE: usize = 256;
@@ -98,11 +110,15 @@ pub const PASSWORD_BYTES: (usize, usize) = (8, 256);
 /// user can therefore run a bulk job, but it takes 16 more users to fill the table.
 pub(crate) const RESERVE_DIVISOR: usize = 4;
 pub(crate) const SHARE_DIVISOR: usize = 64;
+/// A setting can raise a table's capacity to this multiple of its default. Some requests scan these tables.
+pub(crate) const CAPACITY_FACTOR_MAX: usize = 8;
+/// The usage of a limit, in percent, from which the cluster warns.
+pub(crate) const CAPACITY_WARNING_PERCENT: usize = 80;
 /// The users of one remote network can together hold at most half of the rooms and sessions, no matter how many
 /// accounts they register.
 pub(crate) const NETWORK_DIVISOR: usize = 2;
-/// Number of an account's key slots that cannot be filled using a token, so that a leaked token cannot block password
-/// logins.
+/// Number of an account's key slots that cannot be filled using a token, so that a leaked token cannot keep its owner
+/// from adding keys.
 pub(crate) const KEYS_RESERVED: usize = 8;
 /// Maximum revoked keys that are tracked to distinguish them from guest keys, at about 200 bytes each.
 pub(crate) const REVOKED_KEYS_MAX: usize = 16_384;

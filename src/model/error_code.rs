@@ -96,7 +96,7 @@ error_codes! {
     /// The session has joined the maximum number of rooms.
     TooManyRooms = 10, "too_many_rooms", "you have joined the maximum number of rooms; leave one first";
     /// The cluster has the maximum number of rooms.
-    RoomsFull = 11, "rooms_full", "the cluster has reached its room limit; use an existing room or delete one";
+    RoomsFull = 11, "rooms_full", "the cluster has reached its room limit (limits.rooms); delete a room, or raise it";
     /// The cluster has the maximum number of sessions.
     SessionsFull = 12, "sessions_full", "the cluster has reached its session limit; try again later";
     /// The table of idempotency keys is full, or the caller has used up their quota.
@@ -140,8 +140,7 @@ error_codes! {
     NoSuchKey = 28, "no_such_key", "no such key or invitation; list the keys or invitations to check the id";
     /// The table of accounts is full, or the caller's network has used up its quota.
     AccountsFull = 29, "accounts_full",
-        "the limit of 50000 accounts, or your network's quota, has been reached; ask an administrator to delete unused \
-         accounts";
+        "the account limit (limits.accounts), or your network's quota, has been reached; ask an administrator to raise it";
     /// The caller has exceeded a rate limit.
     TooFast = 30, "too_fast", "too many account changes from you or your network; try again in two minutes";
     /// The caller or the caller's network has used up its session quota.
@@ -149,7 +148,7 @@ error_codes! {
         "your quota of sessions is used up; close some, or try again after idle sessions have expired";
     /// The caller or the caller's network has used up its room quota.
     TooManyOwnRooms = 32, "too_many_own_rooms",
-        "your quota of rooms is used up; use or delete one of your existing rooms";
+        "your quota of rooms is used up; delete one, or ask an administrator to raise the limit";
     /// The name belongs to an account that the client is not authenticated as.
     NameOwned = 33, "name_owned",
         "that name belongs to a registered account; log in if it is yours, or choose another name";
@@ -170,7 +169,7 @@ error_codes! {
         "the limit of 4096 open invitations has been reached; revoke some or wait until they expire";
     /// The cluster has the maximum number of network bans.
     BansFull = 40, "bans_full",
-        "the limit of 1024 banned networks has been reached; lift a ban, or replace several with one wider range";
+        "the limit of banned networks (limits.bans) has been reached; lift a ban, or raise it";
     /// The room or direct message would exceed its member limit.
     TooManyPeople = 41, "too_many_people",
         "too many members: a direct message can have at most 8 users and a room at most 4096 members; list fewer users \
@@ -304,10 +303,8 @@ mod tests {
     #[test]
     fn messages_state_the_actual_limits() {
         for (code, limit) in [
-            (ErrorCode::AccountsFull, limits::ACCOUNTS_MAX),
             (ErrorCode::TooManyKeys, limits::KEYS_PER_ACCOUNT_MAX),
             (ErrorCode::InvitationsFull, limits::INVITATIONS_MAX),
-            (ErrorCode::BansFull, limits::BANS_MAX),
             (ErrorCode::TooManyPeople, limits::DIRECT_PARTICIPANTS_MAX),
             (ErrorCode::TooManyPeople, limits::MEMBERS_PER_ROOM_MAX),
             (ErrorCode::RemindersFull, limits::REMINDERS_MAX),

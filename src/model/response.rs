@@ -281,6 +281,15 @@ pub struct RoomInfo {
     pub standing: Option<RoomRole>,
     /// The number of messages that the caller has not read, and how many of them mention the caller.
     pub unread: (u64, u64),
+    /// The number of the caller's own messages after the read marker. They are not in `unread`.
+    pub own_after_marker: u64,
+}
+
+impl RoomInfo {
+    /// Returns the message after which the unread ones are counted.
+    pub(crate) fn last_read(&self) -> Seq {
+        Seq(self.seq.0.saturating_sub(self.unread.0).saturating_sub(self.own_after_marker))
+    }
 }
 
 /// The status that a server reports about itself.

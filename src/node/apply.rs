@@ -14,7 +14,7 @@ use super::output::PendingRead;
 use super::retention::policy::AgePolicy;
 use super::rooms::room_info;
 use super::{Effect, Iteration, LogLevel, Node};
-use crate::chat::command::{Change, Command, LeaderCommand, Stamp};
+use crate::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
 use crate::chat::retention::RetentionCommand;
 use crate::chat::{LeaderHomeCommand, OperationStatus, Reply};
 use crate::consensus::ReplicaRole;
@@ -207,6 +207,9 @@ impl Node {
         match reply {
             // The `auth` mode may have changed.
             Reply::None if matches!(command, Command::Leader(LeaderCommand::Admit { .. })) => self.recheck_auth_mode(),
+            Reply::None if let Command::Server(ServerCommand::Seen { marks }) = command => {
+                self.read_markers.on_applied(marks)
+            }
             Reply::None => {}
             Reply::Account { ticket, result } => {
                 if result.is_ok() {

@@ -240,7 +240,6 @@ fn inbox_item(
         return None;
     }
     let room = view.state.room_name(Some(account), view.state.room(item.room)?).to_string();
-    let marker = view.state.read_markers().of(account, item.room);
     let text =
         if item.reason == InboxReason::Invitation { format!("invited you to {room}") } else { notice.text.to_string() };
     Some(InboxItem {
@@ -260,7 +259,7 @@ fn inbox_item(
             InboxReason::Mention | InboxReason::Direct | InboxReason::Alert => notice.priority.max(4),
             InboxReason::Invitation | InboxReason::Message => notice.priority,
         },
-        unread: marker.is_none_or(|marker| marker < item.seq && item.seq > Seq(0)),
+        unread: view.state.read_markers().is_unread(account, item.room, item.seq),
         file,
     })
 }

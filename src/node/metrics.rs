@@ -103,6 +103,7 @@ impl Node {
         let mut problems = self.health.problems(&self.view);
         problems.extend(self.quorum.secret_problems(self.view.me));
         problems.extend(self.clocks.problems());
+        problems.extend(self.view.state.capacity_problem());
         problems.extend(super::retention::problems::overdue_history(&self.view, &self.maintenance.erasure));
         problems.extend(self.maintenance.low_space_problem(self.view.me).filter(|_| !self.appender.is_disk_full));
         problems.extend(self.joining.problems(&self.view));

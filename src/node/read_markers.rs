@@ -10,10 +10,13 @@ use crate::limits;
 use crate::model::Scope;
 use crate::types::{AccountId, ConnId, RoomId, Seq, Tick};
 
+type Markers = BTreeMap<(AccountId, RoomId), Seq>;
+
 /// The read markers that are not applied yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PendingMarkers {
-    pending: BTreeMap<(AccountId, RoomId), Seq>,
+    unsent: Markers,
+    proposed: Markers,
     due: Option<Tick>,
 }
 
@@ -27,12 +30,22 @@ impl PendingMarkers {
         self.due = self.due.min(Some(now.after(limits::READ_MARKERS_DISCONNECT_DELAY)));
     }
 
-    /// Keeps a marker for the next batch, unless too many are waiting.
+    /// Keeps a marker for the next batch. Too many are waiting only if the cluster does not commit them.
     pub fn insert(&mut self, now: Tick, account: AccountId, room: RoomId, seq: Seq) {
-        if self.pending.len() < limits::READ_MARKERS_MAX {
-            let marker = self.pending.entry((account, room)).or_default();
-            *marker = (*marker).max(seq);
+        let key = (account, room);
+        let before = self.proposed.remove(&key).or_else(|| self.unsent.remove(&key));
+        if self.unsent.len() + self.proposed.len() < limits::READ_MARKERS_MAX {
+            self.unsent.insert(key, seq.max(before.unwrap_or_default()));
             self.due.get_or_insert(now.after(limits::READ_MARKERS_INTERVAL));
+        }
+    }
+
+    /// Forgets the markers that a command has stored. The state may already have evicted them at the next batch.
+    pub fn on_applied(&mut self, markers: &[(AccountId, RoomId, Seq)]) {
+        for &(account, room, seq) in markers {
+            if self.proposed.get(&(account, room)).is_some_and(|proposed| *proposed <= seq) {
+                self.proposed.remove(&(account, room));
+            }
         }
     }
 
@@ -46,25 +59,27 @@ impl PendingMarkers {
         }
     }
 
-    /// Proposes the pending read markers. They are proposed again at intervals until they are applied.
+    /// Proposes the pending read markers at intervals until they are applied, and new ones as soon as they fill a command.
     pub fn propose(&mut self, cx: &mut Context<'_>) {
-        if self.due.is_none_or(|at| cx.now.tick < at) {
+        if self.due.take_if(|at| *at <= cx.now.tick).is_some() {
+            self.unsent.append(&mut self.proposed);
+        } else if self.unsent.len() < limits::READ_MARKERS_PER_COMMAND {
             return;
         }
         let state = &cx.state;
-        // Clamp markers to the room's last message.
-        self.pending.retain(|(account_id, room), seq| {
-            *seq = (*seq).min(state.room(*room).map_or(Seq(0), |room| room.seq));
-            // Drop markers that the state machine would ignore. Otherwise they would be proposed forever.
-            let is_storable =
-                state.accounts().get(*account_id).is_some() && state.read_markers().has_share(*account_id, *room);
+        let markers = std::mem::take(&mut self.unsent).into_iter().filter_map(|((account, room), seq)| {
+            let seq = seq.min(state.room(room)?.seq);
             // A marker at 0 makes the first messages of an empty room count as unread.
-            is_storable && state.room(*room).is_some() && state.read_markers().of(*account_id, *room) < Some(*seq)
+            let is_new = state.read_markers().of(account, room) < Some(seq);
+            (is_new && state.accepts_marker(account, room, seq)).then_some((account, room, seq))
         });
-        let markers: Vec<_> = self.pending.iter().map(|((account_id, room), seq)| (*account_id, *room, *seq)).collect();
+        let markers: Vec<_> = markers.collect();
+        self.proposed.extend(markers.iter().map(|&(account, room, seq)| ((account, room), seq)));
         for markers in markers.chunks(limits::READ_MARKERS_PER_COMMAND) {
             cx.output.push_command(&Command::Server(ServerCommand::Seen { marks: markers.to_vec() }));
         }
-        self.due = (!self.pending.is_empty()).then(|| cx.now.tick.after(limits::READ_MARKERS_INTERVAL));
+        if !self.proposed.is_empty() {
+            self.due.get_or_insert(cx.now.tick.after(limits::READ_MARKERS_INTERVAL));
+        }
     }
 }

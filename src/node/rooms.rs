@@ -4,9 +4,9 @@ use super::context::Context;
 use super::view::View;
 use crate::chat::Room;
 use crate::limits;
-use crate::model::{ErrorCode, Privacy, Response, RoomInfo, is_direct_name};
+use crate::model::{ErrorCode, Response, RoomInfo, is_direct_name};
 use crate::protocol::Codec;
-use crate::types::{ConnId, RoomId, Seq};
+use crate::types::{ConnId, RoomId};
 
 /// The maximum number of rooms per response. Even with the longest names and topics, a page fills only half a frame.
 pub(super) const ROOMS_PER_PAGE: usize =
@@ -60,17 +60,8 @@ pub(super) fn look_up(view: &View, conn: ConnId, folded: &str) -> Result<Option<
 
 /// Returns a room's information as the connection's user sees it.
 pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
-    let (markers, group) = (view.state.read_markers(), room.group.as_deref());
-    let is_private = room.privacy() != Privacy::Everybody;
-    let account_id = view.account_on(conn);
-    let unread = account_id.map_or((0, 0), |account_id| {
-        // A public room has unread messages only for users who have read it before.
-        let seen = markers.of(account_id, room.id).or(is_private.then_some(Seq(0))).unwrap_or(room.seq);
-        let marker = markers.of(account_id, room.id).unwrap_or_default();
-        let mentions = markers.mentions(account_id, room.id)
-            + view.state.inbox().mentions_of_everyone(account_id, room.id, marker);
-        (room.seq.0 - seen.0, mentions as u64)
-    });
+    let (account_id, group) = (view.account_on(conn), room.group.as_deref());
+    let unread = account_id.map(|account| view.state.unread(account, room)).unwrap_or_default();
     RoomInfo {
         room: room.id,
         name: view.state.room_name(account_id, room).to_string(),
@@ -81,6 +72,7 @@ pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
         privacy: room.privacy(),
         is_archived: group.is_some_and(|group| group.is_archived),
         standing: account_id.zip(group).and_then(|(account_id, group)| group.role(account_id)),
-        unread,
+        unread: (unread.messages, unread.mentions),
+        own_after_marker: unread.own,
     }
 }

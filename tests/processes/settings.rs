@@ -91,8 +91,24 @@ fn a_setting_changes_on_all_servers_at_once_is_audited_and_survives_restarts() {
     cluster.launch_all();
     cluster.await_leader("server3");
     assert!(IDS.iter().all(|id| !accepts(&cluster, id, 1) && publish(&cluster, id, "", 1) != "200"));
-    let source = |line: &str| if line.starts_with("chat.explicit_rooms") { "default" } else { "log" };
+    let source = |line: &str| {
+        if line.starts_with("chat.explicit_rooms") || line.starts_with("limits.") { "default" } else { "log" }
+    };
     assert!(config(&cluster, &["get"]).code(0).lines()[1..].iter().all(|line| line.trim_end().ends_with(source(line))));
+}
+
+#[test]
+fn check_warns_about_a_nearly_reached_limit_until_it_is_raised() {
+    let cluster = Cluster::start(Options { single_server: true, ..OPEN });
+    assert!(config(&cluster, &["set", "limits.rooms", "3"]).stderr.contains("from 64 to 524288"));
+    config(&cluster, &["set", "limits.rooms", "64"]).code(0);
+    for n in 0..40 {
+        cluster.syncnet(&["send", &format!("r{n}"), "x"], "").code(0);
+    }
+    assert!(operator(&cluster, &["check"]).code(1).lines()[0].contains("80% of the quota from limits.rooms"));
+    config(&cluster, &["set", "limits.rooms", "100_000"]).code(0);
+    operator(&cluster, &["check"]).code(0);
+    assert_eq!(config(&cluster, &["get", "limits.bans"]).code(0).lines(), ["1024"]);
 }
 
 #[test]

@@ -95,7 +95,9 @@ fn native_clients_get_the_recorded_responses() {
     let room = "0873616c617269657300010f04010104";
     let (script, wrong) = (native_script(), format!("{room}01"));
     assert_eq!(script.matches(&wrong).count(), 2);
-    play_native(&script.replace(&wrong, &format!("{room}00")), &current_build());
+    // It also counted the user's own messages as unread: one of ann's here, and two of bob's before the room was renamed.
+    let script = script.replace(&wrong, "0873616c617269657300010f0401010300");
+    play_native(&script.replace("0370617900010d04010004", "0370617900010d04010002"), &current_build());
 }
 
 #[test]
@@ -105,7 +107,12 @@ fn http_clients_get_the_recorded_responses() {
 
 #[test]
 fn websocket_clients_get_the_recorded_responses() {
-    transcript::play(&fixture("websocket.txt"), &start(configured(), &current_build()));
+    // The release counted the owner's own message as unread.
+    let (cluster, own) = (configured(), r#""standing":"owner","topic":"","unread":"#);
+    let script = fs::read_to_string(fixture("websocket.txt")).expect("a readable file");
+    let file = cluster.path("websocket.txt");
+    fs::write(&file, script.replace(&format!("{own}1"), &format!("{own}0"))).expect("a writable directory");
+    transcript::play(&file, &start(cluster, &current_build()));
 }
 
 /// Replays the recordings against the release that produced them. This fails if a recording was edited to match a later

@@ -8,6 +8,7 @@ use super::super::command::KeyId;
 use super::super::dedup::{IdempotencyKeys, PostedMessage};
 use super::super::digest::Digest;
 use super::super::groups::Group;
+use super::super::marker_table::Marker;
 use super::super::names::Names;
 use super::super::recent::RecentMessage;
 use super::super::reminders::Reminder;
@@ -16,6 +17,7 @@ use super::super::sessions::{Session, Sessions};
 use super::super::shares::Owner;
 use super::super::state::State;
 use super::{SnapshotError, SnapshotRow, StoredOutcome};
+use crate::config::Capacity;
 use crate::limits;
 use crate::model::{ErrorCode, IdempotencyKey, Name, Outcome, Privacy, RoomRole};
 use crate::types::{AccountId, Origin, Position, RoomId, Seq, SessionId};
@@ -325,9 +327,11 @@ impl SnapshotBuilder {
                 return Err(SnapshotError::Order("read markers"));
             }
             self.check_message(account_id, room, seq)?;
-            self.state.read_markers.advance(account_id, room, seq);
+            let is_evictable = self.state.is_marker_evictable(account_id, room);
+            self.state.read_markers.table.insert(account_id, Marker { room, seq, is_evictable });
         }
-        Ok(())
+        let fits = self.state.read_markers.table.evictable() <= limits::EVICTABLE_MARKERS_MAX;
+        fits.then_some(()).ok_or(SnapshotError::Bounds("read markers"))
     }
 
     fn restore_mentions(&mut self, account_id: AccountId, mentions: Vec<(RoomId, Seq)>) -> Result<(), SnapshotError> {
@@ -433,7 +437,7 @@ impl SnapshotBuilder {
         }
         let rooms = &mut self.state.rooms;
         // The audit log room does not count against the limit, so there may be one extra room.
-        if rooms.len() > limits::ROOMS_MAX {
+        if rooms.len() > Capacity::Rooms.ceiling() {
             return Err(SnapshotError::Bounds("rooms"));
         }
         let applied = self.state.applied;

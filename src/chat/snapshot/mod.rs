@@ -8,6 +8,7 @@
 
 mod builder;
 mod records;
+mod unread;
 
 pub use builder::SnapshotBuilder;
 pub use records::Records;
@@ -292,7 +293,7 @@ impl State {
             .chain(changes)
             .chain(chunks(self.recent.all(), limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Recent))
             .chain(chunks(deleted, limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Deleted))
-            .chain(chunks(self.read_markers.all(), limits::READ_MARKERS_PER_COMMAND).map(SnapshotRow::Seen))
+            .chain(chunks(self.read_markers.table.all(), limits::READ_MARKERS_PER_COMMAND).map(SnapshotRow::Seen))
             .chain(
                 self.read_markers.all_mentions().map(|(account_id, mentions)| SnapshotRow::Named(account_id, mentions)),
             )

@@ -19,7 +19,9 @@ use super::super::shares::{Entry, Owner};
 use super::super::state::{LastBackup, MemberAudit, State};
 use super::super::time_resets::TimeReset;
 use super::super::versions::{Forgotten, Slot, Tenure, Version};
+use super::unread::UnreadRecord;
 use super::{SnapshotError, chunks};
+use crate::config::Capacity;
 use crate::limits;
 use crate::model::{FileLimits, NotificationLevel, RoomOrdering};
 use crate::types::{AccountId, FeatureLevel, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -76,6 +78,7 @@ enum Record {
     DeletedNumbers(RoomId, Vec<Seq>),
     ForgottenVersions(RoomId, Forgotten),
     FollowedVersion((RoomId, Seq), Version),
+    Unread(UnreadRecord),
 }
 
 impl Records {
@@ -124,6 +127,7 @@ impl Records {
             .chain(homes.is_on().then_some(Record::Ordering(homes.ordering())))
             .chain(state.time_resets.all().map(Record::TimeReset))
             .chain(homes.transactions.last_abort_ms.map(Record::AbortTime))
+            .chain(UnreadRecord::all(state).map(Record::Unread))
             .chain(each(homes.all(), Record::Home))
             .chain(each(homes.leases(), Record::Lease))
             .chain(homes.transactions.all().map(|transaction| Record::Transaction(transaction.clone().into())))
@@ -198,8 +202,8 @@ impl Record {
                 exists(message).then(|| state.edited.insert_evicting(message, entry, limits::EDITED_MAX))
             }
             Record::Pin(message, entry) => {
-                let fits =
-                    state.pins.len() < limits::PINS_MAX && state.pinned(message.0).count() < limits::PINS_PER_ROOM_MAX;
+                let fits = state.pins.len() < Capacity::Pins.ceiling()
+                    && state.pinned(message.0).count() < limits::PINS_PER_ROOM_MAX;
                 (exists(message) && fits).then(|| state.pins.insert(message, entry))
             }
             Record::Version(message, entry) => exists(message).then(|| state.versions.insert(message, entry)),
@@ -287,9 +291,10 @@ impl Record {
                 let fits = names.len() <= limits::FORMER_NAMES_PER_ROOM && names.iter().all(is_room_name);
                 (fits && exists((room, Seq(0))) && state.rooms.former_names.insert(room, names).is_none()).then_some(())
             }
+            Record::Unread(record) => record.restore(state),
             Record::TopicSeed(seed) => (std::mem::replace(&mut state.inbox.topic_seed, seed) == 0).then_some(()),
             Record::NotificationLevel(account, room, level) => {
-                let fits = state.notification_settings.level_count() < limits::NOTIFICATION_LEVELS_MAX;
+                let fits = state.notification_settings.level_count() < Capacity::NotificationLevels.ceiling();
                 (fits && exists((room, Seq(0))) && state.accounts.get(account).is_some())
                     .then(|| state.notification_settings.set_level(account, room, Some(level)))
             }

@@ -8,7 +8,7 @@ use super::super::groups::Group;
 use super::super::room::Room;
 use super::super::shares::Owner;
 use super::{EventLocations, State};
-use crate::limits;
+use crate::config::Capacity;
 use crate::model::{Name, Privacy};
 use crate::types::{AccountId, FeatureLevel, RoomId};
 
@@ -40,7 +40,7 @@ impl State {
 
     fn create_notices(&mut self, account: AccountId) -> Option<RoomId> {
         let id = RoomId(self.id_at(self.applied));
-        if self.rooms.get(id).is_some() || self.rooms.len() >= limits::ROOMS_MAX {
+        if self.rooms.get(id).is_some() || self.rooms.len() >= self.capacity(Capacity::Rooms) {
             return None;
         }
         let mut room = Room::new(id, self.name_of_notices(account)?);

@@ -8,7 +8,7 @@ use super::super::sessions::Session;
 use super::super::shares::{Owner, has_share};
 use super::super::versions::Tenure;
 use super::{EventLocations, Reply, State};
-use crate::limits;
+use crate::config::Capacity;
 use crate::model::{AccountRole, AuthMode, ErrorCode, Name};
 use crate::types::{AccountId, LogIndex, RoomId, SessionId};
 
@@ -167,9 +167,9 @@ impl State {
                 self.close_sessions(|session| session.name.folded == name.folded, events);
                 let keys: Vec<KeyId> = self.accounts.keys_of(id).map(|(key, _)| *key).collect();
                 self.retire_keys(id, &keys, FormerKey::RevokedLogin);
+                self.read_markers.forget_account(id);
                 self.leave_private_rooms(id, events);
                 self.accounts.remove(id);
-                self.read_markers.forget_account(id);
                 self.notification_settings.forget_account(id);
                 if self.is_hardened() {
                     let tenure = Tenure { author: holder_of(id), since: self.clock.lamport, is_reused: true };
@@ -183,7 +183,8 @@ impl State {
             }
             Change::Uninvite { code } => Ok(self.accounts.uninvite(code)),
             Change::Ban { network, expires_ms } => {
-                self.bans.add(*network, Ban { since_ms: now_ms, expires_ms: *expires_ms })
+                let capacity = self.capacity(Capacity::Bans);
+                self.bans.add(*network, Ban { since_ms: now_ms, expires_ms: *expires_ms }, capacity)
             }
             Change::Unban { network } => Ok(self.bans.remove(network)),
             Change::ResetTime { to_ms } => self.reset_time(*to_ms),
@@ -240,10 +241,14 @@ impl State {
             }
             self.close_sessions(|session| session.name.folded == name.folded, events);
         }
+        let capacity = self.capacity(Capacity::Accounts);
+        if self.accounts.count() >= capacity {
+            return Err(ErrorCode::AccountsFull);
+        }
         let invitation = invitation.filter(|code| self.accounts.is_valid_invitation(code, now_ms));
         if let (Actor::Network(origin), None, true) = (actor, invitation, self.is_hardened()) {
             let owner = Owner::Network(origin);
-            if !has_share(self.accounts.owners.count(owner), self.accounts.count(), limits::ACCOUNTS_MAX) {
+            if !has_share(self.accounts.owners.count(owner), self.accounts.count(), capacity) {
                 return Err(ErrorCode::AccountsFull);
             }
             self.accounts.owners.charge(id, owner);

@@ -22,6 +22,9 @@ impl State {
                 for session in sessions {
                     self.touch_session(*session);
                     self.sessions.shrink(*session);
+                    if let Some(session) = self.sessions.get(*session).filter(|_| self.level >= FeatureLevel::AGING) {
+                        self.accounts.mark_used(&session.key, self.clock.time_ms);
+                    }
                 }
                 Reply::None
             }
@@ -33,11 +36,7 @@ impl State {
             }
             ServerCommand::Seen { marks: markers } => {
                 for (account_id, room, seq) in markers {
-                    let exists = self.rooms.get(*room).is_some_and(|room| *seq <= room.seq);
-                    let has_share = !self.is_hardened() || self.read_markers.has_share(*account_id, *room);
-                    if exists && has_share && self.accounts.get(*account_id).is_some() {
-                        self.read_markers.advance(*account_id, *room, *seq);
-                    }
+                    self.mark_read(*account_id, *room, *seq);
                 }
                 Reply::None
             }

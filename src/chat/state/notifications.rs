@@ -10,6 +10,7 @@ use super::super::rooms::Room;
 use super::super::shares::Owner;
 use super::alerts::Urgency;
 use super::{EventLocations, State};
+use crate::config::Capacity;
 use crate::model::{ErrorCode, InboxReason, Name, NotificationLevel, Outcome, Privacy, TokenScope};
 use crate::types::{AccountId, RoomId, Seq, SessionId};
 
@@ -173,7 +174,7 @@ impl State {
     ) -> Result<Outcome, ErrorCode> {
         let account = self.account_of(id)?;
         if level.is_some() {
-            self.notification_settings.check_share(account, room)?;
+            self.notification_settings.check_share(account, room, self.capacity(Capacity::NotificationLevels))?;
         }
         self.notification_settings.set_level(account, room, level);
         Ok(Outcome::Done)

@@ -135,6 +135,7 @@ impl State {
             let text = operation.message_text().unwrap_or_default();
             if self.has_notifications() {
                 self.notify_post(id, location, &self.mentions_in(text, mentions), urgency);
+                self.track_unread((id, author), (room, seq));
             } else if text.contains('@') {
                 self.count_mentions((room, seq), text);
             }

@@ -8,9 +8,10 @@ use super::super::command::KeyId;
 use super::super::groups::Group;
 use super::super::private_names::CONTESTED;
 use super::super::rooms::Room;
-use super::super::shares::{Owner, Quota};
+use super::super::shares::Owner;
 use super::operations::room_outcome;
 use super::{EventLocations, State};
+use crate::config::Capacity;
 use crate::limits;
 use crate::model::{DIRECT_SEPARATOR, ErrorCode, Name, Outcome, Privacy, RoomChange, RoomRole};
 use crate::types::{AccountId, FeatureLevel, Position, RoomId, SessionId};
@@ -40,11 +41,11 @@ impl State {
         group: Group,
     ) -> Result<&mut Room, ErrorCode> {
         let (origin, owner) = self.author_in(session).map(|(session, author)| (session.origin, author.owner))?;
-        if self.rooms.len() >= limits::ROOMS_MAX {
+        if self.rooms.len() >= self.capacity(Capacity::Rooms) {
             return Err(ErrorCode::RoomsFull);
         }
         let own = self.is_hardened().then(|| self.rooms.owners.count(owner));
-        if !Quota::ROOMS.allows(origin, own, self.rooms.count_from(origin), self.rooms.len()) {
+        if !self.room_quota(owner).allows(origin, own, self.rooms.count_from(origin), self.rooms.len()) {
             return Err(ErrorCode::TooManyOwnRooms);
         }
         // A room's id is at least the index of the entry that created it. Entry 1 is never a command, so no new room can
@@ -208,6 +209,7 @@ impl State {
     /// removed from it. A private room is deleted if it has no members left, and gets a new owner if it has lost its
     /// owner.
     fn after_role_change(&mut self, id: RoomId, user: AccountId) {
+        self.reclassify_marker(user, id);
         let Some(room) = self.rooms.get(id) else { return };
         let group = room.group.as_deref();
         let is_private = room.privacy() != Privacy::Everybody;

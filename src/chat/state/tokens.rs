@@ -1,6 +1,6 @@
 //! Issuing and revoking keys, and pinning tokens to their rooms.
 
-use super::super::accounts::FormerKey;
+use super::super::accounts::{AccountKey, FormerKey};
 use super::super::command::{Actor, KeyId, NewKey};
 use super::super::grants::Grant;
 use super::super::room::Room;
@@ -42,7 +42,7 @@ impl State {
                     false => Err(ErrorCode::HasAccount),
                 };
             }
-            let valid = self.accounts.keys_of(account).filter(|(_, key)| !key.is_expired(self.clock.time_ms));
+            let valid = self.limited_keys(account).filter(|key| !key.is_expired(self.clock.time_ms));
             if issuer.is_some_and(|issuer| self.accounts.is_token(&issuer))
                 && valid.count() >= limits::KEYS_PER_ACCOUNT_MAX - limits::KEYS_RESERVED
             {
@@ -52,7 +52,12 @@ impl State {
                 self.rooms.resolve_for_account(Some(account), name)?;
             }
         }
-        if self.accounts.key(&key.id).is_none()
+        if self.level >= FeatureLevel::AGING && is_login(issuer, key.expires_ms, &key.reach) {
+            if let Some(unused) = self.accounts.login_to_replace(account) {
+                self.remove_keys(account, &[unused], FormerKey::LoggedOut, events)?;
+            }
+        } else if self.accounts.key(&key.id).is_none()
+            && self.limited_keys(account).count() >= limits::KEYS_PER_ACCOUNT_MAX
             && let Some(expired) = self.accounts.key_to_evict(account, self.clock.time_ms)?
         {
             self.remove_keys(account, &[expired], FormerKey::RevokedLogin, events)?;
@@ -60,6 +65,12 @@ impl State {
         let is_changed = self.accounts.add_key(account, &key, self.clock.time_ms)?;
         self.restrict_key(key.id, issuer);
         Ok(is_changed)
+    }
+
+    /// Returns the keys that count toward the limit at which a new one is rejected.
+    fn limited_keys(&self, account: AccountId) -> impl Iterator<Item = &AccountKey> {
+        let keys = self.accounts.keys_of(account);
+        keys.filter(|(id, _)| self.level < FeatureLevel::AGING || self.accounts.is_token(id)).map(|(_, key)| key)
     }
 
     /// Adds a token of scope `post`. Returns false if it exists already.
@@ -167,7 +178,7 @@ impl State {
     /// matching rooms, if they exist.
     pub(super) fn restrict_key(&mut self, id: KeyId, issuer: Option<KeyId>) {
         let Some(key) = self.accounts.key(&id).filter(|_| self.is_hardened()).cloned() else { return };
-        if issuer.is_none() && key.expires_ms == 0 && key.reach == TokenScope::default() {
+        if is_login(issuer, key.expires_ms, &key.reach) {
             return;
         }
         // Record the issuer only if it is a token. Tokens issued with a login key must keep working after the user logs
@@ -222,4 +233,9 @@ impl State {
             .find(|(issued, room)| if is_issued { ***issued == *folded } else { had_name(room) })
             .map(|(_, room)| room)
     }
+}
+
+/// Returns whether a new key is a login key rather than a token.
+fn is_login(issuer: Option<KeyId>, expires_ms: u64, scope: &TokenScope) -> bool {
+    issuer.is_none() && expires_ms == 0 && *scope == TokenScope::default()
 }

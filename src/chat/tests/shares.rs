@@ -16,21 +16,25 @@ fn unique(n: u64) -> [u8; 16] {
 
 impl TestLog {
     /// Applies an operation without the checkpoint round trip of `perform`, which is too slow for a full table.
-    fn attempt(&mut self, session: SessionId, operation: Operation<'static>) -> Result<(), ErrorCode> {
+    pub(super) fn attempt(&mut self, session: SessionId, operation: Operation<'static>) -> Result<(), ErrorCode> {
         match self.next(session, |head, user| Command::Act(SequencedOperation { head, user, act: operation })).0 {
             Outcome::Refused(code) => Err(code),
             _ => Ok(()),
         }
     }
 
-    fn post_and_amend(&mut self, session: SessionId, amendment: Amendment<'static>) -> Result<(), ErrorCode> {
+    pub(super) fn post_and_amend(
+        &mut self,
+        session: SessionId,
+        amendment: Amendment<'static>,
+    ) -> Result<(), ErrorCode> {
         let Outcome::Posted { room, seq, .. } = self.post_text(session, LOBBY, "x") else {
             panic!("message was not posted")
         };
         self.attempt(session, Operation::Amend { room, seq, amendment })
     }
 
-    fn open_from_office(&mut self, user: &str, holder: u8) -> Result<SessionId, ErrorCode> {
+    pub(super) fn open_from_office(&mut self, user: &str, holder: u8) -> Result<SessionId, ErrorCode> {
         let secret = SecretHash(unique(self.state.applied().0));
         let open = OpenCommand { name: name(user), key: key(holder), secret, origin: OFFICE, ..OpenCommand::default() };
         let Reply::Opened { result, .. } = self.apply(&Command::Open(open)).result else {
@@ -41,7 +45,7 @@ impl TestLog {
 }
 
 /// Repeats an operation until it fails. Returns the number of successes and the error.
-fn exhaust<T>(mut operation: impl FnMut(u64) -> Result<T, ErrorCode>) -> (u64, ErrorCode) {
+pub(super) fn exhaust<T>(mut operation: impl FnMut(u64) -> Result<T, ErrorCode>) -> (u64, ErrorCode) {
     (0..).find_map(|n| Some((n, operation(n).err()?))).unwrap()
 }
 
@@ -141,7 +145,8 @@ fn one_network_does_not_use_up_the_accounts() {
 fn read_markers_are_shared() {
     let mut markers = read_markers::ReadMarkers::default();
     let (ann, bob) = (AccountId(1), AccountId(2));
-    (0..196_608).for_each(|n| markers.advance(bob, RoomId(n), Seq(1)));
+    let marker = |n| marker_table::Marker { room: RoomId(n), seq: Seq(1), is_evictable: true };
+    (0..196_608).for_each(|n| markers.table.insert(bob, marker(n)));
     let new = RoomId(u64::MAX);
     assert_eq!(
         [(bob, new), (bob, LOBBY), (ann, new)].map(|(who, room)| markers.has_share(who, room)),

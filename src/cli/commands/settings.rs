@@ -12,7 +12,7 @@ use super::{EXIT_USAGE, rejection_code};
 use crate::cli::args::settings::ConfigCommand;
 use crate::client::core::calls::{Event, Query};
 use crate::client::target::Operator;
-use crate::config::keys::LOG_ONLY;
+use crate::config::Setting;
 use crate::model::{AccountRequest, AccountResponse, AdminRequest, ErrorCode, SettingInfo};
 use crate::tls::trust::TlsConnector;
 use crate::types::FeatureLevel;
@@ -73,7 +73,7 @@ pub fn run(
 fn source(setting: &SettingInfo) -> &'static str {
     match setting.is_recorded {
         true => "log",
-        false if LOG_ONLY.iter().any(|default| default.key() == setting.key) => "default",
+        false if Setting::log_only().any(|other| other.key() == setting.key) => "default",
         false => "file",
     }
 }

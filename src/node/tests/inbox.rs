@@ -286,3 +286,25 @@ fn a_read_marker_in_an_empty_room_makes_its_first_message_unread() {
     let lobby = team.server.node.state().room(RoomId::LOBBY).unwrap();
     assert_eq!(rooms::room_info(&team.server.node.view, BOB, lobby).unread, (1, 0));
 }
+
+#[test]
+fn an_own_message_after_an_unread_one_moves_neither_the_count_nor_the_marker() {
+    let mut team = Team::new();
+    let room = team.gather(None);
+    team.post(ANN, room, "are you there?");
+    team.post(BOB, room, "sent without reading");
+    let info = rooms::room_info(&team.server.node.view, BOB, team.server.node.state().room(room).unwrap());
+    assert_eq!((info.unread, info.last_read()), ((1, 0), Seq(0)));
+}
+
+#[test]
+fn an_evicted_read_marker_is_not_proposed_again() {
+    let mut team = Team::new();
+    crate::limits::eviction::shrink_tables(Some(1));
+    for conn in [ANN, BOB, CY] {
+        team.request(conn, Request::Seen { room: RoomId::LOBBY, seq: Seq(0) });
+    }
+    assert!(team.server.node.read_markers.deadline().is_some());
+    team.server.run(10_000);
+    assert_eq!(team.server.node.read_markers.deadline(), None);
+}

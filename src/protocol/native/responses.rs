@@ -468,10 +468,25 @@ fn read_address(fields: &mut FieldReader<'_>) -> Result<ServerAddress, Error> {
 }
 
 fn write_room(info: &RoomInfo, out: &mut FieldWriter<'_>) {
-    let RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread } = info;
+    let RoomInfo {
+        room,
+        name,
+        topic,
+        members,
+        position,
+        seq,
+        privacy,
+        is_archived,
+        standing,
+        unread,
+        own_after_marker,
+    } = info;
     out.field((room, name, topic, members, position, seq));
     if out.version >= RECORDS_VERSION {
         out.field((privacy, is_archived, unread, standing));
+        if *own_after_marker > 0 {
+            out.field(own_after_marker);
+        }
     }
 }
 
@@ -479,7 +494,8 @@ fn read_room(fields: &mut FieldReader<'_>) -> Result<RoomInfo, Error> {
     let (room, name, topic, members, position, seq) = fields.field()?;
     let (privacy, is_archived, unread, standing) =
         if fields.version >= RECORDS_VERSION { fields.field()? } else { Default::default() };
-    Ok(RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread })
+    let own_after_marker = if fields.version >= RECORDS_VERSION { fields.field()? } else { 0 };
+    Ok(RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread, own_after_marker })
 }
 
 fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {

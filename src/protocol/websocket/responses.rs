@@ -263,6 +263,7 @@ struct RoomJson<'a> {
     /// The number of unread messages. `mentions` counts those that mention the user.
     unread: u64,
     mentions: u64,
+    read: Seq,
 }
 
 #[derive(Serialize)]
@@ -502,6 +503,7 @@ fn room_json(info: &RoomInfo) -> RoomJson<'_> {
         standing: info.standing.map(RoomRole::name),
         unread: info.unread.0,
         mentions: info.unread.1,
+        read: info.last_read(),
     }
 }
 

@@ -441,8 +441,7 @@ impl ChatModel {
             return;
         }
         let unread_rooms = || rooms.iter().filter(|info| info.unread.0 > 0);
-        self.read_markers =
-            Some(unread_rooms().map(|info| (info.room, Seq(info.seq.0.saturating_sub(info.unread.0)))).collect());
+        self.read_markers = Some(unread_rooms().map(|info| (info.room, info.last_read())).collect());
         let unread_rooms: Vec<String> = unread_rooms()
             .map(|info| format!("{} {}", render::sanitize(&info.name), listing::format_unread(info)))
             .collect();
@@ -513,7 +512,8 @@ impl ChatModel {
 
     /// Subscribes to a direct conversation, starting at its first unread message.
     fn follow_direct_unread(&mut self, info: &RoomInfo) {
-        let from = StartAt::AfterSeq(Seq(info.seq.0.saturating_sub(info.unread.0.min(UNREAD_SHOWN_MAX))));
+        let shown = if info.unread.0 > 0 { UNREAD_SHOWN_MAX } else { 0 };
+        let from = StartAt::AfterSeq(info.last_read().max(Seq(info.seq.0.saturating_sub(shown))));
         self.follow_direct(info.room, info.name.clone(), info.position, from);
     }
 

@@ -1,0 +1,150 @@
+//! Tests of unread counts, and of evicting read markers and inbox items.
+
+use super::accounts::new_key;
+use super::*;
+use crate::chat::inbox::Audience;
+use crate::limits::eviction::shrink_tables;
+use crate::model::{AccountRole, RoomChange, RoomRole};
+use crate::types::FeatureLevel;
+use crate::util::rng::Rng;
+
+pub(super) fn aging() -> (TestLog, [SessionId; 3]) {
+    let (mut log, sessions) = rooms::three_users();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    (log, sessions)
+}
+
+fn read(log: &mut TestLog, user: &str, room: RoomId, seq: u64) {
+    log.apply(&Command::Server(ServerCommand::Seen { marks: vec![(log.account(user).id, room, Seq(seq))] }));
+    assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
+}
+
+/// Returns the numbers of unread messages and mentions.
+fn unread(log: &TestLog, user: &str, room: RoomId) -> (u64, u64) {
+    let unread = log.state.unread(log.account(user).id, log.state.room(room).unwrap());
+    (unread.messages, unread.mentions)
+}
+
+/// Creates public rooms with one message each.
+fn public_rooms<const N: usize>(log: &mut TestLog, session: SessionId) -> [RoomId; N] {
+    std::array::from_fn(|n| {
+        log.attempt(session, Operation::Create { room: name(&format!("room{n}")), or_find: false }).unwrap();
+        let room = RoomId(log.state.applied().0);
+        log.post_text(session, room, "x");
+        room
+    })
+}
+
+#[test]
+fn markers_are_stored_beyond_the_capacity_of_the_table() {
+    let (mut log, [ann, ..]) = aging();
+    let rooms: [RoomId; 2200] = public_rooms(&mut log, ann);
+    for n in 0..500 {
+        let (user, rank) = (format!("user{n}"), AccountRole::Member);
+        let register = Change::Register { name: name(&user), password: None, rank, key: None, invitation: None };
+        log.change(Actor::Operator, &user, register).0.unwrap();
+        let account = log.account(&user).id;
+        log.apply(&Command::Server(ServerCommand::Seen { marks: rooms.map(|room| (account, room, Seq(1))).into() }));
+    }
+    assert!(log.state.read_markers.table.len() <= limits::EVICTABLE_MARKERS_MAX);
+    for room in [rooms[0], rooms[2199]] {
+        log.post_text(ann, room, "new");
+        assert!((0..500).all(|n| unread(&log, &format!("user{n}"), room) == (1, 0)));
+    }
+}
+
+#[test]
+fn markers_of_archived_rooms_go_first_and_then_those_of_idle_rooms_that_were_read() {
+    shrink_tables(Some(5));
+    let (mut log, [ann, ..]) = aging();
+    let direct = log.open_private_room(ann, None, &["bob"]).unwrap();
+    let [active, behind, idle, archived, new, newer] = public_rooms(&mut log, ann);
+    log.perform(ann, Operation::Change { room: archived, change: RoomChange::Archived(true) });
+    log.post_text(ann, active, "x");
+    read(&mut log, "cy", archived, 1);
+    for (room, seq) in [(direct, 0), (active, 2), (behind, 0), (idle, 1), (archived, 1), (new, 1)] {
+        read(&mut log, "bob", room, seq);
+    }
+    let stored = |log: &TestLog, user| log.state.read_markers().rooms(log.account(user).id).collect::<Vec<_>>();
+    assert_eq!(stored(&log, "bob"), [direct, active, behind, idle, new]);
+    read(&mut log, "bob", newer, 1);
+    assert_eq!(stored(&log, "bob"), [direct, active, behind, new, newer]);
+    assert_eq!(stored(&log, "cy"), [archived]);
+}
+
+#[test]
+fn an_evicted_marker_changes_no_count() {
+    shrink_tables(Some(2));
+    let (mut log, [ann, ..]) = aging();
+    for text in ["@bob read", "@all read", "@bob unread"] {
+        log.post_text(ann, LOBBY, text);
+    }
+    read(&mut log, "bob", LOBBY, 2);
+    for room in public_rooms::<2>(&mut log, ann) {
+        read(&mut log, "bob", room, 1);
+    }
+    let (bob, markers) = (log.account("bob").id, log.state.read_markers());
+    assert_eq!((markers.of(bob, LOBBY), unread(&log, "bob", LOBBY)), (None, (1, 1)));
+    assert_eq!([1, 2, 3].map(|seq| markers.is_unread(bob, LOBBY, Seq(seq))), [false, false, true]);
+    assert_eq!(unread(&log, "cy", LOBBY).0, 0);
+    read(&mut log, "bob", LOBBY, 1);
+    assert_eq!(unread(&log, "bob", LOBBY), (1, 1));
+}
+
+#[test]
+fn the_marker_of_a_private_room_is_evictable_only_without_a_role() {
+    let (mut log, [ann, ..]) = aging();
+    let room = log.open_private_room(ann, Some("plans"), &["bob"]).unwrap();
+    read(&mut log, "bob", room, 0);
+    for (role, evictable) in [(None, 1), (Some(RoomRole::Member), 0)] {
+        log.set_role(ann, room, "bob", role);
+        assert_eq!(log.state.read_markers.table.evictable(), evictable);
+    }
+}
+
+#[test]
+fn own_messages_are_never_unread() {
+    let (mut log, [ann, bob, _]) = aging();
+    let room = log.open_private_room(ann, None, &["bob"]).unwrap();
+    let (mut rng, mut authors, mut marker) = (Rng::new(1), Vec::new(), 0);
+    for n in 0..600 {
+        authors.push(if rng.chance(50) { ann } else { bob });
+        log.post_text(authors[n], room, "x");
+        // The second half has more runs than are kept apart.
+        if n < 300 && rng.chance(20) {
+            marker += rng.below((n + 2 - marker) as u64) as usize;
+            read(&mut log, "ann", room, marker as u64);
+        }
+        let expected = authors[marker..].iter().filter(|author| **author == bob).count();
+        assert_eq!(unread(&log, "ann", room).0, expected as u64);
+    }
+}
+
+#[test]
+fn a_post_with_a_token_is_unread_only_if_it_notifies_the_account() {
+    let (mut log, _) = aging();
+    log.issue(1, new_key(9)).unwrap();
+    let script = log.open("ann", 9);
+    read(&mut log, "ann", LOBBY, 0);
+    log.post_text(script, LOBBY, "started");
+    log.post_text(script, LOBBY, "@ann failed");
+    assert_eq!(unread(&log, "ann", LOBBY), (1, 1));
+}
+
+#[test]
+fn read_inbox_items_are_evicted_before_unread_ones() {
+    shrink_tables(Some(4));
+    let (mut log, [ann, ..]) = aging();
+    log.post_text(ann, LOBBY, "@cy when you are back");
+    for seq in 2..=10 {
+        log.post_text(ann, LOBBY, "@bob look");
+        read(&mut log, "bob", LOBBY, seq);
+    }
+    let items = |log: &TestLog, user| {
+        let items = log.state.inbox.range(Audience::Account(log.account(user).id), Lamport(0)..=Lamport(u64::MAX));
+        items.map(|(.., item)| item.seq.0).collect::<Vec<_>>()
+    };
+    assert_eq!((items(&log, "cy"), items(&log, "bob")), (vec![1], vec![8, 9, 10]));
+    (0..10).for_each(|_| drop(log.post_text(ann, LOBBY, "@cy flood")));
+    assert_eq!((items(&log, "cy"), items(&log, "bob")), (vec![18, 19, 20], vec![10]));
+}
