@@ -33,7 +33,7 @@ use crate::limits;
 use crate::model::{AuthMode, FileLimits, RoomOrdering};
 use crate::types::{GroupId, RingPosition, ServerId, Span};
 
-pub use capacity::Capacity;
+pub(crate) use capacity::Capacity;
 pub use http::HttpTrust;
 pub(crate) use implicit::{check_implicit, find_trusted_config};
 pub use keys::OmittedKeys;
