@@ -3,6 +3,7 @@
 
 mod alerts;
 mod feedback;
+mod files;
 mod threads;
 
 use crate::support::cluster::{Cluster, Options};

@@ -23,6 +23,14 @@ pub(crate) const ALERT_EXCERPT_BYTES: usize = 512;
 pub(crate) const ALERT_LINK_BYTES_MAX: usize = 1024;
 /// Maximum alerts per response, which is about half of a frame.
 pub(crate) const ALERTS_PER_PAGE: usize = 48;
+/// One alert in this many ends a chunk of the list. The digests of a full list then take about 7 KiB as JSON.
+pub(crate) const ALERT_CHUNK_DIVISOR: u64 = 16;
+/// Maximum digests that a waiting request keeps, at 8 bytes each. A full list has about 330 chunks.
+pub(crate) const ALERT_DIGESTS_MAX: usize = 512;
+/// Maximum alerts per chunk. A page has space for the chunk of a new alert and for that of the one that it displaces.
+pub(crate) const ALERTS_PER_CHUNK_MAX: usize = ALERTS_PER_PAGE / 2;
+/// Maximum unacknowledged operations of one `/done-all`, which leaves the client's queues to the user's messages.
+pub(crate) const CLIENT_CLOSING_ALERTS_MAX: usize = 32;
 /// For this long after an alert was resolved, a notification that it is firing since before that time counts as a
 /// delayed copy. After that it is believed, because Alertmanager reuses the start time of an alert that timed out while
 /// it was still firing. Covers `PROXY_TIMEOUT` and the 15 seconds by which Alertmanager's second instance lags.

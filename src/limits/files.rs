@@ -26,6 +26,8 @@ pub(crate) const FILES_CEILING: usize = 1 << 22;
 pub(crate) const FILE_QUOTA_WARNING_PERCENT: u128 = 80;
 /// Changing the record of one file costs about as much as applying this many messages.
 pub(crate) const MESSAGES_PER_FILE: usize = 8;
+/// Maximum files per page of a user's list, at up to 700 bytes each. That is about a screen.
+pub(crate) const OWN_FILES_PER_PAGE: usize = 50;
 /// Maximum length of a file's name, in bytes. Common file systems allow no more.
 pub(crate) const FILE_NAME_BYTES_MAX: usize = 255;
 /// Maximum length of the extension that a shortened name keeps, in bytes.

@@ -69,3 +69,15 @@ pub struct OpenAlert {
     /// Whether the room's escalation has notified its users.
     pub escalated: bool,
 }
+
+/// A page of the open alerts that leaves out what the client already has.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AlertChunks {
+    /// The digest of each run of consecutive alerts, with the alerts unless the request has named the digest.
+    pub chunks: Vec<(u64, Vec<OpenAlert>)>,
+    /// The alert after which the next page starts, if there is one.
+    pub more: Option<(RoomId, Seq)>,
+    /// False if the list may be out of date.
+    pub fresh: bool,
+}

@@ -38,6 +38,7 @@ mod membership;
 mod name;
 mod notice;
 mod operation;
+mod own_files;
 mod problem;
 pub(crate) mod proxy;
 mod quorum;
@@ -54,8 +55,8 @@ pub use account::{
     AccountChange, AccountInfo, AccountRequest, AccountResponse, AccountRole, AdminRequest, AuthMode, BanInfo,
     InvitationInfo, KeyInfo, KeySecret, KeySpec, Scope, SecretString, TokenScope,
 };
+pub(crate) use alert::{AlertChunks, FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
 pub use alert::{AlertState, OpenAlert};
-pub(crate) use alert::{FIRING_TAG, MARKED_DONE_TAG, RESOLVED_TAG};
 pub use backup::{BackupHead, BackupRequest, BackupResponse};
 pub(crate) use bot::{POST_SCOPE, bot_label, bot_name, is_bot};
 pub(crate) use continuity::KeyPins;
@@ -80,6 +81,7 @@ pub use name::Name;
 pub use notice::Notice;
 pub use operation::{IdempotencyKey, Operation, OperationHeader, SequencedOperation};
 pub(crate) use operation::{OperationKind, RoomUse, Weight};
+pub(crate) use own_files::{FileCursor, OwnFile, OwnFiles};
 pub(crate) use problem::{Problem, Severity};
 pub(crate) use quorum::{Condition, MemberHealth, QuorumJson, QuorumStatus};
 pub(crate) use reply::with_reply_tag;

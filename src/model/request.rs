@@ -1,7 +1,7 @@
 //! Requests from a client to a server.
 
 use super::{
-    AccountRequest, BackupRequest, EventMark, FileRequest, KeySecret, MemberChange, MessageQuery, Search,
+    AccountRequest, BackupRequest, EventMark, FileCursor, FileRequest, KeySecret, MemberChange, MessageQuery, Search,
     SequencedOperation,
 };
 use crate::types::{Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -86,6 +86,10 @@ pub enum Request {
     Messages { id: u64, query: MessageQuery },
     /// Lists the accounts whose name sorts after `after`, except suspended ones. The response is `Users`.
     Users { id: u64, after: String },
+    /// Like `Alerts`, for a client that has the chunks with the digests `known`. The response is `AlertChunks`.
+    AlertChunks { id: u64, after: (RoomId, Seq), known: Vec<u64>, watch: bool },
+    /// Lists the files of the caller's account. The response is `OwnFiles`.
+    OwnFiles { id: u64, after: Option<FileCursor> },
 }
 
 /// Where a subscription starts.

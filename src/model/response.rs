@@ -5,9 +5,10 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AccountResponse, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode, FileResponse,
-    HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage, NotificationSettings, OpenAlert,
-    Privacy, Problem, QuorumJson, QuorumStatus, RoomEvent, RoomRole, ServerHealth, Severity, UserInfo,
+    AccountResponse, AlertChunks, AuthMode, BackupResponse, ChangeError, ClusterHistory, ClusterInfo, ErrorCode,
+    FileResponse, HistoryCheck, Hits, InboxPage, MemberHealth, MemberList, MemberRole, MessagePage,
+    NotificationSettings, OpenAlert, OwnFiles, Privacy, Problem, QuorumJson, QuorumStatus, RoomEvent, RoomRole,
+    ServerHealth, Severity, UserInfo,
 };
 use crate::types::{ClientSeq, FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
 
@@ -201,6 +202,16 @@ pub enum Response {
         id: u64,
         users: Vec<UserInfo>,
         more: bool,
+    },
+    /// The response to `AlertChunks`.
+    AlertChunks {
+        id: u64,
+        page: AlertChunks,
+    },
+    /// The response to `OwnFiles`.
+    OwnFiles {
+        id: u64,
+        page: OwnFiles,
     },
 }
 

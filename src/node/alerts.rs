@@ -1,13 +1,17 @@
 //! Answers requests for the open alerts and for notification settings.
 
+use std::sync::Arc;
+
 use super::context::Context;
 use super::view::View;
 use super::watchers::Watchers;
 use crate::chat::alerts::{Alert, AlertId};
-use crate::chat::{Room, State};
 use crate::limits;
-use crate::model::{ErrorCode, Escalation, NotificationSettings, OpenAlert, Problem, Response, Severity, Watched};
-use crate::types::{AccountId, ConnId, FeatureLevel, RoomId};
+use crate::model::{
+    AlertChunks, ErrorCode, Escalation, NotificationSettings, OpenAlert, Problem, Response, Severity, Watched,
+};
+use crate::types::{ConnId, FeatureLevel, RoomId};
+use crate::util::rng::mix;
 
 /// Rejects a request about alerts or notifications that this server cannot answer for this client. Returns whether
 /// it did. An empty list from a cluster that does not track alerts yet would be misleading.
@@ -34,20 +38,58 @@ pub(super) fn list_alerts(
     if reject_notification_query(cx, conn, id) {
         return;
     }
-    let mut alerts: Vec<OpenAlert> = {
-        let (account, is_readable) = (cx.account_on(conn), cx.read_filter(conn));
-        let readable = cx.state.alerts().open_after(after).filter_map(|(id, alert)| {
-            let room = cx.state.room(id.0).filter(|room| is_readable(room))?;
-            open_alert(&cx.state, account, room, (id, alert))
-        });
-        readable.take(limits::ALERTS_PER_PAGE + 1).collect()
-    };
+    let mut alerts: Vec<OpenAlert> =
+        readable_alerts(cx, conn, after).filter_map(open_alert).take(limits::ALERTS_PER_PAGE + 1).collect();
     let more = alerts.len() > limits::ALERTS_PER_PAGE;
     alerts.truncate(limits::ALERTS_PER_PAGE);
     if watch {
         watchers.watch(cx, conn, Watched::Alerts);
     }
     cx.reply(conn, Response::Alerts { id, alerts, more, fresh });
+}
+
+pub(super) fn list_alert_chunks(
+    cx: &mut Context<'_>,
+    watchers: &mut Watchers,
+    conn: ConnId,
+    id: u64,
+    (after, known): (AlertId, &[u64]),
+    (watch, fresh): (bool, bool),
+) {
+    if reject_notification_query(cx, conn, id) {
+        return;
+    }
+    let page = AlertChunks { fresh, ..chunks(readable_alerts(cx, conn, after), known) };
+    if watch {
+        watchers.watch(cx, conn, Watched::Alerts);
+    }
+    cx.reply(conn, Response::AlertChunks { id, page });
+}
+
+/// Divides alerts into chunks, until the unknown ones fill a page. The ids decide where a chunk ends, so a change leaves
+/// the other chunks as they are, on every server, and no server has to remember what a client has seen.
+fn chunks<'a>(alerts: impl Iterator<Item = Listed<'a>>, known: &[u64]) -> AlertChunks {
+    let (mut alerts, mut page) = (alerts.peekable(), AlertChunks::default());
+    let (mut chunk, mut sent, mut end) = (Vec::new(), 0, None);
+    while let Some(alert) = alerts.next() {
+        let id @ (room, first) = alert.0;
+        chunk.push(alert);
+        let is_boundary = mix(mix(room.0) ^ first.0).is_multiple_of(limits::ALERT_CHUNK_DIVISOR);
+        if !is_boundary && chunk.len() < limits::ALERTS_PER_CHUNK_MAX && alerts.peek().is_some() {
+            continue;
+        }
+        let digest = digest(&chunk);
+        if known.contains(&digest) {
+            chunk.clear();
+        }
+        sent += chunk.len();
+        if sent > limits::ALERTS_PER_PAGE {
+            return AlertChunks { more: end, ..page };
+        }
+        page.chunks.push((digest, chunk.drain(..).filter_map(open_alert).collect()));
+        end = Some(id);
+    }
+    page
 }
 
 pub(super) fn send_notification_settings(cx: &mut Context<'_>, conn: ConnId, id: u64, room: Option<RoomId>) {
@@ -91,15 +133,38 @@ pub(super) fn displacement_note(view: &View) -> Option<Problem> {
         .then(|| Problem::new("alerts_displaced", Severity::Note, [], cause, remedy))
 }
 
-fn open_alert(
-    state: &State,
-    account: Option<AccountId>,
-    room: &Room,
-    (id, alert): (AlertId, &Alert),
-) -> Option<OpenAlert> {
+/// An open alert, with the name by which the client addresses its room.
+type Listed<'a> = (AlertId, &'a Alert, Arc<str>);
+
+fn readable_alerts(view: &View, conn: ConnId, after: AlertId) -> impl Iterator<Item = Listed<'_>> {
+    let (account, is_readable) = (view.account_on(conn), view.read_filter(conn));
+    let mut last = (RoomId(0), None);
+    view.state.alerts().open_after(after).filter_map(move |(id, alert)| {
+        if last.0 != id.0 {
+            let room = view.state.room(id.0).filter(|room| is_readable(room));
+            last = (id.0, room.map(|room| view.state.room_name(account, room)));
+        }
+        Some((id, alert, last.1.clone()?))
+    })
+}
+
+/// Hashes what clients see of some alerts into a number that JavaScript can hold. The fields that it leaves out change
+/// only with the latest message, or when that expires.
+fn digest(chunk: &[Listed<'_>]) -> u64 {
+    let values = chunk.iter().flat_map(|((room, first), alert, name)| {
+        let state = alert.state().map_or(0, |state| state as u64);
+        let is_escalated = u64::from(alert.escalation.is_some());
+        let numbers = [room.0, first.0, alert.seq.0, alert.first_ms, alert.last_ms, state, is_escalated];
+        let texts = [&**name, alert.shown_text(), alert.assignee.as_deref().unwrap_or_default()];
+        numbers.into_iter().chain(texts.map(|text| u64::from(crc32c::crc32c(text.as_bytes()))))
+    });
+    values.fold(0, |hash, value| mix(hash ^ value)) >> (u64::BITS - f64::MANTISSA_DIGITS)
+}
+
+fn open_alert((id, alert, room): Listed<'_>) -> Option<OpenAlert> {
     Some(OpenAlert {
-        room: state.room_name(account, room).to_string(),
-        room_id: room.id,
+        room: room.to_string(),
+        room_id: id.0,
         first_seq: id.1,
         seq: alert.seq,
         position: alert.position,

@@ -129,9 +129,14 @@ pub(super) fn extra_weight(view: &View, conn: ConnId, operation: &Operation<'_>)
 /// Returns the cost of a request, counted in queries, for the per-iteration query budget.
 pub(super) fn query_cost(view: &View, request: &Request) -> usize {
     match request {
-        Request::Who { .. } | Request::Users { .. } | Request::Messages { .. } => limits::WHO_QUERY_COST,
+        Request::Who { .. } | Request::Users { .. } | Request::OwnFiles { .. } | Request::Messages { .. } => {
+            limits::WHO_QUERY_COST
+        }
         // These can scan thousands of entries that the caller may not read.
-        Request::Alerts { .. } | Request::Inbox { .. } | Request::NotificationSettings { .. } => limits::WHO_QUERY_COST,
+        Request::Alerts { .. }
+        | Request::AlertChunks { .. }
+        | Request::Inbox { .. }
+        | Request::NotificationSettings { .. } => limits::WHO_QUERY_COST,
         // This scans the user's private rooms.
         Request::Lookup { name, .. } if is_direct_name(name) => limits::WHO_QUERY_COST,
         // In the worst case, these requests scan every room to fill one page.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::accounts::DeferredRequest;
 use crate::chat::command::{KeyId, OpenCommand};
-use crate::model::{EventMark, FileRequest, MemberChange, MessageQuery, Request, Search, StartAt};
+use crate::model::{EventMark, FileCursor, FileRequest, MemberChange, MessageQuery, Request, Search, StartAt};
 use crate::types::{Lamport, LogIndex, RoomId, Seq, SessionId, Span};
 
 /// How long to wait before retrying a query for which no leader could be confirmed.
@@ -59,6 +59,16 @@ pub(super) enum FreshQuery {
         after: (RoomId, Seq),
         watch: bool,
     },
+    AlertChunks {
+        id: u64,
+        after: (RoomId, Seq),
+        known: Box<[u64]>,
+        watch: bool,
+    },
+    OwnFiles {
+        id: u64,
+        after: Option<FileCursor>,
+    },
     Inbox {
         id: u64,
         from: StartAt,
@@ -92,6 +102,8 @@ impl FreshQuery {
             | FreshQuery::CheckHistory { id, .. }
             | FreshQuery::File { id, .. }
             | FreshQuery::Alerts { id, .. }
+            | FreshQuery::AlertChunks { id, .. }
+            | FreshQuery::OwnFiles { id, .. }
             | FreshQuery::Inbox { id, .. }
             | FreshQuery::NotificationSettings { id, .. }
             | FreshQuery::Search { id, .. }

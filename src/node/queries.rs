@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Node;
-use super::alerts::{list_alerts, send_notification_settings};
+use super::alerts::{list_alert_chunks, list_alerts, send_notification_settings};
 use super::backup::send_backup_head;
 use super::connections::Caller;
 use super::context::context;
 use super::continuity::is_beyond_end;
 use super::fairness::{ReadSlots, user_of};
+use super::files::list_own_files;
 use super::fresh_query::{FreshQuery, QUERY_RETRY_INTERVAL};
 use super::rooms::look_up;
 use crate::chat::admission;
@@ -203,6 +204,10 @@ impl Node {
             }
             FreshQuery::ChangeMembers { id, base, change } => {
                 self.members.forward(context!(self), (conn, id), base, change, fresh)
+            }
+            FreshQuery::OwnFiles { id, after } => list_own_files(context!(self), conn, id, after, fresh),
+            FreshQuery::AlertChunks { id, after, known, watch } => {
+                list_alert_chunks(context!(self), &mut self.watchers, conn, id, (after, &known), (watch, fresh))
             }
             FreshQuery::Alerts { id, after, watch } => {
                 list_alerts(context!(self), &mut self.watchers, conn, id, after, (watch, fresh))

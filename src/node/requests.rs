@@ -139,6 +139,11 @@ impl Node {
                 self.route_account_changes();
                 return deferred.map(|request| FreshQuery::Account(request.into()));
             }
+            Request::OwnFiles { id, after } => return Some(FreshQuery::OwnFiles { id, after }),
+            Request::AlertChunks { id, after, mut known, watch } => {
+                known.truncate(limits::ALERT_DIGESTS_MAX);
+                return Some(FreshQuery::AlertChunks { id, after, known: known.into(), watch });
+            }
             Request::Alerts { id, after, watch } => return Some(FreshQuery::Alerts { id, after, watch }),
             Request::Inbox { id, from, watch } => return Some(FreshQuery::Inbox { id, from, watch }),
             Request::NotificationSettings { id, room } => return Some(FreshQuery::NotificationSettings { id, room }),

@@ -126,3 +126,17 @@ fn each_inbox_item_is_shown_once_when_the_leader_dies() {
     chat.expect_text("the list of alerts may be out of date");
     chat.expect_text("[ops] (firing) ! DiskFull: db1");
 }
+
+#[test]
+fn done_all_closes_the_alerts_of_one_room() {
+    let cluster = Cluster::start(Options::default());
+    (0..70).for_each(|n| publish(&cluster, "jobs", &format!("job{n}"), "priority=4&message=ran"));
+    publish(&cluster, "prod", "DiskFull", "priority=5&message=db1");
+    let mut ann = member(&cluster, "ann", "server2");
+    ann.enter("/done-all Jobs");
+    ann.expect_text("you marked 70 of 70 alerts in Jobs as done");
+    ann.enter("/alerts");
+    assert!(ann.expect_text("[prod] (firing)").starts_with("  1. "));
+    ann.enter("/done-all jobs");
+    ann.expect_text("no open alert is in a room named jobs");
+}

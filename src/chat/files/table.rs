@@ -6,7 +6,7 @@ use std::ops::Bound;
 use super::super::shares::Owner;
 use super::super::versions::Slot;
 use super::{FileRecord, FileStage, Post, Receiver, Reservation};
-use crate::model::{FileContent, FileLimits};
+use crate::model::{FileContent, FileCursor, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
 use crate::util::rng::mix;
 
@@ -30,6 +30,8 @@ pub(crate) struct Files {
     by_slot: BTreeSet<(RoomId, Slot, FileId)>,
     /// The posted files, oldest first.
     by_age: BTreeSet<(LogIndex, FileId)>,
+    /// The posted files by owner and size.
+    by_owner: BTreeSet<(Owner, FileCursor)>,
     /// The posted files for each sorted list of holders. There are few distinct lists.
     holder_sets: BTreeMap<Vec<DirectoryId>, BTreeSet<FileId>>,
     /// The deleted rooms whose posted files are not all removed yet.
@@ -56,6 +58,12 @@ impl Files {
 
     pub fn usage_of(&self, owner: Owner) -> FileUsage {
         self.usage.get(&owner).copied().unwrap_or_default()
+    }
+
+    /// Returns the size and id of a user's posted files, largest first.
+    pub fn owned_by(&self, owner: Owner, after: Option<FileCursor>) -> impl Iterator<Item = FileCursor> {
+        let end = after.unwrap_or((u64::MAX, FileId(u64::MAX)));
+        self.by_owner.range((owner, FileCursor::default())..(owner, end)).rev().map(|(_, file)| *file)
     }
 
     pub fn get(&self, id: FileId) -> Option<&FileRecord> {
@@ -149,6 +157,7 @@ impl Files {
                 self.by_message.insert((record.room, post.seq), id);
                 self.by_slot.extend(post.slots.map(|slot| (record.room, slot, id)));
                 self.by_age.insert((post.index, id));
+                self.by_owner.insert((record.owner, (record.size(), id)));
                 self.holder_sets.entry(sorted(&record.holders)).or_default().insert(id);
             }
         }
@@ -186,6 +195,7 @@ impl Files {
                     self.by_slot.remove(&(record.room, slot, id));
                 }
                 self.by_age.remove(&(post.index, id));
+                self.by_owner.remove(&(record.owner, (record.size(), id)));
                 let holders = sorted(&record.holders);
                 match self.holder_sets.get_mut(&holders) {
                     Some(files) if files.len() > 1 => _ = files.remove(&id),

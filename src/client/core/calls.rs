@@ -9,8 +9,9 @@ use super::resume::{HistoryChange, ResumePoint};
 pub use super::ticket::{DeliveryStatus, Ticket};
 use crate::chat::admission;
 use crate::model::{
-    AccountRequest, AccountResponse, ClusterInfo, ErrorCode, Hits, MessagePage, MessageQuery, Name, Operation, Outcome,
-    Request, Response, RoomEvent, RoomInfo, Search, ServerAddress, StartAt, StatusRow, StopAt, UserInfo,
+    AccountRequest, AccountResponse, ClusterInfo, ErrorCode, FileCursor, Hits, MessagePage, MessageQuery, Name,
+    Operation, Outcome, OwnFiles, Request, Response, RoomEvent, RoomInfo, Search, ServerAddress, StartAt, StatusRow,
+    StopAt, UserInfo,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
 
@@ -101,6 +102,8 @@ pub enum Query {
         /// Only names that sort after this one are listed.
         after: String,
     },
+    /// List one page of the account's files. The result is an [`Event::OwnFiles`].
+    OwnFiles(Option<FileCursor>),
 }
 
 /// A call from the application.
@@ -391,6 +394,13 @@ pub enum Event {
         ticket: Ticket,
         /// The page. If it has `more`, another follows.
         page: MessagePage,
+    },
+    /// A page of the account's files.
+    OwnFiles {
+        /// The query's ticket.
+        ticket: Ticket,
+        /// The files, and the use of the quota.
+        page: OwnFiles,
     },
     /// A page of the user directory.
     Users {

@@ -149,6 +149,7 @@ impl Continuity {
             &Event::Done { outcome: Outcome::Room { room, .. }, .. } => self.record_room(room),
             Event::Room { room: Some(info), .. } | Event::Invited(info) => self.record_room(info.room),
             Event::Rooms { rooms, .. } => rooms.iter().for_each(|info| self.learn(info.room)),
+            Event::OwnFiles { page, .. } => page.files.iter().for_each(|file| self.learn(file.room_id)),
             Event::Found { hits, .. } => hits.hits.iter().for_each(|hit| self.learn(hit.item.room)),
             Event::Notifications(NotificationEvent::Alerts { alerts, .. }) => {
                 alerts.iter().for_each(|alert| self.learn(alert.room_id));

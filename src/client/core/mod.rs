@@ -402,6 +402,8 @@ impl ClientCore {
             | Response::Found { .. }
             | Response::Messages { .. }
             | Response::Users { .. }
+            | Response::OwnFiles { .. }
+            | Response::AlertChunks { .. }
             | Response::Status { .. }
             | Response::Pong { .. }
             | Response::Account { .. }

@@ -36,7 +36,7 @@ impl PendingQuery {
 
     /// Returns whether the servers of earlier releases reject the query as unknown.
     fn is_new(&self) -> bool {
-        matches!(self.query, Query::Notifications(_) | Query::Messages(_) | Query::Users { .. })
+        matches!(self.query, Query::Notifications(_) | Query::Messages(_) | Query::Users { .. } | Query::OwnFiles(_))
     }
 
     fn on_changed(&mut self, watched: Option<Watched>) {
@@ -107,6 +107,7 @@ impl ClientQueries {
             entry.is_held = match entry.query {
                 Query::Notifications(NotificationQuery::Alerts { watch: false })
                 | Query::Messages(_)
+                | Query::OwnFiles(_)
                 | Query::Users { .. } => is_anonymous && quorum,
                 Query::Notifications(_) => is_anonymous,
                 _ => false,
@@ -190,6 +191,7 @@ impl ClientQueries {
             Query::Search { search, before } => Request::Search { id, search: search.clone(), before: *before },
             Query::Messages(query) => Request::Messages { id, query: query.clone() },
             Query::Users { after } => Request::Users { id, after: after.clone() },
+            Query::OwnFiles(after) => Request::OwnFiles { id, after: *after },
             Query::Status => Request::Status { id },
             Query::Ping => Request::Ping { id },
             Query::Account(request) => Request::Account { id, once: entry.retry_key, ask: request.clone().into() },
@@ -206,6 +208,7 @@ impl ClientQueries {
             | Response::Found { id, .. }
             | Response::Messages { id, .. }
             | Response::Users { id, .. }
+            | Response::OwnFiles { id, .. }
             | Response::Status { id, .. }
             | Response::Pong { id }
             | Response::Account { id, .. }
@@ -257,6 +260,7 @@ impl ClientQueries {
                 }
                 Event::Users { ticket, users, more: false }
             }
+            Response::OwnFiles { page, .. } => Event::OwnFiles { ticket, page },
             Response::Who { users, away, .. } => Event::Who { ticket, users, away },
             Response::Found { hits, .. } => Event::Found { ticket, hits },
             Response::Status { row, servers, cluster, .. } => Event::Status { ticket, row, servers, cluster },

@@ -283,3 +283,22 @@ fn file_fingerprint(view: &View) -> u64 {
     let directories = membership.members.iter().filter_map(|member| view.cluster.connected_directory(member.id));
     directories.fold(mix(table.checksum() ^ index.0), |hash, directory| mix(hash ^ directory.0))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_large_directory_is_loaded_in_steps_and_scanned_less_often() {
+        let mut inventory = Inventory::default();
+        inventory.on_scanned(Tick(0), (1..=40_000).map(|id| (FileId(id), None)).collect(), &[]);
+        let mut steps = 1;
+        while !inventory.is_scanned() {
+            assert_eq!(inventory.copies.len(), steps * limits::FILE_SWEEP_STEP);
+            inventory.load_step();
+            steps += 1;
+        }
+        assert_eq!((inventory.copies.len(), steps), (40_000, 20));
+        assert_eq!(inventory.scan_at, Some(Tick(0).after(Span::from_ms(10_000))));
+    }
+}

@@ -1,7 +1,7 @@
 //! Moves the bytes of files between clients, this server's disk and other servers. The replicated file table says what
 //! should exist, and everything here works toward it, so any message may be lost and the process may restart at any time.
 //!
-//! - `uploads`, `downloads`: the requests of clients. `receivers`: uploads whose server has failed.
+//! - `uploads`, `downloads`, `listing`: the requests of clients. `receivers`: uploads whose server has failed.
 //! - `transfers`: incomplete copies, which a client or other servers fill.
 //! - `pieces`: reading a piece from this server's disk or from another server.
 //! - `inventory`: comparing the disk with the table. `scrub`: finding corruption.
@@ -12,6 +12,7 @@ mod downloads;
 mod health;
 mod inventory;
 mod leader;
+mod listing;
 mod messages;
 mod metrics;
 mod pieces;
@@ -22,6 +23,7 @@ mod transfers;
 mod uploads;
 
 pub(super) use health::quota_problem;
+pub(super) use listing::list_own_files;
 pub(super) use messages::explain_file_limit;
 pub(super) use receivers::bind_uploads;
 

@@ -308,3 +308,60 @@ fn an_evicted_read_marker_is_not_proposed_again() {
     team.server.run(10_000);
     assert_eq!(team.server.node.read_markers.deadline(), None);
 }
+
+#[test]
+fn chunks_give_the_whole_list_of_alerts_and_repeat_only_what_has_changed() {
+    let mut team = Team::new();
+    let room = team.gather(Some("jobs"));
+    let notice = Notice { text: "ran".into(), priority: 4, ..Notice::default() };
+    let post = Operation::Notify { room, notice: notice.into(), dedup: None };
+    (0..300).for_each(|_| drop(team.submit(ANN, post.clone())));
+    let mut cache = BTreeMap::new();
+    let mut refresh = |team: &mut Team, conn| {
+        let (mut list, mut next, mut requests) = (Vec::new(), Some(Default::default()), 0);
+        while let Some(after) = next {
+            let request = Request::AlertChunks { id: 1, after, known: cache.keys().copied().collect(), watch: false };
+            let Some(Response::AlertChunks { page, .. }) = team.request(conn, request).pop() else { panic!("no page") };
+            for (digest, alerts) in page.chunks {
+                list.extend_from_slice(cache.entry(digest).or_insert(alerts));
+            }
+            (next, requests) = (page.more, requests + 1);
+        }
+        let mut plain: Vec<crate::model::OpenAlert> = Vec::new();
+        loop {
+            let after = plain.last().map(|alert| (alert.room_id, alert.first_seq)).unwrap_or_default();
+            let response = team.request(conn, Request::Alerts { id: 1, after, watch: false }).pop();
+            let Some(Response::Alerts { alerts, more, .. }) = response else { panic!("no page") };
+            plain.extend(alerts);
+            if !more {
+                assert_eq!(list, plain);
+                return (list.len(), requests);
+            }
+        }
+    };
+    assert!(matches!(refresh(&mut team, BOB), (300, 7..)));
+    team.submit(ANN, post);
+    assert_eq!(refresh(&mut team, BOB), (301, 1));
+    for (conn, amendment) in [(ANN, Amendment::Taken), (BOB, Amendment::Taken), (ANN, Amendment::Text("x".into()))] {
+        team.submit(conn, Operation::Amend { room, seq: Seq(100), amendment });
+        assert_eq!(refresh(&mut team, BOB), (301, 1));
+    }
+    team.submit(ANN, Operation::Amend { room, seq: Seq(100), amendment: Amendment::Settled });
+    team.submit(ANN, Operation::Change { room, change: crate::model::RoomChange::Name("cron".into()) });
+    assert_eq!(refresh(&mut team, BOB).0, 300);
+    assert_eq!(refresh(&mut team, CY), (0, 1));
+}
+
+#[test]
+fn a_displacement_is_a_note_and_reaches_the_watchers_of_the_displaced_alert() {
+    let mut team = Team::new();
+    let private = team.gather(Some("jobs"));
+    crate::internals::shrink_tables(Some(4));
+    ["a", "b", "c"].into_iter().for_each(|text| team.alert(ANN, RoomId::LOBBY, text));
+    team.request(CY, Request::Alerts { id: 1, after: Default::default(), watch: true });
+    team.alert(ANN, private, "d");
+    assert_eq!(team.responses(CY), [Response::Changed(Watched::Alerts)]);
+    let row = team.server.node.status_row(ANN);
+    let note = row.health.problems.iter().find(|problem| problem.code == "alerts_displaced").unwrap();
+    assert_eq!((note.severity, row.has_untracked_alerts), (crate::model::Severity::Note, false));
+}

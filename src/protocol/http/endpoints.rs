@@ -56,6 +56,7 @@ pub(super) fn serve(
             let base_url = files::base_url(request, access.public_url.as_ref());
             return Authorizing::stream(request, responder, (format, rooms), base_url, outgoing);
         }
+        Route::OwnFiles => return files::list(call, outgoing),
         Route::Download(file) => return Ok(FileDownload::start(request, responder, file, outgoing)),
         Route::Messages => {
             let base_url = files::base_url(request, access.public_url.as_ref());

@@ -25,6 +25,7 @@ pub(super) enum PendingResponse {
     Message(Box<ProxyMessage>, Box<str>),
     /// The fixed body that webhook senders expect.
     Webhook,
+    OwnFiles,
 }
 
 impl PendingResponse {
@@ -47,6 +48,11 @@ impl PendingResponse {
                 Some(Outcome::Refused(code)) => Err(HttpError::from_code(*code, &code.to_string())),
                 outcome => Ok(outcome.is_some_and(|outcome| self.write_post_result(responder, outcome, out))),
             },
+            Response::OwnFiles { page, .. } if *self == PendingResponse::OwnFiles => {
+                // Serializing strings and numbers cannot fail.
+                responder.json(200, &serde_json::to_string(page).unwrap_or_default(), out);
+                Ok(true)
+            }
             Response::Refused { code, text, .. } => Err(HttpError::from_code(*code, text)),
             _ => Ok(false),
         }
@@ -62,7 +68,10 @@ impl PendingResponse {
             PendingResponse::TextIfReady(text) => responder.text(status, &if_ready(text), out),
             PendingResponse::Health => responder.json(status, &monitoring::health(row), out),
             PendingResponse::Healthy => responder.json(status, &format!(r#"{{"healthy":{}}}"#, problem.is_none()), out),
-            PendingResponse::Metrics | PendingResponse::Message(..) | PendingResponse::Webhook => return false,
+            PendingResponse::Metrics
+            | PendingResponse::Message(..)
+            | PendingResponse::OwnFiles
+            | PendingResponse::Webhook => return false,
         }
         true
     }

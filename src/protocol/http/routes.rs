@@ -19,6 +19,7 @@ SyncNet: fault-tolerant chat for people and scripts.
 curl -d 'backup done' HOST:PORT/ROOM          post a message to a room
 curl -T FILE 'HOST:PORT/ROOM?filename=NAME'   post a file
 curl -OJ HOST:PORT/api/v1/files/ID            download a file
+curl -u :TOKEN HOST:PORT/api/v1/files         list your files
 curl HOST:PORT/ROOM/json                      subscribe to a room (also /sse, /raw and /ws)
 curl 'HOST:PORT/ROOM/json?poll=1&since=10m'   fetch the messages of the last ten minutes
 curl HOST:PORT/api/v1/alerts                  list the open alerts
@@ -49,6 +50,8 @@ pub enum Route<'a> {
     Alerts,
     /// A thread, or the pinned messages of a room.
     Messages,
+    /// The files of the caller's account.
+    OwnFiles,
     /// A file that is attached to a message.
     Download(FileId),
     /// Checks whether the client may read these rooms.
@@ -69,7 +72,7 @@ impl Route<'_> {
             Route::Chat | Route::ChatCheck => "chat",
             Route::Alerts => "alerts",
             Route::Messages => "messages",
-            Route::Download(_) => "files",
+            Route::OwnFiles | Route::Download(_) => "files",
             Route::Status(_) | Route::Metrics => "monitoring",
             Route::Publish(..) | Route::PublishJson => "publish",
             Route::Webhook(sender, _) => sender.name(),
@@ -95,6 +98,7 @@ impl Route<'_> {
             Route::Account
             | Route::Alerts
             | Route::Messages
+            | Route::OwnFiles
             | Route::Download(_)
             | Route::CheckAccess(_)
             | Route::Publish(..)
@@ -144,6 +148,7 @@ pub fn route(request: &HttpRequest) -> Result<Route<'_>, HttpError> {
             ["api", "v1", "chat"] => Route::Chat,
             ["api", "v1", "alerts"] => Route::Alerts,
             ["api", "v1", "messages"] => Route::Messages,
+            ["api", "v1", "files"] => Route::OwnFiles,
             // The name is only for the client.
             ["api", "v1", "files", id] | ["api", "v1", "files", id, _] => {
                 let unknown = |_| HttpError::from_code(ErrorCode::NoSuchFile, ErrorCode::NoSuchFile.message());

@@ -277,7 +277,7 @@ fn the_openapi_document_matches_the_routes() {
         }
     }
     // Expect one entry for each non-error match arm in `route`.
-    assert_eq!(found.len(), 22, "{found:?}");
+    assert_eq!(found.len(), 23, "{found:?}");
 }
 
 #[test]

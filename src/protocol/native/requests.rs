@@ -40,6 +40,8 @@ const BACKUP_FILES: u8 = 30;
 const MESSAGES: u8 = 31;
 const USERS: u8 = 32;
 const HISTORY: u8 = 33;
+const ALERT_CHUNKS: u8 = 35;
+const OWN_FILES: u8 = 36;
 
 /// A decoded client frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,6 +108,10 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
                 out.field(HISTORY).field((id, query))
             }
             Request::Messages { id, query } => out.field(MESSAGES).field((id, query)),
+            Request::AlertChunks { id, after, known, watch } => {
+                out.field(ALERT_CHUNKS).field((id, after, known, watch))
+            }
+            Request::OwnFiles { id, after } => out.field(OWN_FILES).field((id, after)),
             Request::Users { id, after } => out.field(USERS).field((id, after)),
             Request::File { id, request } => out.field(FILE).field((id, request)),
             // An older server rejects an unknown tag, but would close the connection on an unknown step of a backup.
@@ -201,6 +207,11 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         MESSAGES | HISTORY if version >= RECORDS_VERSION => {
             Request::Messages { id: fields.field()?, query: fields.field()? }
         }
+        ALERT_CHUNKS if version >= RECORDS_VERSION => {
+            let (id, after, known, watch) = fields.field()?;
+            Request::AlertChunks { id, after, known, watch }
+        }
+        OWN_FILES if version >= RECORDS_VERSION => Request::OwnFiles { id: fields.field()?, after: fields.field()? },
         USERS if version >= RECORDS_VERSION => Request::Users { id: fields.field()?, after: fields.field()? },
         FILE if version >= RECORDS_VERSION => Request::File { id: fields.field()?, request: fields.field()? },
         BACKUP_FILES if version >= RECORDS_VERSION => {

@@ -51,6 +51,8 @@ const HISTORY_CHECKED: u8 = 33;
 const FILE: u8 = 34;
 const MESSAGES: u8 = 35;
 const USERS: u8 = 36;
+const ALERT_CHUNKS: u8 = 37;
+const OWN_FILES: u8 = 38;
 
 /// A decoded server frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -165,6 +167,8 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 out.field((MESSAGES, id, page.more, page.fresh)).records(&page.events, write_nested_event);
                 if page.history.is_some() { out.field(&page.history) } else { out }
             }
+            Response::AlertChunks { id, page } => out.field((ALERT_CHUNKS, id, page)),
+            Response::OwnFiles { id, page } => out.field((OWN_FILES, id, page)),
             Response::Users { id, users, more } => out.field((USERS, id, more)).records(users, write_value),
             Response::File { id, response } => out.field((FILE, id, response)),
             Response::Backup { id, response } => out.field((BACKUP, id, response)),
@@ -342,6 +346,10 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
             let events = fields.records(read_nested_event)?.into_iter().flatten().collect();
             Response::Messages { id, page: MessagePage { events, more, fresh, history: fields.field()? } }
         }
+        ALERT_CHUNKS if version >= RECORDS_VERSION => {
+            Response::AlertChunks { id: fields.field()?, page: fields.field()? }
+        }
+        OWN_FILES if version >= RECORDS_VERSION => Response::OwnFiles { id: fields.field()?, page: fields.field()? },
         USERS if version >= RECORDS_VERSION => {
             let (id, more) = fields.field()?;
             Response::Users { id, users: fields.records(FieldReader::field)?, more }

@@ -469,6 +469,32 @@ fn golden_bytes_of_membership_requests() {
 }
 
 #[test]
+fn golden_bytes_of_alert_chunks_and_own_files() {
+    use crate::model::{AlertChunks, OwnFile, OwnFiles};
+    let (file, room_id, seq) = (crate::types::FileId(7), RoomId(1), Seq(2));
+    for (request, golden) in [
+        (Request::AlertChunks { id: 5, after: (room_id, seq), known: vec![9], watch: true }, "2305 0102 0109 01"),
+        (Request::OwnFiles { id: 5, after: Some((3, file)) }, "2405 010307"),
+    ] {
+        let mut out = Vec::new();
+        encode_request(&request, &mut out);
+        assert_eq!(hex::encode(&out[LENGTH_BYTES..]), golden.replace(' ', ""));
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]), Ok(RequestFrame::Ask(request)));
+    }
+    let chunks = AlertChunks { chunks: vec![(9, Vec::new())], more: Some((room_id, seq)), fresh: true };
+    let files = vec![OwnFile { id: file, name: "a".into(), size: 3, room: "b".into(), room_id, seq }];
+    let files = OwnFiles { files, hidden: 4, more: None, count: 5, bytes: 6, quota_bytes: 8, fresh: true };
+    for (response, golden) in [
+        (Response::AlertChunks { id: 5, page: chunks }, "2505 010900 010102 01"),
+        (Response::OwnFiles { id: 5, page: files }, "2605 01 07 0161 03 0162 0102 04 00 050608 01"),
+    ] {
+        let body = body(2, &response);
+        assert_eq!(hex::encode(&body), golden.replace(' ', ""));
+        assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
+    }
+}
+
+#[test]
 fn backup_frames_are_stable() {
     use crate::model::{BackupHead, BackupRequest, BackupResponse};
     use crate::types::{Blob, ClusterId, LogIndex};

@@ -10,9 +10,9 @@ use super::accounts::{self, ChangeJson};
 use super::files::AttachmentJson;
 use crate::limits;
 use crate::model::{
-    AccountRequest, AdminRequest, Amendment, EventMark, FileRequest, KeySecret, KeySpec, MessageQuery, Name, Notice,
-    NotificationLevel, Operation, OperationHeader, POST_SCOPE, Request, RoomChange, RoomRole, Scope, Search,
-    SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
+    AccountRequest, AdminRequest, Amendment, EventMark, FileCursor, FileRequest, KeySecret, KeySpec, MessageQuery,
+    Name, Notice, NotificationLevel, Operation, OperationHeader, POST_SCOPE, Request, RoomChange, RoomRole, Scope,
+    Search, SecretString, Selection, SequencedOperation, StartAt, StopAt, TokenScope,
 };
 use crate::protocol::ClientMessage;
 use crate::protocol::json::{Document, nodes_at_most};
@@ -120,6 +120,10 @@ enum WebSocketRequest {
         once: u64,
         invitation: String,
     },
+    OwnFiles {
+        id: u64,
+        after: Option<FileCursor>,
+    },
     Users {
         id: u64,
         #[serde(default)]
@@ -203,6 +207,7 @@ enum WebSocketRequest {
         id: u64,
         #[serde(default)]
         after: (RoomId, Seq),
+        known: Option<Vec<u64>>,
         #[serde(default)]
         watch: bool,
     },
@@ -452,7 +457,11 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
         WebSocketRequest::Past { id, since } => Request::Past { id, since_ms: since },
         WebSocketRequest::HandOver { id, to } => Request::HandOver { id, to },
         WebSocketRequest::Ping { id } => Request::Ping { id },
-        WebSocketRequest::Alerts { id, after, watch } => Request::Alerts { id, after, watch },
+        WebSocketRequest::OwnFiles { id, after } => Request::OwnFiles { id, after },
+        WebSocketRequest::Alerts { id, after, known: Some(known), watch } => {
+            Request::AlertChunks { id, after, known, watch }
+        }
+        WebSocketRequest::Alerts { id, after, known: None, watch } => Request::Alerts { id, after, watch },
         WebSocketRequest::Inbox { id, from, watch } => {
             let from = match from {
                 InboxFrom::After(cursor) => StartAt::After(cursor),

@@ -8,9 +8,9 @@ use super::accounts::AccountResponseJson;
 use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
 use crate::model::{
-    Ack, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, HistoryInfo, Hit, HomesJson,
-    InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, Privacy, Problem, QuorumJson,
-    Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
+    Ack, AlertChunks, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, HistoryInfo, Hit,
+    HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, OwnFiles, Privacy,
+    Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -132,6 +132,16 @@ enum WebSocketResponse<'a> {
     },
     Pong {
         id: u64,
+    },
+    AlertChunks {
+        id: u64,
+        #[serde(flatten)]
+        page: &'a AlertChunks,
+    },
+    OwnFiles {
+        id: u64,
+        #[serde(flatten)]
+        page: &'a OwnFiles,
     },
     Users {
         id: u64,
@@ -404,6 +414,8 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Done { id } => WebSocketResponse::Done { id: *id },
         Response::Pong { id } => WebSocketResponse::Pong { id: *id },
         Response::Account { id, told } => return frame(&AccountResponseJson::new(*id, told), out),
+        Response::AlertChunks { id, page } => WebSocketResponse::AlertChunks { id: *id, page },
+        Response::OwnFiles { id, page } => WebSocketResponse::OwnFiles { id: *id, page },
         Response::Users { id, users, more } => WebSocketResponse::Users { id: *id, users, more: *more },
         Response::Messages { id, page } => {
             let items = page.events.iter().map(event_json).collect();

@@ -7,6 +7,7 @@ import { excerpt } from "../files/attachment.js";
 import { alert_body, alert_marker, handling_buttons } from "../messages/alert.js";
 import { count_untaken, subject } from "../talk/alerts.js";
 import { handling_of_alert } from "../talk/handling.js";
+import { choose_alerts_to_close } from "./close_alerts.js";
 
 /** @typedef {import("../talk/chat.js").Chat} Chat */
 /** @typedef {import("../talk/alerts.js").Alert} Alert */
@@ -46,6 +47,7 @@ export class Overview {
   constructor(chat, link_to) {
     this.chat = chat;
     this.link_to = link_to;
+    at("overview-close").addEventListener("click", () => choose_alerts_to_close(chat));
     at("overview-more").addEventListener("click", () => {
       this.#rows_max += ROWS_STEP;
       this.draw();
@@ -90,6 +92,7 @@ export class Overview {
     at("overview-title").textContent = is_alerts ? "Alerts" : "Inbox";
     at("overview-status").textContent = warning || (count ? "" : empty);
     at("overview-status").className = warning ? "burns" : "";
+    at("overview-close").hidden = !is_alerts || count < 2;
     at("overview-more").hidden = !is_alerts || count <= this.#rows_max;
     this.#draw_rows(
       is_alerts

@@ -6,6 +6,7 @@ import { manage_tokens } from "../admin/tokens.js";
 import { dialog, field } from "../base/dialog.js";
 import { button, make } from "../base/dom.js";
 import { always } from "../base/store.js";
+import { show_own_files } from "../files/own_files.js";
 import { log_out } from "../talk/login.js";
 import { matters } from "../talk/session.js";
 import { install_section } from "./install.js";
@@ -30,6 +31,7 @@ export function settings(chat, keys) {
   } }, ...THEMES.map(([value, name]) => make("option", { value, selected: always.get("theme", "") === value }, name)));
   dialog("Settings",
     chat.account && make("p", { class: "buttons" }, button("Integrations and tokens", () => manage_tokens(chat)),
+      button("Your files", () => show_own_files(chat)),
       chat.is_administrator && button("Manage users", () => manage_accounts(chat))),
     make("section", {}, make("h3", {}, "Account"), ...you(chat)),
     make("section", {}, make("h3", {}, "Preferences"), make("p", { class: "line" }, make("label", { for: "theme" }, "Theme"), select), ...notify.choice()),

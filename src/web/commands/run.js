@@ -1,6 +1,7 @@
 // Runs the slash commands. A command that is used wrongly throws a `CommandError` before it has any effect.
 
 import { confirm_leave } from "../around/about.js";
+import { close_alerts } from "../around/close_alerts.js";
 import { show_users } from "../around/directory.js";
 import { describe_escalation } from "../around/notification_settings.js";
 import { browse_rooms } from "../around/room_dialogs.js";
@@ -8,6 +9,7 @@ import { dialog } from "../base/dialog.js";
 import { at, make } from "../base/dom.js";
 import { parse_duration, parse_time } from "../base/parse_time.js";
 import { span } from "../base/time.js";
+import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
 import { thread_of } from "../talk/operations.js";
 import { is_message, replies_to } from "../talk/timeline.js";
@@ -211,6 +213,10 @@ const MESSAGE_COMMANDS = {
     const { attachment } = find_message(room, rest, (item) => Boolean(item.attachment));
     if (attachment) views.cards.get(attachment).download();
   },
+  files: (call) => {
+    require_account(call);
+    show_own_files(call.chat);
+  },
   cancel: ({ views }) => views.cancel_uploads(),
 };
 
@@ -230,6 +236,7 @@ const ALERT_COMMANDS = {
   release: handle("release"),
   done: handle("settle"),
   settle: handle("settle"),
+  "done-all": (call) => close_alerts(call.chat, call.chat.alerts.in_room(named_room(call).id), call.views.print),
   inbox: ({ views }) => views.show_inbox(),
   notify: (call) => {
     const { chat, room } = call;

@@ -28,6 +28,8 @@ export class OpenAlerts {
   all = [];
   /** @type {Map<number, Alert[]>} */
   #by_room = new Map();
+  /** The chunks of the last list, by digest. The server sends only the others. @type {Map<number, Alert[]>} */
+  #chunks = new Map();
   #is_loaded = false;
   #ask;
   #on_raised;
@@ -66,14 +68,21 @@ export class OpenAlerts {
     /** @type {Alert[]} */
     const alerts = [];
     let [fresh, pages] = [true, 0];
-    for (let more = true; more; pages += 1) {
-      const last = alerts.at(-1);
-      const page = await this.#ask({ type: "alerts", after: [last?.room_id ?? 0, last?.first_seq ?? 0], watch: true });
+    const [known, chunks] = [[...this.#chunks.keys()], new Map()];
+    for (let after = [0, 0]; after; pages += 1) {
+      const page = await this.#ask({ type: "alerts", after, known, watch: true });
       if (page.code) return { code: page.code };
-      alerts.push(...page.alerts);
+      for (const [digest, sent] of page.chunks ?? []) {
+        chunks.set(digest, sent.length ? sent : this.#chunks.get(digest));
+        alerts.push(...chunks.get(digest));
+      }
+      // A server of an earlier release ignores `known`, and sends plain pages.
+      alerts.push(...(page.alerts ?? []));
+      const last = page.alerts?.at(-1);
       fresh &&= page.fresh;
-      more = page.more;
+      after = last && page.more ? [last.room_id, last.first_seq] : page.more;
     }
+    this.#chunks = chunks;
     this.#replace(alerts);
     return { fresh, pause_ms: Math.min(pages * PAUSE_MS, PAUSE_MAX_MS) };
   }

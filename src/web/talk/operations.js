@@ -28,6 +28,8 @@ export class Operations {
    * @type {{sent: Sent, title: string, people?: string[], room?: Room} | null}
    */
   opening = null;
+  /** @type {WeakMap<Sent, (outcome: any) => void>} */
+  #awaited = new WeakMap();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -50,6 +52,15 @@ export class Operations {
     if (why) session.keep([{ ...extra, n: 0, act, at: Date.now(), state: "failed", why, is_long: true }]);
     else session.do(act, extra);
     by.sent();
+  }
+
+  /**
+   * Submits an operation whose outcome the caller reports.
+   * @param {object} act
+   * @returns {Promise<{code?: string, text?: string}>}
+   */
+  perform(act) {
+    return new Promise((done) => this.#awaited.set(this.#chat.session.do(act), done));
   }
 
   /**
@@ -198,6 +209,9 @@ export class Operations {
     const { uploads, rooms, inbox, outbox, by } = this.#chat;
     const { post, create, join, gather, remove, rename, place, notification_level } = sent.act;
     if (uploads.on_outcome(sent, outcome)) return;
+    const awaited = this.#awaited.get(sent);
+    awaited?.(outcome);
+    if (awaited) return;
     if (place) rooms.leaving.delete(place.room);
     const room = rooms.get(outcome.room ?? remove?.room);
     // The cluster creates rooms only on an explicit request, and the name is not that of a former private room.

@@ -116,6 +116,10 @@ fn native_response(response: Response) -> Decoded {
         Response::Members { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::List)]),
         Response::MembersChanged { id, .. } => (id, vec![Disclosure::Membership(MemberResponse::Result(id))]),
         Response::Alerts { id, alerts, .. } => (id, notifications::alerts(alerts)),
+        Response::AlertChunks { id, page } => (id, notifications::chunks(page.chunks)),
+        Response::OwnFiles { id, page } => {
+            (id, vec![Disclosure::OwnFiles(page.files.iter().map(|file| (file.room_id, file.seq)).collect())])
+        }
         Response::Inbox { id, page } => (id, notifications::inbox(page)),
         Response::NotificationSettings { id, settings } => (id, notifications::settings(settings)),
         Response::Unreached { room, .. } => (0, notifications::unreached(room)),
@@ -167,6 +171,10 @@ fn request_json(request: &Request) -> Option<Value> {
         }
         Request::Users { id, .. } => json!({"type": "users", "id": id}),
         Request::Alerts { id, after, watch } => json!({"type": "alerts", "id": id, "after": after, "watch": watch}),
+        Request::AlertChunks { id, known, watch, .. } => {
+            json!({"type": "alerts", "id": id, "known": known, "watch": watch})
+        }
+        Request::OwnFiles { id, .. } => json!({"type": "own_files", "id": id}),
         Request::Inbox { id, watch, .. } => json!({"type": "inbox", "id": id, "from": {"last": 10}, "watch": watch}),
         Request::NotificationSettings { id, room } => json!({"type": "notification_settings", "id": id, "room": room}),
         Request::File { id, request: FileRequest::Finish { file, size } } => {
@@ -308,6 +316,11 @@ fn json_response(object: &Value) -> Decoded {
             }]
         }
         "alerts" => notifications::alerts(Deserialize::deserialize(&object["alerts"]).expect("alerts")),
+        "alert_chunks" => notifications::chunks(Deserialize::deserialize(&object["chunks"]).expect("chunks")),
+        "own_files" => {
+            let messages = list("files").map(|file| json!([file["room_id"], file["seq"]])).collect();
+            vec![Disclosure::OwnFiles(serde_json::from_value(messages).expect("files"))]
+        }
         "inbox" => notifications::inbox(Deserialize::deserialize(object).expect("an inbox page")),
         "notification_settings" => notifications::settings(Deserialize::deserialize(object).expect("settings")),
         "unreached" => notifications::unreached(room(object)),

@@ -58,6 +58,10 @@ impl Workload<'_> {
         let request =
             if self.rng.chance(30) { FileRequest::Info { file } } else { FileRequest::Read { file, offset, length } };
         self.send_file_request(request);
+        if self.checker.files.requests.is_multiple_of(4) {
+            let id = FIRST_FILE_REQUEST - 1;
+            self.client.query(id, Request::OwnFiles { id, after: None }, &mut self.checker.requests);
+        }
         if self.rng.chance(8)
             && let (_, Some(File { room, seq: Some(seq), .. })) = self.file(|it| credentials.contains(&it.owner))
         {

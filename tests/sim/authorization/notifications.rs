@@ -33,6 +33,10 @@ pub fn alerts(alerts: Vec<OpenAlert>) -> Vec<Disclosure> {
     disclose(alerts.into_iter().map(|alert| Notification::Alert(alert.into())).chain([Notification::AlertList]))
 }
 
+pub fn chunks(chunks: Vec<(u64, Vec<OpenAlert>)>) -> Vec<Disclosure> {
+    alerts(chunks.into_iter().flat_map(|(_, alerts)| alerts).collect())
+}
+
 pub fn inbox(page: InboxPage) -> Vec<Disclosure> {
     disclose(page.items.into_iter().map(|item| Notification::Item(item.into())).chain([Notification::Inbox]))
 }

@@ -1,7 +1,7 @@
 //! Checks what a server has disclosed to a client against the model at that server's applied position.
 
 use syncnet::model::{AccountRequest, AccountRole, AdminRequest, BackupResponse, Request, RoomEvent};
-use syncnet::types::{Lamport, LogIndex, RoomId};
+use syncnet::types::{Lamport, LogIndex, RoomId, Seq};
 
 use super::checker::Checker;
 use super::credentials::accepts_password;
@@ -9,7 +9,7 @@ use super::files::{self, FileDisclosure};
 use super::members::{self, MemberResponse};
 use super::model::{Context, Credential, Model, Permission};
 use super::notifications::Notification;
-use super::timeline::DELETED;
+use super::timeline::{Author, DELETED};
 use super::{names, selections};
 
 /// A piece of information that a response reveals, independent of the protocol.
@@ -29,6 +29,8 @@ pub enum Disclosure {
     History(RoomId, Vec<RoomEvent<'static>>),
     /// The only page of a response to `Request::Messages`.
     Selection(Vec<RoomEvent<'static>>),
+    /// The messages of an account's files.
+    OwnFiles(Vec<(RoomId, Seq)>),
     /// The user directory.
     Users,
     /// A non-empty response to `who`.
@@ -105,6 +107,18 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
                 key.is_some_and(|key| model.permits(credential, Permission::ManageAccount(key.account), context))
             };
             ("user directories read", holds(&is_logged_in))
+        }
+        Disclosure::OwnFiles(files) => {
+            let is_owner = |model: &Model, credential| {
+                let Some(key) = model.key(credential, context) else { return false };
+                let is_own = |(room, seq): &(RoomId, Seq)| {
+                    let author = checker.timelines.get(room).and_then(|it| Some(it.messages.get(seq)?.author));
+                    matches!(author, Some(Author::Account(id) | Author::Bot(id, _)) if id == key.account)
+                        && model.permits(credential, Permission::Read(*room), context)
+                };
+                model.permits(credential, Permission::ManageAccount(key.account), context) && files.iter().all(is_own)
+            };
+            ("file lists read", holds(&is_owner))
         }
         Disclosure::Members => {
             let may_read = |request| matches!(request, &Request::Who { room, .. } if permits(Permission::Read(room)));

@@ -355,6 +355,9 @@ impl Workload<'_> {
     fn notification_request(&mut self, id: u64) -> Request {
         let watch = self.rng.chance(50);
         match self.rng.below(4) {
+            0 if id.is_multiple_of(2) => {
+                Request::AlertChunks { id, after: (RoomId(0), Seq(0)), known: Vec::new(), watch }
+            }
             0 => Request::Alerts { id, after: (RoomId(0), Seq(0)), watch },
             1 | 2 => Request::Inbox { id, from: self.pick(&[StartAt::Last(10), StartAt::After(Lamport(0))]), watch },
             _ => {

@@ -85,6 +85,8 @@ pub enum ChatInput {
 pub enum NotificationCommand {
     /// `/alerts`
     Alerts,
+    /// `/done-all ROOM`
+    CloseAlerts(String),
     /// `/inbox`
     Inbox,
     /// `/notify`
@@ -123,6 +125,12 @@ pub enum FileCommand {
     Download { number: Option<u64>, directory: String },
     /// `/cancel`
     Cancel,
+    /// `/files`
+    List,
+    /// `/files more`
+    ListMore,
+    /// `/files delete ID...`
+    Delete(Vec<u64>),
 }
 
 impl ChatInput {
@@ -209,12 +217,14 @@ pub const HELP: &str = "\
 /upload PATH [TEXT]   Post a file; quote a PATH that has spaces
 /download [N] [DIR]   Save file number N, or the last one shown
 /cancel               Cancel your uploads and downloads
+/files [ACTION]       List your files; ACTION is more, or delete ID
 /alerts               List the open alerts of all rooms
 /take [N|WORDS]       Take alert N, the one matching WORDS, or the last message
 /ack [N|WORDS]        Same as /take
 /release [N|WORDS]    Release an alert, so that it is untaken again
 /done [N|WORDS]       Mark an alert or a message as done
 /settle [N|WORDS]     Same as /done
+/done-all ROOM        Mark all open alerts of a room as done
 /inbox                Show your latest mentions, direct messages and alerts
 /notify [LEVEL]       Show or set the level: all, mentions, left, muted, default
 /escalate TIME NAME   Notify NAME of alerts left untaken; /escalate off ends it
@@ -304,6 +314,10 @@ pub fn parse(line: &str) -> ChatInput {
         "upload" => parse_upload(rest).map_or_else(|| usage("PATH [TEXT] (close all quotes in PATH)"), ChatInput::File),
         "download" => parse_download(rest).map_or_else(|| usage("[NUMBER] [DIR]"), ChatInput::File),
         "cancel" => ChatInput::File(FileCommand::Cancel),
+        "files" => parse_files(first, more).map_or_else(|| usage("[more | delete ID...]"), ChatInput::File),
+        "done-all" => {
+            argument().map(NotificationCommand::CloseAlerts).map_or_else(|| usage("ROOM"), ChatInput::Notifications)
+        }
         "alerts" => ChatInput::Notifications(NotificationCommand::Alerts),
         "inbox" => ChatInput::Notifications(NotificationCommand::Inbox),
         "notify" => {
@@ -395,6 +409,16 @@ fn parse_reply_to(arguments: &str) -> Option<MessageCommand> {
 fn parse_upload(arguments: &str) -> Option<FileCommand> {
     let (path, text) = paths::split(arguments).filter(|(path, _)| !path.is_empty())?;
     Some(FileCommand::Upload { path, text: text.to_string() })
+}
+
+fn parse_files(action: &str, ids: &str) -> Option<FileCommand> {
+    let ids: Vec<u64> = ids.split_whitespace().map(|id| id.parse().ok()).collect::<Option<_>>()?;
+    match (action, ids.is_empty()) {
+        ("", _) => Some(FileCommand::List),
+        ("more", true) => Some(FileCommand::ListMore),
+        ("delete", false) => Some(FileCommand::Delete(ids)),
+        _ => None,
+    }
 }
 
 fn parse_download(arguments: &str) -> Option<FileCommand> {

@@ -17,15 +17,20 @@ impl Team {
     }
 
     fn post_empty_file(&mut self) -> FileId {
-        self.submit(ANN, Operation::ReserveFile { room: ROOM, size: Some(0), dedup: None });
+        self.post_file(ANN, ROOM, 0)
+    }
+
+    fn post_file(&mut self, conn: ConnId, room: RoomId, size: u64) -> FileId {
+        let content = FileContent { size, ..FileContent::default() };
+        self.submit(conn, Operation::ReserveFile { room, size: Some(size), dedup: None });
         let file = self.server.node.view.state.files().uploads().next().unwrap();
-        let copies = vec![(file, FileContent::default())];
+        let copies = vec![(file, content.clone())];
         let report = ServerFileCommand::Stored { directory: self.server.node.sender().directory, copies };
         self.server.node.output.push_command(&Command::Server(ServerCommand::Files(report)));
         self.server.step(Input::Timer);
         let notice = Notice { text: "@bob".into(), ..Notice::default() }.into();
-        let attachment = FileContent::default().attachment(file, "/var/a b.log").into();
-        self.submit(ANN, Operation::PostFile { room: ROOM, notice, attachment, dedup: None });
+        let attachment = content.attachment(file, "/var/a b.log").into();
+        self.submit(conn, Operation::PostFile { room, notice, attachment, dedup: None });
         file
     }
 
@@ -111,4 +116,40 @@ fn a_copy_that_is_ahead_of_the_log_is_removed_only_once_the_log_has_passed_it() 
     ["one", "two"].into_iter().for_each(|text| _ = team.post(ANN, ROOM, text));
     team.server.run(1_500);
     assert!(team.has_removed(file));
+}
+
+#[test]
+fn a_user_lists_only_own_files_in_readable_rooms_largest_first() {
+    let mut team = Team::new();
+    let private = team.gather(Some("plans"));
+    team.post_file(ANN, ROOM, 500);
+    team.post_file(BOB, private, 100);
+    (0..52).for_each(|n| _ = team.post_file(BOB, ROOM, n % 2));
+    let list = |team: &mut Team, after| match team.request(BOB, Request::OwnFiles { id: 1, after }).pop() {
+        Some(Response::OwnFiles { page, .. }) => page,
+        other => panic!("{other:?}"),
+    };
+    let first = list(&mut team, None);
+    assert_eq!((first.count, first.bytes, first.files.len(), &*first.files[0].room), (53, 126, 50, "plans"));
+    let last = list(&mut team, first.more);
+    assert_eq!((last.files.iter().map(|file| file.seq.0).collect(), last.more), (vec![6, 4, 2], None));
+
+    team.submit(ANN, Operation::Place { room: private, person: "bob".into(), standing: None });
+    let page = list(&mut team, None);
+    assert_eq!((page.hidden, &page.files[..]), (1, &first.files[1..]));
+}
+
+#[test]
+fn posted_files_raise_a_warning_at_80_percent_of_the_quota() {
+    let mut team = Team::new();
+    team.reconfigure(|file| file.files.total_quota = 100);
+    let warns =
+        |team: &Team| team.server.node.status_row(ANN).health.problems.iter().any(|it| it.code == "files_nearly_full");
+    team.post_file(ANN, ROOM, 79);
+    assert!(!warns(&team));
+    team.post_file(ANN, ROOM, 1);
+    assert!(warns(&team));
+    team.reconfigure(|file| file.files.total_quota = 101);
+    team.submit(ANN, Operation::ReserveFile { room: ROOM, size: None, dedup: None });
+    assert!(!warns(&team));
 }

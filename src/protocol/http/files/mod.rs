@@ -7,6 +7,7 @@ mod body;
 mod download;
 mod form;
 mod headers;
+mod list;
 mod range;
 #[cfg(test)]
 mod tests;
@@ -14,6 +15,7 @@ mod upload;
 
 pub use body::FileBody;
 pub(super) use download::FileDownload;
+pub(super) use list::list;
 pub(super) use upload::FileUpload;
 
 use super::request::HttpRequest;

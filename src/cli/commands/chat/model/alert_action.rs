@@ -45,3 +45,16 @@ impl AlertAction {
         })
     }
 }
+
+/// A `/done-all` in progress. Each alert gets an ordinary amendment, which every client and the history can show.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ClosingAlerts {
+    pub room: RoomId,
+    pub name: String,
+    /// The messages whose amendments are not submitted yet, newest first.
+    pub unsent: Vec<Seq>,
+    pub total: usize,
+    pub closed: usize,
+    /// Why it has stopped early.
+    pub failure: Option<String>,
+}

@@ -1,12 +1,13 @@
 //! The chat's commands for alerts. They work on the server's list of open alerts, so they do not depend on which rooms
 //! the user has joined or how much history has been shown.
 
-use super::alert_action::{AlertAction, Selector};
+use super::alert_action::{AlertAction, ClosingAlerts, Selector};
 use super::{ChatModel, PendingRequest};
 use crate::cli::commands::render;
 use crate::client::core::calls::Query;
 use crate::client::core::notifications::NotificationQuery;
-use crate::model::{AlertState, Amendment, Notice, OpenAlert, Operation};
+use crate::limits;
+use crate::model::{AlertState, Amendment, ErrorCode, Notice, OpenAlert, Operation, Outcome};
 
 const OUT_OF_DATE: &str = "no quorum; the list of alerts may be out of date";
 
@@ -15,7 +16,7 @@ impl ChatModel {
         self.query_alerts(PendingRequest::Alerts);
     }
 
-    fn query_alerts(&mut self, request: PendingRequest) {
+    pub(super) fn query_alerts(&mut self, request: PendingRequest) {
         self.query(request, Query::Notifications(NotificationQuery::Alerts { watch: false }));
     }
 
@@ -97,6 +98,54 @@ impl ChatModel {
             return self.note(&render::sanitize(reason));
         }
         self.amend_shown_message(action);
+    }
+
+    /// Starts to close the alerts of the room with this name.
+    pub(super) fn close_alerts(&mut self, name: &str, mut alerts: Vec<OpenAlert>, fresh: bool) {
+        if !fresh {
+            return self.note(&format!("✗ no alert was marked as done: {OUT_OF_DATE}"));
+        }
+        if self.requests.contains(&PendingRequest::CloseAlert) {
+            return self.note("✗ another /done-all is in progress; try again when it has finished");
+        }
+        let (joined, folded) = (self.rooms.named(Some(name)), name.trim_start_matches('#').to_lowercase());
+        alerts.retain(|alert| joined.map_or_else(|| alert.room.to_lowercase() == folded, |room| room == alert.room_id));
+        let name = render::sanitize(name);
+        let Some(room) = alerts.first().map(|alert| alert.room_id) else {
+            return self.note(&format!("no open alert is in a room named {name}; /alerts lists them"));
+        };
+        if alerts.iter().any(|alert| alert.room_id != room) {
+            return self.note(&format!("several rooms are named {name}; /join it first"));
+        }
+        let unsent = alerts.iter().rev().map(|alert| alert.seq).collect();
+        self.closing = Some(ClosingAlerts { room, name, unsent, total: alerts.len(), closed: 0, failure: None });
+        (0..limits::CLIENT_CLOSING_ALERTS_MAX).for_each(|_| self.continue_closing());
+    }
+
+    /// Records the result of one amendment of `/done-all`, or why it has none.
+    pub(super) fn on_alert_closed(&mut self, result: Result<Outcome, &str>) {
+        let Some(closing) = &mut self.closing else { return };
+        match result {
+            // Its deletion has closed the alert.
+            Ok(Outcome::Refused(ErrorCode::NoSuchMessage)) => {}
+            Ok(Outcome::Refused(code)) => closing.failure = Some(code.to_string()),
+            Ok(_) => closing.closed += 1,
+            Err(reason) => closing.failure = Some(reason.to_string()),
+        }
+        self.continue_closing();
+    }
+
+    /// Submits the next amendment of `/done-all`, or reports the result once none is pending.
+    fn continue_closing(&mut self) {
+        let active = self.closing.as_mut().filter(|closing| closing.failure.is_none());
+        if let Some((room, seq)) = active.and_then(|closing| Some((closing.room, closing.unsent.pop()?))) {
+            self.submit(PendingRequest::CloseAlert, Operation::Amend { room, seq, amendment: Amendment::Settled });
+        } else if !self.requests.contains(&PendingRequest::CloseAlert)
+            && let Some(ClosingAlerts { name, total, closed, failure, .. }) = self.closing.take()
+        {
+            let result = format!("you marked {closed} of {total} alerts in {name} as done");
+            self.note(&failure.map_or_else(|| result.clone(), |failure| format!("✗ {result}: {failure}")));
+        }
     }
 
     fn amend_alert(&mut self, amendment: Amendment<'static>, alert: &OpenAlert) {

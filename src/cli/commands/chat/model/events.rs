@@ -78,6 +78,7 @@ impl ChatModel {
             Event::Who { ticket, users, away } => self.show_members(ticket, &users, &away),
             Event::Messages { ticket, page } => self.on_message_page(ticket, page),
             Event::Users { ticket, users, more } => self.show_users(ticket, &users, more),
+            Event::OwnFiles { ticket, page } => self.show_own_files(ticket, page),
             Event::Found { ticket, hits } => self.show_search_results(ticket, &hits),
             Event::Pong { ticket, span } => {
                 self.requests.remove(ticket);
@@ -107,6 +108,7 @@ impl ChatModel {
             Some(PendingRequest::DirectMessage { text, .. }) => {
                 self.report_unsent(&text, "the conversation could not be opened")
             }
+            Some(PendingRequest::CloseAlert) => self.on_alert_closed(Err("the session ended; repeat the command")),
             Some(PendingRequest::Confirm(text)) => self.note(&format!("? this may or may not have happened: {text}")),
             Some(PendingRequest::Delete(_, name)) => {
                 self.note(&format!("? {} may or may not have been deleted", render::sanitize(&name)));
@@ -226,6 +228,7 @@ impl ChatModel {
             (PendingRequest::Post { text, .. }, Outcome::Refused(code)) => {
                 self.report_unsent(&text, code);
             }
+            (PendingRequest::CloseAlert, outcome) => self.on_alert_closed(Ok(outcome)),
             (PendingRequest::Reopen(lost), outcome) => self.on_reopened(lost, outcome),
             // Naming the recipients also reveals a second name that was taken for the start of the text.
             (PendingRequest::Post { announced, to, text }, _) if announced || !to.is_empty() => {

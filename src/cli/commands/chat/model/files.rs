@@ -1,12 +1,15 @@
 //! The chat's file commands. The caller performs the transfers.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
-use super::ChatModel;
+use super::{ChatModel, PendingRequest};
 use crate::cli::commands::chat::input::FileCommand;
-use crate::cli::commands::render::Style;
+use crate::cli::commands::render::{Style, sanitize};
+use crate::client::core::calls::{Query, Ticket};
 use crate::limits;
-use crate::model::{Attachment, EventKind, RoomEvent};
+use crate::model::{
+    Amendment, Attachment, EventKind, FileCursor, Operation, OwnFile, OwnFiles, RoomEvent, count_files, format_bytes,
+};
 use crate::types::RoomId;
 
 /// What the caller is to do. Paths are as the user typed them, without quotes.
@@ -23,6 +26,9 @@ pub(super) struct ChatFiles {
     /// a message's number, this one is unique across rooms.
     shown: VecDeque<(u64, Attachment)>,
     last_number: u64,
+    /// The files that `/files` has listed, by id, and where `/files more` continues.
+    listed: BTreeMap<u64, OwnFile>,
+    more: Option<FileCursor>,
     requests: VecDeque<TransferRequest>,
     pub is_uploading: bool,
 }
@@ -46,6 +52,8 @@ impl ChatFiles {
     /// Forgets the files, whose ids mean nothing in a changed history.
     pub fn forget(&mut self) {
         self.shown.clear();
+        self.listed.clear();
+        self.more = None;
     }
 }
 
@@ -73,7 +81,52 @@ impl ChatModel {
                 TransferRequest::Download { attachment: attachment.clone(), directory }
             }
             FileCommand::Cancel => TransferRequest::Cancel,
+            FileCommand::List => {
+                self.files.listed.clear();
+                return self.query(PendingRequest::OwnFiles, Query::OwnFiles(None));
+            }
+            FileCommand::ListMore if self.files.more.is_none() => {
+                return self.note("no more files; /files starts the list again");
+            }
+            FileCommand::ListMore => return self.query(PendingRequest::OwnFiles, Query::OwnFiles(self.files.more)),
+            FileCommand::Delete(ids) => return self.delete_files(&ids),
         };
         self.files.requests.push_back(request);
+    }
+
+    pub(super) fn show_own_files(&mut self, ticket: Ticket, page: OwnFiles) {
+        self.requests.remove(ticket);
+        let hint = if page.files.is_empty() { "" } else { "; /files delete ID deletes a file and its message" };
+        for file in page.files {
+            let (size, name, room) = (format_bytes(file.size), sanitize(&file.name), sanitize(&file.room));
+            self.print(format!("  ID {:<8} {size:>10}  {name} (message {} in {room})", file.id.0, file.seq));
+            self.files.listed.insert(file.id.0, file);
+        }
+        if page.hidden > 0 {
+            self.note(&format!("not shown: {} in rooms that you can no longer read", count_files(page.hidden)));
+        }
+        let [used, quota] = [page.bytes, page.quota_bytes].map(format_bytes);
+        self.note(&format!("you use {used} of {quota} for {}{hint}", count_files(page.count)));
+        self.files.more = page.more;
+        if page.more.is_some() {
+            self.note("/files more continues the list");
+        }
+        if !page.fresh {
+            self.note("no quorum; the list of files may be out of date");
+        }
+    }
+
+    /// Deletes the messages of listed files. A mistyped id deletes none of them.
+    fn delete_files(&mut self, ids: &[u64]) {
+        let files: Result<Vec<_>, _> = ids.iter().map(|id| self.files.listed.get(id).cloned().ok_or(id)).collect();
+        let files = match files {
+            Ok(files) => files,
+            Err(id) => return self.note(&format!("no listed file has the ID {id}; /files lists them")),
+        };
+        for OwnFile { name, room, room_id, seq, .. } in files {
+            let confirmation = format!("you deleted {} in {}", sanitize(&name), sanitize(&room));
+            let operation = Operation::Amend { room: room_id, seq, amendment: Amendment::Deleted };
+            self.submit(PendingRequest::Confirm(confirmation), operation);
+        }
     }
 }

@@ -26,6 +26,7 @@ use crate::limits;
 use crate::model::{Amendment, Operation, Outcome, RoomChange, RoomRole, StartAt, StopAt, is_direct_name};
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
+use alert_action::ClosingAlerts;
 use connection::ChatConnection;
 use deferred::DeferredLines;
 use files::ChatFiles;
@@ -76,6 +77,7 @@ pub struct ChatModel {
     read_markers: Option<BTreeMap<RoomId, Seq>>,
     /// The room and first message of each alert in the last numbered list.
     listed_alerts: Vec<(RoomId, Seq)>,
+    closing: Option<ClosingAlerts>,
     inbox: InboxFollower,
     files: ChatFiles,
     requests: PendingRequests,
@@ -101,6 +103,7 @@ impl ChatModel {
             unannounced_switch: None,
             read_markers: None,
             listed_alerts: Vec::new(),
+            closing: None,
             inbox: InboxFollower::default(),
             files: ChatFiles::default(),
             requests: PendingRequests::default(),
@@ -280,9 +283,10 @@ impl ChatModel {
 
     /// Handles an operation that was rejected because the outbox is full.
     pub fn outbox_full(&mut self, ticket: Ticket) {
-        if let Some(PendingRequest::Post { text, .. } | PendingRequest::DirectMessage { text, .. }) =
-            self.requests.remove(ticket)
-        {
+        let request = self.requests.remove(ticket);
+        if request == Some(PendingRequest::CloseAlert) {
+            self.on_alert_closed(Err(OUTBOX_FULL));
+        } else if let Some(PendingRequest::Post { text, .. } | PendingRequest::DirectMessage { text, .. }) = request {
             self.report_unsent(&text, OUTBOX_FULL);
         } else {
             self.note(&format!("✗ {OUTBOX_FULL}"));

@@ -39,6 +39,7 @@ impl ChatModel {
     pub(super) fn execute_notification_command(&mut self, command: NotificationCommand) {
         match (command, self.rooms.current) {
             (NotificationCommand::Alerts, _) => self.list_alerts(),
+            (NotificationCommand::CloseAlerts(room), _) => self.query_alerts(PendingRequest::CloseAlertsOf(room)),
             (NotificationCommand::Inbox, _) => {
                 let query = NotificationQuery::Inbox { from: StartAt::Last(INBOX_SHOWN), watch: false };
                 self.query(PendingRequest::Inbox(Vec::new()), Query::Notifications(query));
@@ -67,6 +68,7 @@ impl ChatModel {
         match event {
             NotificationEvent::Alerts { ticket, alerts, fresh } => match self.requests.remove(ticket) {
                 Some(PendingRequest::AlertAction(action)) => self.finish_alert_action(action, alerts, fresh),
+                Some(PendingRequest::CloseAlertsOf(room)) => self.close_alerts(&room, alerts, fresh),
                 _ => self.show_alerts(alerts, fresh),
             },
             NotificationEvent::Inbox { ticket, page } => self.on_inbox_page(ticket, page),
@@ -88,6 +90,9 @@ impl ChatModel {
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
             (Some(PendingRequest::Users), ErrorCode::LoginNeeded) => {
                 self.note("the list of users requires an account: run `syncnet login`")
+            }
+            (Some(PendingRequest::OwnFiles), ErrorCode::LoginNeeded) => {
+                self.note("listing and deleting files requires an account: run `syncnet login`")
             }
             (Some(PendingRequest::Inbox(_)), ErrorCode::LoginNeeded) => self.note(inbox::LOGIN_NEEDED),
             (Some(PendingRequest::AlertAction(action)), ErrorCode::NotYet) => self.finish_without_alerts(action, text),
@@ -176,7 +181,7 @@ impl ChatModel {
                 self.note(&describe_escalation(&name, escalation.after_ms, &escalation.users));
             }
             // These do not query the settings.
-            (NotificationCommand::Alerts | NotificationCommand::Inbox, _) => {}
+            (NotificationCommand::Alerts | NotificationCommand::CloseAlerts(_) | NotificationCommand::Inbox, _) => {}
         }
     }
 }

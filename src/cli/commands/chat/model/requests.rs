@@ -58,6 +58,11 @@ pub(super) enum PendingRequest {
     Status,
     Alerts,
     AlertAction(AlertAction),
+    /// Lists the alerts in order to close those of the room with this name.
+    CloseAlertsOf(String),
+    /// Closes one of them.
+    CloseAlert,
+    OwnFiles,
     /// An operation whose success is reported with this text.
     Confirm(String),
     /// `/inbox`, with the items received so far.
@@ -75,7 +80,7 @@ impl PendingRequest {
         matches!(
             self,
             Change | Role(_) | Delete(..) | Topic | Confirm(_) | AlertAction(_) | Create(_) | CreatePrivate(_)
-        )
+        ) || matches!(self, PendingRequest::CloseAlertsOf(_) | PendingRequest::CloseAlert)
     }
 }
 
@@ -156,10 +161,13 @@ impl PendingRequests {
 
     /// Returns whether a request is the first step of an operation that is not submitted yet.
     pub fn precedes_operation(&self) -> bool {
-        use PendingRequest::{AlertAction, DirectMessage, Messages, Settings};
-        self.table
-            .values()
-            .any(|request| matches!(request, DirectMessage { .. } | AlertAction(_) | Settings(..) | Messages(_)))
+        use PendingRequest::{AlertAction, CloseAlert, CloseAlertsOf, DirectMessage, Messages, Settings};
+        self.table.values().any(|request| {
+            matches!(
+                request,
+                DirectMessage { .. } | AlertAction(_) | CloseAlertsOf(_) | CloseAlert | Settings(..) | Messages(_)
+            )
+        })
     }
 
     /// Returns whether a request will replace `current` as the current room.

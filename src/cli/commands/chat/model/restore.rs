@@ -13,6 +13,7 @@ impl ChatModel {
         self.note(HISTORY_CHANGED);
         (self.read_markers, self.inbox.cursor) = (None, None);
         self.listed_alerts.clear();
+        self.closing = None;
         self.files.forget();
         self.own_messages.clear();
         self.requests.forget_room_ids();
