@@ -8,7 +8,9 @@ use super::plan::SERVERS_REPAIR;
 /// Returns the minimum coverage counts for a number of seeds of a mix.
 pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     let has_files = matches!(mix, Mix::Files | Mix::FileAccess | Mix::Integrations);
-    if seeds < if has_files || matches!(mix, Mix::Homes | Mix::Erasure) { FILE_SEEDS_MIN } else { SEEDS_MIN } {
+    if seeds
+        < if has_files || matches!(mix, Mix::Homes | Mix::Erasure | Mix::Aging) { FILE_SEEDS_MIN } else { SEEDS_MIN }
+    {
         return vec![("worlds", seeds)];
     }
     let rates = match mix {
@@ -22,6 +24,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
         Mix::FileAccess => FILE_ACCESS,
         Mix::Homes => HOMES,
         Mix::Health => HEALTH,
+        Mix::Aging => AGING,
         Mix::Integrations => &[
             ("bots created", 2_000),
             ("messages posted by bots", 10_000),
@@ -32,7 +35,7 @@ pub fn minimums(mix: Mix, seeds: u64) -> Vec<(&'static str, u64)> {
     };
     let repairs = if SERVERS_REPAIR
         && !has_files
-        && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes | Mix::Health)
+        && !matches!(mix, Mix::Authorization | Mix::Alerts | Mix::Homes | Mix::Health | Mix::Aging)
     {
         REPAIRS
     } else {
@@ -245,6 +248,7 @@ const SWARM: &[(&str, u64)] = &[
 
 /// Error codes, such as `muted` and `not_permitted`, count commands that the state machine rejected.
 const AUTHORIZATION: &[(&str, u64)] = &[
+    ("pages of history read", 2_000),
     ("HTTP requests accepted", 37_000),
     ("account lists read", 3_400),
     ("account requests acknowledged", 51_000),
@@ -500,4 +504,36 @@ const HEALTH: &[(&str, u64)] = &[
     ("tolerance of warnings checked", 160),
     ("warnings checked", 450),
     ("wrong clocks", 120),
+];
+
+const AGING: &[(&str, u64)] = &[
+    ("alert lists compared", 18_000),
+    ("alerts displaced", 12_000),
+    ("alerts escalated", 6_000),
+    ("alerts not listed", 10_000),
+    ("checkpoints created", 10_000),
+    ("deleted texts hidden", 30_000),
+    ("disks lost", 100),
+    ("gaps compared", 400),
+    ("inboxes compared", 15_000),
+    ("key lists compared", 5_000),
+    ("login keys replaced", 2_000),
+    ("messages deleted with several versions", 4_000),
+    ("messages edited", 30_000),
+    ("messages read by number", 15_000),
+    ("messages replaced", 35_000),
+    ("messages replaced by id", 20_000),
+    ("old messages deleted", 3_000),
+    ("operations admitted again", 8_000),
+    ("operations with recalled facts", 120_000),
+    ("pages read with amendments", 18_000),
+    ("pins read", 15_000),
+    ("read inbox items evicted", 400),
+    ("read markers evicted", 6_000),
+    ("reminders fired", 1_000),
+    ("searches compared", 15_000),
+    ("streams compared", 6_000),
+    ("threads read", 20_000),
+    ("unread counts compared", 15_000),
+    ("unread inbox items evicted", 60_000),
 ];

@@ -1,4 +1,4 @@
-//! A mix is a distribution from which a seed draws its plan. There are eleven mixes:
+//! A mix is a distribution from which a seed draws its plan. The mixes are:
 //!
 //! - `Standard` is the typical deployment: three servers, default timeouts, a minute of messages, and a fault every
 //!   five seconds.
@@ -13,6 +13,7 @@
 //! - `Health` compares the health report with real writes under lasting faults.
 //! - `Integrations` is the authorization mix with bots, and with invitations by changing administrators.
 //! - `Erasure` is a longer run of the standard mix, in which the history gets a retention age afterwards.
+//! - `Aging` shrinks every evicting table, and compares all reads with a reference model without limits.
 
 use std::sync::Arc;
 
@@ -45,10 +46,11 @@ pub enum Mix {
     Health,
     Erasure,
     Integrations,
+    Aging,
 }
 
 impl Mix {
-    pub const ALL: [Mix; 12] = [
+    pub const ALL: [Mix; 13] = [
         Mix::Standard,
         Mix::Swarm,
         Mix::Early,
@@ -61,6 +63,7 @@ impl Mix {
         Mix::Health,
         Mix::Erasure,
         Mix::Integrations,
+        Mix::Aging,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -77,6 +80,7 @@ impl Mix {
             Mix::Health => "health",
             Mix::Erasure => "erasure",
             Mix::Integrations => "integrations",
+            Mix::Aging => "aging",
         }
     }
 
@@ -98,6 +102,7 @@ impl Mix {
             Mix::Homes => homes(seed),
             Mix::Health => health(seed),
             Mix::Erasure => erasure(seed),
+            Mix::Aging => aging(seed),
             Mix::Integrations => Plan { has_bots: true, has_files: seed.is_multiple_of(3), ..authorization(seed) },
         }
     }
@@ -146,6 +151,22 @@ fn alerts(seed: u64) -> Plan {
     plan.short_expiry = false;
     plan.faults.extend([Fault::Kill, Fault::Kill, Fault::LostDisk, Fault::LostDisk]);
     plan
+}
+
+/// Generates a plan for the aging mix: that of the alerts mix, with tiny tables and segments. Every fourth seed trims its
+/// log, and in every fifth, rooms have homes.
+fn aging(seed: u64) -> Plan {
+    let mut plan = alerts(seed);
+    let mut rng = Rng::new(seed ^ 0xA61E_91A9);
+    let Config { log, ordering, .. } = Arc::make_mut(&mut plan.config);
+    log.segment_size = *rng.pick(&[8, 16, 32]).expect("three") * 1024;
+    log.checkpoint_every = *rng.pick(&[25, 100]).expect("two");
+    log.retention = if seed.is_multiple_of(4) { Retention::Size(64 * 1024) } else { Retention::Forever };
+    if seed.is_multiple_of(5) {
+        *ordering = RoomOrdering::Home;
+    }
+    plan.fault_interval = Delay::new(1_000_000, 6_000_000);
+    Plan { table_entries: Some(rng.between(4, 8) as usize), ..plan }
 }
 
 /// Generates a plan for the membership mix. One, three or five servers form the cluster, and up to seven machines take

@@ -365,7 +365,8 @@ impl Oracle {
         self.expiry.after(&before, (stamp, command), &self.model, logged, coverage)?;
         let leader = self.entries.last().and_then(|entry| self.leaders.get(&entry.term)).map(|at| server_id(*at));
         let is_fenced = self.homes.apply((index, leader), command, (&self.model, &applied), coverage)?;
-        self.sequences.check_applied((index, command), has_session && !is_fenced, &applied, &self.model)?;
+        let is_returned = is_fenced || SequenceChecker::needs_readmission(command, &applied, coverage);
+        self.sequences.check_applied((index, command), has_session && !is_returned, &applied, &self.model)?;
         let keyed = match command.operation().map(|operation| &operation.act) {
             // These operations, and other commands such as an operator's, may repeat a text.
             Some(Operation::Report { .. } | Operation::SetEscalation { .. }) | None => true,

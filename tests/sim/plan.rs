@@ -168,6 +168,8 @@ pub struct Plan {
     pub has_files: bool,
     /// Whether the authorization workload has bots, long-lived invitations and limits on new rooms.
     pub has_bots: bool,
+    /// The capacity of every evicting table, if that is reduced.
+    pub table_entries: Option<usize>,
     /// Whether an operator switches the ordering, and moves and deletes rooms.
     pub moves_rooms: bool,
     /// A retention age that enters the files after the fault period, which is then repeated.
@@ -289,6 +291,7 @@ impl Plan {
             replaces_founders: false,
             has_files: false,
             has_bots: false,
+            table_entries: None,
             moves_rooms: false,
             late_retention: None,
             link: Delay::new(200, 300),
@@ -372,6 +375,7 @@ impl Plan {
             replaces_founders: false,
             has_files: false,
             has_bots: false,
+            table_entries: None,
             moves_rooms: false,
             late_retention: None,
             link: Delay { low: quick, high: quick * rng.between(1, 20), slow: rng.below(4) },

@@ -5,9 +5,11 @@
 use std::collections::BTreeMap;
 
 use syncnet::chat::command::Command;
-use syncnet::chat::{Applied, Reply, State};
-use syncnet::model::OperationHeader;
+use syncnet::chat::{Applied, OperationStatus, Reply, State};
+use syncnet::model::{Operation, OperationHeader};
 use syncnet::types::{ClientSeq, LogIndex, SessionId};
+
+use super::coverage::Coverage;
 
 #[derive(Clone, Debug, Default)]
 pub struct SequenceChecker {
@@ -21,7 +23,22 @@ impl SequenceChecker {
         command.head().is_some_and(|head| model.session(head.session).is_some())
     }
 
-    /// Checks an applied command. `counts` is true if it belongs to an existing session, and was not fenced off.
+    /// Returns whether an operation about an earlier message had no effect, because its admission has not recalled the
+    /// current facts about that message. Its client sends it again under the same number.
+    pub fn needs_readmission(command: &Command, applied: &Applied, coverage: &mut Coverage) -> bool {
+        let has_target = command.operation().is_some_and(|operation| match &operation.act {
+            Operation::Notify { notice, .. }
+            | Operation::Report { notice, .. }
+            | Operation::PostFile { notice, .. } => !notice.key.is_empty(),
+            other => matches!(other, Operation::Amend { .. }),
+        });
+        let is_gap = matches!(applied.result, Reply::Act { seq, fate: OperationStatus::Gap { expected }, .. } if seq == expected);
+        let is_returned = has_target && is_gap && applied.items.is_empty();
+        coverage.add("operations admitted again", u64::from(is_returned));
+        is_returned
+    }
+
+    /// Checks an applied command. `counts` is true if it belongs to an existing session, and need not be resent.
     pub fn check_applied(
         &mut self,
         (index, command): (LogIndex, &Command),

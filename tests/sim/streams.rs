@@ -259,6 +259,7 @@ impl World {
         let ready = std::mem::take(&mut process.ready);
         for id in ready {
             self.stream_to_workload(at, ConnId(id));
+            self.queue_deliveries(at, ConnId(id));
             loop {
                 self.flush(id);
                 let Some(conn) = self.conns.get_mut(&id).filter(|conn| conn.server_open && !conn.closing) else {

@@ -137,7 +137,7 @@ pub struct World {
     pub oracle: Oracle,
     /// Present in the authorization mix only.
     pub authorization: Option<Authorization>,
-    /// Present in the alerts and health mixes only.
+    /// Present in the alerts, aging and health mixes only.
     pub responses: Option<Vec<Received>>,
     pub membership: MembershipWorkload,
     pub files: FileWorkload,
@@ -179,6 +179,7 @@ pub struct World {
 impl World {
     /// Creates a world in which no server is running yet.
     pub fn new(plan: Plan) -> World {
+        syncnet::internals::shrink_tables(plan.table_entries);
         let mut rng = Rng::new(plan.seed ^ 0x5EED);
         let count = plan.machines();
         let file = |at| (at < plan.servers()).then(|| Arc::clone(&plan.config));

@@ -2,6 +2,7 @@
 
 use syncnet::model::{KeySecret, Request, Response};
 use syncnet::node::Input;
+use syncnet::protocol::wire::frame::{Split, split};
 use syncnet::protocol::{Codec, native};
 use syncnet::types::{ConnId, LogIndex, Origin, Span};
 
@@ -69,11 +70,29 @@ impl Connection {
 }
 
 impl World {
-    /// Queues a server's response for the alerts or the health mix, if that is running.
+    /// Queues a server's response if the mix uses these connections.
     pub fn queue_response(&mut self, at: usize, conn: ConnId, response: &Response) {
         let applied = (self.servers[at].applied_before_iteration.min(self.applied(at)), self.applied(at));
         if let Some(responses) = &mut self.responses {
             responses.push(Received { conn, response: response.clone(), applied });
+        }
+    }
+
+    /// Queues the events of a connection's subscriptions like responses.
+    pub fn queue_deliveries(&mut self, at: usize, conn: ConnId) {
+        while self.responses.is_some()
+            && !self.conns.contains_key(&conn.0)
+            && let Some(process) = &mut self.servers[at].process
+            && let Some(bytes) = process.node.next_delivery(conn).map(<[u8]>::to_vec)
+        {
+            process.node.consume_delivery(conn, bytes.len());
+            let mut rest = &bytes[..];
+            while let Split::Complete { body, consumed } = split(rest, usize::MAX) {
+                let response =
+                    native::decode_response(native::VERSIONS.1, body).expect("a valid frame").into_response();
+                response.iter().for_each(|response| self.queue_response(at, conn, response));
+                rest = &rest[consumed..];
+            }
         }
     }
 

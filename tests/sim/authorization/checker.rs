@@ -48,7 +48,8 @@ pub struct Checker {
 
 impl Checker {
     pub fn new() -> Checker {
-        let model = Model { rooms: [(RoomId::LOBBY, Room::new("lobby", RoomKind::Public))].into(), ..Model::default() };
+        let rooms = [(RoomId::LOBBY, Room::new("lobby", RoomKind::Public))].into();
+        let model = Model { rooms, edit_window_ms: 3_600_000, ..Model::default() };
         Checker {
             requests: Requests::default(),
             backups: Backups::default(),
@@ -263,8 +264,7 @@ impl Checker {
                 files::apply(&mut self.model, actor, (operation, outcome), has_removed)
             }
             (Operation::SetEscalation { .. }, Some(item), _) => {
-                let mut message = Message::new(item, actor.into(), "", self.index);
-                message.is_announcement = true;
+                let message = Message::new(item, actor.into(), "", self.index);
                 self.timelines.entry(item.room).or_default().post(message)?;
                 operations::apply(&mut self.model, actor, operation, outcome)
             }

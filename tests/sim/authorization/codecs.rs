@@ -83,7 +83,10 @@ fn native_response(response: Response) -> Decoded {
             // An edited message has no text of its own.
             let texts = page.events.iter().filter(|event| text_of(event) != Some(""));
             let mut disclosures: Vec<_> = texts.map(|event| event_disclosure(event, true)).collect();
-            disclosures.extend(page.more.is_none().then_some(Disclosure::Selection(page.events)));
+            disclosures.extend(match page.history {
+                Some(_) => Some(Disclosure::HistoryPage),
+                None => page.more.is_none().then_some(Disclosure::Selection(page.events)),
+            });
             (id, disclosures)
         }
         Response::Users { id, .. } => (id, vec![Disclosure::Users]),

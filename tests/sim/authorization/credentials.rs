@@ -275,6 +275,10 @@ fn execute(
             model.has_explicit_rooms = *is_on;
             "explicit rooms set"
         }
+        (_, Change::Configure(Setting::EditWindow(window))) => {
+            model.edit_window_ms = window.map_or(u64::MAX, |window| window.as_ms());
+            "edit windows set"
+        }
         (_, Change::Configure(_)) => "other settings changed",
         (_, Change::Room(room, RoomAction::Delete)) => {
             super::operations::vacate_name(model, *room);

@@ -127,7 +127,7 @@ pub fn check(checker: &Checker, disclosure: &FileDisclosure, read: &Read) -> Res
         holds_since(read.applied.0, &|model, file, it| {
             let message = file.seq.map(|seq| &checker.timelines[&file.room].messages[&seq]);
             let exists =
-                message.is_some_and(|it| !it.is_deleted(true, read.applied.0)) && model.rooms.contains_key(&file.room);
+                message.is_some_and(|it| !it.is_deleted(read.applied.0)) && model.rooms.contains_key(&file.room);
             exists
                 && if is_backup {
                     it == Credential::SecretProof

@@ -38,6 +38,11 @@ pub enum Permission<'a> {
     Write(RoomId),
     /// Post a message or a file. This is all that a bot can do in a room.
     Post(RoomId),
+    /// Delete a message of one's own account, which `is_old` if it is beyond the edit window.
+    DeleteOwn {
+        room: RoomId,
+        is_old: bool,
+    },
     /// List the open alerts. Each also requires `Read`.
     ListAlerts,
     /// Edit or delete other users' messages, and mute, remove or ban members.
@@ -143,6 +148,7 @@ pub struct Model {
     pub is_auth_recorded: bool,
     /// Whether sending may not create rooms.
     pub has_explicit_rooms: bool,
+    pub edit_window_ms: u64,
     pub accounts: BTreeMap<AccountId, Account>,
     pub last_account_deletion: LogIndex,
     pub keys: BTreeMap<KeyNumber, Key>,
@@ -185,6 +191,9 @@ impl Model {
             Permission::Read(room) => has_role(room, RoomRole::Muted),
             Permission::Write(room) | Permission::Post(room) => {
                 writes && has_role(room, RoomRole::Member) && !self.rooms[&room].is_archived
+            }
+            Permission::DeleteOwn { room, is_old } => {
+                key.is_some() && writes && (scope == Scope::All || !is_old) && has_role(room, RoomRole::Muted)
             }
             Permission::Moderate(room) => scope == Scope::All && has_role(room, RoomRole::Moderator),
             Permission::ManageRoom(room) => scope == Scope::All && has_role(room, RoomRole::Owner),

@@ -78,12 +78,15 @@ impl Notification {
         };
         let messages = &checker.timelines.get(&room).ok_or("the room has no messages")?.messages;
         let message = messages.get(&seq).ok_or("the message is not in the log")?;
+        if matches!(self, Notification::Alert(_)) && text == "(the message has expired)" {
+            ensure!(message.posted_at <= checker.trimmed, "an alert has lost the text of a retained message");
+            return Ok(());
+        }
         // An alert also shows an edit of one of its earlier messages.
         let earlier = messages.range(..seq).rev().map(|(_, it)| it).filter(|_| matches!(self, Notification::Alert(_)));
         let source = [message].into_iter().chain(earlier).find(|it| it.texts.values().any(|other| other == text));
         for message in [message, source.ok_or("the text is not that of the message")?] {
-            let is_original = message.item.what.text() == Some(text);
-            ensure!(!message.is_deleted(is_original, applied), "a deleted text is readable: {message:?}");
+            ensure!(!message.is_deleted(applied), "a deleted text is readable: {message:?}");
         }
         Ok(())
     }

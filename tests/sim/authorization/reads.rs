@@ -31,6 +31,8 @@ pub enum Disclosure {
     Selection(Vec<RoomEvent<'static>>),
     /// The messages of an account's files.
     OwnFiles(Vec<(RoomId, Seq)>),
+    /// The extent of a page of history. The aging mix checks that its contents are complete.
+    HistoryPage,
     /// The user directory.
     Users,
     /// A non-empty response to `who`.
@@ -73,6 +75,8 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
     };
     let holds = |rule: &dyn Fn(&Model, Credential) -> bool| holds_since(read.applied.0, rule);
     let permits = |permission| holds(&|model, credential| model.permits(credential, permission, context));
+    let may_select =
+        |it: &Request| matches!(it, Request::Messages { query, .. } if permits(Permission::Read(query.room)));
     let mut requests = read.requests.iter().map(|(_, request)| request);
     let mut account_requests = read.requests.iter().filter_map(|(sent, request)| match request {
         Request::Account { ask, .. } => Some((*sent, &**ask)),
@@ -96,11 +100,8 @@ pub fn check(checker: &Checker, read: &Read) -> Result<&'static str, String> {
             checker.timelines.get(room).map_or(Ok(()), |timeline| timeline.check_folded(items))?;
             ("histories folded", true)
         }
-        Disclosure::Selection(events) => {
-            let may_read =
-                |it: &Request| matches!(it, Request::Messages { query, .. } if permits(Permission::Read(query.room)));
-            (selections::check(checker, events, read)?, requests.any(may_read))
-        }
+        Disclosure::Selection(events) => (selections::check(checker, events, read)?, requests.any(may_select)),
+        Disclosure::HistoryPage => ("pages of history read", requests.any(may_select)),
         Disclosure::Users => {
             let is_logged_in = |model: &Model, credential| {
                 let key = model.key(credential, context);
@@ -196,10 +197,7 @@ fn check_text(
         let is_deleted = message.maybe_deleted_at.is_some_and(|index| index <= applied.1);
         ensure!(is_deleted, "a message is hidden although it was not deleted: {message:?}");
     } else {
-        ensure!(
-            !message.is_deleted(event.seq == message.item.seq, applied.0),
-            "a deleted text is readable: {message:?}"
-        );
+        ensure!(!message.is_deleted(applied.0), "a deleted text is readable: {message:?}");
         ensure!(super::codecs::text_of(event) == Some(text), "the text differs from {event:?}");
     }
     Ok(event.room)

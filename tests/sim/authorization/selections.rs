@@ -19,6 +19,7 @@ fn selection_of(message: &Message, selection: &Selection, (from, to): (LogIndex,
     let is_selected = match selection {
         Selection::Thread(first) => seq == *first || parent(message) == Some(*first),
         Selection::Numbers(numbers) => numbers.contains(&seq),
+        Selection::History(_) => false,
         _ => {
             let before = message.pin_changes.iter().rfind(|(index, _)| *index <= from).is_some_and(|(_, on)| *on);
             let mut later = message.pin_changes.iter().filter(|(index, _)| *index > from && *index <= to);

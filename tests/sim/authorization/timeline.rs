@@ -53,11 +53,6 @@ pub struct Message {
     repeats: Option<Seq>,
     /// The accounts that this message notifies, if it is an escalation.
     pub escalated_to: Vec<AccountId>,
-    /// For an escalation, the log index at which its alert was deleted. Known limitation: this hides the escalation,
-    /// but not the texts that users have supplied in edits of it and reminders on it.
-    alert_deleted_at: Option<LogIndex>,
-    /// Whether the server wrote the text, to announce a setting.
-    pub is_announcement: bool,
     pub posted_at: LogIndex,
     /// When the message was pinned (true) or unpinned.
     pub pin_changes: Vec<(LogIndex, bool)>,
@@ -86,8 +81,6 @@ impl Message {
             replaced_at: None,
             repeats: None,
             escalated_to: Vec::new(),
-            alert_deleted_at: None,
-            is_announcement: false,
             posted_at: index,
             pin_changes: Vec::new(),
             quoted_at: index,
@@ -106,9 +99,9 @@ impl Message {
         other.links.push((self.item.seq, link));
     }
 
-    /// Returns whether the original text, or else a later one, must be hidden at the log position `applied`.
-    pub fn is_deleted(&self, is_original: bool, applied: LogIndex) -> bool {
-        self.deleted_at.into_iter().chain(self.alert_deleted_at.filter(|_| is_original)).any(|index| index <= applied)
+    /// Returns whether the message must be hidden at the log position `applied`.
+    pub fn is_deleted(&self, applied: LogIndex) -> bool {
+        self.deleted_at.is_some_and(|index| index <= applied)
     }
 
     pub fn text_at(&self, position: Position) -> &str {
@@ -144,17 +137,14 @@ pub struct Timeline {
 impl Timeline {
     /// Adds a message, and checks that the real client would replace the correct earlier messages with it.
     pub fn post(&mut self, mut message: Message) -> Result<&'static str, String> {
-        let mut same_name = self.messages.values().filter(|earlier| earlier.item.user == message.item.user);
-        let is_name_shared = same_name.any(|earlier| earlier.author != message.author);
         let mut kind = "messages posted";
         let (has_key, id) = (!message.key.is_empty(), message.key.parse().ok());
         for earlier in self.messages.values_mut().filter(|_| has_key) {
             let is_addressed = earlier.item.user == message.item.user
                 && (earlier.key == message.key || Some(earlier.item.lamport.0) == id);
-            let is_own = earlier.author == message.author;
-            // Known limitation: a reminder keeps posting under the original user name, so the next user who takes that
-            // name can replace the reminder's messages.
-            if (earlier.is_trimmed || earlier.repeats.is_some()) && !is_own {
+            // No one can replace an escalation or a reminder.
+            let is_own = earlier.author == message.author && earlier.repeats.is_none();
+            if earlier.is_trimmed && !is_own {
                 if replaces(&message.item, &earlier.item) {
                     earlier.replaced_at.get_or_insert(message.item.position);
                     message.link(earlier, Link::Possible);
@@ -165,26 +155,12 @@ impl Timeline {
                 ensure!(is_own, "{:?} replaced another author's message: {earlier:?}", message.author);
                 ensure!(is_addressed, "the key {} replaced an unrelated message: {earlier:?}", message.key);
                 earlier.replaced_at.get_or_insert(message.item.position);
-                // Known limitation: servers can look up a message without a replacement key by its id only if an
-                // account posted it, and only for the first user name under which the account refers to that message.
-                let is_tracked = !earlier.key.is_empty()
-                    || (matches!(earlier.author, Author::Account(_))
-                        && earlier.repeats.is_none()
-                        && !earlier.is_announcement
-                        && earlier.links.iter().all(|(_, link)| *link == Link::Certain));
-                message.link(earlier, if is_tracked { Link::Certain } else { Link::Possible });
+                message.link(earlier, Link::Certain);
                 kind = "messages replaced";
-            } else if message.author.controls(earlier.author) && Some(earlier.item.lamport.0) == id {
-                // The author used a different user name, so clients show both messages.
-                message.link(earlier, Link::Possible);
             } else if is_addressed && !is_own {
                 kind = "replacements of another author's message prevented";
-            } else if is_addressed
-                && earlier.key == message.key
-                && earlier.maybe_deleted_at.is_none()
-                && !earlier.is_trimmed
-            {
-                ensure!(is_name_shared, "the key {} did not replace {earlier:?}", message.key);
+            } else if is_addressed && earlier.maybe_deleted_at.is_none() && !earlier.is_trimmed {
+                return Err(format!("the key {} did not replace {earlier:?}", message.key));
             }
         }
         let (seq, text) = (message.item.seq, message.text_at(message.item.position).to_string());
@@ -204,6 +180,14 @@ impl Timeline {
                 .extend(linked.map(|(seq, _)| seq).filter(|seq| counts(&self.messages[seq]) && versions.insert(**seq)));
         }
         versions
+    }
+
+    /// Adds the escalations and reminders that quote these messages, directly or through each other.
+    fn with_quotes(&self, mut messages: BTreeSet<Seq>) -> BTreeSet<Seq> {
+        for (seq, message) in &self.messages {
+            messages.extend(message.repeats.filter(|quoted| messages.contains(quoted)).map(|_| *seq));
+        }
+        messages
     }
 
     pub fn trim(&mut self, index: LogIndex) {
@@ -232,10 +216,14 @@ impl Timeline {
         let seq = item.subject();
         let message = self.messages.get_mut(&seq).ok_or("a missing message was amended")?;
         let is_own = Author::from(actor).controls(message.author);
-        let moderates = actor.require(model, Permission::Moderate(item.room));
+        let is_old = item.time_ms > message.item.time_ms.saturating_add(model.edit_window_ms);
+        let require = |permission| actor.require(model, permission);
+        let moderates = require(Permission::Moderate(item.room));
         match amendment {
-            Amendment::Text(_) | Amendment::Deleted if !is_own => moderates?,
-            _ => actor.require(model, Permission::Write(item.room))?,
+            Amendment::Deleted if is_own => require(Permission::DeleteOwn { room: item.room, is_old })?,
+            Amendment::Deleted => moderates?,
+            Amendment::Text(_) if is_old || !is_own => moderates.and(require(Permission::Write(item.room)))?,
+            _ => require(Permission::Write(item.room))?,
         }
         if let Amendment::Text(_) | Amendment::Reminder { .. } = amendment {
             // Retention eventually removes the record of a deletion. Texts added after that point are treated as new
@@ -253,18 +241,18 @@ impl Timeline {
             }
             Amendment::Deleted => {
                 let versions = self.versions(seq, Link::Certain);
-                let possible = self.versions(seq, Link::Possible);
+                let has_versions = versions.len() > 1;
+                let (certain, possible) =
+                    (self.with_quotes(versions), self.with_quotes(self.versions(seq, Link::Possible)));
                 for (seq, message) in &mut self.messages {
-                    let is_quote = !message.escalated_to.is_empty() && !versions.contains(seq);
-                    let deleted_at = if is_quote { &mut message.alert_deleted_at } else { &mut message.deleted_at };
-                    for (set, at) in [(&versions, deleted_at), (&possible, &mut message.maybe_deleted_at)] {
-                        if set.contains(seq) || message.repeats.is_some_and(|seq| set.contains(&seq)) {
+                    for (set, at) in [(&certain, &mut message.deleted_at), (&possible, &mut message.maybe_deleted_at)] {
+                        if set.contains(seq) {
                             at.get_or_insert(index);
                         }
                     }
                 }
-                self.reminders.retain(|seq, _| !versions.contains(seq));
-                Ok(if versions.len() > 1 { "messages deleted with several versions" } else { "messages deleted" })
+                self.reminders.retain(|seq, _| !certain.contains(seq));
+                Ok(if has_versions { "messages deleted with several versions" } else { "messages deleted" })
             }
             Amendment::Reminder { text, .. } => {
                 let key = match actor.credential {

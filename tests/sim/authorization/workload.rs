@@ -3,8 +3,9 @@
 
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
-    IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
-    RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt, StopAt, TokenScope,
+    HistoryAnchor, HistoryRange, IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel,
+    Operation, Report, Request, RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt,
+    StopAt, TokenScope,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, Position, RoomId, Seq};
@@ -32,6 +33,8 @@ const SETTINGS: &[(&str, &str)] = &[
     ("chat.auth", "open"),
     ("chat.auth", "accounts"),
     ("chat.auth", "closed"),
+    ("chat.edit_window", "1s"),
+    ("chat.edit_window", "2s"),
     ("chat.message_size_max", "1KiB"),
     ("chat.session_expiry", "1h"),
     ("cluster.election", "highest"),
@@ -393,6 +396,13 @@ impl Workload<'_> {
             if self.rng.chance(70) { self.room(Permission::Read) } else { self.room(|_| Permission::Administer) };
         let name = self.room_name(0);
         match self.rng.below(14) {
+            9 | 13 if id.is_multiple_of(2) => {
+                let at = self.pick(&[HistoryAnchor::End, HistoryAnchor::Message(Seq(2))]);
+                Request::Messages {
+                    id,
+                    query: MessageQuery::new(room, Selection::History(HistoryRange::new(at, 4, 4))),
+                }
+            }
             12 | 13 => {
                 let seq = Seq(self.rng.between(1, 3));
                 let selections = [Selection::Pinned, Selection::Thread(seq), Selection::Numbers(vec![Seq(5), seq])];

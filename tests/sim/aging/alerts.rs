@@ -1,0 +1,88 @@
+//! The model of the open alerts. At its limit, a sender's new alert displaces its oldest untaken one of equal or lower
+//! priority.
+
+use syncnet::model::{Amendment, EventKind, OpenAlert, RoomEvent};
+use syncnet::types::{RoomId, Seq};
+
+use super::model::{Model, Step};
+use super::timeline::{alert_priority, amendment_of};
+use crate::sim::coverage::Coverage;
+
+#[derive(Clone, Debug)]
+struct Alert {
+    room: RoomId,
+    first: Seq,
+    latest: Seq,
+    first_ms: u64,
+    sender: u8,
+    priority: u8,
+    assignee: Option<String>,
+    /// The escalation of the current untaken period.
+    escalation: Option<Seq>,
+}
+
+#[derive(Clone, Default)]
+pub struct Alerts(Vec<Alert>);
+
+impl Alerts {
+    /// Returns whether the event notifies the readers of its room as an alert.
+    pub fn apply(&mut self, step: &Step<'_>, counts: &mut Coverage) -> Result<bool, String> {
+        let Step { room, event, now, .. } = *step;
+        let is_archived = event.what == EventKind::Archived(true);
+        self.0.retain(|it| it.room != room.id || !(is_archived || room.is_deleted(it.latest, now)));
+        let Some(message) = room.messages.get(&event.subject()) else { return Ok(false) };
+        let seq = message.quotes.filter(|_| step.is_escalation).unwrap_or(event.subject());
+        let versions = room.all_versions(seq, now);
+        let is_meant = |it: &Alert| it.escalation == Some(seq) || (versions.contains(&it.first) && it.first <= seq);
+        let found = self.0.iter().position(|it| it.room == room.id && is_meant(it));
+        if step.is_escalation {
+            let alert = &mut self.0[found.ok_or("an alert was escalated that is not open")?];
+            ensure!(
+                alert.escalation.replace(event.seq).is_none() && alert.assignee.is_none(),
+                "{alert:?} was escalated"
+            );
+            return Ok(false);
+        }
+        match (found, alert_priority(event), amendment_of(event)) {
+            (None, Some(priority), _) => {
+                self.open(event, (step.sender.user(), priority), step.capacity, counts);
+                return Ok(true);
+            }
+            (Some(at), Some(priority), _) => {
+                self.0[at].latest = seq;
+                return Ok(std::mem::replace(&mut self.0[at].priority, priority) < priority);
+            }
+            (Some(at), _, None | Some(Amendment::Settled)) => drop(self.0.remove(at)),
+            (Some(at), _, Some(Amendment::Taken)) => self.0[at].assignee = Some(event.user.to_string()),
+            (Some(at), _, Some(Amendment::Released)) if self.0[at].assignee.is_some() => {
+                (self.0[at].assignee, self.0[at].escalation) = (None, None);
+            }
+            _ => {}
+        }
+        Ok(false)
+    }
+
+    fn open(&mut self, event: &RoomEvent<'_>, (sender, priority): (u8, u8), capacity: usize, counts: &mut Coverage) {
+        // The last quarter is reserved for senders with less than 1/64 of the table, which is none at this size.
+        if self.0.len() >= capacity - capacity / 4 {
+            let gives_way = |it: &Alert| it.sender == sender && it.assignee.is_none() && it.priority <= priority;
+            let Some(at) = self.0.iter().position(gives_way) else { return counts.increment("alerts not listed") };
+            self.0.remove(at);
+            counts.increment("alerts displaced");
+        }
+        let (room, first, first_ms) = (event.room, event.seq, event.time_ms);
+        self.0.push(Alert { room, first, latest: first, first_ms, sender, priority, assignee: None, escalation: None });
+        self.0.sort_by_key(|it| (it.first_ms, it.room, it.first));
+    }
+
+    pub fn compare(&self, model: &Model, account: usize, alerts: &[OpenAlert]) -> Result<&'static str, String> {
+        let actual: Vec<_> =
+            alerts.iter().map(|it| (it.room_id, it.first_seq, it.seq, it.priority, &it.assignee)).collect();
+        let readable = self.0.iter().filter(|it| model.room(it.room).is_readable(Some(account)));
+        let mut expected: Vec<_> =
+            readable.map(|it| (it.room, it.first, it.latest, it.priority, &it.assignee)).collect();
+        expected.sort_unstable();
+        ensure!(actual == expected, "the open alerts differ from the model: {actual:?} instead of {expected:?}");
+        Ok("alert lists compared")
+    }
+}

@@ -1,0 +1,114 @@
+//! The model of read markers and unread counts, with the eviction that `docs/limits.md` describes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use syncnet::model::RoomInfo;
+use syncnet::types::{LogIndex, RoomId, Seq};
+
+use super::model::{Model, Step};
+use super::principals::{ACCOUNTS, Kind};
+use super::room::{Moment, Room};
+use crate::sim::coverage::Coverage;
+
+/// Beyond this many own messages after a marker, some may count as unread.
+const EXACT_OWN_MESSAGES_MAX: usize = 31;
+
+/// An account's messages in a room since the cluster began to track them.
+#[derive(Clone, Default)]
+struct OwnMessages {
+    /// The eviction order.
+    since: LogIndex,
+    numbers: Vec<Seq>,
+}
+
+#[derive(Clone, Default)]
+pub struct Markers {
+    markers: BTreeMap<(usize, RoomId), Seq>,
+    /// The highest evicted marker of each room, and the accounts that have lost one.
+    evicted: BTreeMap<RoomId, Seq>,
+    losers: BTreeSet<usize>,
+    own: BTreeMap<(usize, RoomId), OwnMessages>,
+}
+
+/// Returns the account that has the most entries. A tie goes to the newest account.
+fn heaviest<'a>(entries: impl Iterator<Item = &'a (usize, RoomId)> + Clone) -> usize {
+    (0..ACCOUNTS.len()).max_by_key(|account| entries.clone().filter(|it| it.0 == *account).count()).expect("an account")
+}
+
+impl Markers {
+    pub fn last_read(&self, account: usize, room: &Room) -> Option<Seq> {
+        let evicted = self.evicted.get(&room.id).filter(|_| self.losers.contains(&account));
+        self.markers.get(&(account, room.id)).or(evicted).copied().or(room.is_direct.then_some(Seq(0)))
+    }
+
+    /// Stores a marker and returns it. A new one may start anywhere up to the room's evicted marker, depending on unread
+    /// mentions, so `stored` decides within that range.
+    pub fn advance(&mut self, key: (usize, RoomId), (seq, stored): (Seq, Seq), index: LogIndex) -> Seq {
+        let evicted = self.evicted.get(&key.1).filter(|_| self.losers.contains(&key.0)).copied().unwrap_or_default();
+        let marker = self.markers.entry(key).or_insert(stored.min(evicted));
+        *marker = seq.max(*marker);
+        if let Some(own) = self.own.remove(&key).filter(|own| own.numbers.last() > Some(marker)) {
+            self.own.insert(key, OwnMessages { since: index, ..own });
+        }
+        *marker
+    }
+
+    /// Evicts a marker other than `newest` if the table is over its capacity.
+    pub fn evict(&mut self, newest: (usize, RoomId), rooms: &[Room], capacity: usize, counts: &mut Coverage) {
+        let public = |id| rooms.iter().find(|room| room.id == id && !room.is_direct);
+        let others = self.markers.keys().filter(|key| **key != newest && public(key.1).is_some());
+        if public(newest.1).is_none() || others.clone().count() < capacity {
+            return;
+        }
+        let account = heaviest(others.clone());
+        let mut idle: Vec<&Room> = others.filter(|key| key.0 == account).filter_map(|key| public(key.1)).collect();
+        let last_post = |room: &Room| room.messages.values().rfind(|it| it.is_post()).map(|it| it.index);
+        idle.sort_by_key(|room| (!room.is_archived, last_post(room)));
+        idle.truncate(idle.len().div_ceil(2));
+        idle.sort_by_key(|room| (!room.is_archived, self.markers[&(account, room.id)].0 < room.messages.len() as u64));
+        let highest = self.evicted.entry(idle[0].id).or_default();
+        *highest = self.markers.remove(&(account, idle[0].id)).unwrap_or_default().max(*highest);
+        self.losers.insert(account);
+        counts.increment("read markers evicted");
+    }
+
+    /// Applies a post that has not notified its own sender.
+    pub fn post(&mut self, &Step { room, event, sender, now, capacity, .. }: &Step<'_>) {
+        let Some(account) = sender.account.filter(|_| sender.kind != Kind::Bot) else { return };
+        let since = self.last_read(account, room).map_or(LogIndex(0), |_| now.index);
+        self.own
+            .entry((account, room.id))
+            .or_insert(OwnMessages { since, numbers: Vec::new() })
+            .numbers
+            .push(event.seq);
+        let loser = heaviest(self.own.keys());
+        let oldest = self.own.iter().filter(|(key, _)| key.0 == loser).min_by_key(|(_, own)| own.since);
+        if let Some((&key, _)) = oldest.filter(|_| self.own.len() > capacity) {
+            self.own.remove(&key);
+        }
+    }
+
+    pub fn compare(
+        &self,
+        model: &Model,
+        account: usize,
+        rooms: &[RoomInfo],
+        at: Moment,
+    ) -> Result<&'static str, String> {
+        for room in model.rooms.iter().filter(|room| room.is_readable(Some(account))) {
+            let actual = rooms.iter().find(|info| info.room == room.id).ok_or("a room is not listed")?.unread.0;
+            let last = room.messages.values().rfind(|it| it.index <= at.index).map_or(Seq(0), |it| it.event.seq);
+            let read = self.last_read(account, room).unwrap_or(last);
+            let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
+            let expected = last.0 - read.0 - own.iter().filter(|seq| **seq > read).count() as u64;
+            let slack = own.len().saturating_sub(EXACT_OWN_MESSAGES_MAX) as u64;
+            let is_right = (expected..=expected + slack).contains(&actual);
+            ensure!(
+                is_right,
+                "an unread count differs from the model: {actual} instead of {expected} in room {}",
+                room.id
+            );
+        }
+        Ok("unread counts compared")
+    }
+}

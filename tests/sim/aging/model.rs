@@ -1,0 +1,284 @@
+//! Applies the committed log to the reference model, and decides which operations must succeed.
+//!
+//! A replica of the real state machine supplies the result and the events of each command. Its state is read only where the
+//! manual allows several outcomes: whether a deletion follows a link through an expired message, when the inbox items of
+//! a deleted message free their space, and where an evicted read marker resumes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use syncnet::chat::command::{Change, Command, LeaderCommand, ServerCommand, Stamp};
+use syncnet::chat::{OperationStatus, Reply, State};
+use syncnet::consensus::message::{Entry, EntryKind};
+use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, RoomEvent};
+use syncnet::protocol::wire::auth::key_id;
+use syncnet::protocol::wire::entry;
+use syncnet::types::{AccountId, LogIndex, RoomId, SessionId};
+
+use super::EDIT_WINDOW_MS;
+use super::alerts::Alerts;
+use super::inboxes::Inboxes;
+use super::keys::Keys;
+use super::markers::Markers;
+use super::principals::{ACCOUNTS, PRINCIPALS, Principal};
+use super::room::{Message, Moment, Room};
+use super::timeline::amendment_of;
+use crate::sim::coverage::Coverage;
+
+/// The part of the model that is copied for every log position.
+#[derive(Clone, Default)]
+pub struct Tables {
+    pub alerts: Alerts,
+    pub inboxes: Inboxes,
+    pub keys: Keys,
+    pub markers: Markers,
+    trimmed: LogIndex,
+}
+
+/// An event that is being applied to the tables. The room already has it.
+pub struct Step<'a> {
+    pub room: &'a Room,
+    pub event: &'a RoomEvent<'static>,
+    /// For an escalation, the sender of the alert.
+    pub sender: &'static Principal,
+    pub is_escalation: bool,
+    pub now: Moment,
+    pub capacity: usize,
+}
+
+pub struct Model {
+    /// The last entry that was applied, and the last one of the setup.
+    pub index: LogIndex,
+    pub set_up_at: LogIndex,
+    /// The rooms of the workload, in order of creation.
+    pub rooms: Vec<Room>,
+    /// The replacement key with which each text was sent. Every text is unique.
+    pub sent_keys: BTreeMap<String, String>,
+    capacity: usize,
+    time_ms: u64,
+    tables: Tables,
+    history: Vec<Tables>,
+    replica: State,
+    sessions: BTreeMap<SessionId, &'static Principal>,
+    closed: BTreeSet<SessionId>,
+    /// The index in `ACCOUNTS` of each account.
+    accounts: BTreeMap<AccountId, usize>,
+}
+
+impl Model {
+    pub fn new(capacity: usize) -> Model {
+        let (index, set_up_at, rooms, sent_keys, time_ms, tables, sessions, closed, accounts) = Default::default();
+        let (history, replica) = (vec![Tables::default()], State::new());
+        Model {
+            index,
+            set_up_at,
+            rooms,
+            sent_keys,
+            capacity,
+            time_ms,
+            tables,
+            history,
+            replica,
+            sessions,
+            closed,
+            accounts,
+        }
+    }
+
+    pub fn room(&self, id: RoomId) -> &Room {
+        self.rooms.iter().find(|room| room.id == id).expect("a room of the workload")
+    }
+
+    pub fn now(&self) -> Moment {
+        Moment { index: self.index, deletions: self.index, trimmed: self.tables.trimmed }
+    }
+
+    pub fn moment(&self, index: LogIndex) -> Moment {
+        Moment { index, deletions: index, trimmed: self.history[index.0 as usize].trimmed }
+    }
+
+    pub fn tables(&self, at: Moment) -> &Tables {
+        &self.history[at.index.0 as usize]
+    }
+
+    pub fn is_closed(&self, session: SessionId) -> bool {
+        self.closed.contains(&session)
+    }
+
+    pub fn apply(&mut self, entry: &Entry, counts: &mut Coverage, trace: bool) -> Result<(), String> {
+        self.index = entry.index;
+        if entry.kind == EntryKind::Command {
+            self.replica.begin(entry.index);
+            self.tables.inboxes.items.retain(|item| item.index > self.tables.trimmed);
+            for parsed in entry::parse_commands(&entry.payload).map_err(|error| error.to_string())? {
+                let (stamp, command) = parsed.map_err(|error| error.to_string())?;
+                let result = self.command(&stamp, &command, counts, trace);
+                result.map_err(|text| format!("{text}; entry {}: {command:?}", entry.index))?;
+            }
+        } else {
+            self.replica.skip(entry.index);
+        }
+        self.history.push(self.tables.clone());
+        Ok(())
+    }
+
+    fn command(
+        &mut self,
+        stamp: &Stamp,
+        command: &Command<'_>,
+        counts: &mut Coverage,
+        trace: bool,
+    ) -> Result<(), String> {
+        let applied = self.replica.command(stamp, command);
+        if trace {
+            println!(
+                "entry {} id {} {:?}: {command:?}: {:?}",
+                self.index,
+                stamp.lamport,
+                applied.items.first(),
+                applied.result
+            );
+        }
+        self.time_ms = stamp.time_ms;
+        self.tables.keys.apply((stamp, command, &applied.result), self.capacity, counts)?;
+        match (command, &applied.result) {
+            (Command::Open(open), Reply::Opened { result: Ok(session), .. }) => {
+                let principal = PRINCIPALS.iter().find(|it| key_id(&it.secret().0) == open.key);
+                self.sessions.extend(principal.map(|principal| (*session, principal)));
+            }
+            (Command::Account(it), _) if let Change::AddKey { account, .. } = it.change => {
+                self.accounts.extend(ACCOUNTS.iter().position(|name| *name == it.name).map(|number| (account, number)));
+            }
+            (Command::Server(ServerCommand::Seen { marks }), _) => {
+                for (account, room, seq) in marks {
+                    let (key, stored) =
+                        ((self.accounts[account], *room), self.replica.read_markers().of(*account, *room));
+                    let marker = self.tables.markers.advance(key, (*seq, stored.unwrap_or_default()), self.index);
+                    self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
+                    self.tables.inboxes.mark_read(key.0, *room, marker);
+                }
+            }
+            (Command::Leader(LeaderCommand::Trim { index }), _) => {
+                self.tables.trimmed = self.tables.trimmed.max(*index)
+            }
+            (_, Reply::Act { session, fate: OperationStatus::Outcome(outcome), .. }) => {
+                match (command.operation().map(|it| &it.act), outcome) {
+                    (Some(Operation::Close), _) => self.closed.extend([*session]),
+                    (operation, &Outcome::Room { room: id, .. }) if !applied.items.is_empty() => {
+                        let is_direct = matches!(operation, Some(Operation::Gather { .. }));
+                        self.rooms.push(Room { id, is_direct, ..Room::default() });
+                    }
+                    _ => {}
+                }
+            }
+            _ => {}
+        }
+        counts.add("operations with recalled facts", u64::from(matches!(command, Command::Recalled(_))));
+        for event in applied.items.iter().filter_map(|location| command.event(stamp, *location)) {
+            self.event(command, &event.into_owned(), counts)?;
+        }
+        Ok(())
+    }
+
+    fn event(
+        &mut self,
+        command: &Command<'_>,
+        event: &RoomEvent<'static>,
+        counts: &mut Coverage,
+    ) -> Result<(), String> {
+        let (now, author, seq) = (self.now(), self.sessions.get(&event.session).copied(), event.subject());
+        let Some(room) = self.rooms.iter_mut().find(|room| room.id == event.room) else { return Ok(()) };
+        room.events.push((now.index, event.clone()));
+        if event.what.is_message() {
+            let key = event.what.text().and_then(|text| self.sent_keys.get(text)).cloned();
+            let mut message = Message::new(event, now.index, author, key);
+            if let Command::Leader(it @ (LeaderCommand::Remind { seq, .. } | LeaderCommand::Escalate { seq, .. })) =
+                command
+            {
+                ensure!(!room.is_deleted(*seq, now), "a deleted message was quoted");
+                counts.increment(if let LeaderCommand::Remind { .. } = it {
+                    "reminders fired"
+                } else {
+                    "alerts escalated"
+                });
+                message.quotes = Some(*seq);
+            }
+            counts.increment(room.post(message, now)?);
+        } else if let Some((amendment @ (Amendment::Text(_) | Amendment::Deleted), author)) =
+            amendment_of(event).zip(author)
+        {
+            let target = &room.messages[&seq];
+            let is_permitted = may_change(author, room, target, amendment, self.time_ms);
+            ensure!(is_permitted || target.quotes.is_some(), "{author:?} may not change {target:?}");
+            ensure!(target.deleted_at.is_none() || !now.has(target.index), "a deleted message was changed");
+            if *amendment == Amendment::Deleted {
+                counts.add("old messages deleted", u64::from(is_old(target, self.time_ms)));
+                let deleted = room.delete(seq, now, |it| match now.has(it.index) {
+                    true => self.replica.is_redacted(command, &it.event),
+                    false => self.replica.is_deleted(event.room, it.event.seq),
+                });
+                counts.increment(if deleted.len() > 1 {
+                    "messages deleted with several versions"
+                } else {
+                    "messages deleted"
+                });
+            } else {
+                room.edit(event, now.index);
+                counts.increment("messages edited");
+            }
+        } else if let EventKind::Archived(is_archived) = event.what {
+            room.is_archived = is_archived;
+        }
+        let is_escalation = matches!(command, Command::Leader(LeaderCommand::Escalate { .. }));
+        let alert = room.messages.get(&seq).and_then(|it| it.quotes).filter(|_| is_escalation);
+        let Some(sender) = author.or_else(|| room.messages[&alert?].author) else { return Ok(()) };
+        let step = Step { room, event, sender, is_escalation, now, capacity: self.capacity };
+        let Tables { alerts, inboxes, markers, .. } = &mut self.tables;
+        let is_alert = alerts.apply(&step, counts)?;
+        inboxes.items.retain(|item| !self.replica.is_deleted(item.room, item.seq));
+        if !inboxes.apply(&step, is_alert, counts) && room.messages.get(&event.seq).is_some_and(Message::is_post) {
+            markers.post(&step);
+        }
+        Ok(())
+    }
+
+    /// Checks that the manual allows an operation to be refused. It never does because a table is full.
+    pub fn check_refusal(
+        &self,
+        principal: &Principal,
+        operation: &Operation<'_>,
+        code: ErrorCode,
+    ) -> Result<(), String> {
+        let is_read_only = matches!(code, ErrorCode::Archived | ErrorCode::Muted);
+        let is_justified = match operation {
+            Operation::Amend { room, seq, amendment } => {
+                let room = self.room(*room);
+                let is_forbidden = !may_change(principal, room, &room.messages[seq], amendment, self.time_ms);
+                match amendment {
+                    _ if !room.is_visible(*seq, self.now()) => true,
+                    Amendment::Deleted if !principal.has_full_scope() => {
+                        // Otherwise a token could delete an old message by first replacing it.
+                        let versions = room.all_versions(*seq, self.now());
+                        is_forbidden || versions.iter().any(|seq| is_old(&room.messages[seq], self.time_ms))
+                    }
+                    Amendment::Deleted => is_forbidden,
+                    Amendment::Text(_) => is_forbidden || is_read_only,
+                    _ => is_read_only,
+                }
+            }
+            _ => is_read_only,
+        };
+        ensure!(is_justified, "a permitted operation was refused with {}; {principal:?}: {operation:?}", code.name());
+        Ok(())
+    }
+}
+
+fn is_old(message: &Message, time_ms: u64) -> bool {
+    time_ms > message.event.time_ms + EDIT_WINDOW_MS
+}
+
+/// Returns whether a principal may edit or delete a message, as its author or as the owner of a public room.
+fn may_change(principal: &Principal, room: &Room, message: &Message, amendment: &Amendment<'_>, time_ms: u64) -> bool {
+    let is_in_time = !is_old(message, time_ms) || (*amendment == Amendment::Deleted && principal.has_full_scope());
+    let is_own = message.author.is_some_and(|author| principal.controls(author));
+    (is_own && is_in_time) || (principal.account == Some(0) && !room.is_direct)
+}

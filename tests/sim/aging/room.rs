@@ -1,0 +1,184 @@
+//! The model of a room: its whole history, which messages are versions of each other, and what deletions cover.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use syncnet::model::{Amendment, RoomEvent};
+use syncnet::types::{LogIndex, Position, RoomId, Seq};
+
+use super::principals::Principal;
+use super::timeline::{Timeline, amendment_of, key_of};
+
+#[derive(Debug)]
+pub struct Message {
+    pub event: RoomEvent<'static>,
+    pub index: LogIndex,
+    /// `None` for an escalation or a reminder.
+    pub author: Option<&'static Principal>,
+    /// The message that an escalation or a reminder quotes.
+    pub quotes: Option<Seq>,
+    pub deleted_at: Option<LogIndex>,
+    /// The position of the deletion.
+    deleted_event: Option<Position>,
+    id: String,
+    /// The replacement key as the client sent it, or `None` if a server has written the text.
+    sent_key: Option<String>,
+    /// The versions that this one replaces directly, and those that replace it.
+    links: Vec<Seq>,
+    edits: Vec<(LogIndex, Position)>,
+}
+
+#[derive(Default)]
+pub struct Room {
+    pub id: RoomId,
+    pub is_direct: bool,
+    pub is_archived: bool,
+    pub events: Vec<(LogIndex, RoomEvent<'static>)>,
+    pub messages: BTreeMap<Seq, Message>,
+}
+
+/// The state that a response reflects.
+#[derive(Clone, Copy, Debug)]
+pub struct Moment {
+    pub index: LogIndex,
+    /// Deletions up to this index are in effect. It is `index`, or the position at which the response was sent.
+    pub deletions: LogIndex,
+    /// The entries up to this index have expired.
+    pub trimmed: LogIndex,
+}
+
+impl Moment {
+    pub fn has(self, index: LogIndex) -> bool {
+        self.trimmed < index && index <= self.index
+    }
+}
+
+impl Message {
+    pub fn new(
+        event: &RoomEvent<'static>,
+        index: LogIndex,
+        author: Option<&'static Principal>,
+        sent_key: Option<String>,
+    ) -> Message {
+        let (quotes, deleted_at, deleted_event, links, edits) = Default::default();
+        let id = event.id();
+        Message { event: event.clone(), index, author, quotes, deleted_at, deleted_event, id, sent_key, links, edits }
+    }
+
+    pub fn is_post(&self) -> bool {
+        self.sent_key.is_some()
+    }
+}
+
+impl Room {
+    pub fn is_readable(&self, account: Option<usize>) -> bool {
+        !self.is_direct || matches!(account, Some(0 | 1))
+    }
+
+    /// Adds a message, and checks that clients replace exactly those messages with it that its author has addressed.
+    pub fn post(&mut self, mut message: Message, now: Moment) -> Result<&'static str, String> {
+        let (event, key, sent) = (&message.event, key_of(&message.event), &message.sent_key);
+        let mut kind = "messages posted";
+        let earlier = self.messages.values_mut().filter(|it| it.event.user == event.user);
+        for earlier in earlier.filter(|_| !key.is_empty()) {
+            let is_own = earlier.author.map(Principal::author) == message.author.map(Principal::author);
+            let is_addressed = is_own && (earlier.sent_key == *sent || Some(&earlier.id) == sent.as_ref());
+            let replaces = key == key_of(&earlier.event) || key == earlier.id;
+            if now.has(earlier.index) && earlier.deleted_at.is_none() {
+                ensure!(is_addressed || !replaces, "a message replaced another author's; {earlier:?}");
+                ensure!(replaces || !is_addressed, "a message did not replace its earlier version; {earlier:?}");
+            }
+            if replaces && is_own {
+                earlier.links.push(event.seq);
+                message.links.push(earlier.event.seq);
+                kind = if key == earlier.id { "messages replaced by id" } else { "messages replaced" };
+            }
+        }
+        self.messages.insert(message.event.seq, message);
+        Ok(kind)
+    }
+
+    pub fn edit(&mut self, edit: &RoomEvent<'_>, index: LogIndex) {
+        self.messages.entry(edit.subject()).and_modify(|message| message.edits.push((index, edit.position)));
+    }
+
+    /// Deletes a message, its versions and what quotes them, and returns their numbers. Servers may have forgotten a link
+    /// through an expired message, so `is_hidden` decides in that case.
+    pub fn delete(&mut self, seq: Seq, now: Moment, is_hidden: impl Fn(&Message) -> bool) -> BTreeSet<Seq> {
+        let covered = |at: Moment| {
+            let mut covered = self.versions(seq, at);
+            for (seq, message) in self.messages.iter().filter(|(_, it)| at.has(it.index)) {
+                covered.extend(message.quotes.filter(|quoted| covered.contains(quoted)).map(|_| *seq));
+            }
+            covered
+        };
+        let (certain, mut deleted) = (covered(now), covered(Moment { trimmed: LogIndex(0), ..now }));
+        deleted.retain(|seq| !self.is_deleted(*seq, now));
+        deleted.retain(|seq| certain.contains(seq) || is_hidden(&self.messages[seq]));
+        for (_, message) in self.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
+            (message.deleted_at, message.deleted_event) = (Some(now.index), Some(Position(self.events.len() as u64)));
+        }
+        deleted
+    }
+
+    /// Returns `seq` and its other versions, of all occurrences of an alert.
+    pub fn versions(&self, seq: Seq, at: Moment) -> BTreeSet<Seq> {
+        let (mut versions, mut pending) = (BTreeSet::from([seq]), vec![seq]);
+        while let Some(message) = pending.pop().and_then(|seq| self.messages.get(&seq)).filter(|it| at.has(it.index)) {
+            pending.extend(message.links.iter().filter(|it| at.has(self.messages[it].index) && versions.insert(**it)));
+        }
+        versions
+    }
+
+    /// Returns the same, including expired versions.
+    pub fn all_versions(&self, seq: Seq, at: Moment) -> BTreeSet<Seq> {
+        self.versions(seq, Moment { trimmed: LogIndex(0), ..at })
+    }
+
+    pub fn retained(&self, at: Moment) -> impl DoubleEndedIterator<Item = &RoomEvent<'static>> {
+        let end = |limit| self.events.partition_point(|(index, _)| *index <= limit);
+        self.events[end(at.trimmed.min(at.index))..end(at.index)].iter().map(|(_, event)| event)
+    }
+
+    pub fn event(&self, position: Position) -> Option<&RoomEvent<'static>> {
+        self.events.get((position.0 as usize).checked_sub(1)?).map(|(_, event)| event)
+    }
+
+    pub fn timeline(&self, at: Moment) -> Timeline<'_> {
+        Timeline::of(self.retained(at), |seq| self.is_deleted(seq, Moment { deletions: at.index, ..at }))
+    }
+
+    pub fn is_deleted(&self, seq: Seq, at: Moment) -> bool {
+        self.messages.get(&seq).and_then(|it| it.deleted_at).is_some_and(|index| index <= at.deletions)
+    }
+
+    pub fn is_visible(&self, seq: Seq, at: Moment) -> bool {
+        self.messages.get(&seq).is_some_and(|it| at.has(it.index)) && !self.is_deleted(seq, at)
+    }
+
+    /// Returns the latest edit of a message, or else the message.
+    pub fn current(&self, seq: Seq, at: Moment) -> &RoomEvent<'static> {
+        let message = &self.messages[&seq];
+        let edit = message.edits.iter().rfind(|(index, _)| *index <= at.index);
+        edit.and_then(|(_, position)| self.event(*position)).unwrap_or(&message.event)
+    }
+
+    /// Returns the latest version of each pinned message. `trimmed_at` gives the expired part of the log at an index.
+    pub fn pinned(&self, at: Moment, trimmed_at: impl Fn(LogIndex) -> LogIndex) -> BTreeSet<Seq> {
+        let mut pinned = BTreeSet::new();
+        for &(index, ref event) in self.events.iter().take_while(|(index, _)| *index <= at.index) {
+            let change = if let Some(Amendment::Pinned(is_on)) = amendment_of(event) { Some(*is_on) } else { None };
+            if change.is_some() || !key_of(event).is_empty() {
+                let versions = self.versions(event.subject(), Moment { index, trimmed: trimmed_at(index), ..at });
+                pinned.retain(|seq| self.messages[seq].deleted_event.is_none_or(|at| at > event.position));
+                let was_pinned = pinned.extract_if(.., |seq| versions.contains(seq)).count() > 0;
+                pinned.extend(versions.last().copied().filter(|_| change.unwrap_or(was_pinned)));
+            }
+        }
+        pinned
+    }
+
+    pub fn replies(&self, versions: &[Seq], at: Moment) -> Vec<Seq> {
+        let replies = self.retained(at).filter(|it| it.reply_to().is_some_and(|parent| versions.contains(&parent)));
+        replies.map(|reply| reply.seq).filter(|seq| !self.is_deleted(*seq, at)).collect()
+    }
+}
