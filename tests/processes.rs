@@ -23,6 +23,7 @@ mod files_server;
 mod files_websocket;
 mod finding_servers;
 mod health;
+mod history_pages;
 mod homes;
 mod host_names;
 mod hostile;

@@ -4,6 +4,7 @@
 mod alerts;
 mod feedback;
 mod files;
+mod history;
 mod threads;
 
 use crate::support::cluster::{Cluster, Options};

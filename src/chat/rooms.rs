@@ -81,6 +81,10 @@ impl Rooms {
         Some(room)
     }
 
+    pub(super) fn private_memberships(&self) -> usize {
+        self.by_member.len()
+    }
+
     /// Renames a room. The caller must ensure that the name is available.
     pub fn rename(&mut self, id: RoomId, name: &Name) {
         self.keep_contested(id, None);

@@ -63,8 +63,16 @@ pub const CLIENT_CLOSE_TIMEOUT: Span = Span::from_ms(2_000);
 pub const CLIENT_LINES_AHEAD_MAX: usize = 256;
 /// The input that `send --multiline` reads. It exceeds the largest message, because colors and carriage returns are removed.
 pub(crate) const CLIENT_MULTILINE_BYTES_MAX: usize = 4 * super::MESSAGE_BYTES_CEILING;
-/// How many messages `tail --last` reads back to make up for replaced and deleted ones: a week of one update per minute.
-pub(crate) const CLIENT_LAST_WINDOW_MAX: u64 = 10_000;
+/// The messages per request when the terminal reads much history. A server returns no more than this.
+pub(crate) const CLIENT_HISTORY_PAGE: u32 = 500;
+/// The pages that one `/history` reads and holds, about 5 MiB. `/history more` continues after them.
+pub(crate) const CLIENT_HISTORY_PAGES_MAX: usize = 40;
+/// The messages that the terminal shows as context: one, and ten on each side, which fills a small screen.
+pub(crate) const CLIENT_CONTEXT_MESSAGES: u32 = 21;
+/// How long the search for the start of `--last` may keep a following `tail` from showing new messages.
+pub(crate) const CLIENT_LAST_SEARCH_TIMEOUT: Span = Span::from_ms(5000);
+/// How many replaced and deleted messages `tail --last` passes before it explains the delay, which is about a second.
+pub(crate) const CLIENT_LAST_SKIPPED_QUIETLY: u64 = 10_000;
 /// Maximum lines that the interactive client buffers for a room that it is still joining. All are sent at once after
 /// the join.
 pub const CLIENT_HELD_TEXTS_MAX: usize = CLIENT_CALLS_MAX;

@@ -2,6 +2,8 @@
 
 /// Default limit on the pinned messages in all rooms, at about 200 bytes each.
 pub(crate) const PINS_MAX: usize = 65_536;
+/// Maximum `limit` of a page of history over HTTP. The event loop compares each pair of its messages.
+pub(crate) const HTTP_HISTORY_MESSAGES_MAX: u32 = 200;
 /// Maximum pinned messages in one room. More would no longer stand out.
 pub(crate) const PINS_PER_ROOM_MAX: usize = 50;
 /// Maximum selected messages per response. Each costs up to three log reads.

@@ -92,6 +92,23 @@ impl PendingChange {
     }
 }
 
+/// Returns true for a list that waits for the latest state, but is still answered without a quorum.
+fn is_listing(request: &AccountRequest) -> bool {
+    use AdminRequest::{Accounts, Bans, InvitationDetails, Invitations};
+    matches!(
+        request,
+        AccountRequest::Keys { .. }
+            | AccountRequest::KeyDetails { .. }
+            | AccountRequest::Administer(Accounts { .. } | Invitations | InvitationDetails | Bans)
+    )
+}
+
+/// Returns true if the key may come from a login that this server has not applied yet, or if the state may show its
+/// account as it was long ago.
+fn is_caller_uncertain(cx: &Context<'_>, conn: ConnId) -> bool {
+    cx.has_unknown_key(conn) || (cx.provisional_reason().is_some() && cx.key_of(conn).is_some())
+}
+
 /// The account requests in progress, and their rate limits.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct AccountService {
@@ -205,10 +222,7 @@ impl AccountService {
                 | AdminRequest::Settings { .. }
                 | AdminRequest::Configure { .. },
             ) if validity.is_ok() => Ok(()),
-            // The key may come from a login at another server, which this server has not applied yet.
-            _ if cx.has_unknown_key(conn) && validity.is_ok() => Ok(()),
-            // The state may show an account as it was long ago.
-            _ if cx.provisional_reason().is_some() && cx.key_of(conn).is_some() && validity.is_ok() => Ok(()),
+            _ if (is_listing(&request) || is_caller_uncertain(cx, conn)) && validity.is_ok() => Ok(()),
             _ => {
                 self.handle(cx, requester, request);
                 return None;
@@ -235,7 +249,8 @@ impl AccountService {
         // permissions of the new identity.
         let is_same_sender = sender == credential_of(cx, requester.conn)
             || matches!(request, AccountRequest::Login { .. } | AccountRequest::Register { .. });
-        if (fresh || is_urgent) && is_same_sender {
+        let is_local_read = is_listing(&request) && !is_caller_uncertain(cx, requester.conn);
+        if (fresh || is_urgent || is_local_read) && is_same_sender {
             self.handle(cx, requester, request)
         } else {
             cx.reject(requester.conn, requester.id, ErrorCode::Busy)

@@ -151,6 +151,7 @@ impl Node {
     ) {
         let (trimmed, ordering) = (self.view.state.trimmed(), self.view.state.homes().ordering());
         let extra_cost = command_cost(&self.view, command);
+        let memberships = self.view.state.private_memberships();
         let applied = self.view.state.command(stamp, command);
         self.view.state.record_author(&mut self.recalls.authors, stamp, command, &applied.items);
         // Otherwise a user without access to a large room could use up the budget with operations on it.
@@ -196,6 +197,13 @@ impl Node {
                 && self.view.connections.conn_of_session(operation.head.session).is_some()
             {
                 self.view.connections.presence_changes.insert(operation.head.session);
+            }
+            // Opening a direct conversation adds back the users who have left it.
+            if let Operation::Gather { people, .. } = &operation.act
+                && let Reply::Act { fate: OperationStatus::Outcome(Outcome::Room { room, .. }), .. } = applied.result
+                && self.view.state.private_memberships() > memberships
+            {
+                self.invite(room, people);
             }
             self.handle_side_effects(index, &operation.act);
         }
@@ -283,7 +291,6 @@ impl Node {
             self.view.apply_progress.rooms_changed = index;
         }
         match operation {
-            Operation::Gather { people: users, .. } => self.invite(RoomId(self.view.state.id_at(index)), users),
             Operation::Place { room, person: principal, standing } => {
                 self.view.apply_progress.access_changes.rooms.insert(*room);
                 if *standing > Some(RoomRole::Banned) {

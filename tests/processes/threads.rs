@@ -6,16 +6,16 @@ use super::files_websocket::Client;
 use crate::support::cluster::{Cluster, Options};
 use crate::support::run::{RunOutput, run};
 
-fn single_server() -> Cluster {
+pub(super) fn single_server() -> Cluster {
     Cluster::start(Options { single_server: true, ..Options::default() })
 }
 
-fn syncnet(cluster: &Cluster, args: &[&str]) -> RunOutput {
+pub(super) fn syncnet(cluster: &Cluster, args: &[&str]) -> RunOutput {
     cluster.syncnet(&[&["-u", "ci"], args].concat(), "")
 }
 
 /// Registers an account over the WebSocket API, and opens its session.
-fn log_in(cluster: &Cluster, name: &str, digit: &str) -> Client {
+pub(super) fn log_in(cluster: &Cluster, name: &str, digit: &str) -> Client {
     let (mut client, key) = (Client::connect(cluster), digit.repeat(64));
     let register =
         json!({"type": "register", "id": 1, "once": 1, "name": name, "password": "correct horse", "key": key});
@@ -24,7 +24,7 @@ fn log_in(cluster: &Cluster, name: &str, digit: &str) -> Client {
     client
 }
 
-fn field(objects: &Value, name: &str) -> Value {
+pub(super) fn field(objects: &Value, name: &str) -> Value {
     objects.as_array().unwrap().iter().map(|object| object[name].clone()).collect()
 }
 

@@ -307,7 +307,12 @@ impl State {
                     self.rooms.renamed.insert(room, self.applied);
                 }
                 self.vacate_name(Owner::Account(own), room);
-                self.rooms.rename(room, name);
+                let is_same = |room: &&mut Room| self.level >= FeatureLevel::AGING && room.name.folded == name.folded;
+                match self.rooms.get_mut(room).filter(is_same) {
+                    // The name means what it did, so the members need not confirm it again.
+                    Some(room) => room.name = Name::new(&name.shown, &name.folded),
+                    None => self.rooms.rename(room, name),
+                }
                 self.rooms.claim_name(own, room);
                 self.rooms.contest_vacant_name(room, None);
                 self.pin_tokens(room);
@@ -357,6 +362,11 @@ impl State {
             self.alerts.forget_room(id);
             self.notification_settings.forget_room(id);
         }
+    }
+
+    /// Counts the members of all private rooms and direct conversations.
+    pub(crate) fn private_memberships(&self) -> usize {
+        self.rooms.private_memberships()
     }
 
     /// Returns the position of a room's latest event, or `None` if the room does not exist.

@@ -106,6 +106,21 @@ fn keyed(key: &str, text: &str) -> Operation<'static> {
 }
 
 #[test]
+fn renaming_a_private_room_to_its_own_name_keeps_the_meaning_of_the_name() {
+    for level in [FeatureLevel::HARDENED, FeatureLevel::AGING] {
+        let (mut log, [ann, bob, cy]) = three_users();
+        log.apply(&Command::Leader(LeaderCommand::Raise { level }));
+        let pay = log.open_private_room(ann, Some("pay"), &["bob"]).unwrap();
+        assert!(matches!(log.perform(bob, Operation::post_or_reply(pay, "hi".into(), None)), Outcome::Posted { .. }));
+        log.rename_room(ann, pay, "Pay");
+        log.create_room(cy, "pay", false).unwrap();
+        let expected = if level == FeatureLevel::AGING { Ok(pay) } else { Err(ErrorCode::AmbiguousRoom) };
+        assert_eq!(log.target(bob, "pay"), expected);
+        assert_eq!(&*log.state.room(pay).unwrap().name.shown, "Pay");
+    }
+}
+
+#[test]
 fn a_token_stays_with_its_room_whenever_it_was_pinned() {
     for order in [["upgrade", "room", "token"], ["room", "token", "upgrade"], ["upgrade", "token", "room"]] {
         let (mut log, [ann, bob, _]) = three_users();

@@ -7,7 +7,8 @@ use super::accounts::{self, AccountCommand};
 use super::message::MessageOptions;
 use super::{CLIENT_NOTES, CLIENT_OPTIONS, Matches, Opt, Parsed, Table, UsageError};
 use crate::client::settings::ExplicitSettings;
-use crate::model::Selection;
+use crate::limits;
+use crate::model::{HistoryRange, Selection};
 use crate::types::Seq;
 
 /// `syncnet` without a subcommand: the chat.
@@ -91,6 +92,7 @@ pub static TAIL: Table = Table {
             Opt::flag("stale", "Read the server's local copy without checking that it is up to date"),
             Opt::flag("events", "Also print joins, topic changes and other room events"),
             Opt::flag("markdown", "Print a Markdown timeline for an incident report"),
+            Opt::value("around", "SEQ", "Print message number SEQ and ten messages on each side, and exit"),
             Opt::value("thread", "SEQ", "Print message number SEQ and its replies, and exit"),
             Opt::flag("pinned", "Print the pinned messages, and exit"),
             Opt::value("download", "DIR", "Save attached files in DIR, without overwriting any"),
@@ -296,10 +298,12 @@ fn parse_listing(table: &Table, matches: &Matches, command: &Command) -> Result<
         }
         return Ok(matches.flag("rooms").then_some(Listing::Rooms));
     };
-    let (name, selection) = match message_number(table, matches, "thread")? {
-        Some(parent) => ("thread", Selection::Thread(parent)),
-        None if matches.flag("pinned") => ("pinned", Selection::Pinned),
-        None => return Ok(None),
+    let (name, selection) = match (message_number(table, matches, "thread")?, message_number(table, matches, "around")?)
+    {
+        (Some(parent), _) => ("thread", Selection::Thread(parent)),
+        (None, Some(seq)) => ("around", Selection::History(HistoryRange::around(seq, limits::CLIENT_CONTEXT_MESSAGES))),
+        _ if matches.flag("pinned") => ("pinned", Selection::Pinned),
+        _ => return Ok(None),
     };
     let is_other = |opt: &&Opt| ![name, "no-follow"].contains(&opt.long) && !CLIENT_OPTIONS.contains(opt);
     match matches.options.iter().map(|(opt, _)| *opt).find(is_other) {

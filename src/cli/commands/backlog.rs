@@ -9,7 +9,7 @@ use crate::types::Position;
 
 /// Maximum number of buffered events. Beyond this, the oldest events are shown even though a later event may still
 /// change them.
-const BUFFERED_MAX: usize = 1000;
+pub(super) const BUFFERED_MAX: usize = 1000;
 
 /// A buffer of past room events, held back because a later event may still change or replace them.
 #[derive(Clone, Debug, PartialEq, Eq)]

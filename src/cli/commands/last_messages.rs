@@ -1,65 +1,64 @@
 //! Finds where the last N messages of a room start, not counting those that were replaced or deleted. Does no I/O.
 
-use std::collections::VecDeque;
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
-use super::backlog::Backlog;
 use crate::limits;
-use crate::model::{RoomEvent, RoomInfo, StartAt};
-use crate::types::{Position, Seq};
+use crate::model::{Amendment, EventKind, HistoryAnchor, HistoryRange, MessagePage, RoomEvent, RoomInfo, StartAt};
+use crate::types::Seq;
 
-/// The factor by which the window grows if it has too few messages.
-const GROWTH: u64 = 10;
-
-/// A search that reads ever larger windows at the end of a room.
+/// A search that reads pages backward from the end of a room.
 pub(super) struct LastMessages {
-    count: u32,
-    /// The room's last position and message when the search began.
-    end: (Position, Seq),
-    window: u64,
-    backlog: Backlog,
-    /// The latest `count` messages of the window that would be printed.
-    visible: VecDeque<Seq>,
+    pub count: u32,
+    found: u32,
+    /// The number of replaced and deleted messages so far.
+    pub skipped: u64,
+    /// The message after which to start.
+    pub after: Seq,
+    /// The deleted messages that are yet to be read.
+    deleted: BTreeSet<Seq>,
+    /// The author and replacement key of each message that was read.
+    keys: BTreeSet<(String, String)>,
 }
 
 impl LastMessages {
-    /// Returns `None` if no search could move the start.
-    pub fn new(count: u32, room: &RoomInfo) -> Option<LastMessages> {
-        let (end, backlog) = ((room.position, room.seq), Backlog::new(room.position));
-        let search = LastMessages { count, end, window: count.into(), backlog, visible: VecDeque::new() };
-        (1..search.window_max()).contains(&search.window).then_some(search)
+    /// Returns the search and its first page, or `None` if no search could move the start.
+    pub fn start(count: u32, room: &RoomInfo) -> Option<(LastMessages, HistoryRange)> {
+        let after = Seq(room.seq.0.checked_sub(count.into()).filter(|after| count > 0 && *after > 0)?);
+        let search =
+            LastMessages { count, found: 0, skipped: 0, after, deleted: BTreeSet::new(), keys: BTreeSet::new() };
+        Some((search, HistoryRange::new(HistoryAnchor::Position(room.position.next()), count, 0)))
     }
 
-    /// Returns the start of the window to read.
-    pub fn window(&self) -> StartAt {
-        StartAt::AfterSeq(Seq(self.end.1.0 - self.window))
-    }
-
-    pub fn push(&mut self, event: RoomEvent<'static>) {
-        if event.position <= self.end.0 {
-            let events = self.backlog.push(event);
-            self.record(&events);
+    /// Returns where to start printing, or the next page to read.
+    pub fn push(&mut self, page: &MessagePage) -> ControlFlow<StartAt, HistoryRange> {
+        for event in page.events.iter().rev().filter(|event| page.is_in_range(event)) {
+            if self.found < self.count {
+                self.record(event);
+            }
+        }
+        match page.older().filter(|_| self.found < self.count) {
+            Some(at) => ControlFlow::Continue(HistoryRange::new(at, limits::CLIENT_HISTORY_PAGE, 0)),
+            None if self.skipped == 0 => ControlFlow::Break(StartAt::Last(self.count)),
+            None => ControlFlow::Break(StartAt::AfterSeq(self.after)),
         }
     }
 
-    /// Returns where to start printing, or `None` if a larger window must be read.
-    pub fn end_window(&mut self) -> Option<StartAt> {
-        let rest = self.backlog.finish();
-        self.record(&rest);
-        if self.visible.len() < self.count as usize && self.window < self.window_max() {
-            self.window = (self.window * GROWTH).min(self.window_max());
-            self.visible.clear();
-            return None;
+    fn record(&mut self, event: &RoomEvent<'_>) {
+        if matches!(&event.what, EventKind::Amended(_, amendment) if **amendment == Amendment::Deleted) {
+            self.deleted.insert(event.subject());
         }
-        let earlier = self.visible.front().filter(|first| first.0 <= self.end.1.0 - u64::from(self.count));
-        Some(earlier.map_or(StartAt::Last(self.count), |first| StartAt::AfterSeq(first.previous())))
-    }
-
-    fn window_max(&self) -> u64 {
-        self.end.1.0.min(limits::CLIENT_LAST_WINDOW_MAX)
-    }
-
-    fn record(&mut self, events: &[RoomEvent<'static>]) {
-        self.visible.extend(events.iter().filter(|event| event.what.is_message()).map(|event| event.seq));
-        self.visible.drain(..self.visible.len().saturating_sub(self.count as usize));
+        if !event.what.is_message() {
+            return;
+        }
+        let (user, key) = (event.user.to_string(), event.key());
+        let is_named = self.keys.remove(&(user.clone(), event.id()));
+        let is_replaced = !key.is_empty() && !self.keys.insert((user, key.to_string()));
+        if self.deleted.remove(&event.seq) || is_named || is_replaced {
+            self.skipped += 1;
+        } else {
+            self.found += 1;
+            self.after = self.after.min(event.seq.previous());
+        }
     }
 }

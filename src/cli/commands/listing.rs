@@ -1,5 +1,5 @@
-//! Commands that print a list and exit: `syncnet --rooms`, `tail --thread` and `tail --pinned`. The chat prints the same
-//! lines.
+//! Commands that print a list and exit: `syncnet --rooms`, and `tail` with `--around`, `--thread` or `--pinned`. The
+//! chat prints the same lines.
 
 use std::time::Duration;
 
@@ -11,8 +11,11 @@ use super::time::{LocalClock, format_utc};
 use super::{EXIT_NO_QUORUM, EXIT_OK, EXIT_REJECTED, Output, json, print_error, timeline};
 use crate::cli::args::syncnet::Listing;
 use crate::client::core::calls::{Event, Options, Query};
-use crate::model::{MessagePage, MessageQuery, Privacy, RoomInfo, Selection, direct_participants, is_direct_name};
+use crate::model::{
+    HistoryAnchor, MessagePage, MessageQuery, Privacy, RoomInfo, Selection, direct_participants, is_direct_name,
+};
 use crate::tls::trust::TlsConnector;
+use crate::types::Seq;
 
 /// How to print a list.
 #[derive(Clone, Copy, Debug)]
@@ -132,6 +135,14 @@ fn list_messages(
     };
     let mut all = MessagePage { fresh: true, ..MessagePage::default() };
     let mut event = requester.query(Query::Messages(MessageQuery::new(room, selection.clone())))?;
+    if let (Selection::History(range), Event::Messages { page, .. }) = (selection, &mut event) {
+        *page = page.to_list(*range);
+        if let HistoryAnchor::Message(seq) = range.at
+            && !page.events.iter().any(|event| event.seq == seq)
+        {
+            print_error(&missing_message(seq));
+        }
+    }
     while let Event::Messages { page, .. } = event
         && append(&mut all, page)
     {
@@ -146,6 +157,15 @@ fn list_messages(
         Format::Terminal(style) => message_lines(&all, Some(LocalClock::local()), style),
     };
     Ok((lines, all.fresh))
+}
+
+pub(super) fn missing_message(seq: Seq) -> String {
+    format!("message {seq} was replaced or deleted, has expired, or does not exist")
+}
+
+/// Puts a message's number before its line.
+pub(super) fn numbered(seq: Seq, line: &str) -> String {
+    format!("{:>5}  {line}", seq.0)
 }
 
 /// Adds a page to the earlier ones. Returns whether another follows.
@@ -165,7 +185,7 @@ pub(super) fn message_lines(page: &MessagePage, mut clock: Option<LocalClock>, s
         let (day, time) =
             clock.as_mut().map_or_else(|| (None, format_utc(message.time_ms)), |clock| clock.format(message.time_ms));
         lines.extend(day.map(|day| style.dim(&day)));
-        lines.push(format!("{:>5}  {}", message.seq.0, style.event_line(time, &message)));
+        lines.push(numbered(message.seq, &style.event_line(time, &message)));
     }
     lines
 }

@@ -8,6 +8,7 @@ mod export;
 mod inbox;
 pub mod json;
 mod last_messages;
+mod late_changes;
 pub mod lines;
 pub mod listing;
 pub(crate) mod meter;

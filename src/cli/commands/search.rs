@@ -66,7 +66,8 @@ pub fn split(line: &str) -> Vec<String> {
 pub fn lines(hit: &Hit, clock: &mut LocalClock, style: Style) -> Vec<String> {
     let (day, time) = clock.format(hit.item.time_ms);
     let room = commands::render::sanitize(&hit.room);
-    let line = format!("[{room}] {}", style.event_line(time, &hit.item));
+    let number = style.dim(&format!("(message {})", hit.item.subject()));
+    let line = format!("[{room}] {}  {number}", style.event_line(time, &hit.item));
     day.map(|day| style.dim(&day)).into_iter().chain([line]).collect()
 }
 

@@ -1,5 +1,6 @@
 //! The `syncnet tail` command: prints and follows a room, showing each message exactly once across reconnects.
 
+use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -9,7 +10,9 @@ use super::backlog::Backlog;
 use super::downloads::Downloads;
 use super::export::Export;
 use super::last_messages::LastMessages;
+use super::late_changes::LateChanges;
 use super::render;
+use super::requester::Failure;
 pub use super::tail_options::{StartPosition, TailOptions};
 use super::timeline::Timeline;
 use super::{STDOUT_CHECK_INTERVAL, inbox, json, listing};
@@ -21,7 +24,9 @@ use crate::client::core::calls::{Event, Options, Query, Ticket};
 use crate::client::core::subscriptions::{self, ResumePoint};
 use crate::client::link::Client;
 use crate::limits;
-use crate::model::{self, EventKind, RoomEvent, RoomInfo, StopAt};
+use crate::model::{
+    self, ErrorCode, EventKind, HistoryRange, MessagePage, MessageQuery, RoomEvent, RoomInfo, Selection, StopAt,
+};
 use crate::tls::trust::TlsConnector;
 use crate::types::{Position, RoomId, Seq};
 
@@ -35,6 +40,12 @@ impl std::convert::From<OutputError> for TailExit {
     fn from(stop: OutputError) -> TailExit {
         TailExit::Stop(stop)
     }
+}
+
+/// Reports a failure.
+fn fail((code, text): Failure) -> TailExit {
+    print_error(&text);
+    TailExit::Code(code)
 }
 
 /// Prints the room and returns the exit code.
@@ -56,6 +67,7 @@ pub fn run_with_downloads(options: Options, trust: TlsConnector, tail: TailOptio
 }
 
 fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Option<Downloads>) -> u8 {
+    let late_changes = LateChanges::new(options.clone(), trust.clone(), tail.timeout);
     let (client, events) = match Client::start(options, trust) {
         Ok(started) => started,
         Err(error) => {
@@ -79,7 +91,9 @@ fn read(options: Options, trust: TlsConnector, tail: TailOptions, downloads: Opt
         room: None,
         resume_point: None,
         search: None,
+        search_start: Instant::now(),
         backlog: Backlog::new(Position(0)),
+        late_changes,
         timeline: Timeline::default(),
         export: None,
         downloads,
@@ -110,6 +124,7 @@ struct TailReader {
     connection: ConnectionStatus,
     /// Number of messages printed.
     printed: u64,
+    /// The query in progress, for the room or for a page.
     lookup: Ticket,
     /// Whether the server was up to date at the last lookup. A list of rooms does not say that.
     is_lookup_fresh: bool,
@@ -120,7 +135,9 @@ struct TailReader {
     resume_point: Option<ResumePoint>,
     /// Set while the start of `--last` is being determined. Nothing is printed meanwhile.
     search: Option<LastMessages>,
+    search_start: Instant,
     backlog: Backlog,
+    late_changes: LateChanges,
     timeline: Timeline,
     /// Set once the room is found, if the output is a Markdown timeline.
     export: Option<Export>,
@@ -152,7 +169,7 @@ impl TailReader {
             };
             match event {
                 Ok(event) => {
-                    let is_item = matches!(event, Event::Item(_));
+                    let is_item = matches!(event, Event::Item(_) | Event::Messages { .. });
                     match self.handle_event(event) {
                         Ok(None) => {}
                         Ok(Some(delay)) => retry_at = Some(Instant::now() + delay),
@@ -211,10 +228,7 @@ impl TailReader {
 
     /// Handles a client event. Returns a delay if the room lookup must be retried.
     fn handle_event(&mut self, event: Event) -> Result<Option<Duration>, TailExit> {
-        self.connection.watch(&event).map_err(|(code, text)| {
-            print_error(&text);
-            TailExit::Code(code)
-        })?;
+        self.connection.watch(&event).map_err(fail)?;
         match event {
             Event::Room { ticket, room, fresh } if ticket == self.lookup => {
                 self.is_lookup_fresh = fresh;
@@ -226,18 +240,21 @@ impl TailReader {
             Event::Rooms { ticket, rooms, .. } if ticket == self.lookup => {
                 return self.on_looked_up(listing::find_direct(rooms, &self.tail.room));
             }
+            Event::Messages { ticket, page } if ticket == self.lookup => self.continue_search(Some(&page)),
+            Event::AskRefused { ticket, .. } if ticket != self.lookup => {}
+            Event::AskRefused { code: ErrorCode::NotYet, .. } if self.search.is_some() => self.continue_search(None),
             // The subscription was for a room id that was looked up just before the change.
             Event::SubscribeRefused { .. } if self.room.is_none() => {}
             Event::AskRefused { code, text, .. } | Event::SubscribeRefused { code, text, .. } => {
                 print_error(&render::sanitize(&text));
                 return Err(TailExit::Code(commands::rejection_code(code)));
             }
-            Event::Item(_) | Event::Gap { .. } | Event::End { .. } | Event::HistoryChanged(_)
-                if self.search.is_some() =>
-            {
-                self.continue_search(event);
+            Event::HistoryChanged(_) if self.search.is_some() => {
+                (self.room, self.search) = (None, None);
+                self.look_up_room();
             }
             Event::HistoryChanged(change) => {
+                self.late_changes.end = Position(0);
                 self.show(Backlog::finish)?;
                 if self.tail.json {
                     self.out.line(&json::history_changed(Some(&self.tail.room)))?;
@@ -317,14 +334,17 @@ impl TailReader {
         self.export = self.tail.markdown.then(|| Export::new(&self.tail, info.seq));
         // With `--events`, print the history unmodified, including text that was later edited.
         self.backlog = Backlog::new(if self.tail.events { Position(0) } else { info.position });
+        self.late_changes.end = if self.tail.events || self.tail.json { Position(0) } else { info.position };
         // With `--until`, keep replaced messages, because the replacement may fall after the cutoff and never be
         // printed.
         self.backlog.keeps_replaced = self.tail.markdown || self.tail.until.is_some();
+        // A page waits for the leader, which `--stale` is meant to avoid.
         if let StartPosition::Last(count) = self.tail.begin
-            && !(self.was_awaited || self.tail.events || self.backlog.keeps_replaced)
-            && let Some(search) = LastMessages::new(count, info)
+            && !(self.was_awaited || self.tail.stale || self.tail.events || self.backlog.keeps_replaced)
+            && let Some((search, range)) = LastMessages::start(count, info)
         {
-            return self.read_window(info.room, search);
+            self.search_start = Instant::now();
+            return self.read_page(info.room, search, range);
         }
         let from = match self.tail.begin {
             StartPosition::After(seq) => model::StartAt::AfterSeq(seq),
@@ -335,28 +355,37 @@ impl TailReader {
         self.print_from(info.room, from);
     }
 
-    fn read_window(&mut self, room: RoomId, search: LastMessages) {
-        let _ = self.client.subscribe(room, search.window(), StopAt::Here, true);
-        self.search = Some(search);
+    fn read_page(&mut self, room: RoomId, search: LastMessages, range: HistoryRange) {
+        if let Ok(ticket) = self.client.query(Query::Messages(MessageQuery::new(room, Selection::History(range)))) {
+            (self.lookup, self.search) = (ticket, Some(search));
+        }
     }
 
-    fn continue_search(&mut self, event: Event) {
-        let Some(mut search) = self.search.take() else { return };
-        match event {
-            Event::End { room, .. } => {
-                return match search.end_window() {
-                    Some(from) => self.print_from(room, from),
-                    None => self.read_window(room, search),
-                };
+    /// Continues the search for the start of `--last`. There is no page if the server does not know the request.
+    fn continue_search(&mut self, page: Option<&MessagePage>) {
+        let Some((room, mut search)) = self.room.zip(self.search.take()) else { return };
+        let Some(page) = page else { return self.print_from(room, model::StartAt::Last(search.count)) };
+        let skipped = search.skipped;
+        let is_late = self.search_start.elapsed() > Duration::from_micros(limits::CLIENT_LAST_SEARCH_TIMEOUT.0);
+        match search.push(page) {
+            ControlFlow::Break(from) => self.print_from(room, from),
+            ControlFlow::Continue(_) if self.tail.follow && is_late => {
+                if search.skipped > 0 {
+                    print_error(
+                        "starting with fewer messages, because many were replaced or deleted; --no-follow finds all",
+                    );
+                }
+                self.print_from(room, model::StartAt::AfterSeq(search.after));
             }
-            Event::HistoryChanged(_) => {
-                self.room = None;
-                return self.look_up_room();
+            ControlFlow::Continue(range) => {
+                if (skipped..search.skipped).contains(&limits::CLIENT_LAST_SKIPPED_QUIETLY) {
+                    print_error(
+                        "reading past many replaced or deleted messages; --since or a smaller --last is faster",
+                    );
+                }
+                self.read_page(room, search, range);
             }
-            Event::Item(room_event) => search.push(room_event),
-            _ => {}
         }
-        self.search = Some(search);
     }
 
     fn print_from(&self, room: RoomId, from: model::StartAt) {
@@ -370,7 +399,12 @@ impl TailReader {
     }
 
     fn show(&mut self, next: impl FnOnce(&mut Backlog) -> Vec<RoomEvent<'static>>) -> Result<(), TailExit> {
-        next(&mut self.backlog).iter().try_for_each(|room_event| self.print_event(room_event))
+        for mut room_event in next(&mut self.backlog) {
+            if self.late_changes.update(&mut room_event, self.backlog.keeps_replaced).map_err(fail)? {
+                self.print_event(&room_event)?;
+            }
+        }
+        Ok(())
     }
 
     fn print_event(&mut self, room_event: &RoomEvent<'static>) -> Result<(), TailExit> {
@@ -434,10 +468,7 @@ impl TailReader {
             return Ok(None);
         };
         self.out.flush()?;
-        downloads.save(&message.attachment).map_err(|(code, text)| {
-            print_error(&text);
-            TailExit::Code(code)
-        })
+        downloads.save(&message.attachment).map_err(fail)
     }
 
     /// Prints lines of the Markdown timeline, if there is one.

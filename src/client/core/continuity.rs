@@ -82,10 +82,12 @@ impl Continuity {
 
     /// Returns whether the server supports files, once that is known. They came with the requests of this module.
     pub fn supports_files(&self) -> Option<bool> {
-        match self.server {
-            ServerStage::NotAsked | ServerStage::Asked => None,
-            stage => Some(stage != ServerStage::Unsupported),
-        }
+        self.has_response().then_some(self.server != ServerStage::Unsupported)
+    }
+
+    /// Returns false until this connection's `WatchCluster` is answered or rejected.
+    pub fn has_response(&self) -> bool {
+        !matches!(self.server, ServerStage::NotAsked | ServerStage::Asked)
     }
 
     pub fn awaits_response(&self) -> bool {

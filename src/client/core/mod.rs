@@ -740,6 +740,9 @@ impl ClientCore {
             self.reject_as_unsupported(ticket);
         }
         self.queries.set_anonymous(self.session.pending() && !self.identifies(), quorum);
+        if !self.continuity.has_response() {
+            self.queries.hold_newest();
+        }
         self.subscriptions.hold = self.continuity.hold();
         let is_verified = self.subscriptions.hold == Hold::Nothing;
         if !is_verified {

@@ -3,7 +3,7 @@
 use super::calls::{Event, Query, Ticket};
 use super::notifications::{Next, NotificationQuery, Progress};
 use crate::limits;
-use crate::model::{ErrorCode, EventTime, Request, Response, Watched};
+use crate::model::{ErrorCode, EventTime, Request, Response, Selection, Watched};
 use crate::types::{RoomId, Tick};
 use crate::util::rng::Rng;
 
@@ -37,6 +37,12 @@ impl PendingQuery {
     /// Returns whether the servers of earlier releases reject the query as unknown.
     fn is_new(&self) -> bool {
         matches!(self.query, Query::Notifications(_) | Query::Messages(_) | Query::Users { .. } | Query::OwnFiles(_))
+    }
+
+    /// Returns whether a server can know `WatchCluster` and the other new queries, but not this one.
+    fn is_newest(&self) -> bool {
+        matches!(self.query, Query::OwnFiles(_))
+            || matches!(&self.query, Query::Messages(query) if matches!(query.selection, Selection::History(_)))
     }
 
     fn on_changed(&mut self, watched: Option<Watched>) {
@@ -120,6 +126,12 @@ impl ClientQueries {
         self.pending.iter_mut().for_each(|entry| entry.is_held |= entry.progress.has_cursor);
     }
 
+    /// Also holds back the newest kinds of queries. Their rejection as unknown could overtake the response to
+    /// `WatchCluster`, and would be taken for it. Call it after [`ClientQueries::set_anonymous`].
+    pub(super) fn hold_newest(&mut self) {
+        self.pending.iter_mut().for_each(|entry| entry.is_held |= entry.is_newest());
+    }
+
     /// Makes the inbox queries continue in a changed history.
     pub(super) fn restart_inboxes(&mut self, first_contact: EventTime) {
         self.has_lost_cursor = false;
@@ -136,10 +148,10 @@ impl ClientQueries {
     }
 
     /// Removes the query that a server has rejected as unknown, and returns its ticket. Such a rejection has no id, but
-    /// the server sends one for each request, in order.
+    /// the server sends one for each request, in order. A server that does not know the newest kinds may know all the others.
     pub(super) fn pop_unknown(&mut self) -> Option<Ticket> {
         let newer = self.pending.iter().enumerate().filter(|(_, entry)| entry.is_new());
-        let (_, at) = newer.filter_map(|(at, entry)| Some((entry.sent?.0, at))).min()?;
+        let (.., at) = newer.filter_map(|(at, entry)| Some((!entry.is_newest(), entry.sent?.0, at))).min()?;
         Some(self.pending.remove(at).ticket)
     }
 

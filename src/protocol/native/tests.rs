@@ -2,8 +2,9 @@
 
 use super::*;
 use crate::model::{
-    Ack, ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, EventKind, Notice, Outcome, Request, Response, Role,
-    RoomEvent, RoomInfo, Sample, ServerActivity, ServerAddress, StatusRow,
+    Ack, ActivityChange, ClusterEvent, ClusterHistory, ErrorCode, EventKind, HistoryAnchor, HistoryInfo, HistoryRange,
+    MessagePage, MessageQuery, Notice, Outcome, Request, Response, Role, RoomEvent, RoomInfo, Sample, Selection,
+    ServerActivity, ServerAddress, StatusRow,
 };
 use crate::protocol::wire::frame::LENGTH_BYTES;
 use crate::types::{ClientSeq, FeatureLevel, Lamport, Position, RoomId, Seq, ServerId, SessionId, Usage};
@@ -579,5 +580,30 @@ fn file_frames_are_stable() {
         let body = body(2, &response);
         assert_eq!(hex::encode(&body), golden.replace(' ', ""));
         assert_eq!(decode_response(2, &body), Ok(ResponseFrame::Answer(response)));
+    }
+}
+
+#[test]
+fn history_has_its_own_request_tag_and_a_trailing_response_field() {
+    for (at, anchor) in [
+        (HistoryAnchor::End, &[0][..]),
+        (HistoryAnchor::Message(Seq(7)), &[1, 7]),
+        (HistoryAnchor::Position(Position(7)), &[2, 7]),
+        (HistoryAnchor::Time(7), &[3, 7]),
+    ] {
+        let query = MessageQuery::new(RoomId(2), Selection::History(HistoryRange::new(at, 10, 11)));
+        let (request, mut out) = (Request::Messages { id: 1, query }, Vec::new());
+        encode_request(&request, &mut out);
+        assert_eq!(out[LENGTH_BYTES..], [&[33, 1, 2, 3], anchor, &[10, 11, 0]].concat());
+        assert_eq!(decode_request(2, &out[LENGTH_BYTES..]).unwrap(), RequestFrame::Ask(request));
+    }
+    let [first, next, anchor, oldest, latest] = [3, 6, 4, 1, 9].map(Position);
+    let info = HistoryInfo { first, next, anchor, oldest, latest, replies: vec![(Seq(2), vec![Seq(5)])] };
+    for (history, trailer) in [(None, &[][..]), (Some(info.into()), &[1, 3, 6, 4, 1, 9, 1, 2, 1, 5])] {
+        let response =
+            Response::Messages { id: 1, page: MessagePage { fresh: true, history, ..MessagePage::default() } };
+        let bytes = body(2, &response);
+        assert_eq!(bytes, [&[35, 1, 0, 1, 0], trailer].concat());
+        assert_eq!(decode_response(2, &bytes).unwrap(), ResponseFrame::Answer(response));
     }
 }

@@ -196,7 +196,8 @@ fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange)
             actor.require(model, Permission::ManageAccount(actor.account.unwrap_or_default()))?;
             let (name, before) = (name.shown.to_lowercase(), model.rooms[&id].clone());
             names::reclaim(model, actor.account, &name);
-            if name != before.name {
+            let is_new = name != before.name;
+            if is_new {
                 model.naming_order.push(id);
                 model
                     .rooms
@@ -204,7 +205,9 @@ fn change_room(model: &mut Model, actor: Actor, id: RoomId, change: &RoomChange)
                     .and_modify(|room| room.former_names.push(std::mem::replace(&mut room.name, name)));
             }
             for member in before.roles.keys().filter(|member| before.has_member(**member)) {
-                names::introduce(model, id, *member, actor.account);
+                if is_new || actor.account == Some(*member) {
+                    names::introduce(model, id, *member, actor.account);
+                }
             }
             Ok("rooms renamed")
         }

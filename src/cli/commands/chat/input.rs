@@ -4,7 +4,7 @@ use super::paths;
 use crate::cli::commands::period::parse_duration;
 use crate::limits;
 use crate::model::{Amendment, NotificationLevel, RoomRole};
-use crate::types::Span;
+use crate::types::{Seq, Span};
 use crate::util::plain_text::is_blank;
 
 /// A parsed line of input.
@@ -53,7 +53,7 @@ pub enum ChatInput {
     File(FileCommand),
     /// `/reply TEXT`
     Reply(String),
-    /// `/reply-to`, `/thread`, `/pin`, `/unpin` or `/pins`
+    /// `/reply-to`, `/thread`, `/pin`, `/unpin`, `/pins`, or a command about older messages
     Messages(MessageCommand),
     /// `/me TEXT`
     Me(String),
@@ -99,7 +99,7 @@ pub enum NotificationCommand {
     SetEscalation(Span, Vec<String>),
 }
 
-/// A command about threads or pins. Words select the last displayed message that contains them.
+/// A command about threads, pins or older messages. Words select the last displayed message that contains them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MessageCommand {
@@ -113,6 +113,12 @@ pub enum MessageCommand {
     Unpin(String),
     /// `/pins`
     Pins,
+    /// `/history more`
+    Older,
+    /// `/history #N`
+    Around(Seq),
+    /// `/undo #N`
+    Delete(Seq),
 }
 
 /// A command about files. Paths have no quotes, but may start with `~`.
@@ -189,7 +195,7 @@ impl ChatInput {
 }
 
 /// Default number of messages for `/history`.
-const HISTORY_DEFAULT: u32 = 20;
+pub(super) const HISTORY_DEFAULT: u32 = 20;
 
 /// The output of `/help`.
 pub const HELP: &str = "\
@@ -201,13 +207,13 @@ pub const HELP: &str = "\
 /users                List the users who have an account
 /who [ROOM]           List the users in a room
 /whereami             Show your name, room and server
-/history [N]          Show the last N messages [default: 20]
+/history [N|more|#N]  Show the last N messages, older ones, or those around #N
 /since [TIME]         Show unread messages, or all since TIME (10m, 4:00)
 /search WORDS         Search; filter by from:ann in:ops after:10m before:02:10
 /msg NAME [TEXT]      Message ann or ann,bob; without TEXT, open the chat
 /me TEXT              Say what you are doing, as in /me restarts db1
 /edit TEXT            Edit your last message
-/undo [WORDS]         Delete your last message, or the one matching WORDS
+/undo [WORDS|#N]      Delete your last message, the one with WORDS, or number N
 /reply TEXT           Reply to the last message from another user
 /reply-to WORDS TEXT  Reply to the message matching a word or \"quoted words\"
 /thread [WORDS]       Show a message and its replies
@@ -273,11 +279,7 @@ pub fn parse(line: &str) -> ChatInput {
         "rooms" => ChatInput::Rooms,
         "who" => ChatInput::Who(argument()),
         "whereami" => ChatInput::WhereAmI,
-        "history" if rest.is_empty() => ChatInput::History(HISTORY_DEFAULT),
-        "history" => rest.parse().map_or_else(
-            |_| ChatInput::Wrong(format!("/history: {rest} is not a valid number of messages")),
-            ChatInput::History,
-        ),
+        "history" => parse_history(rest),
         "topic" => ChatInput::Topic(argument()),
         "private" => new_room.map_or_else(|| usage("ROOM"), ChatInput::Private),
         "msg" if rest.is_empty() => usage("NAME"),
@@ -297,7 +299,10 @@ pub fn parse(line: &str) -> ChatInput {
         "delete" => argument().map_or_else(|| usage("ROOM (to delete a message, use /undo)"), ChatInput::Delete),
         "edit" => argument()
             .map_or_else(|| usage("TEXT"), |text| ChatInput::Amend(Amendment::Text(text.into()), String::new())),
-        "undo" => ChatInput::Amend(Amendment::Deleted, rest.to_string()),
+        "undo" => match message_number(rest) {
+            Some(seq) => ChatInput::Messages(MessageCommand::Delete(seq)),
+            None => ChatInput::Amend(Amendment::Deleted, rest.to_string()),
+        },
         "reply" => argument().map_or_else(|| usage("TEXT"), ChatInput::Reply),
         "reply-to" => parse_reply_to(rest).map_or_else(|| usage("WORD TEXT, or \"WORDS\" TEXT"), ChatInput::Messages),
         "thread" => ChatInput::Messages(MessageCommand::Thread(rest.to_string())),
@@ -395,6 +400,20 @@ fn help_on(word: &str) -> ChatInput {
     let start = format!("/{} ", canonical(word));
     let unknown = || ChatInput::Wrong(format!("unknown command /{word}; /help lists the commands"));
     HELP.lines().find(|line| line.starts_with(&start)).map_or_else(unknown, ChatInput::HelpOn)
+}
+
+fn message_number(argument: &str) -> Option<Seq> {
+    argument.strip_prefix('#')?.parse().ok().filter(|number| *number > 0).map(Seq)
+}
+
+fn parse_history(argument: &str) -> ChatInput {
+    match (argument, argument.parse(), message_number(argument)) {
+        ("", ..) => ChatInput::History(HISTORY_DEFAULT),
+        ("more", ..) => ChatInput::Messages(MessageCommand::Older),
+        (_, Ok(count), _) => ChatInput::History(count),
+        (.., Some(seq)) => ChatInput::Messages(MessageCommand::Around(seq)),
+        _ => ChatInput::Wrong(format!("/history: {argument} is not a valid number of messages, `more` or #NUMBER")),
+    }
 }
 
 fn parse_reply_to(arguments: &str) -> Option<MessageCommand> {

@@ -6,6 +6,8 @@ use std::collections::VecDeque;
 
 use super::render::{self, Style};
 use crate::limits;
+use crate::model::replacement::names;
+pub use crate::model::replacement::replaces;
 use crate::model::{Amendment, EventKind, MARKED_DONE_TAG, RESOLVED_TAG, RoomEvent};
 use crate::types::{Lamport, Seq};
 
@@ -57,7 +59,7 @@ impl Message {
             item: event.clone(),
             first: event.seq,
             reminded: None,
-            key: key_of(event).to_string(),
+            key: event.key().to_string(),
             versions: Vec::new(),
             state: State::Ordinary,
             is_alert: false,
@@ -116,13 +118,18 @@ impl Message {
         event
     }
 
+    /// Describes the message that this one replies to by its current text, if it is among `messages`.
+    fn quote_parent(&mut self, messages: &Timeline) {
+        self.parent = messages.describe_target(&self.item);
+    }
+
     fn has_seq(&self, seq: Seq) -> bool {
         self.reminded == Some(seq) || self.versions.iter().any(|(version, _)| *version == seq)
     }
 
     fn is_named_by(&self, later: &RoomEvent<'_>) -> bool {
         let ids = self.versions.iter().map(|(_, id)| *id);
-        names(later, &self.item.user, &[&self.key, key_of(&self.item)], ids)
+        names(later, &self.item.user, &[&self.key, self.item.key()], ids)
     }
 
     /// Returns whether `later`, which names this message, is a version of it rather than a new message.
@@ -187,6 +194,30 @@ pub struct Timeline(VecDeque<Message>);
 impl Timeline {
     /// Records the next event. If the event changes an earlier message that is still tracked, returns that message.
     pub fn record(&mut self, event: &RoomEvent<'static>) -> Option<&Message> {
+        self.record_within(event, limits::CLIENT_TIMELINE_MESSAGES_MAX)
+    }
+
+    /// Returns the messages that some events amount to, without the deleted ones.
+    pub(crate) fn fold(events: &[RoomEvent<'static>]) -> Vec<Message> {
+        let mut timeline = Timeline::default();
+        for event in events {
+            timeline.record_within(event, usize::MAX);
+        }
+        let mut messages: Vec<Message> = timeline.0.iter().filter(|message| !message.is_deleted).cloned().collect();
+        messages.iter_mut().for_each(|message| message.quote_parent(&timeline));
+        messages
+    }
+
+    /// Tracks the latest of these messages.
+    pub(crate) fn of(mut messages: Vec<Message>) -> Timeline {
+        Timeline(messages.split_off(messages.len().saturating_sub(limits::CLIENT_TIMELINE_MESSAGES_MAX)).into())
+    }
+
+    pub(crate) fn contains(&self, seq: Seq) -> bool {
+        self.0.iter().any(|message| message.has_seq(seq))
+    }
+
+    fn record_within(&mut self, event: &RoomEvent<'static>, capacity: usize) -> Option<&Message> {
         if let EventKind::Amended(seq, amendment) = &event.what {
             let message = self.0.iter_mut().rfind(|message| message.has_seq(*seq))?;
             message.amend(*seq, &event.user, amendment);
@@ -204,7 +235,7 @@ impl Timeline {
             self.0.push_back(message);
             return self.0.back();
         }
-        if self.0.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
+        if self.0.len() == capacity {
             self.0.pop_front();
         }
         self.0.push_back(Message { parent, ..Message::new(event) });
@@ -271,23 +302,6 @@ pub fn edit(message: &mut RoomEvent, editor: &str, text: &str) {
     } else {
         format!("{text} (edited by {editor})")
     });
-}
-
-/// Returns true if `later` replaces `earlier`, which must be in the same room. This requires that both have the same
-/// author, and that the key of `later` matches either the key or the ID of `earlier`.
-pub fn replaces(later: &RoomEvent, earlier: &RoomEvent) -> bool {
-    names(later, &earlier.user, &[key_of(earlier)], [earlier.lamport])
-}
-
-/// Returns whether `later` is by `author`, and its key is one of these keys or message ids.
-fn names(later: &RoomEvent<'_>, author: &str, keys: &[&str], ids: impl IntoIterator<Item = Lamport>) -> bool {
-    let key = key_of(later);
-    let is_id = |id: Lamport| ids.into_iter().any(|other| other == id) && id.message_id() == key;
-    !key.is_empty() && later.user == author && (keys.contains(&key) || Lamport::from_message_id(key).is_some_and(is_id))
-}
-
-fn key_of<'a>(event: &'a RoomEvent<'_>) -> &'a str {
-    event.what.notice().map_or("", |notice| &notice.key)
 }
 
 #[cfg(test)]

@@ -4,7 +4,8 @@ use super::super::continuity::HistoryChange;
 use super::super::notifications::NotificationQuery;
 use super::*;
 use crate::model::{
-    ClusterInfo, EventMark, EventTime, HistoryCheck, InboxItem, InboxPage, MemberRole, RoomInfo, ServerInfo,
+    ClusterInfo, EventMark, EventTime, HistoryCheck, HistoryRange, InboxItem, InboxPage, MemberRole, MessageQuery,
+    RoomInfo, Selection, ServerInfo,
 };
 use crate::types::{ClusterId, LogIndex};
 
@@ -265,4 +266,16 @@ fn follows_the_newest_list_of_servers_and_tries_given_addresses_last() {
         tried.extend(if next.is_empty() { client.wake() } else { next });
     }
     assert_eq!(tried, ["b:2", "d:1", "a:1", "b:2", "d:1", "a:1"].map(|address| format!("connect {address}")));
+}
+
+#[test]
+fn the_rejection_of_a_history_request_is_not_taken_for_that_of_another() {
+    let mut client = ClientFixture::new(&["a:1"]);
+    for (ticket, selection) in [(1, Selection::Pinned), (2, Selection::History(HistoryRange::around(Seq(5), 3)))] {
+        client.call(Call::Ask { ticket: Ticket(ticket), question: Query::Messages(MessageQuery::new(OPS, selection)) });
+    }
+    assert!(!client.handshake().concat().contains("History"));
+    assert!(client.receive(cluster_info(1, 1, &["a:1"])).concat().contains("History"));
+    client.receive(Response::Refused { id: 0, code: ErrorCode::Malformed, text: String::new() });
+    assert!(matches!(client.events.last(), Some(Event::AskRefused { ticket: Ticket(2), code: ErrorCode::NotYet, .. })));
 }

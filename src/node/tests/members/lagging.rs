@@ -1,7 +1,7 @@
 //! Tests of requests at a server that has not applied the caller's login yet.
 
 use super::*;
-use crate::model::{AccountRequest, AdminRequest, KeySpec, SecretString, StartAt};
+use crate::model::{AccountRequest, AccountResponse, AdminRequest, KeySpec, SecretString, StartAt};
 
 fn key(n: u8) -> KeySpec {
     KeySpec { secret: KeySecret([n; 32]), label: "test".into(), ..KeySpec::default() }
@@ -116,4 +116,16 @@ fn no_session_is_opened_without_its_origin_while_the_feature_level_is_being_repl
     servers.send(1, ANN, Request::Open { name, key: [1; 32], secret: [1; 16], lamport, is_guess: false });
     servers.run(3_000);
     assert!(servers.node(1).view.connections.get(ANN).unwrap().opening().is_none());
+}
+
+#[test]
+fn a_lagging_server_lists_a_key_that_was_just_added_elsewhere() {
+    let mut servers = closed_with_unnoticed_login();
+    servers.send(1, ANN, Request::Identify { key: key(2).secret });
+    servers.send(1, ANN, account(AccountRequest::Keys { name: String::new() }));
+    let response = servers.response();
+    assert!(
+        matches!(&response, Response::Account { told: AccountResponse::Keys(keys), .. } if keys.len() == 2),
+        "{response:?}"
+    );
 }

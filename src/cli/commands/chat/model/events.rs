@@ -3,7 +3,8 @@
 use std::collections::btree_map::Entry;
 
 use super::connection::ConnectedServer;
-use super::{ChatModel, Effect, JoinedRoom, PendingRequest};
+use super::joined::SHOWN_AT_JOIN;
+use super::{ChatModel, Effect, JoinedRoom, PendingRequest, Skipped};
 use crate::cli::commands::{self, listing, render, search};
 use crate::client::core::calls::{Call, Event, Query, Ticket, room_name};
 use crate::model::{
@@ -11,8 +12,6 @@ use crate::model::{
 };
 use crate::types::{Position, RoomId, Seq, SessionId};
 
-/// Number of recent messages shown after joining a room.
-const SHOWN_AT_JOIN: u32 = 10;
 /// Maximum number of search results shown.
 const SEARCH_RESULTS_MAX: usize = 20;
 /// Maximum number of unread direct messages shown automatically.
@@ -58,10 +57,7 @@ impl ChatModel {
             Event::Done { ticket, outcome, .. } => self.on_done(ticket, outcome),
             Event::Unknown { ticket } => self.outcome_unknown(ticket),
             Event::Item(item) => self.on_room_event(item),
-            Event::Gap { room, seqs: (from, to), .. } if from <= to => {
-                let prefix = self.rooms.prefix(room);
-                self.note(&format!("{prefix}messages {from} to {to} are no longer retained"));
-            }
+            Event::Gap { room, seqs: (from, to), .. } if from <= to => self.on_gap(room, from, to),
             Event::SubscribeRefused { room, code: ErrorCode::NoSuchRoom | ErrorCode::NotPermitted, .. } => {
                 self.on_room_lost(room)
             }
@@ -91,6 +87,14 @@ impl ChatModel {
             Event::TimedOut { .. } => {}
             Event::Gap { .. } | Event::End { .. } | Event::Closed => {}
         }
+    }
+
+    fn on_gap(&mut self, room: RoomId, from: Seq, to: Seq) {
+        if let Some(joined) = self.rooms.joined.get_mut(&room) {
+            joined.first_shown = joined.first_shown.min(from);
+        }
+        let prefix = self.rooms.prefix(room);
+        self.note(&format!("{prefix}messages {from} to {to} are no longer retained"));
     }
 
     fn note_change(&mut self, change: Option<String>) {
@@ -128,6 +132,7 @@ impl ChatModel {
 
     fn on_looked_up(&mut self, ticket: Ticket, room: Option<RoomInfo>, fresh: bool) {
         match (self.requests.remove(ticket), room) {
+            (Some(PendingRequest::ReadMarker(room)), info) => self.on_read_marker(room, info),
             (Some(PendingRequest::ShowTopic), Some(info)) if !info.topic.is_empty() => {
                 self.note(&format!("topic: {}", render::sanitize(&info.topic)));
             }
@@ -341,9 +346,7 @@ impl ChatModel {
         if let Some(known) = self.rooms.joined.get_mut(&room) {
             known.name = name;
             // Messages that were displayed while another room was current count as read from now on.
-            if known.displayed > Seq(0) {
-                self.effects.push_back(Effect::Call(Call::Seen(room, known.displayed)));
-            }
+            self.mark_read(room);
         } else {
             self.rooms.joined.insert(room, JoinedRoom::new(name, position, false));
             self.follow(room, StartAt::Last(SHOWN_AT_JOIN));
@@ -363,9 +366,13 @@ impl ChatModel {
         };
         room.seen = room.seen.max(event.position);
         room.received = room.received.max(event.seq);
+        if event.what.is_message() {
+            room.first_shown = room.first_shown.min(event.seq);
+        }
         // The backlog holds the history back until it is complete.
-        let is_read = event.position >= room.history && room.displayed < room.received;
-        let marker = is_read.then_some((event.room, room.received));
+        let is_read = event.position >= room.history
+            && (room.displayed < room.received || matches!(room.skipped, Skipped::After(_)));
+        let id = event.room;
         if is_read {
             room.displayed = room.received;
         }
@@ -375,8 +382,8 @@ impl ChatModel {
         for event in room.backlog.push(event) {
             self.show(&event);
         }
-        if let Some((room, seq)) = marker.filter(|(room, _)| self.rooms.current == Some(*room)) {
-            self.effects.push_back(Effect::Call(Call::Seen(room, seq)));
+        if is_read {
+            self.mark_read(id);
         }
         if is_renamed {
             // Fetch the name as this user should see it. The server adds an ID suffix if the new name is ambiguous.
@@ -400,6 +407,9 @@ impl ChatModel {
         let was_announced =
             self.inbox.take_announced((event.room, event.seq)) && self.rooms.current != Some(event.room);
         let is_repeat = was_announced || room.timeline.repeats_resolution(event);
+        if let Some(paged) = &mut room.paged {
+            paged.record(event);
+        }
         let changed = room.timeline.record(event).map(|changed| {
             let (_, time) = self.clock.clone().format(changed.item.time_ms);
             let hint = self.files.hint(&changed.item, self.style);
@@ -443,7 +453,8 @@ impl ChatModel {
         if self.read_markers.is_some() {
             return;
         }
-        let unread_rooms = || rooms.iter().filter(|info| info.unread.0 > 0);
+        let resumed = std::mem::take(&mut self.resumed_rooms);
+        let unread_rooms = || rooms.iter().filter(|info| info.unread.0 > 0 && !resumed.contains(&info.name));
         self.read_markers = Some(unread_rooms().map(|info| (info.room, info.last_read())).collect());
         let unread_rooms: Vec<String> = unread_rooms()
             .map(|info| format!("{} {}", render::sanitize(&info.name), listing::format_unread(info)))

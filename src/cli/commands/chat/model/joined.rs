@@ -4,8 +4,22 @@ use std::collections::BTreeMap;
 
 use crate::cli::commands::backlog::Backlog;
 use crate::cli::commands::render;
-use crate::cli::commands::timeline::Timeline;
+use crate::cli::commands::timeline::{Message, Timeline};
+use crate::model::HistoryAnchor;
 use crate::types::{Position, RoomId, Seq};
+
+/// Number of recent messages shown after joining a room.
+pub(super) const SHOWN_AT_JOIN: u32 = 10;
+
+/// The unread messages that precede those that were displayed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Skipped {
+    Unknown,
+    Checking,
+    /// They follow this read marker.
+    After(Seq),
+    Nothing,
+}
 
 /// A room that the user follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +35,13 @@ pub(super) struct JoinedRoom {
     pub backlog: Backlog,
     /// Recent messages that commands can refer to.
     pub timeline: Timeline,
+    /// The messages of the last `/history`, which commands can refer to as well.
+    pub paged: Option<Timeline>,
+    /// Where `/history more` continues, unless it has reached the oldest message.
+    pub older: Option<HistoryAnchor>,
+    /// The first of the consecutive messages that end with `received`.
+    pub first_shown: Seq,
+    pub skipped: Skipped,
     /// The latest message received, including those that the backlog still holds.
     pub received: Seq,
     /// The latest message displayed.
@@ -44,7 +65,17 @@ impl JoinedRoom {
             received,
             displayed,
             is_direct,
+            paged: None,
+            older: Some(HistoryAnchor::End),
+            first_shown: Seq(u64::MAX),
+            skipped: Skipped::Unknown,
         }
+    }
+
+    /// Returns the displayed messages that contain `words`, newest first.
+    pub fn matching(&self, words: &str) -> impl Iterator<Item = &Message> {
+        let paged = self.paged.iter().flat_map(move |paged| paged.matching(words));
+        self.timeline.matching(words).chain(paged.filter(|message| !self.timeline.contains(message.item.seq)))
     }
 }
 

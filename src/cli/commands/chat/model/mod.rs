@@ -7,11 +7,13 @@ mod connection;
 mod deferred;
 mod events;
 mod files;
+mod history;
 mod joined;
 mod notifications;
 mod requests;
 mod restore;
 mod threads;
+mod unread;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -31,7 +33,7 @@ use connection::ChatConnection;
 use deferred::DeferredLines;
 use files::ChatFiles;
 pub(super) use files::TransferRequest;
-use joined::{ChatRooms, JoinedRoom};
+use joined::{ChatRooms, JoinedRoom, Skipped};
 use notifications::InboxFollower;
 use requests::{PendingRequest, PendingRequests};
 
@@ -70,11 +72,15 @@ pub struct ChatModel {
     has_unsent_line: bool,
     /// The last line, if it looked like a mistyped command. Entering it again posts it.
     unconfirmed_line: Option<String>,
+    /// The message that `/undo #N` has shown. Repeating the command deletes it.
+    unconfirmed_deletion: Option<(RoomId, Seq)>,
     /// The destination of a room switch in progress, until the user has been told that it is delayed.
     unannounced_switch: Option<String>,
     /// For each room that had unread messages at startup, the last message that had been read. `None` until a server
     /// has reported the read markers.
     read_markers: Option<BTreeMap<RoomId, Seq>>,
+    /// The rooms that were displayed when the history changed. Their restored read markers are out of date.
+    resumed_rooms: Vec<String>,
     /// The room and first message of each alert in the last numbered list.
     listed_alerts: Vec<(RoomId, Seq)>,
     closing: Option<ClosingAlerts>,
@@ -100,8 +106,10 @@ impl ChatModel {
             rooms: ChatRooms::default(),
             has_unsent_line: false,
             unconfirmed_line: None,
+            unconfirmed_deletion: None,
             unannounced_switch: None,
             read_markers: None,
+            resumed_rooms: Vec::new(),
             listed_alerts: Vec::new(),
             closing: None,
             inbox: InboxFollower::default(),
@@ -137,6 +145,15 @@ impl ChatModel {
         if let Outcome::Posted { room, seq, .. } = *outcome {
             self.own_messages.truncate(limits::CLIENT_OWN_MESSAGES_MAX - 1);
             self.own_messages.push_front((room, seq));
+            if let Some(joined) = self
+                .rooms
+                .joined
+                .get_mut(&room)
+                .filter(|joined| matches!(joined.skipped, Skipped::Checking | Skipped::After(_)))
+            {
+                joined.skipped = Skipped::Nothing;
+                self.mark_read(room);
+            }
         }
     }
 
@@ -254,7 +271,9 @@ impl ChatModel {
                 None => self.report_no_room(None),
             },
             ChatInput::Topic(None) => match self.rooms.current_name() {
-                Some(name) => self.query(PendingRequest::ShowTopic, Query::Lookup { name, fresh: false }),
+                Some(name) => {
+                    self.query(PendingRequest::ShowTopic, Query::Lookup { name, fresh: self.connection.has_quorum() })
+                }
                 None => self.report_no_room(None),
             },
             ChatInput::Name(name) if self.session.is_none() => {
@@ -389,13 +408,6 @@ impl ChatModel {
         self.submit(PendingRequest::Join(room.clone()), Operation::Join { room: room_name(&room) });
     }
 
-    fn history(&mut self, count: u32) {
-        let Some(room) = self.rooms.current else {
-            return self.report_no_room(None);
-        };
-        self.replay(room, StartAt::Last(count));
-    }
-
     /// Shows part of a room's history again.
     fn replay(&mut self, room: RoomId, from: StartAt) {
         if let Some(joined) = self.rooms.joined.get_mut(&room) {
@@ -523,7 +535,7 @@ impl ChatModel {
             Some(false) => item.user != self.name,
             None => true,
         };
-        let all: Vec<_> = room.timeline.matching(words).filter(has_author).collect();
+        let all: Vec<_> = room.matching(words).filter(has_author).collect();
         if let Some((last, others)) = all.split_first() {
             return Some(((*last).clone(), others.len()));
         }
@@ -539,9 +551,9 @@ impl ChatModel {
     /// startup.
     fn since(&mut self, ago: Option<Span>) {
         let Some(room) = self.rooms.current else { return self.report_no_room(None) };
-        match (ago, self.read_markers.as_ref().and_then(|markers| markers.get(&room))) {
+        match (ago, self.last_read(room)) {
             (Some(ago), _) => self.replay(room, StartAt::Ago(ago.as_ms())),
-            (None, Some(seq)) => self.replay(room, StartAt::AfterSeq(*seq)),
+            (None, Some(seq)) => self.replay(room, StartAt::AfterSeq(seq)),
             (None, None) => self.note("no unread messages in this room"),
         }
     }

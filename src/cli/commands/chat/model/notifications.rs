@@ -87,6 +87,7 @@ impl ChatModel {
         match (self.requests.remove(ticket), code) {
             // These are background queries, so their failure is not shown.
             (Some(PendingRequest::OwnRooms), _) => {}
+            (Some(PendingRequest::ReadMarker(room)), _) => self.on_read_marker(room, None),
             (Some(PendingRequest::FollowInbox), _) => self.inbox.awaits_upgrade = code == ErrorCode::NotYet,
             (Some(PendingRequest::Users), ErrorCode::LoginNeeded) => {
                 self.note("the list of users requires an account: run `syncnet login`")
@@ -96,6 +97,7 @@ impl ChatModel {
             }
             (Some(PendingRequest::Inbox(_)), ErrorCode::LoginNeeded) => self.note(inbox::LOGIN_NEEDED),
             (Some(PendingRequest::AlertAction(action)), ErrorCode::NotYet) => self.finish_without_alerts(action, text),
+            (Some(PendingRequest::History(request)), ErrorCode::NotYet) => self.on_history_unsupported(&request, text),
             _ => self.note(&render::sanitize(text)),
         }
     }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use super::alert_action::AlertAction;
 use crate::cli::commands::chat::input::NotificationCommand;
+use crate::cli::commands::timeline::Message;
 use crate::client::core::calls::Ticket;
 use crate::client::core::subscriptions::ResumePoint;
-use crate::model::{InboxItem, MessagePage};
+use crate::model::{HistoryRange, InboxItem, MessagePage};
 use crate::types::{RoomId, Seq};
 
 /// What a pending request is for, which determines how its result is handled.
@@ -71,6 +72,9 @@ pub(super) enum PendingRequest {
     /// A command that shows or changes the notification settings of a room.
     Settings(RoomId, NotificationCommand),
     Messages(MessageRequest),
+    History(HistoryRequest),
+    /// Finds out how much of this room the user has read.
+    ReadMarker(RoomId),
 }
 
 impl PendingRequest {
@@ -92,6 +96,17 @@ pub(super) struct MessageRequest {
     pub received: MessagePage,
 }
 
+/// A `/history` command, with the messages found so far.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct HistoryRequest {
+    pub room: RoomId,
+    /// What the user asked for, which may take several pages.
+    pub range: HistoryRange,
+    pub messages: Vec<Message>,
+    pub pages: usize,
+    pub fresh: bool,
+}
+
 /// A change to the pins also starts with a query. An older server can reject that, but would close the connection each
 /// time that it receives an operation that it does not know.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,6 +116,8 @@ pub(super) enum Purpose {
     Pin(Seq),
     /// Unpins the pinned message that contains these words.
     Unpin(String),
+    /// Shows this message, and asks whether to delete it.
+    Delete(Seq),
 }
 
 /// A room that the user had joined in the previous history.
@@ -197,8 +214,13 @@ impl PendingRequests {
 
     /// Forgets the requests whose results would be applied to whichever room has their room id in a changed history.
     pub fn forget_room_ids(&mut self) {
-        use PendingRequest::{AlertAction, Leave, Rejoin, Settings};
-        self.table.retain(|_, request| !matches!(request, Rejoin | Leave(_) | Settings(..) | AlertAction(_)));
+        use PendingRequest::{AlertAction, History, Leave, Messages, ReadMarker, Rejoin, Settings};
+        self.table.retain(|_, request| {
+            !matches!(
+                request,
+                Rejoin | Leave(_) | Settings(..) | AlertAction(_) | Messages(_) | History(_) | ReadMarker(_)
+            )
+        });
     }
 
     fn count(&self, select: fn(&PendingRequest) -> bool) -> usize {

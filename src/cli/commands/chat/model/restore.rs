@@ -1,7 +1,7 @@
 //! Continues the chat after the cluster's history has changed. Room ids are void then, so each room is joined again by name.
 
 use super::requests::LostRoom;
-use super::{ChatModel, Effect, JoinedRoom, PendingRequest};
+use super::{ChatModel, Effect, JoinedRoom, PendingRequest, Skipped};
 use crate::cli::commands::{HISTORY_CHANGED, render};
 use crate::client::core::calls::{Call, room_name};
 use crate::client::core::continuity::HistoryChange;
@@ -12,6 +12,9 @@ impl ChatModel {
     pub(super) fn on_history_changed(&mut self, change: &HistoryChange) {
         self.note(HISTORY_CHANGED);
         (self.read_markers, self.inbox.cursor) = (None, None);
+        self.unconfirmed_deletion = None;
+        let displayed = self.rooms.joined.values().filter(|room| !matches!(room.skipped, Skipped::After(_)));
+        self.resumed_rooms = displayed.map(|room| room.name.clone()).collect();
         self.listed_alerts.clear();
         self.closing = None;
         self.files.forget();

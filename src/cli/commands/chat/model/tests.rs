@@ -1,6 +1,7 @@
 //! Tests the chat with scripted input and client events.
 
 mod alerts;
+mod history;
 
 use super::*;
 use crate::client::core::calls::Event;
@@ -177,6 +178,8 @@ fn own_messages_are_not_echoed_but_appear_in_history() {
     chat.event(message(7, SESSION, "my new message"));
     assert!(!chat.printed("my new message"));
     chat.typed("/history");
+    // A server that does not know the request replays its events.
+    chat.event(Event::AskRefused { ticket: chat.last_query(), code: ErrorCode::NotYet, text: String::new() });
     chat.event(message(7, SESSION, "my new message"));
     assert!(chat.printed("my new message"));
 }

@@ -1,4 +1,4 @@
-//! The chat's commands for replies, threads and pins.
+//! The chat's commands for replies, threads, pins and messages by number.
 
 use super::super::input::MessageCommand;
 use super::requests::{MessageRequest, Purpose};
@@ -32,9 +32,27 @@ impl ChatModel {
                 }
             }
             MessageCommand::Unpin(words) => self.select(Selection::Pinned, Purpose::Unpin(words.to_lowercase())),
+            MessageCommand::Older => self.older_history(),
+            MessageCommand::Around(seq) => self.history_around(seq),
+            MessageCommand::Delete(seq) => self.delete_by_number(seq),
             MessageCommand::Pins => {
                 self.select(Selection::Pinned, Purpose::Show("no messages are pinned in this room"))
             }
+        }
+    }
+
+    /// Deletes a message once the user has seen it, because a mistyped number would delete another one for good.
+    fn delete_by_number(&mut self, seq: Seq) {
+        match self
+            .unconfirmed_deletion
+            .take()
+            .filter(|(room, shown)| Some(*room) == self.rooms.current && *shown == seq)
+        {
+            Some((room, _)) => self.submit(
+                PendingRequest::Confirm(format!("deleted message {seq}")),
+                Operation::Amend { room, seq, amendment: Amendment::Deleted },
+            ),
+            None => self.select(Selection::Numbers(vec![seq]), Purpose::Delete(seq)),
         }
     }
 
@@ -69,7 +87,11 @@ impl ChatModel {
     }
 
     pub(super) fn on_message_page(&mut self, ticket: Ticket, page: MessagePage) {
-        let Some(PendingRequest::Messages(mut request)) = self.requests.remove(ticket) else { return };
+        let mut request = match self.requests.remove(ticket) {
+            Some(PendingRequest::Messages(request)) => request,
+            Some(PendingRequest::History(request)) => return self.on_history_page(request, &page),
+            _ => return,
+        };
         if listing::append(&mut request.received, page) {
             self.requests.put_back(ticket, PendingRequest::Messages(request));
             return;
@@ -78,6 +100,12 @@ impl ChatModel {
         match purpose {
             Purpose::Show(note) if received.events.is_empty() && received.fresh => self.note(note),
             Purpose::Show(_) => self.show_selection(&received),
+            Purpose::Delete(seq) if received.events.is_empty() => self.note(&listing::missing_message(seq)),
+            Purpose::Delete(seq) => {
+                self.show_selection(&received);
+                self.note(&format!("to delete this message, repeat /undo #{seq}"));
+                self.unconfirmed_deletion = Some((room, seq));
+            }
             Purpose::Pin(seq) => self.set_pinned(room, seq, true),
             Purpose::Unpin(words) => {
                 let has_words = |message: &Message| message.text().to_lowercase().contains(&words);

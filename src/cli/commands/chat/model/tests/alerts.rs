@@ -5,7 +5,7 @@ use crate::client::core::notifications::NotificationEvent;
 use crate::model::{InboxItem, InboxPage, InboxReason, Notice, Privacy, RoomInfo};
 
 impl Harness {
-    fn last_query(&self) -> Ticket {
+    pub(super) fn last_query(&self) -> Ticket {
         let asked = |call: &Call| if let Call::Ask { ticket, .. } = call { Some(*ticket) } else { None };
         self.calls.iter().rev().find_map(asked).expect("no query was sent")
     }
@@ -15,7 +15,7 @@ impl Harness {
         self.event(Event::Item(RoomEvent { room, what, ..event }));
     }
 
-    fn markers(&self) -> Vec<(RoomId, u64)> {
+    pub(super) fn markers(&self) -> Vec<(RoomId, u64)> {
         let marker = |call: &Call| if let Call::Seen(room, seq) = call { Some((*room, seq.0)) } else { None };
         self.calls.iter().filter_map(marker).collect()
     }
@@ -39,7 +39,7 @@ fn only_what_is_displayed_in_the_current_room_is_read() {
     chat.event(message(5, SessionId(2), "end of the history"));
     chat.event(direct_conversation());
     chat.item(DIRECT, 1, EventKind::Message("psst".into()));
-    chat.typed("/history");
+    chat.typed("/since 1h");
     chat.event(message(4, SessionId(2), "held back"));
     assert_eq!(chat.markers(), [(ROOM, 5)]);
     chat.typed("/msg bob");

@@ -1,0 +1,95 @@
+//! The chat's `/history`, which shows older messages in their current state.
+
+use super::super::input::HISTORY_DEFAULT;
+use super::requests::HistoryRequest;
+use super::{ChatModel, Effect, PendingRequest};
+use crate::cli::commands::timeline::Timeline;
+use crate::cli::commands::{listing, render};
+use crate::client::core::calls::Query;
+use crate::limits;
+use crate::model::{HistoryAnchor, HistoryRange, MessagePage, MessageQuery, Selection, StartAt};
+use crate::types::Seq;
+
+impl ChatModel {
+    pub(super) fn history(&mut self, count: u32) {
+        self.start_history(HistoryRange::new(HistoryAnchor::End, count, 0));
+    }
+
+    pub(super) fn older_history(&mut self) {
+        match self.rooms.current_room().map(|room| room.older) {
+            Some(Some(at)) => self.start_history(HistoryRange::new(at, HISTORY_DEFAULT, 0)),
+            Some(None) => self.note("there are no older messages"),
+            None => self.report_no_room(None),
+        }
+    }
+
+    pub(super) fn history_around(&mut self, seq: Seq) {
+        self.start_history(HistoryRange::around(seq, limits::CLIENT_CONTEXT_MESSAGES));
+    }
+
+    fn start_history(&mut self, range: HistoryRange) {
+        let Some(room) = self.rooms.current else { return self.report_no_room(None) };
+        self.read_history(HistoryRequest { room, range, messages: Vec::new(), pages: 0, fresh: true }, range);
+    }
+
+    fn read_history(&mut self, request: HistoryRequest, range: HistoryRange) {
+        let query = MessageQuery::new(request.room, Selection::History(range));
+        self.query(PendingRequest::History(request), Query::Messages(query));
+    }
+
+    /// Handles a server that does not know the request. It can still replay the latest messages.
+    pub(super) fn on_history_unsupported(&mut self, request: &HistoryRequest, text: &str) {
+        match request.range.at {
+            HistoryAnchor::End => self.replay(request.room, StartAt::Last(request.range.before)),
+            _ => self.note(&render::sanitize(text)),
+        }
+    }
+
+    pub(super) fn on_history_page(&mut self, mut request: HistoryRequest, page: &MessagePage) {
+        let mut messages = Timeline::fold(&page.events);
+        (request.pages, request.fresh) = (request.pages + 1, request.fresh && page.fresh);
+        if let HistoryAnchor::Message(seq) = request.range.at {
+            if !messages.iter().any(|message| message.item.seq == seq) {
+                self.note(&listing::missing_message(seq));
+            }
+            return self.show_history(HistoryRequest { messages, ..request }, page.older());
+        }
+        // A message belongs to the page of its latest version.
+        messages.retain(|message| page.is_in_range(&message.item));
+        messages.append(&mut request.messages);
+        let wanted = request.range.before as usize;
+        request.messages = messages.split_off(messages.len().saturating_sub(wanted));
+        match messages.last().map(|surplus| HistoryAnchor::Position(surplus.item.position.next())).or(page.older()) {
+            Some(at) if request.messages.len() < wanted && request.pages < limits::CLIENT_HISTORY_PAGES_MAX => {
+                self.read_history(request, HistoryRange::new(at, limits::CLIENT_HISTORY_PAGE, 0));
+            }
+            older => self.show_history(request, older),
+        }
+    }
+
+    fn show_history(&mut self, request: HistoryRequest, older: Option<HistoryAnchor>) {
+        let HistoryRequest { room, range, messages, fresh, .. } = request;
+        let prefix = self.rooms.prefix(room);
+        for message in &messages {
+            let (day, time) = self.clock.format(message.item.time_ms);
+            if let Some(day) = day {
+                self.print(self.style.dim(&day));
+            }
+            let line = listing::numbered(message.item.seq, &message.line(time, self.style));
+            let hint = self.files.hint(&message.item, self.style);
+            self.effects.push_back(Effect::Message((room, message.first), format!("{prefix}{line}{hint}")));
+        }
+        self.note(if older.is_some() { "/history more shows older messages" } else { "there are no older messages" });
+        if !fresh {
+            self.note(listing::OUT_OF_DATE);
+        }
+        let Some(joined) = self.rooms.joined.get_mut(&room) else { return };
+        if let Some((first, last)) = messages.first().zip(messages.last()).filter(|_| range.after == 0)
+            && last.item.seq.next() >= joined.first_shown
+        {
+            joined.first_shown = joined.first_shown.min(first.item.seq);
+        }
+        (joined.older, joined.paged) = (older, Some(Timeline::of(messages)));
+        self.mark_read(room);
+    }
+}

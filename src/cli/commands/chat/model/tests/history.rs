@@ -1,0 +1,55 @@
+//! Tests what the chat reports and marks as unread.
+
+use super::*;
+use crate::client::core::continuity::HistoryChange;
+
+fn info(room: RoomId, name: &str, unread: u64) -> RoomInfo {
+    RoomInfo { room, name: name.into(), seq: Seq(30), unread: (unread, 0), ..RoomInfo::default() }
+}
+
+/// Joins a room of 30 messages, which shows the last ten.
+fn join_with_unread(unread: u64) -> Harness {
+    let mut chat = Harness::new();
+    chat.event(connected("server1"));
+    chat.event(opened(SESSION));
+    let (name, topic) = ("lobby".into(), "".into());
+    chat.done(chat.last_ticket(), Outcome::Room { room: ROOM, name, topic, position: Position(30), created: false });
+    (21..=30).for_each(|n| chat.event(message(n, SessionId(2), "text")));
+    chat.event(Event::Room { ticket: chat.last_query(), room: Some(info(ROOM, "lobby", unread)), fresh: true });
+    chat
+}
+
+#[test]
+fn joining_does_not_mark_messages_as_read_that_it_does_not_show() {
+    assert_eq!(join_with_unread(10).markers(), [(ROOM, 30)]);
+
+    let mut chat = join_with_unread(11);
+    chat.event(message(31, SessionId(2), "text"));
+    assert!(chat.printed("earlier messages are unread") && chat.markers().is_empty());
+    chat.typed("/since");
+    assert!(matches!(chat.calls.last(), Some(Call::Subscribe { from: StartAt::AfterSeq(Seq(19)), .. })));
+    (20..=31).for_each(|n| chat.event(message(n, SessionId(2), "text")));
+    assert_eq!(chat.markers(), [(ROOM, 31)]);
+
+    let mut chat = join_with_unread(11);
+    chat.typed("hello");
+    chat.done(chat.last_ticket(), posted());
+    assert_eq!(chat.markers(), [(ROOM, 30)]);
+}
+
+#[test]
+fn a_restore_does_not_report_displayed_messages_as_unread() {
+    let mut chat = join_with_unread(0);
+    chat.event(Event::HistoryChanged(HistoryChange { subscriptions: Vec::new() }));
+    chat.event(opened(SessionId(10)));
+    let rooms = vec![info(ROOM, "lobby", 3), info(RoomId(2), "ops", 2)];
+    chat.event(Event::Rooms { ticket: chat.last_query(), rooms, more: false });
+    assert!(chat.printed("unread: ops 2;"), "{:?}", chat.lines);
+}
+
+#[test]
+fn the_topic_is_read_from_the_latest_state() {
+    let mut chat = Harness::in_lobby();
+    chat.typed("/topic");
+    assert!(matches!(chat.calls.last(), Some(Call::Ask { question: Query::Lookup { fresh: true, .. }, .. })));
+}

@@ -1,0 +1,107 @@
+//! Old messages in their current state, with `tail` and over HTTP.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::threads::{field, log_in, single_server, syncnet};
+use crate::support::cluster::Cluster;
+
+fn get(cluster: &Cluster, query: &str) -> Value {
+    serde_json::from_str(&cluster.get("server1", &format!("/api/v1/messages?room=lobby&{query}"))).unwrap()
+}
+
+#[test]
+fn changes_show_however_much_later_they_were_made() {
+    let cluster = single_server();
+    let mut ann = log_in(&cluster, "ann", "1");
+    ann.submit(&json!({"post": {"room": 1, "text": "password hunter2"}}));
+    syncnet(&cluster, &["send", "--replace", "duty", "lobby", "mara"]).code(0);
+    ann.submit(&json!({"post": {"room": 1, "text": "oops"}}));
+    cluster.syncnet(&["-u", "ci", "send", "lobby"], &"line\n".repeat(1200)).code(0);
+    syncnet(&cluster, &["send", "--replace", "duty", "lobby", "omar"]).code(0);
+    for text in ["hunter3", "see the vault"] {
+        ann.submit(&json!({"edit": {"room": 1, "seq": 1, "text": text}}));
+    }
+    ann.submit(&json!({"delete": {"room": 1, "seq": 3}}));
+
+    let tail = |args: &[&str]| syncnet(&cluster, &[&["tail", "--no-follow", "lobby"], args].concat()).code(0);
+    for (option, keeps_replaced) in [("--count=3", false), ("--stale", false), ("--markdown", true)] {
+        let text = tail(&["--after=0", option]).stdout;
+        let counts = ["see the vault", "hunter", "mara"].map(|word| text.matches(word).count());
+        assert_eq!(counts, [1, 0, usize::from(keeps_replaced)], "{option}");
+    }
+    assert_eq!(tail(&["--after=0", "--count=1", "--json"]).texts("text"), ["password hunter2"]);
+    let around = tail(&["--around=2", "--json"]);
+    assert_eq!(around.texts("text"), [&["see the vault"][..], &["line"; 9], &["omar"]].concat());
+    assert!(around.stderr.contains("message 2 was replaced"));
+    assert_eq!(tail(&["--around=600", "--json"]).numbers("seq"), Vec::from_iter(590..=610));
+
+    let page = get(&cluster, "around=3&limit=4");
+    assert_eq!(field(&page["messages"], "message"), json!(["see the vault", "line", "omar"]));
+    assert_eq!(json!([page["older"], page["more"], page["messages"][0]["edited_by"]]), json!([null, 4, "ann"]));
+    for (parameter, start, cursor) in [("after", "0", "more"), ("before", "end", "older")] {
+        let (mut at, mut numbers) = (start.to_string(), Vec::new());
+        while at != "null" {
+            let page = get(&cluster, &format!("{parameter}={at}&limit=200"));
+            numbers.extend(page["messages"].as_array().unwrap().iter().map(|message| message["seq"].as_u64().unwrap()));
+            at = page[cursor].to_string();
+        }
+        numbers.sort_unstable();
+        assert_eq!(numbers, Vec::from_iter([1].into_iter().chain(4..=1204)), "{parameter}");
+    }
+    for query in ["before=0", "before=1", "after=1204", "after=18446744073709551615"] {
+        assert_eq!(get(&cluster, query)["messages"], json!([]), "{query}");
+    }
+    for query in ["", "before=3&after=1", "around=x", "after=0&limit=0", "after=0&limit=201"] {
+        let response =
+            cluster.http_request("server1", &format!("GET /api/v1/messages?room=lobby&{query} HTTP/1.0\r\n"));
+        assert!(response.starts_with("HTTP/1.1 400"), "{query}: {response}");
+    }
+}
+
+#[test]
+fn the_last_messages_are_found_behind_any_number_of_versions_and_other_events() {
+    let cluster = single_server();
+    cluster.syncnet(&["-u", "ci", "send", "lobby"], "one\ntwo\nthree").code(0);
+    cluster.syncnet(&["-u", "ci", "send", "--replace", "load", "lobby"], &"busy\n".repeat(10_100)).code(0);
+    let mut ann = log_in(&cluster, "ann", "1");
+    for n in 0..520 {
+        let ack = ann.submit(&json!({"react": {"room": 1, "seq": 1, "sign": "+1", "on": n % 2 == 0}}));
+        assert_eq!(ack["code"], Value::Null);
+    }
+    let tail = syncnet(&cluster, &["tail", "--no-follow", "--json", "--last=3", "lobby"]).code(0);
+    assert_eq!(tail.texts("text"), ["two", "three", "busy"]);
+    assert_eq!(field(&get(&cluster, "before=end")["messages"], "seq"), json!([10_103]));
+}
+
+#[test]
+fn an_alert_that_fires_again_is_listed_beside_its_resolved_occurrence() {
+    let cluster = single_server();
+    for (priority, text) in [("5", "down"), ("3", "up"), ("5", "down again")] {
+        syncnet(&cluster, &["send", "--replace", "db", "--priority", priority, "lobby", text]).code(0);
+    }
+    assert_eq!(field(&get(&cluster, "before=end")["messages"], "message"), json!(["up", "down again"]));
+}
+
+#[test]
+fn each_stream_of_a_renamed_room_has_the_name_that_it_asked_for() {
+    let cluster = single_server();
+    let mut ann = log_in(&cluster, "ann", "1");
+    let room = ann.submit(&json!({"create": {"room": "old"}}))["room"].clone();
+    let subscribe = |name: &str| {
+        let mut stream = TcpStream::connect(cluster.http("server1")).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        write!(stream, "GET /{name}/json?since=all HTTP/1.0\r\n\r\n").unwrap();
+        BufReader::new(stream).lines().map(Result::unwrap).filter(|line| line.contains(r#""event":"message""#))
+    };
+    let mut old = subscribe("old");
+    ann.submit(&json!({"post": {"room": room, "text": "one"}}));
+    old.next().unwrap();
+    ann.submit(&json!({"title": {"room": room, "name": "new"}}));
+    ann.submit(&json!({"post": {"room": room, "text": "two"}}));
+    assert!(subscribe("new").take(2).all(|line| line.contains(r#""topic":"new""#)));
+    assert!(old.next().unwrap().contains(r#""topic":"old""#));
+}
