@@ -2,7 +2,7 @@
 #
 # Tests a rolling upgrade from each release to the current source tree, while that release's clients post and read. Fails
 # if a message is lost, duplicated or reordered, or if a writer stalls for longer than a server restart takes. Also runs
-# those clients against a cluster that orders rooms by their homes.
+# those clients against a cluster that orders rooms by their homes, and upgrades a data directory with reverted edits.
 #
 #   scripts/upgrade.sh [--from COMMIT] [--build-only]
 #
@@ -43,6 +43,6 @@ for commit in $from; do
     }
     echo "$release"
     $build_only || SYNCNET_RELEASE=$release SYNCNET_RELEASE_COMMIT=${release##*/} \
-        cargo test --locked --test system release::upgrade:: -- --nocapture
+        cargo test --locked --test system -- --nocapture release::upgrade:: release::reverted_edits::
 done
 exit "$status"

@@ -10,6 +10,7 @@ mod level5;
 mod recorder;
 mod recording;
 mod replay;
+mod reverted_edits;
 mod transcript;
 mod upgrade;
 mod web;

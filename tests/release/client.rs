@@ -1,5 +1,7 @@
 //! A blocking native client that sets up accounts and rooms on servers of any version.
 
+use std::collections::BTreeMap;
+
 use syncnet::model::{
     AccountRequest, ErrorCode, KeySecret, KeySpec, Operation, OperationHeader, Outcome, Request, Response, Scope,
     SecretString, SequencedOperation, TokenScope,
@@ -123,24 +125,35 @@ impl Client {
     }
 
     pub fn attempt(&mut self, operation: Operation<'static>) -> Outcome {
-        self.head.seq = ClientSeq(self.head.seq.0 + 1);
-        self.head.unacknowledged = self.head.seq;
-        let request =
-            Request::Act(SequencedOperation { head: self.head, user: self.name.clone().into(), act: operation });
-        loop {
-            self.send(std::slice::from_ref(&request));
-            loop {
-                match self.receive() {
-                    Response::Acks(acks) => {
-                        if let Some(ack) = acks.into_iter().find(|ack| ack.seq == self.head.seq) {
-                            return ack.outcome;
-                        }
-                    }
-                    Response::Resend { .. } => break,
-                    other => panic!("{request:?}: {other:?}"),
+        self.attempt_all([operation]).remove(0)
+    }
+
+    fn attempt_all(&mut self, operations: impl IntoIterator<Item = Operation<'static>>) -> Vec<Outcome> {
+        let first = ClientSeq(self.head.seq.0 + 1);
+        self.head.unacknowledged = first;
+        let requests = Vec::from_iter(operations.into_iter().map(|act| {
+            self.head.seq = ClientSeq(self.head.seq.0 + 1);
+            Request::Act(SequencedOperation { head: self.head, user: self.name.clone().into(), act })
+        }));
+        self.send(&requests);
+        let mut outcomes = BTreeMap::new();
+        while outcomes.len() < requests.len() {
+            match self.receive() {
+                Response::Acks(acks) => {
+                    outcomes.extend(acks.into_iter().filter(|ack| ack.seq >= first).map(|ack| (ack.seq, ack.outcome)));
                 }
+                Response::Resend { .. } => self.send(&requests),
+                other => panic!("{:?}: {other:?}", requests[outcomes.len()]),
             }
         }
+        outcomes.into_values().collect()
+    }
+
+    /// Sends operations in one write. All must succeed.
+    #[track_caller]
+    pub fn perform_all(&mut self, operations: impl IntoIterator<Item = Operation<'static>>) {
+        let refusal = self.attempt_all(operations).into_iter().find(|outcome| matches!(outcome, Outcome::Refused(_)));
+        assert_eq!(refusal, None);
     }
 
     /// Performs an operation that must succeed.
