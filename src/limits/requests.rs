@@ -60,3 +60,5 @@ pub(crate) const UPLOAD_GRACE: Span = Span::from_ms(2_000);
 pub(crate) const UPLOAD_TIMEOUT: Span = Span::from_ms(300_000);
 /// How long the rest of a rejected large body is discarded, so that its sender gets to read the rejection.
 pub(crate) const UPLOAD_LINGER_TIMEOUT: Span = Span::from_ms(30_000);
+/// Maximum rooms that a request for changed rooms can name. They are sorted, and searched once per room in the cluster.
+pub(crate) const INCLUDED_ROOMS_MAX: usize = 256;

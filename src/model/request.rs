@@ -90,6 +90,9 @@ pub enum Request {
     AlertChunks { id: u64, after: (RoomId, Seq), known: Vec<u64>, watch: bool },
     /// Lists the files of the caller's account. The response is `OwnFiles`.
     OwnFiles { id: u64, after: Option<FileCursor> },
+    /// Like `Rooms`, but may omit the rooms that are not in `include` and had no event at this server in the last
+    /// `within_ms` milliseconds.
+    ChangedRooms { id: u64, after: RoomId, within_ms: u64, include: Vec<RoomId> },
 }
 
 /// Where a subscription starts.

@@ -140,7 +140,11 @@ pub(super) fn query_cost(view: &View, request: &Request) -> usize {
         // This scans the user's private rooms.
         Request::Lookup { name, .. } if is_direct_name(name) => limits::WHO_QUERY_COST,
         // In the worst case, these requests scan every room to fill one page.
-        Request::Rooms { .. } | Request::OwnRooms { .. } => 1 + view.state.room_count() / limits::ROOMS_PER_QUERY,
+        Request::OwnRooms { .. } => 1 + view.state.room_count() / limits::ROOMS_PER_QUERY,
+        // The first page scans them once more, for changes.
+        Request::Rooms { .. } | Request::ChangedRooms { .. } => {
+            1 + 2 * view.state.room_count() / limits::ROOMS_PER_QUERY
+        }
         Request::Account { ask, .. } => match **ask {
             AccountRequest::Administer(
                 AdminRequest::Accounts { .. }

@@ -81,6 +81,7 @@ mod rejections;
 mod requests;
 mod retention;
 mod revocation;
+mod room_changes;
 mod rooms;
 mod search;
 mod secret_proofs;
@@ -147,6 +148,7 @@ pub struct Node {
     quorum: quorum_monitor::QuorumMonitor,
     read_markers: read_markers::PendingMarkers,
     recalls: recalls::Recalls,
+    room_changes: room_changes::RoomChanges,
     searches: search::Searches,
     selections: selections::Selections,
     settings: settings::SettingsMonitor,
@@ -212,6 +214,7 @@ impl Node {
             queries: queries::PendingQueries::default(),
             quorum: quorum_monitor::QuorumMonitor::default(),
             read_markers: read_markers::PendingMarkers::default(),
+            room_changes: room_changes::RoomChanges::default(),
             searches: search::Searches::default(),
             selections: selections::Selections::default(),
             settings: settings::SettingsMonitor::default(),

@@ -19,6 +19,7 @@ use crate::types::{ConnId, Origin, ServerId};
 fn immediate_read(request: &Request) -> Option<u64> {
     match request {
         Request::Rooms { id, .. }
+        | Request::ChangedRooms { id, .. }
         | Request::OwnRooms { id }
         | Request::Who { id, .. }
         | Request::File { id, .. }
@@ -80,7 +81,16 @@ impl Node {
                 }
             }
             Request::Lookup { id, name, fresh } => self.handle_lookup(conn, id, &name, fresh),
-            Request::Rooms { id, after } => list_rooms(context!(self), conn, id, after),
+            Request::Rooms { id, after } => {
+                list_rooms(context!(self), &mut self.room_changes, conn, id, after, (u64::MAX, Vec::new()))
+            }
+            Request::ChangedRooms { id, include, .. } if include.len() > limits::INCLUDED_ROOMS_MAX => {
+                let text = format!("cannot include more than {} rooms", limits::INCLUDED_ROOMS_MAX);
+                self.reply(conn, Response::Refused { id, code: ErrorCode::Malformed, text });
+            }
+            Request::ChangedRooms { id, after, within_ms, include } => {
+                list_rooms(context!(self), &mut self.room_changes, conn, id, after, (within_ms, include))
+            }
             Request::OwnRooms { id } => list_own_rooms(context!(self), conn, id),
             Request::Seen { room, seq } => self.read_markers.record(&self.view, conn, room, seq),
             Request::Search { id, search, .. } if search::is_too_long(&search) => {

@@ -1,6 +1,7 @@
 //! Describes and lists rooms for clients.
 
 use super::context::Context;
+use super::room_changes::RoomChanges;
 use super::view::View;
 use crate::chat::Room;
 use crate::limits;
@@ -12,11 +13,27 @@ use crate::types::{ConnId, RoomId};
 pub(super) const ROOMS_PER_PAGE: usize =
     limits::CLIENT_FRAME_BYTES_MAX / 2 / (limits::TOPIC_BYTES_MAX + limits::DIRECT_NAME_BYTES_MAX + 64);
 
-pub(super) fn list_rooms(cx: &mut Context<'_>, conn: ConnId, id: u64, after: RoomId) {
+/// Lists one page of the rooms that may have changed in the last `within_ms`, or are in `include`.
+pub(super) fn list_rooms(
+    cx: &mut Context<'_>,
+    changes: &mut RoomChanges,
+    conn: ConnId,
+    id: u64,
+    after: RoomId,
+    (within_ms, mut include): (u64, Vec<RoomId>),
+) {
     if let Err(code) = cx.authorize_any_read(conn) {
         return cx.reject(conn, id, code);
     }
-    let rooms = cx.readable_rooms(conn, after);
+    let now = cx.now.tick;
+    if after == RoomId(0) {
+        changes.observe(cx.state.rooms().after(after).map(|room| (room.id, room.position)), now);
+    }
+    include.sort_unstable();
+    let rooms = cx.readable_rooms(conn, after).filter(|room| {
+        changes.unchanged_for(room.id, room.position, now).as_ms() <= within_ms
+            || include.binary_search(&room.id).is_ok()
+    });
     let mut rooms: Vec<RoomInfo> = rooms.take(ROOMS_PER_PAGE + 1).map(|room| room_info(cx, conn, room)).collect();
     let more = rooms.len() > ROOMS_PER_PAGE;
     rooms.truncate(ROOMS_PER_PAGE);

@@ -57,6 +57,9 @@ const chat = new Chat({
     router.show("messages");
     view.open(room, position);
   },
+  sought: (room, position) => view.on_sought(room, position),
+  paged: (room) => view.on_paged(room),
+  change_refused: (sent, reason) => view.composer.on_change_refused(sent, reason),
   opening: () => {
     if (view.room && chat.operations.opening) router.show("messages");
     view.on_opening();

@@ -107,6 +107,7 @@ impl RawClient {
             Request::CheckHistory { id: 1, mark: EventMark::new(room, Position(1), Lamport(1), 1) },
             Request::Search { id: 1, search, before: None },
             Request::NotificationSettings { id: 1, room: Some(room) },
+            Request::ChangedRooms { id: 1, after: RoomId(0), within_ms: u64::MAX, include: vec![room] },
         ];
         format!(
             "{:?} {:?}",

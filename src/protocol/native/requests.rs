@@ -40,6 +40,7 @@ const BACKUP_FILES: u8 = 30;
 const MESSAGES: u8 = 31;
 const USERS: u8 = 32;
 const HISTORY: u8 = 33;
+const CHANGED_ROOMS: u8 = 34;
 const ALERT_CHUNKS: u8 = 35;
 const OWN_FILES: u8 = 36;
 
@@ -75,6 +76,9 @@ pub fn encode_request(request: &Request, out: &mut Vec<u8>) {
             }
             Request::Lookup { id, name, fresh } => out.field(LOOKUP).field((id, name, fresh)),
             Request::Rooms { id, after } => out.field(ROOMS).field((id, after)),
+            Request::ChangedRooms { id, after, within_ms, include } => {
+                out.field(CHANGED_ROOMS).field((id, after, within_ms, include))
+            }
             Request::OwnRooms { id } => out.field(OWN_ROOMS).field(id),
             Request::Seen { room, seq } => out.field(MARK_READ).field((room, seq)),
             Request::Search { id, search, before } => {
@@ -158,6 +162,10 @@ pub fn decode_request(version: u16, body: &[u8]) -> Result<RequestFrame<'_>, Err
         ATTACH => Request::Attach { session: fields.field()?, secret: fields.field()? },
         LOOKUP => Request::Lookup { id: fields.field()?, name: fields.field()?, fresh: fields.field()? },
         ROOMS => Request::Rooms { id: fields.field()?, after: fields.field()? },
+        CHANGED_ROOMS => {
+            let (id, after, within_ms, include) = fields.field()?;
+            Request::ChangedRooms { id, after, within_ms, include }
+        }
         OWN_ROOMS => Request::OwnRooms { id: fields.field()? },
         MARK_READ => Request::Seen { room: fields.field()?, seq: fields.field()? },
         SEARCH => {

@@ -321,6 +321,10 @@ fn requests_match_the_golden_bytes() {
         (Request::Attach { session: SessionId(7), secret: [2; 16] }, format!("0207{}", "02".repeat(16))),
         (Request::Lookup { id: 1, name: "ops".into(), fresh: true }, "0401036f707301".into()),
         (Request::Rooms { id: 2, after: RoomId(0) }, "050200".into()),
+        (
+            Request::ChangedRooms { id: 2, after: RoomId(0), within_ms: 9, include: vec![RoomId(7)] },
+            "220200090107".into(),
+        ),
         (Request::Who { id: 3, room: RoomId(1) }, "060301".into()),
         (subscribe(StartAt::AfterSeq(Seq(300)), StopAt::Now), "07040101fb2c0101".into()),
         (subscribe(StartAt::Position(Position(9)), StopAt::Forever), "070401000900".into()),

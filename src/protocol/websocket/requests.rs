@@ -149,6 +149,9 @@ enum WebSocketRequest {
         id: u64,
         #[serde(default)]
         after: RoomId,
+        changed_within_ms: Option<u64>,
+        #[serde(default)]
+        include: Vec<RoomId>,
     },
     OwnRooms {
         id: u64,
@@ -432,7 +435,10 @@ pub fn read(bytes: &[u8], state: &WebSocketState) -> Result<ClientMessage<'stati
             return Ok(ClientMessage::Act(operation, Cow::Owned(bytes)));
         }
         WebSocketRequest::Lookup { id, name } => Request::Lookup { id, name, fresh: true },
-        WebSocketRequest::Rooms { id, after } => Request::Rooms { id, after },
+        WebSocketRequest::Rooms { id, after, changed_within_ms: None, .. } => Request::Rooms { id, after },
+        WebSocketRequest::Rooms { id, after, changed_within_ms: Some(within_ms), include } => {
+            Request::ChangedRooms { id, after, within_ms, include }
+        }
         WebSocketRequest::OwnRooms { id } => Request::OwnRooms { id },
         WebSocketRequest::Who { id, room } => Request::Who { id, room },
         WebSocketRequest::Subscribe { id, room, from } => {

@@ -73,6 +73,7 @@ export function key_list(chat, name) {
   /** @type {ServerList} */
   const list = new ServerList(chat, async () => {
     const { keys, text } = await chat.ask({ type: "keys", name });
+    if (keys && !name) chat.set_keys(keys);
     if (!keys?.length) return text ?? "None.";
     return keys.map((/** @type {any} */ { id, label, scope, rooms, since, used, until, current }) => {
       const facts = [

@@ -16,12 +16,28 @@ import { is_message, replies_to } from "../talk/timeline.js";
  */
 const thread_order = (item) => (item.reply_to ? item.position : 0);
 
+/** The shortest time between two requests, so that a burst of changes causes few. */
+const RELOAD_PAUSE_MS = 200;
+
+/**
+ * Returns the part of a thread, or of the pins, that is in the room's loaded history.
+ * @param {Room} room
+ * @param {number | "pinned"} subject
+ * @returns {Item[]}
+ */
+function loaded_part(room, subject) {
+  if (subject === "pinned") return room.items.filter((item) => item.pin);
+  const root = room.timeline.get(subject);
+  return root ? [root, ...replies_to(root)] : room.items.filter((item) => item.reply_to === subject);
+}
+
 export class MessagePanel {
   /** @type {{room: Room, subject: number | "pinned", result?: import("../talk/lookup.js").Result} | null} */
   #shown = null;
   /** What was last drawn. */
   #drawn = "";
-  #is_requested = false;
+  #is_loading = false;
+  #is_outdated = false;
   #chat;
   #reply;
 
@@ -58,38 +74,37 @@ export class MessagePanel {
   }
 
   /** @param {Item} event A new event of the open room. */
-  on_event({ event }) {
-    if (["pinned", "edited", "deleted"].includes(event)) this.reload();
+  on_event({ event, reply_to, key, user }) {
+    const may_replace = key && this.#shown?.result?.items.some((item) => item.user === user);
+    if (["pinned", "edited", "deleted"].includes(event) || reply_to || may_replace) this.reload();
   }
 
-  /** Requests the messages. Several changes at once cause one request. */
-  reload() {
-    if (this.#is_requested || !this.#shown) return;
-    this.#is_requested = true;
-    setTimeout(async () => {
+  /**
+   * Requests the messages, and again if they have changed meanwhile.
+   * @returns {Promise<void>}
+   */
+  async reload() {
+    this.#is_outdated = true;
+    if (this.#is_loading) return;
+    this.#is_loading = true;
+    while (this.#is_outdated && this.#shown) {
       const shown = this.#shown;
-      this.#is_requested = false;
-      if (!shown) return;
       const { room, subject } = shown;
+      this.#is_outdated = false;
       shown.result = await this.#chat.lookup.select(room.id, subject === "pinned" ? subject : { thread: subject });
       this.draw();
-    });
+      await new Promise((done) => setTimeout(done, RELOAD_PAUSE_MS));
+    }
+    this.#is_loading = false;
   }
 
-  /** Shows the messages. The room's own copy of a message is preferred, because it follows all events. */
+  /** Shows the server's answer. The room's loaded history stands in only if the request has failed. */
   draw() {
     if (!this.#shown) return;
     const { room, subject, result } = this.#shown;
     const is_pins = subject === "pinned";
-    const requested = (result?.items ?? []).map((item) => {
-      return room.timeline.get(item.seq) ?? (is_pins ? { ...item, pin: { user: "", seq: item.seq } } : item);
-    });
-    const root = is_pins ? undefined : room.timeline.get(subject);
-    const loaded = is_pins
-      ? room.items.filter((item) => item.pin)
-      : [...(root ? [root, ...replies_to(root)] : []), ...room.items.filter((item) => item.reply_to === subject)];
-    const items = [...new Set([...requested, ...loaded])]
-      .filter((item) => is_message(item) && (!is_pins || item.pin))
+    const items = (result?.error ? loaded_part(room, subject) : (result?.items ?? []))
+      .filter(is_message)
       .sort((a, b) => (is_pins ? b.position - a.position : thread_order(a) - thread_order(b)));
 
     const is_rootless = !is_pins && (!items.length || items[0].reply_to);
@@ -132,7 +147,9 @@ export class MessagePanel {
     const actions = [
       leading_out("Show in room", () => subscriptions.open(room, item.position)),
       room.may_write && leading_out("Reply", () => this.#reply(item)),
-      room.may_write && is_pins && button("Unpin", () => operations.pin(item, false)),
+      room.may_write &&
+        is_pins &&
+        button("Unpin", () => operations.pin({ ...item, pin: room.timeline.get(item.seq)?.pin }, false)),
     ];
     const author = make("bdi", { class: item.user === me ? "name-of-you" : null }, item.user);
     return make(

@@ -71,7 +71,7 @@ export function browse_rooms(chat) {
     const wanted = filter.value.trim().replace(/^#/, "").toLowerCase();
     const found = [...rooms.values()]
       .filter((room) => room.privacy !== "direct" && `${room.name} ${room.topic}`.toLowerCase().includes(wanted))
-      .sort((a, b) => a.name.localeCompare(b.name));
+      .sort((a, b) => Number(a.archived) - Number(b.archived) || a.name.localeCompare(b.name));
     list.replaceChildren(...found.slice(0, ROWS_MAX).map(row));
     const count = `${found.length} ${found.length === 1 ? "room" : "rooms"}`;
     status.textContent = found.length > ROWS_MAX ? `${count}. Type a name to see others.` : count;

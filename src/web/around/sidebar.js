@@ -19,19 +19,43 @@ export const count_for_you = (rooms) => [...rooms].reduce((sum, room) => sum + n
 /** Whether the sidebar lists a room. One that the user has left appears only for a mention. @param {Chat} chat @param {Room} room */
 export const is_listed = (chat, room) => !room.archived && (!chat.membership.has_left(room.id) || room.mentions > 0);
 
+/** Each room's row, and what it shows. There can be thousands, so only those that change are drawn again.
+ * @type {WeakMap<Room, {element: HTMLElement, state: string}>} */
+const rows = new WeakMap();
+/** The rows in the list, and what determines their order. */
+let drawn = { elements: /** @type {HTMLElement[]} */ ([]), names: "" };
+
+/** @param {Chat} chat @param {Room} room @param {boolean} is_current */
+function row(chat, room, is_current) {
+  const alerts = chat.alerts.in_room(room.id);
+  const state = [chat.me, room.name, room.privacy, is_current, room.unread, room.mentions, room.is_here && chat.is_live, alerts.length, count_untaken(alerts)].join();
+  const { element, state: shown } = rows.get(room) ?? { element: make("li", {}), state: "" };
+  if (state !== shown) {
+    element.replaceChildren(line(chat, room, is_current));
+    rows.set(room, { element, state });
+  }
+  return element;
+}
+
 /** @param {Chat} chat @param {Room | null} current */
 export function draw_rooms(chat, current) {
   const { me } = chat;
-  const all = [...chat.rooms.values()];
-  const parts = SECTIONS.flatMap(([name, privacy]) => {
-    const some = all.filter((room) => room.privacy === privacy && is_listed(chat, room));
-    if (!some.length) return [];
-    some.sort((one, other) => Number(one.is_audit_log) - Number(other.is_audit_log) || one.title(me).localeCompare(other.title(me)));
-    return [make("h2", {}, name), make("ul", {}, ...some.map((room) => make("li", {}, line(chat, room, room === current))))];
-  });
   const list = at("rooms");
   const focused = document.activeElement?.getAttribute("data-room");
-  list.replaceChildren(...parts);
+  const all = [...chat.rooms.values()];
+  const listed = all.filter((room) => is_listed(chat, room));
+  const elements = listed.map((room) => row(chat, room, room === current));
+  const names = me + listed.map(({ name, privacy }) => name + privacy).join();
+  if (names !== drawn.names || elements.some((element, n) => element !== drawn.elements[n])) {
+    drawn = { elements, names };
+    const entries = listed.map((room, n) => ({ room, title: room.title(me), element: elements[n] }));
+    entries.sort((a, b) => Number(a.room.is_audit_log) - Number(b.room.is_audit_log) || a.title.localeCompare(b.title));
+    list.replaceChildren(...SECTIONS.flatMap(([name, privacy]) => {
+      const section = make("ul", {});
+      for (const { room, element } of entries) if (room.privacy === privacy) section.append(element);
+      return section.firstChild ? [make("h2", {}, name), section] : [];
+    }));
+  }
   if (focused) /** @type {HTMLElement | null} */ (list.querySelector(`[data-room="${focused}"]`))?.focus();
   const mine = count_for_you(all);
   at("waiting").textContent = mine ? String(mine) : "";

@@ -126,7 +126,12 @@ function find(chat, search, typed) {
     !typed ? 2 : bare_name(name) === bare_name(typed) ? 0 : bare_name(name).startsWith(bare_name(typed)) ? 1 : 2;
   const matching = [...rooms.values()]
     .filter((room) => room.title(me).toLowerCase().includes(wanted) && !(typed[0] === "#" && room.privacy === "direct"))
-    .sort((a, b) => urgency(b) - urgency(a) || (b.items.at(-1)?.time ?? 0) - (a.items.at(-1)?.time ?? 0));
+    .sort(
+      (a, b) =>
+        Number(a.archived) - Number(b.archived) ||
+        urgency(b) - urgency(a) ||
+        (b.items.at(-1)?.time ?? 0) - (a.items.at(-1)?.time ?? 0),
+    );
   const found = matching.map((room) => ({ ...room_choice(chat, room, typed !== ""), rank: rank_of(room.title(me)) }));
   const titles = new Set(matching.filter(({ privacy }) => privacy === "direct").map((room) => room.title(me)));
   const names =

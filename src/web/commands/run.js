@@ -12,7 +12,7 @@ import { span } from "../base/time.js";
 import { show_own_files } from "../files/own_files.js";
 import { invalid_time } from "../search/query.js";
 import { thread_of } from "../talk/operations.js";
-import { is_message, replies_to } from "../talk/timeline.js";
+import { is_message } from "../talk/timeline.js";
 import { COMMANDS, CommandError, command_named, parse_direct_message, split_word, usage, user_name } from "./parse.js";
 import { describe_alert, find_alert, find_message, find_messages, find_others, last_own_message } from "./targets.js";
 
@@ -150,14 +150,16 @@ const ROOM_COMMANDS = {
     const { chat, room, rest } = call;
     const count = /^[1-9]\d{0,8}$/.test(rest) ? Number(rest) : rest ? misused(call) : HISTORY_DEFAULT;
     const messages = room.items.filter(is_message);
-    if (room.is_cut || (count > messages.length && !room.is_whole)) chat.subscriptions.seek(room, { last: count });
+    const message = Math.max(1, room.seq - count + 1);
+    if (room.is_cut || (count > messages.length && !room.is_whole)) chat.subscriptions.seek(room, { message });
     else chat.subscriptions.open(room, messages.slice(-count)[0]?.position);
   },
   since: ({ chat, views, room, rest }) => {
     if (!rest) return room.fresh ? chat.subscriptions.open(room, room.fresh) : views.print("No unread messages.");
     const { start } = parse_time(rest) ?? fail(invalid_time(rest));
     const first = room.items.find((item) => item.event !== "note" && item.time >= start);
-    const is_covered = room.is_whole || room.timeline.events[0]?.time < start;
+    const is_covered =
+      room.is_whole || room.timeline.events.some(({ position, time }) => position >= room.first && time < start);
     if (first ? !is_covered : room.is_cut) chat.subscriptions.seek(room, { time: start });
     else if (first) chat.subscriptions.open(room, first.position);
     else views.print(`No messages since ${rest}.`);
@@ -177,7 +179,7 @@ const MESSAGE_COMMANDS = {
     chat.operations.submit({ edit: { room: room.id, seq: last_own_message(chat, room).seq, text: rest } }),
   undo: ({ chat, room, rest }) => {
     const found = rest
-      ? find_messages(room, rest, (item) => chat.may_change(item) || chat.moderates(room))
+      ? find_messages(room, rest, (item) => chat.may_delete(item, room))
       : [last_own_message(chat, room)];
     if (found.length > 1) fail(`${found.length} messages match. Add words to select the one to delete.`);
     chat.operations.submit({ delete: { room: room.id, seq: found[0].seq } });
@@ -188,7 +190,7 @@ const MESSAGE_COMMANDS = {
     reply(call, find_message(call.room, phrase ?? word), text);
   },
   thread: ({ views, room, rest }) => {
-    const latest = rest ? undefined : room.items.findLast((item) => item.reply_to || replies_to(item).length);
+    const latest = rest ? undefined : room.items.findLast((item) => item.reply_to || room.timeline.count_replies(item));
     views.show_thread(thread_of(latest ?? find_message(room, rest)));
   },
   pin: ({ chat, room, rest }) => chat.operations.pin(find_message(room, rest), true),

@@ -64,8 +64,8 @@ export function last_own_message(chat, room) {
     throw new CommandError("Your last message is still being sent. Try again once it has a time.");
   }
   if (later.length) throw new CommandError("Your last message was not sent. Edit or discard it first.");
-  if (!last || room.is_cut || !chat.may_change(last)) {
-    throw new CommandError("You have no message from the last hour here that this browser has sent.");
+  if (!last || room.is_cut) {
+    throw new CommandError("You have no recent message here that this browser has sent.");
   }
   return last;
 }

@@ -149,6 +149,22 @@ export class Composer {
   }
 
   /**
+   * Says why a message was not edited or deleted. An edit returns to the box, unless the user has typed on.
+   * @param {import("../talk/session.js").Sent} sent
+   * @param {string} reason
+   */
+  on_change_refused(sent, reason) {
+    const { edit } = sent.act;
+    const { room, text } = this;
+    const { session } = this.#chat;
+    if (edit && room?.id === edit.room && !text.value && !this.#context.edit && session.sent.includes(sent)) {
+      this.edit(edit);
+      session.drop(sent);
+    }
+    this.#advise(make("span", { class: "fault" }, `Not ${edit ? "edited" : "deleted"}: ${reason}`));
+  }
+
+  /**
    * @param {Item} item
    * @param {string} [prefix] The mention that the text is to start with.
    */

@@ -17,13 +17,15 @@ const TICK = 5000;
 const FOCUS_PAUSE = 300;
 /** The space above the "New" line when the view stops there. */
 const CONTEXT = 48;
+/** Beyond this many events, only the user's scrolling loads more. Thousands of them can be versions of one message. */
+const FILL_EVENTS_MAX = 2000;
 
 /** @typedef {import("../talk/rooms.js").Item} Item @typedef {import("../talk/rooms.js").Room} Room */
 
 export class Messages {
   /**
    * @param {import("./rows.js").Rows} factory
-   * @param {{older: (room: Room) => void, newest: (room: Room) => void, seen: (room: Room, seq: number) => void}} by
+   * @param {{extend: (room: Room, side: "before" | "after") => void, newest: (room: Room) => void, seen: (room: Room, seq: number) => void}} by
    */
   constructor(factory, by) {
     this.factory = factory;
@@ -50,6 +52,8 @@ export class Messages {
     this.wanted = 0;
     this.is_due = false;
     this.scroll.addEventListener("scroll", () => this.scrolled(), { passive: true });
+    // At an end, or with too few rows, nothing scrolls.
+    for (const type of ["wheel", "touchmove"]) this.scroll.addEventListener(type, () => this.extend(), { passive: true });
     this.news.addEventListener("click", () => {
       if (this.room?.is_cut) return this.by.newest(this.room);
       this.skip();
@@ -91,6 +95,7 @@ export class Messages {
   /** Marks the room as read up to the last message on screen. */
   read() {
     const { room } = this;
+    if (room) room.viewed = this.is_following ? 0 : this.items[(this.from + this.to) >> 1]?.position ?? 0;
     if (room && this.is_reading && !this.is_due) {
       const { bottom } = this.scroll.getBoundingClientRect();
       // A message counts once its first line is visible.
@@ -158,9 +163,9 @@ export class Messages {
   follow(is_opening = false) {
     const { room, scroll } = this;
     scroll.scrollTop = scroll.scrollHeight;
-    this.is_following = true;
+    this.is_following = !room?.is_cut;
     const index = room?.unread && !this.is_skipping && !this.wanted ? room.timeline.index_after(room.reading.seq) : -1;
-    const must_stop = index >= 0 && (is_opening || !this.is_reading || this.items.slice(index).some((item) => is_mentioned(item, this.me)));
+    const must_stop = index >= 0 && (is_opening || !this.is_reading || index < this.items.length - 1 || is_mentioned(this.items[index], this.me));
     if (must_stop && index < this.to) {
       const offset = () => (this.at(this.items[index].position)?.getBoundingClientRect().top ?? -Infinity) - scroll.getBoundingClientRect().top;
       if (offset() < 0) {
@@ -209,8 +214,9 @@ export class Messages {
   /** Goes to the message that was looked for, once it is there. */
   go_to() {
     const { room, wanted } = this;
-    if (!room || !wanted || room.next <= wanted && room.is_loading || (room.first > wanted && !room.is_whole)) return;
-    const index = room.timeline.index_at(wanted);
+    if (!room || !wanted || room.next <= wanted && room.is_loading) return;
+    const next = room.timeline.index_at(wanted);
+    const index = next < 0 && room.is_cut ? this.items.length - 1 : next;
     if (index < 0 && room.is_loading) return;
     if (index < 0) return this.skip();
     this.wanted = 0;
@@ -231,7 +237,9 @@ export class Messages {
     const before = first?.getBoundingClientRect().top ?? 0;
     const focused = document.activeElement?.closest("[data-position]")?.getAttribute("data-position");
     this.log.parentElement?.setAttribute("aria-busy", "true");
+    const found = this.log.querySelector(".found")?.getAttribute("data-position");
     change();
+    this.at(found)?.classList.add("found");
     const after = this.at(position)?.getBoundingClientRect().top;
     if (after !== undefined) this.scroll.scrollTop += after - before;
     if (focused && !this.log.contains(document.activeElement)) this.at(focused)?.focus({ preventScroll: true });
@@ -252,20 +260,33 @@ export class Messages {
     this.read();
     if (scrollTop < NEAR && this.from > 0) {
       this.hold(() => this.move(this.from - STEP, Math.min(this.to, this.from - STEP + ROWS)));
-    } else if (scrollTop < NEAR && this.room && !this.room.is_whole) {
-      this.by.older(this.room);
     } else if (left < NEAR && !is_last) {
       this.hold(() => this.move(Math.max(this.from, this.to + STEP - ROWS), this.to + STEP));
     }
+    this.extend();
   }
 
-  /** What was said before the first item has come. The rows stay, and have others in front. */
+  /** Requests the next page if the user is near an end of the loaded history. */
+  extend() {
+    const { room, scroll: { scrollTop, scrollHeight, clientHeight } } = this;
+    if (!room || room.is_loading || !clientHeight) return;
+    if (scrollHeight - scrollTop - clientHeight < NEAR && this.to === this.items.length) this.by.extend(room, "after");
+    if (scrollTop < NEAR && this.from === 0) this.by.extend(room, "before");
+  }
+
+  /** Requests another page if the last one added too few rows. */
+  fill() {
+    if (this.room && this.room.timeline.events.length < FILL_EVENTS_MAX) this.extend();
+  }
+
+  /** Redraws the rows after history was added or dropped. What is on screen stays in place. */
   older() {
-    const [first, last] = [this.log.firstElementChild, this.log.lastElementChild].map((one) => Number(one?.getAttribute("data-position") ?? 0));
-    const index = (/** @type {number} */ position) => this.items.findIndex((item) => item.position >= position);
-    const [from, to] = [index(first), index(last)];
-    if (this.is_following || from < 0) this.end();
-    else this.hold(() => this.draw(from - STEP, (to < 0 ? this.items.length : to) + 1));
+    const { top } = this.scroll.getBoundingClientRect();
+    const first = [...this.log.children].find((one) => one.getBoundingClientRect().bottom > top) ?? this.log.firstElementChild;
+    const position = Number(first?.getAttribute("data-position") ?? 0);
+    const index = this.items.findIndex((item) => item.position >= position);
+    if (this.is_following || index < 0) this.end();
+    else this.hold(() => this.draw(index - STEP, index + 2 * STEP));
     this.go_to();
   }
 
@@ -286,7 +307,7 @@ export class Messages {
     } else if (this.is_following && items.length - this.to > ROWS / 2) {
       this.end();
     } else if (this.is_following || this.to - this.from < ROWS) {
-      this.move(this.is_following ? Math.max(this.from, items.length - ROWS) : this.from, items.length);
+      this.move(this.is_following ? Math.max(this.from, items.length - ROWS) : this.from, this.is_following ? items.length : this.from + ROWS);
     }
     if (this.wanted) this.go_to();
     if (this.is_following) this.follow();
@@ -313,7 +334,7 @@ export class Messages {
   change(item) {
     const index = this.items.indexOf(item);
     const old = this.at(item.position);
-    if (!old) return;
+    if (!old || index < 0) return;
     const has_focus = old.contains(document.activeElement);
     const [now] = this.rows(index, index + 1);
     now.className = old.className;

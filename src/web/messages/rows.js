@@ -7,7 +7,7 @@ import { excerpt } from "../files/attachment.js";
 import { handling_of_message } from "../talk/handling.js";
 import { is_mentioned } from "../talk/mentions.js";
 import { thread_of } from "../talk/operations.js";
-import { full_text, is_message, replies_to } from "../talk/timeline.js";
+import { full_text, is_message } from "../talk/timeline.js";
 import { alert_body, alert_class, alert_marker, assignment, handling_buttons } from "./alert.js";
 import { message_blocks } from "./markup.js";
 import { pick_reaction, pick_reminder } from "./pickers.js";
@@ -66,7 +66,15 @@ export class Rows {
    * @returns {string}
    */
   signature(item) {
-    return JSON.stringify([handling_of_message(this.#chat, item), this.#quoted(item), replies_to(item).length]);
+    return JSON.stringify([handling_of_message(this.#chat, item), this.#quoted(item), this.#count_replies(item)]);
+  }
+
+  /**
+   * @param {Item} item
+   * @returns {number}
+   */
+  #count_replies(item) {
+    return this.#chat.rooms.get(item.room)?.timeline.count_replies(item) ?? 0;
   }
 
   /**
@@ -161,7 +169,7 @@ export class Rows {
       const attributes = { class: "reaction", title: names, "aria-pressed": String(users.has(me)) };
       return button(label, () => operations.react(item, sign), { ...attributes, disabled: !handling.may_write });
     });
-    const count = replies_to(item).length;
+    const count = this.#count_replies(item);
     if (count) {
       const label = `${count} ${count === 1 ? "reply" : "replies"}`;
       parts.push(
@@ -192,18 +200,19 @@ export class Rows {
       copier("Copy", full_text(item) || (item.attachment?.name ?? ""), { "data-action": "copy" }),
       copier("Copy link", views.address(room, item.position)),
     ];
-    if (!may_write) return copiers;
-    const may_change = !is_alert && (chat.may_change(item) || chat.moderates(room));
+    const deletion = chat.may_delete(item, room)
+      ? [confirming("Delete", () => operations.submit({ delete: { room: room.id, seq: item.seq } }))]
+      : [];
+    if (!may_write) return [...copiers, ...deletion];
+    const may_edit = !is_alert && (chat.is_author(item) || chat.moderates(room));
     return [
       ...copiers,
       action("Reply", "reply", () => views.reply(item)),
       action("React", "react", () => pick_reaction((sign) => operations.react(item, sign))),
       action(item.pin ? "Unpin" : "Pin", "pin", () => operations.pin(item, !item.pin)),
       action("Remind", "remind", () => pick_reminder((ms) => operations.remind(item, ms))),
-      ...(may_change ? [action("Edit", "edit", () => views.edit(item))] : []),
-      ...(may_change
-        ? [confirming("Delete", () => operations.submit({ delete: { room: room.id, seq: item.seq } }))]
-        : []),
+      ...(may_edit ? [action("Edit", "edit", () => views.edit(item))] : []),
+      ...deletion,
     ];
   }
 }

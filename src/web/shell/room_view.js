@@ -22,7 +22,7 @@ import { link_to } from "./router.js";
 export class RoomView {
   /** @type {Room | null} */
   room = null;
-  /** The notes that wait for a room to be open. @type {string[]} */
+  /** The notes that wait for a room to be open and loaded. @type {[string, boolean][]} */
   #notes = [];
   /** Counts the jumps to the room's alerts. */
   #jumps = 0;
@@ -51,7 +51,7 @@ export class RoomView {
       file: (attachment) => this.cards.get(attachment).element,
     });
     this.messages = new Messages(rows, {
-      older: (room) => subscriptions.load_older(room),
+      extend: (room, side) => chat.history.extend(room, side),
       newest: (room) => subscriptions.open(room, 0),
       seen: (room, seq) => chat.unread.mark_read(room, seq),
     });
@@ -93,10 +93,30 @@ export class RoomView {
     this.#draw_header(room);
     this.messages.open(room, this.#chat.me, position);
     this.people.draw(room);
-    this.#notes.splice(0).forEach((text) => this.note(text));
+    this.#show_notes();
     this.draw_outbox();
     // A phone's keyboard would cover the messages.
     if (!position && !is_narrow() && !is_touch()) this.composer.focus();
+  }
+
+  /**
+   * Shows the page that the user has jumped to.
+   * @param {Room} room
+   * @param {number} [position]
+   */
+  on_sought(room, position) {
+    if (room !== this.room) return;
+    this.messages.open(room, this.#chat.me, position);
+    this.messages.fill();
+    this.panel.reload();
+    this.#show_notes();
+  }
+
+  /** @param {Room} room A room that has another page of history. */
+  on_paged(room) {
+    if (room !== this.room) return;
+    this.messages.older();
+    this.messages.fill();
   }
 
   /** Closes the room, because it is gone. Its draft stays stored. */
@@ -129,6 +149,8 @@ export class RoomView {
     if (what === "changed" && changed) messages.change(changed);
     if (what === "older") messages.older();
     if (is_new) this.panel.on_event(event);
+    if (room.backlog_end === event.position && !messages.is_following) messages.extend();
+    if (!room.is_loading) this.#show_notes();
   }
 
   /**
@@ -138,7 +160,8 @@ export class RoomView {
    * @returns {void}
    */
   note(text, is_output = false) {
-    if (!this.room) return void this.#notes.push(text);
+    const is_loading = this.#chat.is_ready && (is_output ? this.room?.is_loading : this.room?.is_seeking);
+    if (!this.room || is_loading) return void this.#notes.push([text, is_output]);
     const { what, item } = this.room.note(text, is_output);
     if (what === "added") this.messages.add();
     else if (item) this.messages.change(item);
@@ -146,7 +169,7 @@ export class RoomView {
 
   /** Goes to the end of the room. */
   show_end() {
-    if (this.room?.is_cut) this.#chat.subscriptions.open(this.room, 0);
+    if (this.room?.is_cut || this.room?.is_seeking) this.#chat.subscriptions.open(this.room, 0);
     else this.messages.skip();
   }
 
@@ -157,7 +180,7 @@ export class RoomView {
     if (!room) return;
     this.#draw_header(room);
     messages.me = chat.me;
-    messages.permit(`${chat.me} ${chat.account} ${chat.moderates(room)}`);
+    messages.permit(`${chat.me} ${chat.account} ${chat.moderates(room)} ${room.may_write} ${chat.bots}`);
     messages.refresh();
     messages.bar();
     this.panel.draw();
@@ -206,6 +229,11 @@ export class RoomView {
     const parent = room.timeline.get(reply_to);
     if (parent) composer.reply(parent, "");
     return true;
+  }
+
+  /** Shows the notes that have waited. */
+  #show_notes() {
+    this.#notes.splice(0).forEach((note) => this.note(...note));
   }
 
   /** @param {Room} room */

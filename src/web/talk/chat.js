@@ -9,6 +9,7 @@ import { Uploads } from "../files/uploads.js";
 import { OpenAlerts } from "./alerts.js";
 import { Continuity } from "./continuity.js";
 import { Directory } from "./directory.js";
+import { History } from "./history.js";
 import { Link } from "./link.js";
 import { MessageLookup } from "./lookup.js";
 import { Membership } from "./membership.js";
@@ -18,8 +19,6 @@ import { RoomList } from "./room_list.js";
 import { Subscriptions } from "./subscriptions.js";
 import { Unread } from "./unread.js";
 
-/** How long the author of a message may change it. */
-const EDITABLE_MS = 3_600_000;
 const WHOAMI_RETRY_MS = 1000;
 /** What the browser stores about its user. */
 /** The number of this browser's sessions whose messages count as the user's last one. Each page load opens a session. */
@@ -28,7 +27,7 @@ const USER_DATA = `key name account drafts draft_rooms draft_contexts read histo
   failover_explained`.split(/\s+/);
 /** The queries and operations that the previous release knows. It rejects others without saying which one it means. */
 const RELEASED = new Set(
-  `login register whoami logout password invite lookup rooms own_rooms who search status past hand_over
+  `login register whoami logout password invite lookup rooms own_rooms who search status past hand_over subscribe
    post create join leave topic rename gather place title archive remove edit delete react take settle`.split(/\s+/),
 );
 
@@ -43,6 +42,9 @@ const RELEASED = new Set(
  *   ready: (interruption: Interruption | null) => void,
  *   opened: () => void,
  *   entered: (room: Room, position?: number) => void,
+ *   sought: (room: Room, position?: number) => void,
+ *   paged: (room: Room) => void,
+ *   change_refused: (sent: import("./session.js").Sent, reason: string) => void,
  *   opening: () => void,
  *   item: (room: Room, news: import("./rooms.js").News, item: Item) => void,
  *   rooms: () => void,
@@ -69,6 +71,8 @@ export class Chat {
   /** The user's account, if there is one. @type {string | null} */
   account = always.get("account", null);
   is_administrator = false;
+  /** The names under which the account's webhooks post. @type {string[]} */
+  bots = [];
   /** Whether this connection is used for reading. */
   is_ready = false;
   /** Why the server ended the connection, if it said so. */
@@ -79,6 +83,8 @@ export class Chat {
   /** @type {Interruption | null} */
   #interruption = null;
   #last_id = 0;
+  /** The id of the last request for a page of history, which earlier releases reject without its id. */
+  #history_id = 0;
   /** The unanswered queries, by id. @type {Map<number, (response: any) => void>} */
   #unanswered = new Map();
 
@@ -90,6 +96,7 @@ export class Chat {
     this.continuity = new Continuity(this);
     this.rooms = new RoomList(this);
     this.subscriptions = new Subscriptions(this);
+    this.history = new History(this);
     this.membership = new Membership(this);
     this.operations = new Operations(this);
     this.directory = new Directory(this);
@@ -167,6 +174,7 @@ export class Chat {
     if (!this.link.is_up) return refusal("no_server", "Can’t reach any server. Try again in a moment.");
     if (!this.supports(query)) return refusal("not_yet", "This is unavailable until all servers are upgraded.");
     const id = (this.#last_id += 1);
+    if (query.select?.history) this.#history_id = id;
     this.link.send({ ...query, id });
     return new Promise((done) => this.#unanswered.set(id, done));
   }
@@ -195,10 +203,25 @@ export class Chat {
 
   /**
    * @param {Item} item
-   * @returns {boolean} Whether the user is its author and may still edit it. Guests may not: their names change hands.
+   * @returns {boolean} Whether the user's account wrote it. Only the server knows whether it can still be edited.
    */
-  may_change(item) {
-    return this.account !== null && item.user === this.me && Date.now() - item.time < EDITABLE_MS;
+  is_author(item) {
+    return this.account !== null && item.user === this.me;
+  }
+
+  /**
+   * @param {Item} item
+   * @param {Room} room
+   * @returns {boolean}
+   */
+  may_delete(item, room) {
+    return !room.is_audit_log && (this.is_author(item) || this.bots.includes(item.user) || this.moderates(room));
+  }
+
+  /** @param {{user?: string}[]} keys The account's logins and tokens. */
+  set_keys(keys) {
+    this.bots = keys.flatMap(({ user }) => user ?? []);
+    this.by.counts();
   }
 
   /** @returns {number[]} The sessions of this browser. A script with a token can post under the same name. */
@@ -276,20 +299,28 @@ export class Chat {
     else this.by.login_needed(`${this.me} is taken. Choose another name, or log in if this is your account.`);
   }
 
+  /** @param {{code: string, text: string}} refusal A refusal that no part handles by itself. */
+  on_refused({ code, text }) {
+    if (code === "history_changed") this.start_over();
+    // The room has just been deleted, or an acknowledgment with the same code follows.
+    else if (code !== "no_such_room" && code !== "not_yet") this.by.note(text);
+  }
+
   /** @param {any} message */
   #hear(message) {
-    const respond = this.#unanswered.get(message.id);
+    const id = message.id === 0 && message.code === "malformed" ? this.#history_id : message.id;
+    const respond = this.#unanswered.get(id);
     if (this.session.hear(message)) this.by.sent();
     else if (this.continuity.hear(message) || this.uploads.hear(message)) return;
     // The id of an abort is the number of an operation, which a pending query may have too.
     else if (message.code === "aborted") this.by.note(`${message.text[0].toUpperCase()}${message.text.slice(1)}.`);
-    else if (respond && this.#unanswered.delete(message.id)) respond(message);
+    else if (respond && this.#unanswered.delete(id)) respond(message);
     else this.#on_message(message);
   }
 
   /** @param {any} message A message that no part has asked for. */
   #on_message(message) {
-    const { type, code } = message;
+    const { type } = message;
     if (type === "welcome") this.#on_welcome(message);
     else if (type === "quorum") this.#set_quorum(message.available);
     else if (type === "message_limit") this.text_bytes_max = message.text_bytes_max;
@@ -301,9 +332,7 @@ export class Chat {
     else if (type === "unreached") {
       const room = this.rooms.get(message.room)?.title(this.me) ?? "the room";
       this.by.note(`Not notified, because they can’t read ${room}: ${message.users.join(", ")}.`);
-    } else if (type === "refused" && code === "history_changed") this.start_over();
-    // The room has just been deleted, or an acknowledgment with the same code follows.
-    else if (type === "refused" && code !== "no_such_room" && code !== "not_yet") this.by.note(message.text);
+    } else if (type === "refused") this.on_refused(message);
   }
 
   /** @param {any} welcome */
@@ -332,7 +361,7 @@ export class Chat {
     this.subscriptions.resume();
     this.#refresh("alerts");
     this.#load_account();
-    this.rooms.refresh();
+    this.rooms.reload();
     this.by.ready(interruption);
   }
 
@@ -351,6 +380,8 @@ export class Chat {
     this.#refresh("inbox");
     this.membership.refresh();
     this.by.counts();
+    const { keys } = await this.ask({ type: "keys" });
+    if (keys) this.set_keys(keys);
   }
 
   /** @param {number} since When the server was last known to respond. */

@@ -7,6 +7,8 @@ import { Timeline } from "./timeline.js";
 const NUMBERS_MAX = 50;
 const PARENTS_MAX = 2000;
 const RETRY_MS = 5000;
+const BUSY_RETRY_MS = 250;
+const BUSY_ATTEMPTS = 4;
 
 /** @typedef {import("./timeline.js").Item} Item */
 /** @typedef {{items: Item[], fresh: boolean, error: string}} Result */
@@ -31,14 +33,19 @@ export class MessageLookup {
   }
 
   /**
-   * @param {number} room
-   * @param {"pinned" | {thread: number} | {numbers: number[]}} select
-   * @returns {Promise<Result>}
+   * Sends a `messages` request once the earlier ones are answered.
+   * @param {{room: number, select: unknown, after?: number}} query
+   * @returns {Promise<any>}
    */
-  select(room, select) {
-    const result = this.#last.then(() => this.#load(room, select));
-    this.#last = result;
-    return result;
+  request(query) {
+    return (this.#last = this.#last.then(async () => {
+      for (let attempt = 1; ; attempt += 1) {
+        const response = await this.#chat.ask({ type: "messages", ...query });
+        const items = response.items?.map(as_written);
+        if (response.code !== "busy" || attempt === BUSY_ATTEMPTS) return { ...response, items };
+        await new Promise((done) => setTimeout(done, BUSY_RETRY_MS));
+      }
+    }));
   }
 
   /**
@@ -84,16 +91,16 @@ export class MessageLookup {
 
   /**
    * @param {number} room
-   * @param {unknown} select
+   * @param {"pinned" | {thread: number} | {numbers: number[]}} select
    * @returns {Promise<Result>}
    */
-  async #load(room, select) {
+  async select(room, select) {
     const timeline = new Timeline();
     let [after, fresh] = [undefined, true];
     do {
-      const page = await this.#chat.ask({ type: "messages", room, select, after });
+      const page = await this.request({ room, select, after });
       if (page.code) return { items: [], fresh: false, error: page.text };
-      for (const event of page.items) timeline.append(as_written(event));
+      for (const event of page.items) timeline.append(event);
       [after, fresh] = [page.more, fresh && page.fresh];
     } while (after);
     return { items: timeline.items, fresh, error: "" };

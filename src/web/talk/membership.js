@@ -3,6 +3,9 @@
 
 import { NAMESPACE, always } from "../base/store.js";
 
+/** The number of rooms in which the tab is present at once. A session can join 256. */
+const ENTERED_MAX = 200;
+
 /** @typedef {import("./rooms.js").Room} Room */
 
 export class Membership {
@@ -10,6 +13,8 @@ export class Membership {
   #left = new Set(always.get("left", []));
   /** Counts the user's changes, so that a list that was requested before one is ignored. */
   #changes = 0;
+  /** The rooms that the session has joined, starting with the least recently opened. @type {Set<number>} */
+  #entered = new Set();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -32,6 +37,7 @@ export class Membership {
 
   /** Forgets the rooms, because the history has changed. */
   reset() {
+    this.#entered.clear();
     this.#store([]);
   }
 
@@ -49,6 +55,12 @@ export class Membership {
   enter(room) {
     const { session } = this.#chat;
     if (room.privacy === "direct" || room.is_audit_log || this.has_left(room.id)) return;
+    this.#entered.delete(room.id);
+    const [oldest] = this.#entered.add(room.id);
+    if (this.#entered.size > ENTERED_MAX) {
+      this.#entered.delete(oldest);
+      session.do({ leave: { room: oldest } }, { is_quiet: true });
+    }
     if (!session.waiting.some(({ act }) => act.join?.room === room.name)) session.do({ join: { room: room.name } });
   }
 
@@ -62,13 +74,12 @@ export class Membership {
    * @param {Room} room
    */
   leave(room) {
-    const { rooms, link, session, account } = this.#chat;
+    const { rooms, session, account } = this.#chat;
     if (room.privacy === "everybody") {
       this.set_level(room, "left");
       session.do({ leave: { room: room.id } }, { is_quiet: true });
     } else {
       rooms.leaving.add(room.id);
-      link.send({ type: "unsubscribe", room: room.id });
       session.do({ place: { room: room.id, person: account, standing: null } });
       rooms.forget(room);
     }

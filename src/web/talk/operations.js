@@ -240,6 +240,8 @@ export class Operations {
       // During an upgrade, a reply is posted as an ordinary message.
       delete sent.act.post.reply_to;
       this.retry(sent);
+    } else if (rooms.get((sent.act.edit ?? sent.act.delete)?.room)?.is_open) {
+      by.change_refused(sent, text);
     } else if (message) {
       if (room && !room.is_open) by.note(`A message to ${room.title(me)} was not sent: ${text}`);
       rooms.report_stranded();

@@ -1,7 +1,7 @@
 // How far the user has read a room.
 //
 // The server counts the unread messages of a public room only once the account has a read marker there. Until then the
-// page counts from a baseline, and saves that as the marker when the room first has something unread.
+// page counts from a baseline, and saves that as the marker when the sidebar first shows something unread.
 
 /** The server stores read markers in batches. After this time, its counts reflect a marker that was sent. */
 const STORED_AFTER_MS = 8000;
@@ -17,6 +17,10 @@ export class ReadState {
   listed_mentions = 0;
   /** When the user last read the room in this tab. */
   read_at = 0;
+  /** The user's own messages that may follow the marker. @type {Set<number>} */
+  own = new Set();
+  /** The server's last count, which also omits own messages that are not loaded. */
+  #counted = { seq: 0, unread: 0 };
   #is_listed = false;
   #server_has_marker = false;
   /** The highest marker that the server has or was sent, and when it was first sent one. */
@@ -30,7 +34,22 @@ export class ReadState {
 
   /** @returns {number} The number of unread messages in `mentioned`. */
   get known_mentions() {
-    return [...this.mentioned].filter((seq) => seq > this.seq).length;
+    return this.mentioned.size && [...this.mentioned].filter((seq) => seq > this.seq).length;
+  }
+
+  /**
+   * @param {number} last_seq The room's last message.
+   * @returns {number} The number of other users' messages after the marker.
+   */
+  count(last_seq) {
+    const split = Math.max(this.seq, this.#counted.seq);
+    let [counted, later] = [split - this.seq, last_seq - split];
+    for (const seq of this.own) {
+      if (seq <= (this.marker ?? 0)) this.own.delete(seq);
+      else if (seq > split) later -= 1;
+      else if (seq > this.seq) counted -= 1;
+    }
+    return last_seq > this.seq ? Math.min(counted, this.#counted.unread) + Math.max(0, later) : 0;
   }
 
   /** @param {number} seq */
@@ -59,18 +78,19 @@ export class ReadState {
 
   /**
    * Applies the counts of a room object.
-   * @param {{seq: number, unread: number, mentions: number, privacy: string}} info
+   * @param {{seq: number, unread: number, mentions: number, privacy: string, read?: number}} info
    * @param {boolean} is_own Whether it is from `own_rooms`.
    */
-  update({ seq, unread, mentions, privacy }, is_own) {
+  update({ seq, unread, mentions, privacy, read = seq - unread }, is_own) {
     const is_stored = Date.now() - this.#first_sent_at > STORED_AFTER_MS;
-    this.#server_has_marker ||= is_own || unread > 0 || privacy !== "everybody" || is_stored;
+    this.#server_has_marker ||= is_own || read < seq || privacy !== "everybody" || is_stored;
     this.#is_listed = true;
     this.count_from(seq + 1);
     if (this.#server_has_marker) {
-      this.advance(seq - unread);
+      this.advance(read);
+      this.#counted = { seq, unread };
       // A private room is counted from its start even without a marker.
-      if (seq > unread) this.#saved = Math.max(this.#saved, seq - unread);
+      if (read > 0) this.#saved = Math.max(this.#saved, read);
     }
     if (Date.now() - this.read_at > STORED_AFTER_MS) this.listed_mentions = mentions;
   }
@@ -82,7 +102,7 @@ export class ReadState {
   anchor(last_seq) {
     // A marker would clear the mentions that are older than the loaded inbox.
     const is_safe = this.#is_listed && this.listed_mentions <= this.known_mentions;
-    if (is_safe && this.marker === null && last_seq > this.baseline) this.marker = this.baseline;
+    if (is_safe && this.marker === null && this.count(last_seq) > 0) this.marker = this.baseline;
   }
 
   /** @returns {boolean} Whether the marker must be sent to the server. If so, it counts as sent. */

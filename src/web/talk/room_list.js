@@ -1,15 +1,16 @@
-// The rooms that the user can read, by id.
+// The rooms that the user can read, by id. Each connection lists all of them once, and then only what has changed.
 
 import { Room } from "./rooms.js";
 import { message_of } from "./session.js";
 
 const REFRESH_MS = 10_000;
-/** More rooms are found only by their exact name. */
-const ROOMS_MAX = 2000;
-/** The number of rooms that are followed without being opened. */
-const FOLLOWED_MAX = 100;
-/** A list of own rooms that is this long may be incomplete. */
-const OWN_MAX = 50;
+/** A request for changes reaches back this much further, to cover its own way to the server. */
+const TRANSIT_MS = 2000;
+/**
+ * The number of unread rooms, of other rooms, and of conversations' users that a refresh checks, in turn. A room has no
+ * event when it is deleted or read on another device, or when a user comes online.
+ */
+const CHECKED = { unread: 60, others: 30, presence: 25 };
 
 /** @extends {Map<number, Room>} */
 export class RoomList extends Map {
@@ -19,6 +20,10 @@ export class RoomList extends Map {
   leaving = new Set();
   /** Rooms with a higher id were created after the page was loaded. */
   #last_old_room = Infinity;
+  /** The list has all changes before this time. `null` if this connection has not listed all rooms. @type {{at: number | null}} */
+  #synced = { at: null };
+  /** Where each rotation of `CHECKED` continues. */
+  #turns = { unread: 0, others: 0, presence: 0 };
   /** The latest refresh, and the one that has not started yet. @type {Promise<void>} */
   #latest = Promise.resolve();
   /** @type {Promise<void> | null} */
@@ -62,8 +67,14 @@ export class RoomList extends Map {
     return this.named(name) ?? this.named(name.replace(/^#/, ""));
   }
 
+  /** Requests the whole list, because the server or the user has changed. */
+  reload() {
+    this.#synced = { at: null };
+    this.refresh();
+  }
+
   /**
-   * Requests the list. Only one request runs at a time, so that an older list never overrides a newer one.
+   * Updates the list. Only one request runs at a time, so that an older list never overrides a newer one.
    * @returns {Promise<void>}
    */
   refresh() {
@@ -120,7 +131,7 @@ export class RoomList extends Map {
     if (!room) {
       room = this.add(info);
       if (room.id > this.#last_old_room) room.reading.count_from(1);
-      if (this.size <= FOLLOWED_MAX) this.#chat.subscriptions.follow(room);
+      this.#chat.subscriptions.follow(room);
     }
     room.update(info);
     // A discovered room has no position until it is listed.
@@ -144,6 +155,7 @@ export class RoomList extends Map {
   /** @param {Room} room A room that is deleted, or that the user can no longer read. */
   forget(room) {
     if (!this.delete(room.id)) return;
+    this.#chat.subscriptions.release(room);
     const uploads = this.#chat.uploads.remove((upload) => upload.room === room.id);
     this.#chat.by.gone(
       room,
@@ -167,7 +179,11 @@ export class RoomList extends Map {
   async #load() {
     const chat = this.#chat;
     if (!chat.is_ready) return;
-    const own = await chat.ask({ type: "own_rooms" });
+    const [synced, started] = [this.#synced, performance.now()];
+    const since = synced.at;
+    const expected = since === null ? [...this.values()] : this.#rooms_to_check();
+    // The user's own rooms come first, so that they are the ones that are followed.
+    const own = since === null ? await chat.ask({ type: "own_rooms" }) : { rooms: [] };
     if (own.code) return;
     /** @type {Set<Room>} */
     const listed = new Set();
@@ -175,18 +191,26 @@ export class RoomList extends Map {
     const apply = (infos, is_own) =>
       infos.forEach((info) => this.leaving.has(info.room) || listed.add(this.update(info, is_own)));
     apply(own.rooms, true);
-    let more = true;
-    for (let after = 0; more && this.size < ROOMS_MAX;) {
-      const page = await chat.ask({ type: "rooms", after });
+    let is_complete = true;
+    for (let [more, after] = [true, 0]; more;) {
+      const sent = performance.now();
+      const filter = since !== null && {
+        changed_within_ms: Math.ceil(sent - since) + TRANSIT_MS,
+        include: expected.map(({ id }) => id),
+      };
+      const page = await chat.ask({ type: "rooms", after, ...filter });
       if (page.code) return;
+      if (filter && performance.now() - sent > TRANSIT_MS) is_complete = false;
       apply(page.rooms, false);
       [more, after] = [page.more, page.rooms.at(-1)?.room];
     }
-    if (!this.is_loaded) [this.is_loaded, this.#last_old_room] = [true, Math.max(0, ...this.keys())];
+    if (is_complete) synced.at = started;
+    if (!this.is_loaded) this.#last_old_room = [...this.keys()].reduce((a, b) => Math.max(a, b), 0);
+    this.is_loaded = true;
     chat.unread.on_room_list([...listed]);
     // A server without a quorum may be behind. A room that was created meanwhile may be missing once.
-    if (!more && own.rooms.length < OWN_MAX && chat.session.is_open && chat.has_quorum) {
-      for (const room of [...this.values()]) {
+    if (chat.session.is_open && chat.has_quorum) {
+      for (const room of expected) {
         room.missing = listed.has(room) ? 0 : room.missing + 1;
         if (room.missing > 1) this.forget(room);
       }
@@ -196,10 +220,31 @@ export class RoomList extends Map {
     await this.#load_presence();
   }
 
+  /** @returns {Room[]} The rooms to request even if they have no new event. */
+  #rooms_to_check() {
+    const all = [...this.values()];
+    const urgent = [...all.filter((room) => room.is_open), ...all.filter((room) => room.missing)];
+    const unread = all.filter((room) => room.unread || room.mentions);
+    const turns = [...this.#next_turn("unread", unread), ...this.#next_turn("others", all)];
+    return [...new Set([...urgent.slice(0, CHECKED.others), ...turns])];
+  }
+
+  /**
+   * @param {keyof typeof CHECKED} kind
+   * @param {Room[]} rooms
+   * @returns {Room[]}
+   */
+  #next_turn(kind, rooms) {
+    const start = this.#turns[kind] % (rooms.length || 1);
+    this.#turns[kind] = start + CHECKED[kind];
+    return [...rooms.slice(start), ...rooms.slice(0, start)].slice(0, CHECKED[kind]);
+  }
+
   /** @returns {Promise<void>} */
   async #load_presence() {
     const chat = this.#chat;
-    for (const room of [...this.values()].filter(({ privacy }) => privacy === "direct").slice(0, FOLLOWED_MAX)) {
+    const conversations = [...this.values()].filter(({ privacy }) => privacy === "direct");
+    for (const room of this.#next_turn("presence", conversations)) {
       const { here = [] } = await chat.ask({ type: "who", room: room.id });
       room.is_here = here.some((/** @type {string} */ name) => name !== chat.me);
     }

@@ -1,7 +1,7 @@
 // What this page knows of a room: its items in order, each once, with all that became of them.
 
 import { ReadState } from "./reading.js";
-import { Timeline } from "./timeline.js";
+import { Timeline, without_orphans } from "./timeline.js";
 
 /** Events of a room that are kept, and how many go at once when there are more. */
 export const KEPT = 20_000;
@@ -24,24 +24,31 @@ export class Room {
     this.older = [];
     /** When people left who haven't come back, the last at the end. @type {Map<string, number>} */
     this.left = new Map();
+    /** The position of the next event of the subscription, or 0 if nothing is loaded. */
     this.next = 0;
     /** Where it was read from. */
     this.first = 0;
     /** The first that the servers keep, and the last message before it. */
     this.begins = 1;
     this.removed = 0;
-    /** It was opened at a place of long ago, and what came after it was too much: the end isn't here. */
-    this.is_cut = false;
+    /** A page that is added must be at least as recent as this position. */
+    this.reflected = 0;
+    /** Whether the room waits for the page that the user has jumped to. */
+    this.is_seeking = false;
+    /** The position that the user is looking at, or 0 if the view follows the end. */
+    this.viewed = 0;
     /** The user looks at a place that was looked for. */
     this.is_anchored = false;
     /** Where the last subscription started, if the room is followed. @type {object | null} */
     this.start = null;
+    /** Whether the server has confirmed `start`. Until then, events belong to an earlier subscription. */
+    this.is_subscribed = false;
     /** Whether it is the room that the tab shows. */
     this.is_open = false;
     /** The position of the last message of this tab that was acknowledged. Its event may not have arrived yet. */
     this.last_own_position = 0;
-    /** Whether older ones were asked for. */
-    this.is_reading = false;
+    /** The request for more history that is in progress. @type {object | null} */
+    this.request = null;
     /** While the room is open: the message after which the "New" line is, and the position of the line. */
     this.new_after = Infinity;
     this.fresh = 0;
@@ -72,8 +79,18 @@ export class Room {
     return this.timeline.items;
   }
 
+  /** Whether the loaded history ends before the room's latest events. */
+  get is_cut() {
+    return this.timeline.end < Infinity;
+  }
+
+  /** Whether more events are loaded than the tab should keep. */
+  get is_overfull() {
+    return this.timeline.events.length > KEPT + DROPPED;
+  }
+
   get unread() {
-    return Math.max(0, this.seq - this.reading.seq);
+    return this.reading.count(this.seq);
   }
 
   /** The number of unread mentions. The room list also counts those that are older than the loaded inbox. */
@@ -83,12 +100,18 @@ export class Room {
 
   /** Whether the messages that were there when the room was opened are still arriving. */
   get is_loading() {
+    if (this.is_seeking) return true;
     return this.backlog_end > 0 && this.next <= this.backlog_end && this.timeline.last_seq < this.seq && !this.is_cut;
   }
 
   /** Whether the loaded history starts before the first unread message. */
   get has_first_unread() {
-    return this.is_whole || (this.items.find((item) => item.first_seq)?.first_seq ?? Infinity) <= this.reading.seq + 1;
+    return this.next > 0 && !this.is_cut && (this.is_whole || this.first_seq <= this.reading.seq + 1);
+  }
+
+  /** The number of the first message of the loaded range. */
+  get first_seq() {
+    return this.timeline.events.find(({ position, seq }) => seq && position >= this.first)?.seq ?? Infinity;
   }
 
   /** No other room's name starts with a slash. It can't be joined or written to. */
@@ -107,7 +130,40 @@ export class Room {
 
   /** Forgets its items, to be read from another place. */
   reset() {
-    Object.assign(this, { timeline: new Timeline(), older: [], fresh: 0, next: 0, first: 0, is_reading: false, is_cut: false, told: this.position });
+    Object.assign(this, { timeline: new Timeline(), older: [], fresh: 0, next: 0, first: 0, reflected: 0, told: this.position });
+    Object.assign(this, { request: null, is_seeking: false, start: null, is_subscribed: false });
+  }
+
+  /**
+   * Adds the first page, or one next to the loaded history. The subscription must then continue at `next`.
+   * @param {import("./history.js").Page} page
+   */
+  add_page({ items, first, next, oldest, latest, replies }) {
+    const { timeline } = this;
+    const is_first = !this.next;
+    // While the room is cut, the live events that affect the new page were not kept.
+    if (is_first || this.is_cut) this.next = latest + 1;
+    const events = new Map(timeline.events.filter(({ position }) => position < this.next).map((event) => [event.position, event]));
+    for (const event of without_orphans(items)) {
+      if (!events.has(event.position) || (event.position >= first && event.position < next)) events.set(event.position, event);
+    }
+    if (is_first || next >= timeline.end) timeline.end = next > latest ? Infinity : next;
+    for (const [parent, seqs] of replies) timeline.listed_replies.set(parent, seqs);
+    timeline.replay([...events.values()].sort((a, b) => a.position - b.position));
+    this.first = is_first ? first : Math.min(first, this.first);
+    this.begins = Math.max(this.begins, oldest);
+    if (this.is_whole && oldest > 1 && this.first_seq < Infinity) this.removed = this.first_seq - 1;
+    this.reflected = latest;
+    this.position = Math.max(this.position, latest);
+    this.told = Math.max(this.told, latest);
+    this.seq = Math.max(this.seq, timeline.last_seq);
+    this.mark_new(this.new_after);
+  }
+
+  /** Stops showing further events, so that they do not displace what the user is looking at. */
+  cut() {
+    [this.timeline.end, this.reflected] = [this.next, this.next - 1];
+    this.timeline.replay(without_orphans(this.timeline.events));
   }
 
   /** The servers keep no more what was there up to a position, and up to a message. @param {number} position @param {number} seq */
@@ -116,7 +172,7 @@ export class Room {
     this.removed = Math.max(this.removed, seq);
     if (position >= this.next) this.next = position + 1;
     if (!this.items.length) this.first = this.next;
-    if (this.is_whole) this.is_reading = false;
+    if (this.is_whole) this.request = null;
   }
 
   /** Describes who can read the room. @returns {string} */
@@ -134,14 +190,15 @@ export class Room {
   /** Takes an item, and says what has changed. "older": all before the first have come. @param {Item} item @returns {News} */
   take(item) {
     if (this.next && item.position < this.next) return this.take_older(item);
-    if (!this.next) this.first = item.position;
+    if (!this.next) [this.first, this.reflected] = [item.position, item.position];
     this.next = item.position + 1;
     this.position = Math.max(this.position, item.position);
     this.seq = Math.max(this.seq, item.seq);
     if (item.event === "topic") this.topic = item.text ?? "";
     if (item.event === "archived") this.archived = item.on ?? false;
+    if (item.event === "deleted") this.timeline.unlist_reply(item.of);
     const news = this.timeline.append(item);
-    if (this.timeline.events.length > KEPT + DROPPED) {
+    if (this.is_overfull && !this.is_cut) {
       this.timeline.replay(this.timeline.events.slice(DROPPED));
       this.first = Math.ceil(this.timeline.events[0].position);
       return { what: "older" };
@@ -162,7 +219,9 @@ export class Room {
     if (this.older.length && item.position <= this.older[this.older.length - 1].position) this.older = [];
     this.older.push(item);
     if (item.position + 1 < this.first) return { what: "nothing" };
+    this.timeline.events = this.timeline.events.filter(({ position }) => position >= this.first);
     this.timeline.prepend(this.older);
+    this.request = null;
     this.first = this.older[0].position;
     this.older = [];
     this.mark_new(this.new_after);
@@ -199,6 +258,7 @@ export class Room {
 
   leave() {
     this.is_open = false;
+    this.viewed = 0;
     this.mark_new(Infinity);
   }
 }

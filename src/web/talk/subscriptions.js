@@ -1,12 +1,17 @@
-// Loads the history of rooms, follows their events, and remembers enough to show a room before any server answers.
+// Opens rooms, follows their events, and remembers enough to show a room before any server answers.
 
 import { always, here } from "../base/store.js";
 import { KEPT } from "./rooms.js";
 
-/** The number of messages with which a room opens, and the fewest that scrolling back loads. */
+/** The number of messages with which a room opens at its end. */
 const PAGE = 100;
 /** The number of messages that are loaded of a room that is not open. A guest's mentions are found in them. */
 const GLANCE = 30;
+/** The number of rooms that are followed without being opened. */
+const UNOPENED_MAX = 100;
+/** The number of rooms that are followed at once. A server allows 256 subscriptions. */
+const FOLLOWED_MAX = 200;
+const RETRY_MS = 1000;
 /** The number of events of the open room that survive a reload. */
 const REMEMBERED_EVENTS = 50;
 /** The number of rooms to which a new tab can queue messages while no server answers. */
@@ -21,6 +26,8 @@ const describe = ({ id, name, topic, privacy, position, seq }) => ({ room: id, n
 export class Subscriptions {
   /** The room that is to be shown at the first event that arrives. @type {Room | null} */
   #sought = null;
+  /** The followed rooms, starting with the least recently opened. @type {Set<Room>} */
+  #followed = new Set();
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -35,22 +42,31 @@ export class Subscriptions {
 
   /** Forgets the remembered rooms, because the history has changed. */
   reset() {
+    this.#followed.clear();
     always.set("shown", null);
     always.set("recent_rooms", null);
   }
 
   /** Continues all subscriptions on a new connection. */
   resume() {
-    for (const room of this.#chat.rooms.values()) {
-      Object.assign(room, { is_reading: false, older: [] });
-      if (room.next && !room.is_cut) this.#subscribe(room, { position: room.next });
-      else if (!room.next && room.start) this.#subscribe(room, room.start);
+    for (const room of this.#followed) {
+      if (room.request === room.start) Object.assign(room, { request: null, older: [] });
+      if (room.start) this.subscribe(room, room.next ? { position: room.next } : room.start);
     }
   }
 
-  /** @param {Room} room A room that is not open. */
+  /** @param {Room} room A room that is not open. It is followed unless many others are. */
   follow(room) {
-    this.#subscribe(room, { last: GLANCE });
+    if (room.archived || this.#followed.size >= UNOPENED_MAX) return;
+    this.#followed.add(room);
+    this.subscribe(room, { last: GLANCE });
+  }
+
+  /** @param {Room} room A room whose events are no longer needed. */
+  release(room) {
+    if (!this.#followed.delete(room)) return;
+    if (this.#chat.is_ready) this.#chat.link.send({ type: "unsubscribe", room: room.id });
+    room.reset();
   }
 
   /**
@@ -59,19 +75,20 @@ export class Subscriptions {
    * @param {number} [position]
    */
   open(room, position) {
+    const { history, membership, lookup } = this.#chat;
     const at_unread = position === undefined && room.unread > 0;
-    const is_missing = position ? position < room.first : at_unread && !room.has_first_unread;
     room.is_anchored = Boolean(position) || (at_unread && room.unread > PAGE);
-    if (room.is_cut || is_missing) room.reset();
-    room.enter();
-    if (room.next) {
-      if (room.items.length < PAGE) this.load_older(room, PAGE);
-    } else if (position) {
-      this.#subscribe(room, { position: Math.max(1, Math.min(position - PAGE / 2, room.position || Infinity)) });
-    } else {
-      this.#subscribe(room, at_unread ? { after: Math.max(0, room.reading.seq - PAGE) } : { last: PAGE });
-    }
-    this.#chat.membership.enter(room);
+    if (position) {
+      if (!room.timeline.shows(position)) history.seek(room, { position }, true);
+    } else if (at_unread && !room.has_first_unread) {
+      history.seek(room, { message: room.reading.seq + 1 }, false);
+    } else if (room.is_cut || !room.next) {
+      room.reset();
+      // Quoted messages may have changed while the room was not followed.
+      lookup.reset();
+      this.subscribe(room, { last: PAGE });
+    } else if (room.items.length < PAGE) history.extend(room, "before");
+    membership.enter(room);
     this.#show(room, position);
   }
 
@@ -85,28 +102,54 @@ export class Subscriptions {
   }
 
   /**
-   * Shows a room from a point that lies before its loaded history.
+   * Shows a room from a point that lies outside its loaded history.
    * @param {Room} room
-   * @param {{time: number} | {last: number}} from
+   * @param {import("./history.js").Anchor} at
    */
-  seek(room, from) {
-    room.reset();
+  seek(room, at) {
+    this.#chat.history.seek(room, at, true);
     room.is_anchored = true;
-    room.enter();
-    this.#subscribe(room, from);
-    this.#show(room, 1);
-    this.#sought = room;
+    this.#show(room);
   }
 
   /**
-   * Loads earlier history. The server then repeats all later events, so each request is larger than the last.
+   * Loads a room from a server that has no pages of history.
    * @param {Room} room
-   * @param {number} [count]
+   * @param {object} from
+   * @param {boolean} highlights Whether the view goes to the first event.
    */
-  load_older(room, count = 2 * PAGE) {
-    if (room.is_reading || room.is_whole || !this.#chat.is_ready) return;
-    room.is_reading = true;
-    this.#subscribe(room, { position: Math.max(room.begins, room.first - Math.max(count, room.items.length)) });
+  replay(room, from, highlights) {
+    if (highlights) this.#sought = room;
+    this.subscribe(room, from);
+  }
+
+  /**
+   * Loads earlier history from such a server. It then repeats all later events, so each request is larger than the last.
+   * @param {Room} room
+   * @param {number} count
+   */
+  replay_older(room, count) {
+    room.request = { position: Math.max(room.begins, room.first - Math.max(count, room.items.length)) };
+    this.subscribe(room, room.request);
+  }
+
+  /**
+   * Starts or replaces a room's subscription.
+   * @param {Room} room
+   * @param {object} from
+   * @returns {Promise<void>}
+   */
+  async subscribe(room, from) {
+    const chat = this.#chat;
+    [room.start, room.is_subscribed] = [from, false];
+    if (!chat.is_ready) return;
+    const response = await chat.ask({ type: "subscribe", room: room.id, from });
+    /** @type {() => boolean} */
+    const is_pending = () => room.start === from && !room.is_subscribed && this.#followed.has(room);
+    if (!is_pending() || response.code === "no_server") return;
+    if (response.code === "busy") setTimeout(() => is_pending() && this.subscribe(room, from), RETRY_MS);
+    else if (response.code) chat.on_refused(response);
+    else room.is_subscribed = true;
   }
 
   /** @param {Item} item */
@@ -114,25 +157,24 @@ export class Subscriptions {
     const chat = this.#chat;
     chat.continuity.observe(item);
     const room = chat.rooms.get(item.room);
-    if (!room || room.is_cut) return;
+    if (!room?.is_subscribed) return;
+    const is_held = room.viewed > 0 || (room.is_anchored && room.is_loading);
+    if (is_held && !room.is_cut && room.timeline.events.length >= KEPT) room.cut();
     const news = room.take(item);
-    // The user is looking at a place that would be dropped to make space for the rest.
-    const is_full = room.timeline.events.length >= KEPT && item.position + PAGE < room.position;
-    if (room.is_anchored && news.what === "added" && is_full) {
-      room.is_cut = true;
-      chat.link.send({ type: "unsubscribe", room: room.id });
-    }
-    if (news.what === "older") room.is_reading = false;
     if (item.position + 1 === room.next) chat.unread.on_event(room, item, news.item);
     chat.lookup.on_event(item);
     chat.by.item(room, news, item);
-    if (this.#sought === room) this.#show(room, item.position);
+    if (this.#sought === room) {
+      this.#sought = null;
+      chat.by.sought(room, item.position);
+    }
+    if (room.is_overfull && !room.request) chat.history.recenter(room, Math.floor(room.viewed) || room.next);
   }
 
   /** @param {any} gap A range that retention has removed. */
   on_gap(gap) {
     const room = this.#chat.rooms.get(gap.room);
-    if (!room) return;
+    if (!room?.is_subscribed) return;
     const [from, to] = gap.seqs;
     room.forget(gap.positions[1], from <= to ? to : 0);
     this.#chat.by.item(room, { what: "older" }, gap);
@@ -141,7 +183,8 @@ export class Subscriptions {
   /** @param {Room} room The open room, which is to be shown at once after a reload. */
   remember(room) {
     if (this.#chat.is_left) return;
-    const events = room.timeline.events.filter(({ event }) => event !== "note").slice(-REMEMBERED_EVENTS);
+    const loaded = room.is_cut ? [] : room.timeline.events;
+    const events = loaded.filter((it) => it.event !== "note" && it.position >= room.first).slice(-REMEMBERED_EVENTS);
     always.set("shown", { of: this.#chat.me, info: describe(room), events });
   }
 
@@ -155,10 +198,11 @@ export class Subscriptions {
     const own = here.get("room", null);
     if (!events || of !== this.#chat.me || !own || (name || own) !== info.name) return;
     const room = this.#chat.rooms.add(info);
-    room.start = { last: PAGE };
     events.forEach((/** @type {Item} */ event) => room.take(event));
     if (room.unread && !room.has_first_unread) room.reset();
-    else this.#enter(room);
+    else this.#show(room);
+    room.start = { last: PAGE };
+    this.#followed.add(room);
   }
 
   /**
@@ -175,30 +219,19 @@ export class Subscriptions {
     this.#chat.by.counts();
   }
 
-  /** @param {Room} room */
-  #enter(room) {
-    room.enter();
-    this.#show(room);
-  }
-
   /**
    * @param {Room} room
    * @param {number} [position]
    */
   #show(room, position) {
+    this.#followed.delete(room);
+    this.#followed.add(room);
+    if (this.#followed.size > FOLLOWED_MAX) this.release([...this.#followed][0]);
+    room.enter();
     const others = always.get("recent_rooms", []).filter((/** @type {any} */ info) => info.room !== room.id);
     always.set("recent_rooms", [describe(room), ...others].slice(0, RECENT_ROOMS_MAX));
     here.set("room", room.name);
     this.#sought = null;
     this.#chat.by.entered(room, position);
-  }
-
-  /**
-   * @param {Room} room
-   * @param {object} from
-   */
-  #subscribe(room, from) {
-    room.start = from;
-    if (this.#chat.is_ready) this.#chat.link.send({ type: "subscribe", id: 0, room: room.id, from });
   }
 }

@@ -15,11 +15,11 @@
  * What later events add to a message. `position` and `time` stay those of its first version, and `seq` is that of its
  * latest. `changed` is when it was last replaced or marked as done, and `times` how often the alert fired that day.
  * `is_disputed` means that the source has repeated an alert that is marked as done. `pin` and `reminder` name the
- * version that they were set on.
+ * version that they were set on, and `listed_versions` those whose replies the server has listed.
  * @typedef {{first_seq?: number, state?: "none" | "firing" | "done" | "resolved", is_alert?: boolean,
  *   assignee?: string, edited?: number, editor?: string, reactions?: Map<string, Set<string>>, changed?: number,
  *   times?: number, is_disputed?: boolean, pin?: {user: string, seq: number},
- *   reminder?: {user: string, seq: number}, replies?: Item[]}} Amended
+ *   reminder?: {user: string, seq: number}, replies?: Item[], listed_versions?: number[]}} Amended
  */
 
 /** @typedef {RoomEvent & Amended} Item */
@@ -42,6 +42,16 @@ const has_tag = (event, tag) => (event.tags ?? "").split(",").some((one) => one.
 export const is_firing = (event) =>
   ((event.priority ?? DEFAULT_PRIORITY) > DEFAULT_PRIORITY || has_tag(event, "firing")) && !has_tag(event, "resolved");
 
+/**
+ * Removes the amendments of messages that are not among the events. What has undone them may be missing.
+ * @param {RoomEvent[]} events
+ * @returns {RoomEvent[]}
+ */
+export function without_orphans(events) {
+  const seqs = new Set(events.map(({ seq }) => seq));
+  return events.filter(({ of }) => of === undefined || seqs.has(of));
+}
+
 export class Timeline {
   /** The loaded events, oldest first. @type {RoomEvent[]} */
   events = [];
@@ -55,6 +65,10 @@ export class Timeline {
   #by_key = new Map();
   /** The number of the last loaded message. */
   last_seq = 0;
+  /** Events from this position on are not shown. They only change the messages before it. */
+  end = Infinity;
+  /** The replies that the server has listed, by the number of their parent. @type {Map<number, number[]>} */
+  listed_replies = new Map();
 
   /**
    * Applies the next event.
@@ -62,6 +76,7 @@ export class Timeline {
    * @returns {{what: "nothing" | "added" | "changed", item?: Item}}
    */
   append(event) {
+    if (event.position >= this.end && !this.#is_affected_by(event)) return { what: "nothing" };
     this.events.push(event);
     if (event.event === "joined" || event.event === "left") return { what: "nothing" };
     if (event.of !== undefined) {
@@ -72,6 +87,8 @@ export class Timeline {
       return { what: "changed", item };
     }
     if (is_message(event)) return this.#post(event);
+    // A deleted message keeps its number.
+    this.last_seq = event.seq || this.last_seq;
     this.items.push(event);
     return { what: "added", item: event };
   }
@@ -82,6 +99,31 @@ export class Timeline {
    */
   get(seq) {
     return this.#by_seq.get(seq);
+  }
+
+  /**
+   * @param {number} position
+   * @returns {boolean} Whether an item shows the event at a position.
+   */
+  shows(position) {
+    const shown_at = this.#by_position.get(position)?.position ?? position;
+    return this.items.some((item) => item.position === shown_at);
+  }
+
+  /**
+   * @param {Item} item
+   * @returns {number} The number of its replies, loaded or not.
+   */
+  count_replies(item) {
+    const listed = new Set(item.listed_versions?.flatMap((parent) => this.listed_replies.get(parent) ?? []));
+    return replies_to(item).length + [...listed].filter((seq) => !this.#by_seq.has(seq)).length;
+  }
+
+  /** @param {number | undefined} seq A message that was deleted, and may be a reply that is not loaded. */
+  unlist_reply(seq = 0) {
+    for (const replies of this.listed_replies.values()) {
+      if (replies.includes(seq)) replies.splice(replies.indexOf(seq), 1);
+    }
   }
 
   /**
@@ -127,9 +169,18 @@ export class Timeline {
 
   /**
    * @param {RoomEvent} event
+   * @returns {boolean} Whether it amends, replaces or replies to a loaded message.
+   */
+  #is_affected_by({ of, reply_to, user, key }) {
+    return this.#by_seq.has(of ?? reply_to ?? 0) || (Boolean(key) && this.#by_key.has(`${user} ${key}`));
+  }
+
+  /**
+   * @param {RoomEvent} event
    * @returns {{what: "added" | "changed", item: Item}}
    */
   #post(event) {
+    const is_shown = event.position < this.end;
     const found = event.key ? this.#by_key.get(`${event.user} ${event.key}`) : undefined;
     const earlier = found && is_message(found) ? found : undefined;
     const [fires, stays_done] = [is_firing(event), has_tag(event, "marked-done")];
@@ -142,20 +193,21 @@ export class Timeline {
     } else {
       const is_same_day = earlier && new Date(earlier.time).toDateString() === new Date(event.time).toDateString();
       if (is_same_day) item.times = (earlier.times ?? 1) + 1;
-      this.items.push(item);
+      if (is_shown) this.items.push(item);
       const parent = this.#by_seq.get(event.reply_to ?? 0);
       if (parent) (parent.replies ??= []).push(item);
     }
     if (fires) Object.assign(item, { is_alert: true, is_disputed: stays_done, state: stays_done ? "done" : "firing" });
     else if (item.is_alert) item.state = "resolved";
 
-    this.last_seq = event.seq;
+    if (is_shown) this.last_seq = event.seq;
+    if (this.listed_replies.has(event.seq)) (item.listed_versions ??= []).push(event.seq);
     this.#by_seq.set(event.seq, item);
     this.#by_position.set(event.position, item);
     for (const key of [event.key, String(event.lamport).padStart(12, "0")]) {
       if (key) this.#by_key.set(`${event.user} ${key}`, item);
     }
-    return { what: item === earlier ? "changed" : "added", item };
+    return { what: item === earlier || !is_shown ? "changed" : "added", item };
   }
 }
 

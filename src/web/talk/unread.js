@@ -2,7 +2,7 @@
 
 import { NAMESPACE, always } from "../base/store.js";
 import { Inbox } from "./inbox.js";
-import { is_mentioned } from "./mentions.js";
+import { find_mentions, is_mentioned } from "./mentions.js";
 import { is_firing, is_message } from "./timeline.js";
 
 /** @typedef {import("./inbox.js").InboxItem} InboxItem */
@@ -15,6 +15,7 @@ const PRIVACY_BY_REASON = { direct: "direct", invitation: "members" };
 export class Unread {
   /** The read markers that this browser's tabs share. @type {Record<number, number>} */
   #stored = always.get("read", {});
+  #is_storing = false;
   #chat;
 
   /** @param {import("./chat.js").Chat} chat */
@@ -77,8 +78,10 @@ export class Unread {
    * Stores a room's read marker in the browser and on the server, if it has changed.
    * @param {Room} room
    */
-  save_marker({ id, seq, reading }) {
+  save_marker({ id, seq, reading, archived }) {
     const chat = this.#chat;
+    // A room that the user has not read needs a marker only for its count in the sidebar.
+    if (!reading.read_at && (archived || chat.membership.has_left(id))) return;
     // Until the inbox is loaded, it may still move the baseline back.
     if (reading.marker === null && (this.inbox.watcher.status !== "loading" || !always.get("account", "")))
       reading.anchor(seq);
@@ -88,7 +91,13 @@ export class Unread {
     }
     if (reading.marker <= (this.#stored[id] ?? -1)) return;
     this.#stored[id] = reading.marker;
-    always.set("read", this.#stored);
+    if (this.#is_storing) return;
+    // A room list changes many markers at once.
+    this.#is_storing = true;
+    queueMicrotask(() => {
+      this.#is_storing = false;
+      if (!chat.is_left) always.set("read", this.#stored);
+    });
   }
 
   /**
@@ -107,7 +116,11 @@ export class Unread {
    * @param {Item} [message] The message that it added or changed.
    */
   on_event(room, event, message) {
-    const is_own = event.event === "message" && event.user === this.#chat.me;
+    const { me } = this.#chat;
+    // A script with the user's token can alert or mention the user.
+    const is_own =
+      event.seq > 0 && event.user === me && !is_firing(event) && !find_mentions(event.text ?? "", [me]).length;
+    if (is_own) room.reading.own.add(event.seq);
     const is_rewrite = event.event === "edited" || event.event === "deleted";
     if (is_own && event.seq === room.reading.seq + 1) this.mark_read(room, event.seq);
     if (event.seq) this.save_marker(room);

@@ -164,6 +164,9 @@ fn request_json(request: &Request) -> Option<Value> {
         }
         Request::Lookup { id, name, .. } => json!({"type": "lookup", "id": id, "name": name}),
         Request::Rooms { id, .. } => json!({"type": "rooms", "id": id}),
+        Request::ChangedRooms { id, within_ms, include, .. } => {
+            json!({"type": "rooms", "id": id, "changed_within_ms": within_ms, "include": include})
+        }
         Request::OwnRooms { id } => json!({"type": "own_rooms", "id": id}),
         Request::Who { id, room } => json!({"type": "who", "id": id, "room": room}),
         Request::Subscribe { id, room, .. } => {

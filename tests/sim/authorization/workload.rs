@@ -409,6 +409,9 @@ impl Workload<'_> {
                 Request::Messages { id, query: MessageQuery::new(room, self.pick(&selections)) }
             }
             0 if id.is_multiple_of(2) => Request::Users { id, after: String::new() },
+            0 if id.is_multiple_of(3) => {
+                Request::ChangedRooms { id, after: RoomId(0), within_ms: 1000, include: vec![room] }
+            }
             0 => Request::Rooms { id, after: RoomId(0) },
             1 => Request::OwnRooms { id },
             3 if id.is_multiple_of(2) => {
