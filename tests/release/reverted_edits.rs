@@ -116,7 +116,9 @@ fn delete_beyond_the_edit_window(cluster: &Cluster, direct: RoomId) {
 
     let (mut ann, mut bob) = (Client::open(&address, "ann", ANN), Client::open(&address, "bob", BOB));
     let refused = Outcome::Refused(ErrorCode::NotAuthor);
-    assert_eq!(ann.attempt(amend(direct, 1, Amendment::Text("too late".into()))), refused);
+    let mut edit = || ann.attempt(amend(direct, 1, Amendment::Text("too late".into())));
+    wait_until("the authors are indexed", || edit() != Outcome::Refused(ErrorCode::Busy));
+    assert_eq!(edit(), refused);
     assert_eq!(bob.attempt(amend(direct, 1, Amendment::Deleted)), refused);
     assert_eq!(direct_texts(cluster, direct), [DIRECT; 2]);
     ann.perform(amend(direct, 1, Amendment::Deleted));
