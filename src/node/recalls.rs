@@ -39,6 +39,8 @@ struct Waiting {
 #[derive(Clone, Debug)]
 pub(super) struct TargetRead {
     sought: (RoomId, Sought),
+    /// The author-specific form of the sought key, which is read instead once the key itself has matched nothing.
+    qualified: Option<String>,
     /// See `Recall::read_at`.
     started_at: (Seq, Lamport),
     result: LinkResult,
@@ -94,8 +96,13 @@ impl Recalls {
         }
         while let Some(conn) = self.ready.pop_front_if(|_| self.in_flight < limits::RECALLS_MAX) {
             let Some(Waiting { read, .. }) = self.waiting.get_mut(&conn) else { continue };
-            let (room, sought) = read.sought.clone();
-            read.started_at = (cx.state.room(room).map_or(Seq(0), |room| room.seq), cx.state.clock().lamport);
+            let (room, mut sought) = read.sought.clone();
+            if let (Sought::Key { key, .. }, Some(qualified)) = (&mut sought, &read.qualified) {
+                key.clone_from(qualified);
+            }
+            if read.qualified.is_none() {
+                read.started_at = (cx.state.room(room).map_or(Seq(0), |room| room.seq), cx.state.clock().lamport);
+            }
             self.in_flight += 1;
             let query = LinkQuery::Target { room, sought, authors_until: self.authors.start() };
             cx.output.read_links(PendingRead::Recall(conn), query);
@@ -128,8 +135,13 @@ impl Recalls {
             return Ok(depends_on_sender.then(|| recall(None, None)));
         };
         let Some(mut read) = read.filter(|read| read.sought == sought) else {
-            let read =
-                TargetRead { sought, started_at: Default::default(), result: LinkResult::Incomplete, failures: 0 };
+            let read = TargetRead {
+                sought,
+                qualified: None,
+                started_at: Default::default(),
+                result: LinkResult::Incomplete,
+                failures: 0,
+            };
             return Err(NotAdmitted::Waits(read.into()));
         };
         let is_amendment = matches!(operation.act, Operation::Amend { .. });
@@ -152,6 +164,18 @@ impl Recalls {
             });
         };
         let mut recall = recall(Some(read.started_at), target);
+        if let Some(notice) = operation.act.notice_mut().filter(|_| !is_rewritten) {
+            match (&recall.target, read.qualified.take()) {
+                // Another author's message may have expired since it caused the sender's key to be rewritten.
+                (None, None) => {
+                    read.qualified = Some(with_author_suffix(&notice.key, recall.sender, Lamport(0)));
+                    read.result = LinkResult::Incomplete;
+                    return Err(NotAdmitted::Waits(read));
+                }
+                (Some(_), Some(qualified)) => notice.key = qualified.into(),
+                _ => {}
+            }
+        }
         if let Some(notice) = operation.act.notice_mut()
             && recall.target.take_if(|target| target.author.id != recall.sender).is_some()
         {

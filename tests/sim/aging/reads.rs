@@ -80,7 +80,12 @@ fn selection(model: &Model, query: &MessageQuery, page: &MessagePage, at: Moment
             versions.push(*parent);
             ("threads read", ends.chain(room.replies(&versions, at)).collect())
         }
-        _ => ("pins read", room.pinned(at, |index| model.moment(index).trimmed)),
+        _ => {
+            let mut pinned = room.pinned(at, |index| model.moment(index).trimmed);
+            pinned.retain(|seq| !room.has_expired_link(*seq, at));
+            pinned.extend(page.events.iter().map(RoomEvent::subject).filter(|seq| room.has_expired_link(*seq, at)));
+            ("pins read", pinned)
+        }
     };
     let mut expected = Vec::new();
     for seq in numbers.into_iter().filter(|seq| room.is_visible(*seq, at) && page.more.is_none_or(|last| *seq <= last))

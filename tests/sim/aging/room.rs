@@ -134,6 +134,13 @@ impl Room {
         self.versions(seq, Moment { trimmed: LogIndex(0), ..at })
     }
 
+    /// Returns whether a version that was replaced by its id has expired. Servers may or may not still connect the others.
+    pub fn has_expired_link(&self, seq: Seq, at: Moment) -> bool {
+        let versions = self.all_versions(seq, at);
+        let mut expired = versions.iter().filter_map(|seq| self.messages.get(seq)).filter(|it| it.index <= at.trimmed);
+        expired.any(|it| it.links.iter().any(|later| key_of(&self.messages[later].event) == it.id))
+    }
+
     pub fn retained(&self, at: Moment) -> impl DoubleEndedIterator<Item = &RoomEvent<'static>> {
         let end = |limit| self.events.partition_point(|(index, _)| *index <= limit);
         self.events[end(at.trimmed.min(at.index))..end(at.index)].iter().map(|(_, event)| event)
