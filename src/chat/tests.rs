@@ -11,6 +11,7 @@ mod integrations;
 mod outsiders;
 mod pins;
 mod random;
+mod recall;
 mod restore;
 mod rooms;
 mod settings;

@@ -3,6 +3,7 @@
 
 mod corruption;
 mod erasure;
+mod history_index;
 mod search;
 mod transfer;
 

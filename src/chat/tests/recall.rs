@@ -1,0 +1,117 @@
+//! Tests of operations on messages that the tables no longer describe.
+
+use super::alerts::{notice, with_notifications};
+use super::*;
+use crate::chat::recall::{Recall, Target};
+use crate::chat::versions::Slot;
+use crate::limits::eviction::shrink_tables;
+use crate::model::Amendment;
+use crate::protocol::wire::command;
+use crate::types::FeatureLevel;
+
+fn at_level_8() -> (TestLog, [SessionId; 3]) {
+    let (mut log, sessions) = with_notifications();
+    log.apply(&Command::Leader(LeaderCommand::Raise { level: FeatureLevel::AGING }));
+    (log, sessions)
+}
+
+fn amendment(seq: u64, amendment: Amendment<'static>) -> Operation<'static> {
+    Operation::Amend { room: LOBBY, seq: Seq(seq), amendment }
+}
+
+impl TestLog {
+    /// Posts a notice as ann, and returns what a read of the log would find now.
+    fn post_and_recall(&mut self, ann: SessionId, key: &'static str) -> Recall {
+        let Outcome::Posted { seq, lamport, time_ms, .. } = self.perform(ann, notice(key, 3)) else { panic!() };
+        let (id, author) = (Slot::of("ann", &lamport.message_id()), self.state.authorship(ann));
+        let (family, latest) = (if key.is_empty() { id } else { Slot::of("ann", key) }, (seq, self.state.applied()));
+        let target = Target { seq, id, family, author, time_ms, latest, related: vec![seq], is_partial: false };
+        Recall { sender: author.id, read_at: Some((seq, lamport)), target: Some(target) }
+    }
+
+    /// Returns `None` if the operation must be admitted again.
+    fn admitted(&mut self, id: SessionId, act: Operation<'static>, recall: Option<Recall>) -> Option<Outcome> {
+        let session = self.state.session(id).unwrap();
+        let (head, user) = (head(id, session.last.0 + 1), session.name.shown.to_string().into());
+        let operation = SequencedOperation { head, user, act };
+        let command = match recall {
+            Some(recall) => Command::Recalled((operation, None, recall).into()),
+            None => Command::Act(operation),
+        };
+        match status_of(&self.apply(&command::decode(&command::encode(&command)).unwrap())) {
+            OperationStatus::Outcome(outcome) => Some(outcome),
+            _ => None,
+        }
+    }
+
+    fn assert_restorable(&self) {
+        let mut builder = crate::chat::SnapshotBuilder::new();
+        self.state.rows().for_each(|row| builder.push(row).unwrap());
+        assert!(builder.finish().unwrap() == self.state);
+    }
+}
+
+#[test]
+fn a_pin_follows_an_evicted_version_and_expires_with_its_message() {
+    shrink_tables(Some(4));
+    let (mut log, [ann, ..]) = at_level_8();
+    let recalls = ["", "oncall"].map(|key| log.post_and_recall(ann, key));
+    let index = log.state.applied();
+    for (seq, recall) in (1..).zip(recalls) {
+        assert_eq!(log.admitted(ann, amendment(seq, Amendment::Pinned(true)), Some(recall)), Some(Outcome::Done));
+    }
+    ["a", "b", "c", "d", "e", "oncall"].into_iter().for_each(|key| drop(log.perform(ann, notice(key, 3))));
+    assert_eq!(Vec::from_iter(log.state.pinned(LOBBY)), [Seq(1), Seq(8)]);
+    log.assert_restorable();
+    log.apply(&Command::Leader(LeaderCommand::Trim { index }));
+    log.touch(ann);
+    assert_eq!(Vec::from_iter(log.state.pinned(LOBBY)), [Seq(8)]);
+    shrink_tables(None);
+}
+
+#[test]
+fn missing_or_outdated_facts_have_an_operation_admitted_again() {
+    shrink_tables(Some(4));
+    let (mut log, [ann, bob, _]) = at_level_8();
+    let (recall, delete) = (log.post_and_recall(ann, "k"), || amendment(1, Amendment::Deleted));
+    assert_eq!(log.admitted(ann, delete(), None), None);
+    assert_eq!(log.admitted(bob, notice("k", 3), Some(recall.clone())), None, "admitted for another author");
+    ["k", "a", "b", "c", "d"].into_iter().for_each(|key| drop(log.perform(ann, notice(key, 3))));
+    assert_eq!(log.admitted(ann, delete(), Some(recall)), None, "the second version is neither listed nor tracked");
+    assert!(!log.state.is_deleted(LOBBY, Seq(1)));
+
+    let recall = log.post_and_recall(ann, "new");
+    log.perform(ann, notice("new", 3));
+    assert_eq!(log.admitted(ann, amendment(7, Amendment::Deleted), Some(recall)), Some(Outcome::Done));
+    assert_eq!([6, 7, 8].map(|seq| log.state.is_deleted(LOBBY, Seq(seq))), [false, true, true]);
+    shrink_tables(None);
+}
+
+#[test]
+fn deleting_never_runs_out() {
+    let (mut log, [ann, ..]) = at_level_8();
+    let mut recall = log.post_and_recall(ann, "");
+    let last = limits::DELETED_MAX as u64 + 1;
+    log.state.rooms.get_mut(LOBBY).unwrap().seq = Seq(last);
+    recall.target.as_mut().unwrap().related = (1..=last).map(Seq).collect();
+    let act = amendment(1, Amendment::Deleted);
+    log.next(ann, |head, user| Command::Recalled((SequencedOperation { head, user, act }, None, recall).into()));
+    log.perform(ann, notice("", 3));
+    assert_eq!(log.amend(ann, LOBBY, last + 1, Amendment::Deleted), Outcome::Done);
+    assert!((1..=last + 1).all(|seq| log.state.is_deleted(LOBBY, Seq(seq))));
+    assert!(log.state.table_usage().all(|(_, used, capacity)| used < capacity / 2));
+}
+
+#[test]
+fn golden_bytes_of_a_recalled_operation() {
+    let (id, author, latest) = (Slot::default(), Default::default(), (Seq(6), LogIndex(7)));
+    let target =
+        Target { seq: Seq(4), id, family: id, author, time_ms: 5, latest, related: vec![Seq(8)], is_partial: true };
+    let recall = Recall { sender: key(1), read_at: Some((Seq(2), Lamport(3))), target: Some(target) };
+    let operation = SequencedOperation { head: Default::default(), user: "".into(), act: Operation::Close };
+    let (sender, zeros) = ("01".repeat(16), "00".repeat(3 * 16 + 1));
+    let golden =
+        format!("380001005b000000 00 {sender} 010203 01 04 {zeros} 05 0607 0108 01 0d 0800010005000000 0000000000");
+    let encoded = command::encode(&Command::Recalled((operation, None, recall).into()));
+    assert_eq!(hex::encode(&*encoded), golden.replace(' ', ""));
+}

@@ -1,0 +1,91 @@
+//! The amendment and author indexes give the same answers whether their files exist, are missing or are corrupt.
+
+use super::*;
+use crate::chat::Sought;
+use crate::model::Notice;
+use crate::storage::log::disk::DiskFile;
+use crate::storage::log::{LinkQuery, LinkResult};
+use crate::types::Seq;
+use crate::util::rng::Rng;
+
+impl Fixture {
+    /// Posts a version and returns its number and id.
+    fn replace(&mut self, key: &str) -> (Seq, String) {
+        let (session, room) = (SessionId(2), RoomId::LOBBY);
+        let seq = self.live.session(session).unwrap().last.next();
+        let head = OperationHeader { session, seq, unacknowledged: seq, lamport: Lamport(0) };
+        let act = Operation::posting(room, Notice { text: "v".into(), key: key.into(), ..Notice::default() }, None);
+        self.command(&Command::Act(SequencedOperation { head, user: "ann".into(), act }));
+        (self.live.room(room).unwrap().seq, self.live.clock().lamport.message_id())
+    }
+
+    fn versions_and_author(&mut self, seq: Seq) -> (Vec<Seq>, Option<KeyId>) {
+        let (room, sought, authors_until) = (RoomId::LOBBY, Sought::Number(seq), self.live.applied());
+        let request = ReadRequest::Links { token: 0, query: LinkQuery::Target { room, sought, authors_until }.into() };
+        let ReadResponse::Links { result, .. } = self.reader.read(&request).unwrap() else { panic!("unreadable") };
+        let LinkResult::Target(Some(found)) = *result else { panic!("{result:?}") };
+        (found.versions, found.author.map(|author| author.id))
+    }
+
+    fn history_indexes(&self) -> Vec<String> {
+        let names = self.disk.list("log").unwrap().into_iter();
+        names
+            .filter(|name| name.ends_with(".amd") || name.ends_with(".aut"))
+            .map(|name| format!("log/{name}"))
+            .collect()
+    }
+}
+
+#[test]
+fn versions_and_authors_survive_the_loss_of_their_indexes() {
+    let (mut fixture, mut rng) = (Fixture::new(LOCAL), Rng::new(53));
+    let keys = ["", "", "a", "b"];
+    let mut families = keys.map(|key| vec![fixture.replace(key)]);
+    for round in 0..400 {
+        let at = rng.below(4) as usize;
+        let id = rng.pick(&families[at]).unwrap().1.clone();
+        families[at].push(fixture.replace(if keys[at].is_empty() || rng.chance(30) { &id } else { keys[at] }));
+        if round % 100 == 99 {
+            fixture.fill_segments(1);
+            fixture.checkpoint();
+        }
+    }
+    let check = |fixture: &mut Fixture, has_authors: bool| {
+        for family in &families {
+            let expected = Vec::from_iter(family.iter().map(|(seq, _)| *seq));
+            for seq in expected.iter().step_by(9) {
+                assert_eq!(
+                    fixture.versions_and_author(*seq),
+                    (expected.clone(), has_authors.then_some(KeyId([1; 16])))
+                );
+            }
+        }
+    };
+    check(&mut fixture, true);
+    for round in 0..12 {
+        assert_eq!(fixture.log_files(".amd"), fixture.log_files(".idx"));
+        for name in fixture.history_indexes() {
+            let file = fixture.disk.open(&name).unwrap();
+            match round % 3 {
+                0 => fixture.disk.remove(&name).unwrap(),
+                _ => file.write_at(&rng.draw().to_le_bytes(), rng.below(file.size().unwrap() - 8)).unwrap(),
+            }
+        }
+        if round % 2 == 0 {
+            fixture = fixture.reopen();
+        }
+        check(&mut fixture, false);
+        assert!(fixture.worker.has_urgent_work());
+        fixture.work();
+        check(&mut fixture, true);
+    }
+}
+
+#[test]
+fn retention_removes_the_indexes_of_removed_entries() {
+    let mut fixture = Fixture::with_checkpoints(5);
+    let before = fixture.history_indexes();
+    fixture.job(MaintenanceJob::Trim { index: fixture.live.applied() });
+    assert_eq!(fixture.log_files(".amd"), fixture.log_files(".idx"));
+    assert_eq!((before.len(), fixture.history_indexes().len()), (10, 3));
+}
