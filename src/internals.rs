@@ -6,13 +6,15 @@ use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
 use crate::limits;
 use crate::model::proxy::{NewFile, ProxyMessage, UploadStep};
-use crate::model::{AuthMode, Membership};
+use crate::model::{AuthMode, Membership, MessagePage};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
 use crate::types::{Blob, ConnId, LogIndex, Now, Tick};
 
 pub use crate::chat::retention::RetentionCommand;
-pub use crate::limits::eviction::shrink_tables;
+pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
+pub use crate::storage::log::link_query::LinkResult;
+pub use crate::util::table_size::shrink_tables;
 
 pub const REPORT_MEMBERS_MAX: usize = limits::REPORT_MEMBERS_MAX;
 
@@ -51,4 +53,8 @@ pub fn start_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId, mes
 pub fn finish_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId) {
     pool.upload(now, requester, UploadStep::Write(Blob::new(b"x")), None);
     pool.upload(now, requester, UploadStep::Finish, None);
+}
+
+pub fn history_info(page: &MessagePage) -> Option<&HistoryInfo> {
+    page.history.as_deref()
 }

@@ -6,9 +6,8 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
-use syncnet::model::{
-    FileRequest, FileResponse, HistoryAnchor, HistoryRange, MessageQuery, Request, Response, Search, Selection,
-};
+use syncnet::internals::{HistoryAnchor, HistoryRange};
+use syncnet::model::{FileRequest, FileResponse, MessageQuery, Request, Response, Search, Selection};
 use syncnet::types::{FileId, Seq};
 use tungstenite::Message;
 

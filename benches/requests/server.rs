@@ -8,11 +8,12 @@ use std::time::Duration;
 use syncnet::chat::State;
 use syncnet::chat::command::PasswordHash;
 use syncnet::consensus::message::{Entry, Record, Recovered};
+use syncnet::internals::LinkResult;
 use syncnet::model::{Operation, OperationHeader, Outcome, Request, Response, SequencedOperation};
 use syncnet::node::{Effect, HashResult, Input, Node, Setup};
 use syncnet::protocol::Codec;
 use syncnet::protocol::native::{RequestFrame, decode_request, encode_request, encode_response};
-use syncnet::storage::log::{EventRef, FoundEvent, LinkResult, ReadFrom, ReadRequest, ReadResponse};
+use syncnet::storage::log::{EventRef, FoundEvent, ReadFrom, ReadRequest, ReadResponse};
 use syncnet::types::{Boot, ClientSeq, ConnId, DirectoryId, LogIndex, Now, Origin, RoomId, Seq, Tick};
 use syncnet::{config, limits};
 

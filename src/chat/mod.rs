@@ -58,7 +58,6 @@ pub use event_locations::{EventLocation, EventLocations};
 pub use files::{LeaderFileCommand, ServerFileCommand};
 pub use homes::{Incarnation, LeaderHomeCommand, Proposal, Requester, RoomAction, ServerHomeCommand};
 pub use mentions::Mentions;
-pub use recall::{Recall, Sought};
 pub use rooms::Room;
 pub use sessions::Session;
 pub use snapshot::{SnapshotBuilder, SnapshotError, SnapshotRow};

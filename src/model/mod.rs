@@ -50,7 +50,7 @@ mod request;
 mod response;
 mod room;
 mod search;
-mod selection;
+pub(crate) mod selection;
 mod settings;
 
 pub use account::{
@@ -89,10 +89,11 @@ pub(crate) use quorum::{Condition, MemberHealth, QuorumJson, QuorumStatus};
 pub(crate) use reply::with_reply_tag;
 pub use report::{AlertGroup, GroupMember, Report};
 pub use request::{Request, StartAt, StopAt};
-pub(crate) use response::ACCESS_CHANGED;
+pub(crate) use response::{ACCESS_CHANGED, OwnMessages};
 pub use response::{Ack, Outcome, Response, Role, RoomInfo, ServerAddress, StatusRow, Watched};
 pub use room::{Amendment, Privacy, RoomChange, RoomRole};
 pub(crate) use room::{DIRECT_SEPARATOR, direct_participants, is_direct_name};
 pub use search::{Hit, Hits, Search};
-pub use selection::{HistoryAnchor, HistoryInfo, HistoryRange, MessagePage, MessageQuery, Selection, UserInfo};
+pub(crate) use selection::{HistoryAnchor, HistoryInfo, HistoryRange};
+pub use selection::{MessagePage, MessageQuery, Selection, UserInfo};
 pub use settings::{ConfigIssue, ConfigIssueKind, SettingInfo};

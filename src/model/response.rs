@@ -208,6 +208,8 @@ pub enum Response {
         id: u64,
         page: AlertChunks,
     },
+    /// A `Room` or `Rooms` in whose rooms the caller has posted this many messages after the read marker.
+    WithOwnMessages(Box<Response>, OwnMessages),
     /// The response to `OwnFiles`.
     OwnFiles {
         id: u64,
@@ -292,14 +294,27 @@ pub struct RoomInfo {
     pub standing: Option<RoomRole>,
     /// The number of messages that the caller has not read, and how many of them mention the caller.
     pub unread: (u64, u64),
-    /// The number of the caller's own messages after the read marker. They are not in `unread`.
-    pub own_after_marker: u64,
 }
 
 impl RoomInfo {
     /// Returns the message after which the unread ones are counted.
-    pub(crate) fn last_read(&self) -> Seq {
-        Seq(self.seq.0.saturating_sub(self.unread.0).saturating_sub(self.own_after_marker))
+    pub(crate) fn last_read(&self, own: &OwnMessages) -> Seq {
+        Seq(self.seq.0.saturating_sub(self.unread.0).saturating_sub(own.get(&self.room).copied().unwrap_or(0)))
+    }
+}
+
+/// By room, the number of the caller's own messages after the read marker. They do not count as unread.
+pub(crate) type OwnMessages = std::collections::BTreeMap<RoomId, u64>;
+
+impl Response {
+    pub(crate) fn with_own_messages(self, own: OwnMessages) -> Response {
+        if own.is_empty() { self } else { Response::WithOwnMessages(self.into(), own) }
+    }
+
+    /// The inverse of `with_own_messages`.
+    pub(crate) fn split_own_messages(&self) -> (&Response, &OwnMessages) {
+        static NONE: OwnMessages = OwnMessages::new();
+        if let Response::WithOwnMessages(response, own) = self { (response, own) } else { (self, &NONE) }
     }
 }
 

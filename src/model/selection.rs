@@ -108,7 +108,7 @@ pub struct MessagePage {
     /// False if the server could not confirm with a quorum that it has the latest state.
     pub fresh: bool,
     /// Set for [`Selection::History`].
-    pub history: Option<Box<HistoryInfo>>,
+    pub(crate) history: Option<Box<HistoryInfo>>,
 }
 
 impl MessagePage {

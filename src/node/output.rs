@@ -13,7 +13,9 @@ use super::view::View;
 use crate::chat::command::Command;
 use crate::consensus::{ReadPurpose, ReplicaRole};
 use crate::limits;
+use crate::model::OwnMessages;
 use crate::model::Response;
+use crate::protocol::Codec;
 use crate::protocol::http::RejectedRequest;
 use crate::protocol::wire::command;
 use crate::protocol::wire::peer::PeerMessage;
@@ -90,7 +92,8 @@ impl Output {
         if let Some(kind) = rejected_credential(view, conn, &response) {
             self.record_rejection(view.now.tick, kind, view.connections.get(conn).map(|connection| connection.origin));
         }
-        self.emit(Effect::Reply(conn, response));
+        let own = own_messages(view, conn, &response);
+        self.emit(Effect::Reply(conn, response.with_own_messages(own)));
     }
 
     /// Counts and logs a rejected credential. `origin` is `None` if the client has disconnected.
@@ -162,6 +165,24 @@ impl Output {
             self.effects.push_back(Effect::Peer(leader, PeerMessage::Forward { group, term, commands }));
         }
     }
+}
+
+/// Returns what a chat client needs, besides the unread counts, to find its read markers in the rooms of a response.
+fn own_messages(view: &View, conn: ConnId, response: &Response) -> OwnMessages {
+    let rooms = match response {
+        Response::Room { room, .. } => room.as_slice(),
+        Response::Rooms { rooms, .. } => rooms,
+        _ => return OwnMessages::new(),
+    };
+    let codec = view.connections.get(conn).and_then(|connection| connection.codec);
+    let account = view.account_on(conn).filter(|_| matches!(codec, Some(Codec::Native(2..) | Codec::WebUi)));
+    let own = |room| Some((room, view.state.unread(account?, view.state.room(room)?).own));
+    rooms
+        .iter()
+        .filter(|info| info.unread.0 > 0)
+        .filter_map(|info| own(info.room))
+        .filter(|(_, own)| *own > 0)
+        .collect()
 }
 
 /// Groups commands so that each group fits into a peer message.

@@ -90,6 +90,5 @@ pub(super) fn room_info(view: &View, conn: ConnId, room: &Room) -> RoomInfo {
         is_archived: group.is_some_and(|group| group.is_archived),
         standing: account_id.zip(group).and_then(|(account_id, group)| group.role(account_id)),
         unread: (unread.messages, unread.mentions),
-        own_after_marker: unread.own,
     }
 }

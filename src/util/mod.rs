@@ -11,6 +11,7 @@ pub mod rng;
 pub(crate) mod shell;
 pub mod small_list;
 pub(crate) mod spelling;
+pub(crate) mod table_size;
 #[cfg(test)]
 pub(crate) mod test_length;
 pub(crate) mod truncate;

@@ -92,7 +92,11 @@ fn a_setting_changes_on_all_servers_at_once_is_audited_and_survives_restarts() {
     cluster.await_leader("server3");
     assert!(IDS.iter().all(|id| !accepts(&cluster, id, 1) && publish(&cluster, id, "", 1) != "200"));
     let source = |line: &str| {
-        if line.starts_with("chat.explicit_rooms") || line.starts_with("limits.") { "default" } else { "log" }
+        if ["chat.explicit_rooms", "chat.edit_window", "limits."].iter().any(|key| line.starts_with(key)) {
+            "default"
+        } else {
+            "log"
+        }
     };
     assert!(config(&cluster, &["get"]).code(0).lines()[1..].iter().all(|line| line.trim_end().ends_with(source(line))));
 }

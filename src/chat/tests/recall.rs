@@ -4,10 +4,10 @@ use super::alerts::{notice, with_notifications};
 use super::*;
 use crate::chat::recall::{Recall, Target};
 use crate::chat::versions::Slot;
-use crate::limits::eviction::shrink_tables;
 use crate::model::Amendment;
 use crate::protocol::wire::command;
 use crate::types::FeatureLevel;
+use crate::util::table_size::shrink_tables;
 
 fn at_level_8() -> (TestLog, [SessionId; 3]) {
     let (mut log, sessions) = with_notifications();

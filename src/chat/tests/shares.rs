@@ -65,7 +65,7 @@ fn many_floods_together_evict_only_their_own_messages() {
         editable.push(Lamport(n), recent::RecentMessage { room: LOBBY, seq: Seq(n), author, time_ms: 1 });
         assert!(editable.len() <= limits::EDITABLE_MAX);
     }
-    assert!(editable.is_author(AccountId(0), LOBBY, Seq(0), 1));
+    assert_eq!(editable.posted_ms(AccountId(0), (LOBBY, Seq(0))), Some(1));
 }
 
 #[test]

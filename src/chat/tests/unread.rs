@@ -3,10 +3,10 @@
 use super::accounts::new_key;
 use super::*;
 use crate::chat::inbox::Audience;
-use crate::limits::eviction::shrink_tables;
 use crate::model::{AccountRole, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
 use crate::util::rng::Rng;
+use crate::util::table_size::shrink_tables;
 
 pub(super) fn aging() -> (TestLog, [SessionId; 3]) {
     let (mut log, sessions) = rooms::three_users();

@@ -10,8 +10,8 @@ pub use super::ticket::{DeliveryStatus, Ticket};
 use crate::chat::admission;
 use crate::model::{
     AccountRequest, AccountResponse, ClusterInfo, ErrorCode, FileCursor, Hits, MessagePage, MessageQuery, Name,
-    Operation, Outcome, OwnFiles, Request, Response, RoomEvent, RoomInfo, Search, ServerAddress, StartAt, StatusRow,
-    StopAt, UserInfo,
+    Operation, Outcome, OwnFiles, OwnMessages, Request, Response, RoomEvent, RoomInfo, Search, ServerAddress, StartAt,
+    StatusRow, StopAt, UserInfo,
 };
 use crate::types::{ClientSeq, Lamport, Position, RoomId, Seq, ServerId, SessionId, Span, Tick};
 
@@ -395,6 +395,8 @@ pub enum Event {
         /// The page. If it has `more`, another follows.
         page: MessagePage,
     },
+    /// For the rooms of the next event, the number of own messages after the read marker. They do not count as unread.
+    OwnMessages(OwnMessages),
     /// A page of the account's files.
     OwnFiles {
         /// The query's ticket.

@@ -395,6 +395,10 @@ impl ClientCore {
                 self.disconnect_with_reason(now, &text);
             }
             // ID 0 marks a notification that the user was added to a room, rather than a response to a query.
+            Response::WithOwnMessages(response, own) => {
+                self.emit(Event::OwnMessages(own));
+                self.on_response(now, *response);
+            }
             Response::Room { id: 0, room: Some(room), .. } => self.emit(Event::Invited(room)),
             response @ (Response::Room { .. }
             | Response::Rooms { .. }

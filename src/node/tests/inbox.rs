@@ -9,7 +9,7 @@ use crate::model::{
     RoomRole, SecretString, Watched,
 };
 use crate::protocol::wire::links;
-use crate::storage::log::{EventRef, FoundEvent, LinkQuery, LinkResult};
+use crate::storage::log::{EventRef, FoundEvent, FoundTarget, LinkQuery, LinkResult};
 
 const BOB: ConnId = ConnId(2);
 const CY: ConnId = ConnId(3);
@@ -63,19 +63,7 @@ impl Team {
                 reply @ Effect::Reply(..) => others.push(reply),
                 Effect::Index(events) => self.events.extend(events),
                 Effect::Read(ReadRequest::Links { token, query }) => {
-                    let LinkQuery::Text { room, position } = *query else { panic!("{query:?}") };
-                    let later = self.events.iter().filter(|event| event.room == room && event.position >= position);
-                    let later = later.map(|&EventRef { position, seq, index, part, .. }| {
-                        let entry = self.server.node.cluster().entry(index).unwrap().clone();
-                        (
-                            links::event(&entry.payload, part, (room, position, seq)).unwrap(),
-                            FoundEvent { position, seq, entry, part },
-                        )
-                    });
-                    let latest = later.reduce(|one, next| {
-                        if next.0.subject() == one.0.subject() && next.0.what.text().is_some() { next } else { one }
-                    });
-                    let result = LinkResult::Text(latest.map(|(_, found)| found)).into();
+                    let result = self.read_links(&query).into();
                     self.server.step(Input::Read(ReadResponse::Links { token, result }));
                 }
                 _ => {}
@@ -83,6 +71,50 @@ impl Team {
         }
         self.server.effects = others;
         responses
+    }
+
+    /// Stands in for the log reader. A deleted message is the latest version of its key.
+    fn read_links(&self, query: &LinkQuery) -> LinkResult {
+        let events = |room| {
+            self.events.iter().filter(move |event| event.room == room).filter_map(
+                move |&EventRef { position, seq, index, part, .. }| {
+                    let entry = self.server.node.cluster().entry(index)?.clone();
+                    Some((
+                        links::event(&entry.payload, part, (room, position, seq))?,
+                        FoundEvent { position, seq, entry, part },
+                    ))
+                },
+            )
+        };
+        match *query {
+            LinkQuery::Text { room, position } => {
+                let later = events(room).filter(|(event, _)| event.position >= position);
+                let latest = later.reduce(|one, next| {
+                    if next.0.subject() == one.0.subject() && next.0.what.text().is_some() { next } else { one }
+                });
+                LinkResult::Text(latest.map(|(_, found)| found))
+            }
+            LinkQuery::Target { room, sought: links::Sought::Number(seq), .. } => {
+                let (event, message) = events(room).find(|(event, _)| event.seq == seq).unwrap();
+                let (family, latest) = (links::Slot::of(&event.user, event.key()), (seq, message.entry.index));
+                let (versions, quotes) = (vec![seq], Vec::new());
+                LinkResult::Target(Some(
+                    FoundTarget {
+                        message,
+                        author: None,
+                        family,
+                        latest,
+                        oldest: None,
+                        versions,
+                        quotes,
+                        is_partial: true,
+                    }
+                    .into(),
+                ))
+            }
+            LinkQuery::Edits { .. } => LinkResult::Edits(Vec::new()),
+            _ => panic!("{query:?}"),
+        }
     }
 
     fn request(&mut self, conn: ConnId, request: Request) -> Vec<Response> {
@@ -293,14 +325,15 @@ fn an_own_message_after_an_unread_one_moves_neither_the_count_nor_the_marker() {
     let room = team.gather(None);
     team.post(ANN, room, "are you there?");
     team.post(BOB, room, "sent without reading");
-    let info = rooms::room_info(&team.server.node.view, BOB, team.server.node.state().room(room).unwrap());
-    assert_eq!((info.unread, info.last_read()), ((1, 0), Seq(0)));
+    let response = team.request(BOB, Request::OwnRooms { id: 1 }).pop().unwrap();
+    let (Response::Rooms { rooms, .. }, own) = response.split_own_messages() else { panic!("{response:?}") };
+    assert_eq!((rooms[0].unread, rooms[0].last_read(own)), ((1, 0), Seq(0)));
 }
 
 #[test]
 fn an_evicted_read_marker_is_not_proposed_again() {
     let mut team = Team::new();
-    crate::limits::eviction::shrink_tables(Some(1));
+    crate::util::table_size::shrink_tables(Some(1));
     for conn in [ANN, BOB, CY] {
         team.request(conn, Request::Seen { room: RoomId::LOBBY, seq: Seq(0) });
     }

@@ -9,7 +9,7 @@ use super::fields::{FieldReader, FieldWriter};
 use super::{RECORDS_VERSION, accounts};
 use crate::model::{
     Ack, Amendment, Attachment, ClusterInfo, ErrorCode, EventKind, FileMessage, Hit, Hits, InboxPage, MessagePage,
-    Notice, Outcome, Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth, StatusRow,
+    Notice, Outcome, OwnMessages, Response, Role, RoomEvent, RoomInfo, ServerAddress, ServerHealth, StatusRow,
 };
 use crate::protocol::wire::{Error, frame};
 use crate::types::{FeatureLevel, FileId, Lamport, Position, RoomId, Seq, ServerId, Usage};
@@ -97,6 +97,7 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
     if let Response::Item(event) = response {
         return encode_event(version, event, out);
     }
+    let (response, own) = response.split_own_messages();
     // Version 1 clients get the closest error code that they know.
     let known = |code: &ErrorCode| if version < RECORDS_VERSION { code.to_legacy() } else { *code };
     frame::frame(out, |out| {
@@ -121,17 +122,20 @@ pub fn encode_response(version: u16, response: &Response, out: &mut Vec<u8>) {
                 }
                 out
             }
+            Response::WithOwnMessages(..) => out,
             Response::Resend { from } => out.field((RESEND, from)),
             Response::Redirect { leader } => out.field(REDIRECT).record(|out| write_address(leader, out)),
             Response::Quorum { available, leader } => out.field((QUORUM, available, leader)),
             Response::Room { id, room: info, fresh } => {
                 out.field((ROOM, id, info.is_some()));
                 if let Some(info) = info {
-                    out.record(|out| write_room(info, out));
+                    out.record(|out| write_room(info, own, out));
                 }
                 out.field(fresh)
             }
-            Response::Rooms { id, rooms, more } => out.field((ROOMS, id)).records(rooms, write_room).field(more),
+            Response::Rooms { id, rooms, more } => {
+                out.field((ROOMS, id)).records(rooms, |info, out| write_room(info, own, out)).field(more)
+            }
             Response::Who { id, users, away } => {
                 out.field((WHO, id)).records(users, write_value);
                 if version >= RECORDS_VERSION { out.records(away, write_value) } else { out }
@@ -292,9 +296,15 @@ pub fn decode_response(version: u16, body: &[u8]) -> Result<ResponseFrame, Error
         ROOM => {
             let (id, exists) = fields.field()?;
             let room = if exists { Some(fields.record(read_room)?) } else { None };
-            Response::Room { id, room, fresh: fields.field()? }
+            let own = own_messages(room.as_slice());
+            Response::Room { id, room: room.map(|(info, _)| info), fresh: fields.field()? }.with_own_messages(own)
         }
-        ROOMS => Response::Rooms { id: fields.field()?, rooms: fields.records(read_room)?, more: fields.field()? },
+        ROOMS => {
+            let (id, rooms) = (fields.field()?, fields.records(read_room)?);
+            let own = own_messages(&rooms);
+            let rooms = rooms.into_iter().map(|(info, _)| info).collect();
+            Response::Rooms { id, rooms, more: fields.field()? }.with_own_messages(own)
+        }
         WHO => {
             let (id, users) = (fields.field()?, fields.records(FieldReader::field)?);
             let away = if version >= RECORDS_VERSION { fields.records(FieldReader::field)? } else { Vec::new() };
@@ -475,35 +485,31 @@ fn read_address(fields: &mut FieldReader<'_>) -> Result<ServerAddress, Error> {
     Ok(ServerAddress { id, address, ring, heartbeat_port })
 }
 
-fn write_room(info: &RoomInfo, out: &mut FieldWriter<'_>) {
-    let RoomInfo {
-        room,
-        name,
-        topic,
-        members,
-        position,
-        seq,
-        privacy,
-        is_archived,
-        standing,
-        unread,
-        own_after_marker,
-    } = info;
+fn write_room(info: &RoomInfo, own: &OwnMessages, out: &mut FieldWriter<'_>) {
+    let RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread } = info;
     out.field((room, name, topic, members, position, seq));
     if out.version >= RECORDS_VERSION {
-        out.field((privacy, is_archived, unread, standing));
-        if *own_after_marker > 0 {
-            out.field(own_after_marker);
+        // Clients of earlier releases find the first unread message from this count, so it includes their own.
+        let own = own.get(room).copied().unwrap_or(0);
+        out.field((privacy, is_archived, (unread.0.saturating_add(own), unread.1), standing));
+        if own > 0 {
+            out.field(own);
         }
     }
 }
 
-fn read_room(fields: &mut FieldReader<'_>) -> Result<RoomInfo, Error> {
+/// Also returns the number of own messages.
+fn read_room(fields: &mut FieldReader<'_>) -> Result<(RoomInfo, u64), Error> {
     let (room, name, topic, members, position, seq) = fields.field()?;
-    let (privacy, is_archived, unread, standing) =
+    let (privacy, is_archived, (after_marker, mentions), standing): (_, _, (u64, _), _) =
         if fields.version >= RECORDS_VERSION { fields.field()? } else { Default::default() };
-    let own_after_marker = if fields.version >= RECORDS_VERSION { fields.field()? } else { 0 };
-    Ok(RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread, own_after_marker })
+    let own = after_marker.min(if fields.version >= RECORDS_VERSION { fields.field()? } else { 0 });
+    let unread = (after_marker - own, mentions);
+    Ok((RoomInfo { room, name, topic, members, position, seq, privacy, is_archived, standing, unread }, own))
+}
+
+fn own_messages(rooms: &[(RoomInfo, u64)]) -> OwnMessages {
+    rooms.iter().filter(|(_, own)| *own > 0).map(|(info, own)| (info.room, *own)).collect()
 }
 
 fn write_status(row: &StatusRow, out: &mut FieldWriter<'_>) {

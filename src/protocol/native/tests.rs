@@ -172,8 +172,8 @@ fn version_1_receives_notices_as_plain_text() {
 
 #[test]
 fn unknown_fields_in_list_records_are_skipped() {
-    let room = || RoomInfo { own_after_marker: 1, ..room() };
-    let rooms = Response::Rooms { id: 5, rooms: vec![room(), room()], more: true };
+    let rooms =
+        Response::Rooms { id: 5, rooms: vec![room(), room()], more: true }.with_own_messages([(room().room, 1)].into());
     let body = body(2, &rooms);
     // Type, ID and room count, then each room with its length prefix.
     let (head, records) = body.split_at(3);

@@ -9,8 +9,8 @@ use super::files::{self, AttachmentJson, PostedFileJson};
 use super::markup;
 use crate::model::{
     Ack, AlertChunks, Amendment, ClusterHistory, ClusterInfo, EventKind, FileResponse, HistoryCheck, HistoryInfo, Hit,
-    HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, OwnFiles, Privacy,
-    Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
+    HomesJson, InboxItem, InboxPage, MemberRole, Notice, NotificationSettings, OpenAlert, Outcome, OwnFiles,
+    OwnMessages, Privacy, Problem, QuorumJson, Response, RoomEvent, RoomInfo, RoomRole, UserInfo, Watched, is_bot,
 };
 use crate::protocol::websocket::frame;
 use crate::types::{ClientSeq, FileId, Lamport, LogIndex, Position, RoomId, Seq, ServerId, SessionId};
@@ -340,7 +340,9 @@ struct NoticeJson<'a> {
 /// Appends a response frame. `servers` lists the HTTP address of each server. Response types that this protocol does
 /// not use are dropped.
 pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out: &mut Vec<u8>) {
+    let (response, own) = response.split_own_messages();
     let message = match response {
+        Response::WithOwnMessages(..) => return,
         Response::Welcome { cluster, server, servers: known, leader, quorum, message_bytes_max, auth } => {
             WebSocketResponse::Welcome {
                 version: VERSION,
@@ -365,11 +367,13 @@ pub fn encode_response(response: &Response, servers: &[(ServerId, String)], out:
         Response::Resend { from } => WebSocketResponse::Resend { from: *from },
         Response::Quorum { available, leader } => WebSocketResponse::Quorum { available: *available, leader: *leader },
         Response::Room { id, room: info, fresh } => {
-            WebSocketResponse::Room { id: *id, room: info.as_ref().map(room_json), fresh: *fresh }
+            WebSocketResponse::Room { id: *id, room: info.as_ref().map(|info| room_json(info, own)), fresh: *fresh }
         }
-        Response::Rooms { id, rooms, more } => {
-            WebSocketResponse::Rooms { id: *id, rooms: rooms.iter().map(room_json).collect(), more: *more }
-        }
+        Response::Rooms { id, rooms, more } => WebSocketResponse::Rooms {
+            id: *id,
+            rooms: rooms.iter().map(|info| room_json(info, own)).collect(),
+            more: *more,
+        },
         Response::Who { id, users, away } => WebSocketResponse::Who { id: *id, here: users, away },
         Response::Subscribed { id, room, exists, .. } => {
             WebSocketResponse::Subscribed { id: *id, room: *room, exists: *exists }
@@ -498,7 +502,7 @@ fn ack_json(ack: &Ack) -> AckJson<'_> {
     AckJson { n: ack.seq, outcome }
 }
 
-fn room_json(info: &RoomInfo) -> RoomJson<'_> {
+fn room_json<'a>(info: &'a RoomInfo, own: &OwnMessages) -> RoomJson<'a> {
     RoomJson {
         room: info.room,
         name: &info.name,
@@ -515,7 +519,7 @@ fn room_json(info: &RoomInfo) -> RoomJson<'_> {
         standing: info.standing.map(RoomRole::name),
         unread: info.unread.0,
         mentions: info.unread.1,
-        read: info.last_read(),
+        read: info.last_read(own),
     }
 }
 

@@ -36,7 +36,7 @@ pub mod data_directory;
 pub(crate) mod data_loss;
 pub mod disk;
 pub mod index;
-mod link_query;
+pub(crate) mod link_query;
 pub mod reader;
 pub mod recovery;
 pub mod scrubber;
@@ -49,7 +49,7 @@ pub mod threads;
 pub mod writer;
 
 pub use crate::consensus::message::{HardState, Record, Recovered};
-pub use link_query::{FoundTarget, LinkQuery, LinkResult, PageEvent, Wanted};
+pub(crate) use link_query::{FoundTarget, LinkQuery, LinkResult, PageEvent, Wanted};
 
 use std::sync::Arc;
 

@@ -83,8 +83,8 @@ export class Chat {
   /** @type {Interruption | null} */
   #interruption = null;
   #last_id = 0;
-  /** The id of the last request for a page of history, which earlier releases reject without its id. */
-  #history_id = 0;
+  /** The id of the last request of a kind that earlier releases reject without its id. */
+  #unsupported_id = 0;
   /** The unanswered queries, by id. @type {Map<number, (response: any) => void>} */
   #unanswered = new Map();
 
@@ -174,7 +174,7 @@ export class Chat {
     if (!this.link.is_up) return refusal("no_server", "Can’t reach any server. Try again in a moment.");
     if (!this.supports(query)) return refusal("not_yet", "This is unavailable until all servers are upgraded.");
     const id = (this.#last_id += 1);
-    if (query.select?.history) this.#history_id = id;
+    if (query.select?.history || query.type === "own_files") this.#unsupported_id = id;
     this.link.send({ ...query, id });
     return new Promise((done) => this.#unanswered.set(id, done));
   }
@@ -308,7 +308,7 @@ export class Chat {
 
   /** @param {any} message */
   #hear(message) {
-    const id = message.id === 0 && message.code === "malformed" ? this.#history_id : message.id;
+    const id = message.id === 0 && message.code === "malformed" ? this.#unsupported_id : message.id;
     const respond = this.#unanswered.get(id);
     if (this.session.hear(message)) this.by.sent();
     else if (this.continuity.hear(message) || this.uploads.hear(message)) return;

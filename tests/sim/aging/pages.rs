@@ -1,7 +1,8 @@
 //! Checks a page of history: its extent, that its events are genuine, and that a client that has only this page shows
 //! its messages like one that has read the whole room.
 
-use syncnet::model::{Amendment, EventKind, HistoryAnchor, HistoryInfo, HistoryRange, MessagePage, RoomEvent};
+use syncnet::internals::{HistoryAnchor, HistoryInfo, HistoryRange};
+use syncnet::model::{Amendment, EventKind, MessagePage, RoomEvent};
 use syncnet::types::Position;
 
 use super::reads::summary;
@@ -24,7 +25,7 @@ pub fn without_text(event: &RoomEvent<'static>) -> RoomEvent<'static> {
 }
 
 pub fn compare(room: &Room, range: &HistoryRange, page: &MessagePage, at: Moment) -> Result<&'static str, String> {
-    let info = page.history.as_deref().ok_or("a page of history has no extent")?;
+    let info = syncnet::internals::history_info(page).ok_or("a page of history has no extent")?;
     check_extent(room, range, info, at)?;
     let is_inside = |event: &&RoomEvent<'_>| (info.first..info.next).contains(&event.position);
     let is_complete = page.events.iter().filter(is_inside).map(|it| it.position.0).eq(info.first.0..info.next.0);

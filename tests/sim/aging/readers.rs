@@ -88,6 +88,7 @@ impl Readers {
             | Response::Subscribed { .. } => {
                 return Ok(());
             }
+            Response::WithOwnMessages(response, _) if matches!(**response, Response::Room { .. }) => return Ok(()),
             Response::Refused { code: ErrorCode::Busy, .. } => {
                 if !world.faults_active {
                     query.connection.send(world, query.request.clone());

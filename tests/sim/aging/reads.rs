@@ -46,6 +46,7 @@ fn compare(
         }
         (_, Response::Inbox { page, .. }) => model.tables(at).inboxes.compare(model, query.account, page, (at, last)),
         (_, Response::Alerts { alerts, .. }) => model.tables(at).alerts.compare(model, query.account, alerts),
+        (_, Response::WithOwnMessages(response, _)) => compare(model, query, response, (at, last)),
         (_, Response::Rooms { rooms, .. }) => model.tables(at).markers.compare(model, query.account, rooms, at),
         (_, Response::Account { told: AccountResponse::Keys(keys), .. }) => model.tables(at).keys.compare(keys),
         (_, Response::Account { .. }) => Ok("logins acknowledged"),

@@ -1,8 +1,8 @@
 //! Generates random operations and queries. Half of them concern recent messages, and the others messages of any age.
 
+use syncnet::internals::{HistoryAnchor, HistoryRange};
 use syncnet::model::{
-    Amendment, HistoryAnchor, HistoryRange, MessageQuery, Notice, Operation, Request, RoomChange, RoomRole, Search,
-    Selection, StartAt, StopAt,
+    Amendment, MessageQuery, Notice, Operation, Request, RoomChange, RoomRole, Search, Selection, StartAt, StopAt,
 };
 use syncnet::types::{Lamport, Position, RoomId, Seq};
 use syncnet::util::rng::Rng;

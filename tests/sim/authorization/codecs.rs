@@ -71,6 +71,7 @@ fn native_response(response: Response) -> Decoded {
         Response::Opened { session, last, name } => return Decoded::Opened(Session { id: session, last, name }),
         Response::OpenRefused { .. } | Response::Resend { .. } => return Decoded::SessionFailed,
         Response::Item(item) => return Decoded::Event(item),
+        Response::WithOwnMessages(response, _) => return native_response(*response),
         Response::End { room } => return Decoded::End(room),
         Response::Room { id: 0, room: Some(info), .. } => (0, vec![Disclosure::Room(info.room)]),
         Response::Room { id, room, .. } => {
@@ -83,7 +84,7 @@ fn native_response(response: Response) -> Decoded {
             // An edited message has no text of its own.
             let texts = page.events.iter().filter(|event| text_of(event) != Some(""));
             let mut disclosures: Vec<_> = texts.map(|event| event_disclosure(event, true)).collect();
-            disclosures.extend(match page.history {
+            disclosures.extend(match syncnet::internals::history_info(&page) {
                 Some(_) => Some(Disclosure::HistoryPage),
                 None => page.more.is_none().then_some(Disclosure::Selection(page.events)),
             });

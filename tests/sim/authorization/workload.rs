@@ -1,11 +1,11 @@
 //! Generates random requests. All values come from very small pools, so that collisions are frequent. The model is used
 //! only to bias the choice toward requests that can succeed; any client may send any request.
 
+use syncnet::internals::{HistoryAnchor, HistoryRange};
 use syncnet::model::{
     AccountChange, AccountRequest, AccountRole, AdminRequest, AlertGroup, Amendment, EventMark, GroupMember,
-    HistoryAnchor, HistoryRange, IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel,
-    Operation, Report, Request, RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt,
-    StopAt, TokenScope,
+    IdempotencyKey, KeySecret, KeySpec, MessageQuery, Notice, NotificationLevel, Operation, Report, Request,
+    RoomChange, RoomRequest, RoomRole, Scope, Search, SecretString, Selection, StartAt, StopAt, TokenScope,
 };
 use syncnet::protocol::wire::auth::{invitation_id, key_id};
 use syncnet::types::{Lamport, Position, RoomId, Seq};

@@ -38,6 +38,7 @@ fn indexes(response: &ReadResponse) -> Vec<u64> {
         ReadResponse::Items { items: events, .. } => events.iter().map(|event| event.entry.index.0).collect(),
         ReadResponse::Found { found, .. } => found.iter().map(|(_, event)| event.entry.index.0).collect(),
         ReadResponse::Damaged { what: description, .. } => panic!("{description}"),
+        ReadResponse::Links { result, .. } => panic!("{result:?}"),
     }
 }
 

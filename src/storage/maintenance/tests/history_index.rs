@@ -1,7 +1,7 @@
 //! The amendment and author indexes give the same answers whether their files exist, are missing or are corrupt.
 
 use super::*;
-use crate::chat::Sought;
+use crate::chat::recall::Sought;
 use crate::model::Notice;
 use crate::storage::log::disk::DiskFile;
 use crate::storage::log::{LinkQuery, LinkResult};

@@ -20,7 +20,16 @@ const UNREAD_SHOWN_MAX: u64 = 50;
 impl ChatModel {
     /// Handles an event from the client.
     pub fn handle_event(&mut self, event: Event) {
+        let is_announcement = matches!(event, Event::OwnMessages(_));
+        self.dispatch_event(event);
+        if !is_announcement {
+            self.own_after_marker.clear();
+        }
+    }
+
+    fn dispatch_event(&mut self, event: Event) {
         match event {
+            Event::OwnMessages(own) => self.own_after_marker = own,
             Event::Connected { server, address, cluster, leader, quorum, .. } => {
                 let change = self.connection.connected(ConnectedServer { server, address, cluster }, leader, quorum);
                 self.note_change(change);
@@ -455,7 +464,8 @@ impl ChatModel {
         }
         let resumed = std::mem::take(&mut self.resumed_rooms);
         let unread_rooms = || rooms.iter().filter(|info| info.unread.0 > 0 && !resumed.contains(&info.name));
-        self.read_markers = Some(unread_rooms().map(|info| (info.room, info.last_read())).collect());
+        self.read_markers =
+            Some(unread_rooms().map(|info| (info.room, info.last_read(&self.own_after_marker))).collect());
         let unread_rooms: Vec<String> = unread_rooms()
             .map(|info| format!("{} {}", render::sanitize(&info.name), listing::format_unread(info)))
             .collect();
@@ -527,7 +537,7 @@ impl ChatModel {
     /// Subscribes to a direct conversation, starting at its first unread message.
     fn follow_direct_unread(&mut self, info: &RoomInfo) {
         let shown = if info.unread.0 > 0 { UNREAD_SHOWN_MAX } else { 0 };
-        let from = StartAt::AfterSeq(info.last_read().max(Seq(info.seq.0.saturating_sub(shown))));
+        let from = StartAt::AfterSeq(info.last_read(&self.own_after_marker).max(Seq(info.seq.0.saturating_sub(shown))));
         self.follow_direct(info.room, info.name.clone(), info.position, from);
     }
 

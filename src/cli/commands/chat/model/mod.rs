@@ -25,7 +25,7 @@ use crate::cli::commands::timeline::Message;
 use crate::cli::commands::{self, search};
 use crate::client::core::calls::{Call, Query, Ticket, room_name, user_name};
 use crate::limits;
-use crate::model::{Amendment, Operation, Outcome, RoomChange, RoomRole, StartAt, StopAt, is_direct_name};
+use crate::model::{Amendment, Operation, Outcome, OwnMessages, RoomChange, RoomRole, StartAt, StopAt, is_direct_name};
 use crate::types::{RoomId, Seq, SessionId, Span};
 use crate::util::plain_text::{PlainText, SEQUENCES_REMOVED};
 use alert_action::ClosingAlerts;
@@ -79,6 +79,8 @@ pub struct ChatModel {
     /// For each room that had unread messages at startup, the last message that had been read. `None` until a server
     /// has reported the read markers.
     read_markers: Option<BTreeMap<RoomId, Seq>>,
+    /// Belongs to the rooms of the next event.
+    own_after_marker: OwnMessages,
     /// The rooms that were displayed when the history changed. Their restored read markers are out of date.
     resumed_rooms: Vec<String>,
     /// The room and first message of each alert in the last numbered list.
@@ -109,6 +111,7 @@ impl ChatModel {
             unconfirmed_deletion: None,
             unannounced_switch: None,
             read_markers: None,
+            own_after_marker: OwnMessages::new(),
             resumed_rooms: Vec::new(),
             listed_alerts: Vec::new(),
             closing: None,

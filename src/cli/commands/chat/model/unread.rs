@@ -36,7 +36,7 @@ impl ChatModel {
             return;
         };
         let info = info.filter(|info| info.room == id && info.unread.0 > 0);
-        let marker = info.map(|info| info.last_read());
+        let marker = info.map(|info| info.last_read(&self.own_after_marker));
         room.skipped =
             marker.filter(|marker| marker.next() < room.first_shown).map_or(Skipped::Nothing, Skipped::After);
         if room.skipped != Skipped::Nothing {
