@@ -14,9 +14,12 @@ use crate::timeline::{Shown, fold, hit};
 /// The number of wrong answers that are printed for each interface and request.
 const EXAMPLES: usize = 3;
 
+/// An interface and a request.
+type Check = (&'static str, &'static str);
+
 /// The numbers of answers and of wrong answers, by interface and request.
 #[derive(Default)]
-struct Results(Mutex<BTreeMap<(&'static str, &'static str), (usize, usize)>>);
+struct Results(Mutex<BTreeMap<Check, (usize, usize)>>);
 
 /// Divides the samples among the servers.
 pub fn verify(samples: &[Sample], program: &Path, servers: &[Server]) -> ExitCode {

@@ -91,7 +91,7 @@ impl TestLog {
     ) -> (Outcome, Vec<(RoomId, Position, Seq)>) {
         let session = self.state.session(id).expect("session should be open");
         let command = build(head(id, session.last.0 + 1), session.name.shown.to_string().into());
-        let applied = self.apply(&command);
+        let applied = self.apply(&self.with_recall(command));
         (outcome(&applied), applied.items.to_vec())
     }
 

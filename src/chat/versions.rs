@@ -130,12 +130,16 @@ impl Versions {
 
     /// Returns whether the tables tell whose messages a key replaces, and which family it joins.
     pub fn knows_key(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
-        let (evicted, tracked) =
-            (self.forgotten(room).evicted, || self.in_slot(room, Slot::of(&name.shown, key)).next());
+        let (evicted, slot) = (self.forgotten(room).evicted, || Slot::of(&name.shown, key));
         if Lamport::from_message_id(key).is_some_and(|id| id <= newest) {
-            return tracked() > Some(evicted);
+            // Only the message with that id counts. An earlier one may have used the id as its key.
+            let slot = slot();
+            let first = self.in_slot(room, slot).next_back().filter(|seq| *seq > evicted);
+            return first.and_then(|seq| self.get((room, seq))).is_some_and(|version| version.id == slot);
         }
-        evicted == Seq(0) || self.tenure_start(name, author) == Some(Lamport(0)) || tracked().is_some()
+        evicted == Seq(0)
+            || self.tenure_start(name, author) == Some(Lamport(0))
+            || self.in_slot(room, slot()).next().is_some()
     }
 
     /// Returns the slot of the family that a key with this slot joins.

@@ -47,6 +47,12 @@ pub(super) struct TargetRead {
     failures: u32,
 }
 
+impl TargetRead {
+    fn retry(self) -> NotAdmitted {
+        if self.failures < limits::RECALL_ATTEMPTS { NotAdmitted::Waits(self.into()) } else { ErrorCode::Busy.into() }
+    }
+}
+
 /// Why an operation cannot be proposed as it is.
 pub(super) enum NotAdmitted {
     Rejected(ErrorCode),
@@ -134,15 +140,11 @@ impl Recalls {
             let depends_on_sender = view.state.recalls() && (is_rewritten || view.state.has_unsafe_key(operation));
             return Ok(depends_on_sender.then(|| recall(None, None)));
         };
+        // Some rewritten keys depend on the time, so the next attempt can look for another one.
+        let failures = read.as_ref().map_or(0, |read| read.failures + 1);
         let Some(mut read) = read.filter(|read| read.sought == sought) else {
-            let read = TargetRead {
-                sought,
-                qualified: None,
-                started_at: Default::default(),
-                result: LinkResult::Incomplete,
-                failures: 0,
-            };
-            return Err(NotAdmitted::Waits(read.into()));
+            let (started_at, result) = (Default::default(), LinkResult::Incomplete);
+            return Err(TargetRead { sought, qualified: None, started_at, result, failures }.retry());
         };
         let is_amendment = matches!(operation.act, Operation::Amend { .. });
         let target = match &read.result {
@@ -156,12 +158,7 @@ impl Recalls {
             _ => None,
         };
         let Some(target) = target else {
-            read.failures += 1;
-            return Err(if read.failures < limits::RECALL_ATTEMPTS {
-                NotAdmitted::Waits(read)
-            } else {
-                ErrorCode::Busy.into()
-            });
+            return Err(TargetRead { failures, ..*read }.retry());
         };
         let mut recall = recall(Some(read.started_at), target);
         if let Some(notice) = operation.act.notice_mut().filter(|_| !is_rewritten) {

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use super::super::accounts::Principal;
 use super::super::authorization::{Permission, authorize};
+use super::super::authors::Authorship;
 use super::super::command::{Command, LeaderCommand};
 use super::super::mentions::Mentions;
 use super::super::recall::Target;
@@ -81,7 +82,7 @@ impl State {
         exists.then_some(room).ok_or(ErrorCode::NoSuchMessage)
     }
 
-    fn is_in_edit_window(&self, time_ms: u64) -> bool {
+    pub(super) fn is_in_edit_window(&self, time_ms: u64) -> bool {
         let window = match self.recorded.get(Setting::EditWindow(None)) {
             Some(Setting::EditWindow(window)) => window,
             _ => Some(limits::EDIT_WINDOW),
@@ -133,7 +134,12 @@ impl State {
         if let Some(target) = target {
             // The table has the versions that were posted after the log was read.
             let is_newer = |seq: &Seq| *seq > target.latest.0 && !self.is_deleted(room, target.latest.0);
-            let tracked: Vec<Seq> = self.versions.in_slot(room, target.family).take_while(is_newer).collect();
+            let is_own = |seq: &Seq| {
+                target.author == Authorship::default()
+                    || self.versions.get((room, *seq)).is_some_and(|it| it.author == target.author.id)
+            };
+            let tracked: Vec<Seq> =
+                self.versions.in_slot(room, target.family).take_while(is_newer).filter(is_own).collect();
             let latest = tracked.first().copied().unwrap_or(target.latest.0.min(last));
             if target.is_partial || !tracked.is_empty() {
                 self.deleted.insert((room, latest), self.entry(owner, Some(target.family)));

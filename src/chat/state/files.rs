@@ -200,14 +200,23 @@ impl State {
     }
 
     /// Removes the files of the messages that a new message replaces. `slots` are those of its key and its family.
-    pub(super) fn remove_replaced_files(&mut self, author: Author, new: &PostedMessage, slots: [Slot; 2]) {
+    /// With `keeps_old`, the files from before the edit window stay.
+    pub(super) fn remove_replaced_files(
+        &mut self,
+        author: Author,
+        new: &PostedMessage,
+        slots: [Slot; 2],
+        keeps_old: bool,
+    ) {
         let room = new.room;
         if self.files.in_room(room).next().is_none() {
             return;
         }
+        let is_recent =
+            |post: &Post| self.is_in_edit_window(self.clock.time_ms.saturating_sub(self.clock.age_ms - post.age_ms));
         // Anonymous HTTP clients and cluster tokens share one author, but must not destroy each other's files.
         let is_own = |file: &FileId| {
-            self.post_of(*file).is_some_and(|post| post.author == author.id)
+            self.post_of(*file).is_some_and(|post| post.author == author.id && (!keeps_old || is_recent(post)))
                 && (author.id != KeyId::PROXY || self.files.get(*file).is_some_and(|it| it.owner == author.owner))
         };
         let linked = self.versions.linked(room, new.seq).into_iter().filter_map(|seq| self.files.of_message(room, seq));

@@ -1,6 +1,7 @@
 //! Posting a message: deduplication, authorship, replacement and mentions.
 
 use super::super::accounts::{Principal, holder_of};
+use super::super::authorization::{Permission, authorize};
 use super::super::bots;
 use super::super::command::{KeyId, Stamp};
 use super::super::dedup::PostedMessage;
@@ -127,7 +128,7 @@ impl State {
         }
         let urgency = notice.map_or(Urgency::Ordinary, |(notice, user)| {
             if replacement.is_some() {
-                self.add_version(&user, author, &posted, notice);
+                self.add_version(&user, (id, author), &posted, notice);
             }
             self.track_alert((&user, author.owner), &posted, notice, update)
         });
@@ -181,8 +182,22 @@ impl State {
         mentioned.for_each(|account| self.read_markers.add_mention(account.id, room, seq));
     }
 
+    fn is_limited_token(&self, session: SessionId, room: RoomId) -> bool {
+        let (Ok(principal @ Principal::Account(..)), Some(room)) = (self.principal_of(session), self.rooms.get(room))
+        else {
+            return false;
+        };
+        authorize(self.auth, principal, Permission::DeleteOld(room.into())).is_err()
+    }
+
     /// Links a message to the earlier messages that it replaces, updates their reminders and removes their files.
-    fn add_version(&mut self, user: &str, author: Author, posted: &PostedMessage, notice: &Notice<'_>) {
+    fn add_version(
+        &mut self,
+        user: &str,
+        (session, author): (SessionId, Author),
+        posted: &PostedMessage,
+        notice: &Notice<'_>,
+    ) {
         let (room, named, rank) = (posted.room, Slot::of(user, &notice.key), self.applied.0);
         let key = self.versions.family(room, named);
         let version = |id| Version { author: author.id, key, id, is_quoted: key != named };
@@ -204,7 +219,10 @@ impl State {
         if self.recalls() {
             self.move_pin((room, posted.seq), key);
         }
-        self.remove_replaced_files(author, posted, [named, key]);
+        // Any message can be named by its id, so this would let a limited token erase all of its account's files.
+        let keeps_old =
+            self.recalls() && Lamport::from_message_id(&notice.key).is_some() && self.is_limited_token(session, room);
+        self.remove_replaced_files(author, posted, [named, key], keeps_old);
         self.versions.compact(room, key);
     }
 }

@@ -7,7 +7,7 @@ use super::super::authors::{AuthorLog, Authorship};
 use super::super::command::{Command, Stamp};
 use super::super::recall::{Recall, Sought, Target};
 use super::super::shares::Owner;
-use super::super::versions::Version;
+use super::super::versions::{Slot, Version};
 use super::{EventLocations, State};
 use crate::model::{Amendment, ErrorCode, Operation, SequencedOperation};
 use crate::types::{FeatureLevel, Lamport, RoomId, Seq, SessionId};
@@ -113,7 +113,11 @@ impl State {
         let Some((room, last)) = room.map(|room| (room.id, room.seq)) else { return };
         for &seq in target.related.iter().chain([&target.latest.0, &target.seq]).filter(|seq| **seq <= last) {
             let known = self.versions.get((room, seq)).map(|version| version.id);
-            let id = if seq == target.seq { target.id } else { known.unwrap_or(target.family) };
+            // The ids of the other versions were not recalled, so they get slots that no key has.
+            let id = Some(target.id)
+                .filter(|_| seq == target.seq)
+                .or(known)
+                .unwrap_or_else(|| Slot::of("", &seq.to_string()));
             let version = Version { author: target.author.id, key: target.family, id, is_quoted: true };
             self.versions.insert((room, seq), self.entry(owner, version));
         }

@@ -101,7 +101,9 @@ impl State {
         let is_tracked = update.state.is_firing()
             && update.fits
             && self.alerts.has_share(author.owner)
-            && self.alerts.displaced.count == 0;
+            && self.alerts.displaced.count == 0
+            && (!self.recalls()
+                || self.versions.knows_key(room, &session.name, author.id, &notice.key, self.clock.lamport));
         let site = report.members.first().map_or(0, |alert| alert.fingerprint) ^ report.group;
         let keys =
             is_tracked.then(|| notice.key.to_string()).into_iter().chain([site, self.clock.lamport.0].map(unique));

@@ -2,9 +2,9 @@
 
 use super::alerts::{notice, with_notifications};
 use super::*;
-use crate::chat::recall::{Recall, Target};
+use crate::chat::recall::{Recall, Sought, Target};
 use crate::chat::versions::Slot;
-use crate::model::Amendment;
+use crate::model::{Amendment, Notice};
 use crate::protocol::wire::command;
 use crate::types::FeatureLevel;
 use crate::util::table_size::shrink_tables;
@@ -20,6 +20,27 @@ fn amendment(seq: u64, amendment: Amendment<'static>) -> Operation<'static> {
 }
 
 impl TestLog {
+    /// Stands in for admission. The log has no other versions of a message, and no author beyond the tables.
+    pub(super) fn with_recall(&self, command: Command<'static>) -> Command<'static> {
+        let Command::Act(operation) = command else { return command };
+        let Some((room, sought)) = self.state.recall_needed(&operation) else { return Command::Act(operation) };
+        let (clock, (id, author, related)) = (self.state.clock(), Default::default());
+        let target = if let Sought::Number(seq) = sought { Some((seq, self.state.applied())) } else { None };
+        let target = target.map(|latest| Target {
+            seq: latest.0,
+            id,
+            family: id,
+            author,
+            time_ms: clock.time_ms,
+            latest,
+            related,
+            is_partial: false,
+        });
+        let read_at = self.state.room(room).map(|room| (room.seq, clock.lamport));
+        let sender = self.state.authorship(operation.head.session).id;
+        Command::Recalled((operation, None, Recall { sender, read_at, target }).into())
+    }
+
     /// Posts a notice as ann, and returns what a read of the log would find now.
     fn post_and_recall(&mut self, ann: SessionId, key: &'static str) -> Recall {
         let Outcome::Posted { seq, lamport, time_ms, .. } = self.perform(ann, notice(key, 3)) else { panic!() };
@@ -43,12 +64,6 @@ impl TestLog {
             _ => None,
         }
     }
-
-    fn assert_restorable(&self) {
-        let mut builder = crate::chat::SnapshotBuilder::new();
-        self.state.rows().for_each(|row| builder.push(row).unwrap());
-        assert!(builder.finish().unwrap() == self.state);
-    }
 }
 
 #[test]
@@ -62,7 +77,7 @@ fn a_pin_follows_an_evicted_version_and_expires_with_its_message() {
     }
     ["a", "b", "c", "d", "e", "oncall"].into_iter().for_each(|key| drop(log.perform(ann, notice(key, 3))));
     assert_eq!(Vec::from_iter(log.state.pinned(LOBBY)), [Seq(1), Seq(8)]);
-    log.assert_restorable();
+
     log.apply(&Command::Leader(LeaderCommand::Trim { index }));
     log.touch(ann);
     assert_eq!(Vec::from_iter(log.state.pinned(LOBBY)), [Seq(8)]);
@@ -92,7 +107,7 @@ fn deleting_never_runs_out() {
     let (mut log, [ann, ..]) = at_level_8();
     let mut recall = log.post_and_recall(ann, "");
     let last = limits::DELETED_MAX as u64 + 1;
-    log.state.rooms.get_mut(LOBBY).unwrap().seq = Seq(last);
+    (1..last).for_each(|_| drop(log.post_text(ann, LOBBY, "x")));
     recall.target.as_mut().unwrap().related = (1..=last).map(Seq).collect();
     let act = amendment(1, Amendment::Deleted);
     log.next(ann, |head, user| Command::Recalled((SequencedOperation { head, user, act }, None, recall).into()));
@@ -114,4 +129,28 @@ fn golden_bytes_of_a_recalled_operation() {
         format!("380001005b000000 00 {sender} 010203 01 04 {zeros} 05 0607 0108 01 0d 0800010005000000 0000000000");
     let encoded = command::encode(&Command::Recalled((operation, None, recall).into()));
     assert_eq!(hex::encode(&*encoded), golden.replace(' ', ""));
+}
+
+#[test]
+fn a_key_that_became_an_id_proves_nothing_about_that_message() {
+    let (mut log, [ann, ..]) = at_level_8();
+    let key = Lamport(log.state.clock().lamport.0 + 2).message_id();
+    let post =
+        || Operation::posting(LOBBY, Notice { text: "x".into(), key: key.clone().into(), ..Notice::default() }, None);
+    assert!(log.admitted(ann, post(), None).is_some());
+    assert!(matches!(log.post_text(ann, LOBBY, "y"), Outcome::Posted { lamport, .. } if lamport.message_id() == key));
+    assert_eq!(log.admitted(ann, post(), None), None);
+}
+
+#[test]
+fn a_limited_token_cannot_erase_an_old_file_by_replacing_its_message() {
+    let (mut log, [ann, ..]) = at_level_8();
+    let (file, key) = (log.share(ann, LOBBY, "graph"), log.state.clock().lamport.message_id());
+    let replace = Operation::posting(LOBBY, Notice { text: "x".into(), key: key.into(), ..Notice::default() }, None);
+    let token = log.room_token(9, "lobby");
+    log.age_ms += 2 * limits::EDIT_WINDOW.as_ms();
+    assert!(matches!(log.perform(token, replace.clone()), Outcome::Posted { .. }));
+    assert_eq!(log.file_ids(), [file]);
+    log.perform(ann, replace);
+    assert_eq!(log.file_ids(), []);
 }

@@ -206,7 +206,8 @@ enum TermKind {
 }
 
 fn term(kind: TermKind, bytes: &[u8]) -> SearchTerm {
-    crc32c::crc32c_append(kind as u32, bytes)
+    // A small seed would only flip bits of the first byte, so that the prefix "wall" would equal the word "tall".
+    crc32c::crc32c_append((kind as u32).wrapping_mul(0x9E37_79B9), bytes)
 }
 
 fn prefix_terms(word: &str) -> impl Iterator<Item = SearchTerm> {
