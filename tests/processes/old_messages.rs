@@ -56,7 +56,7 @@ fn only_the_author_with_full_rights_deletes_an_old_message() {
 
     // A data directory of an earlier release has no author index.
     cluster.kill_all();
-    let files = fs::read_dir(cluster.data_dir("server1").join("log")).unwrap().map(|entry| entry.unwrap().path());
+    let files = fs::read_dir(cluster.path("server1/log")).unwrap().map(|entry| entry.unwrap().path());
     let indexes: Vec<_> = files.filter(|path| path.extension().is_some_and(|it| it == "aut")).collect();
     assert!(!indexes.is_empty());
     indexes.iter().for_each(|path| fs::remove_file(path).unwrap());

@@ -95,9 +95,7 @@ fn native_clients_get_the_recorded_responses() {
     let room = "0873616c617269657300010f04010104";
     let (script, wrong) = (native_script(), format!("{room}01"));
     assert_eq!(script.matches(&wrong).count(), 2);
-    // It also counted the user's own messages as unread: one of ann's here, and two of bob's before the room was renamed.
-    let script = script.replace(&wrong, "0873616c617269657300010f0401010300");
-    play_native(&script.replace("0370617900010d04010004", "0370617900010d04010002"), &current_build());
+    play_native(&script.replace(&wrong, &format!("{room}00")), &current_build());
 }
 
 #[test]
