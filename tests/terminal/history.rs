@@ -12,6 +12,8 @@ fn history_pages_back_and_shows_the_context_of_a_search_hit() {
     let cluster = single_server();
     let mut ann = member(&cluster, "ann", "server1");
     ann.enter("password hunter2");
+    // History has only the messages that are stored.
+    cluster.syncnet(&["tail", "--after", "0", "--count", "1", "lobby"], "").code(0);
     ann.enter("/history");
     ann.expect_text("ann: password");
     let lines: Vec<String> = (2..=40).map(|n| format!("line {n}.")).collect();
