@@ -22,8 +22,6 @@ pub(crate) const LEGACY_FILES_MAX: usize = 65_536;
 pub(crate) const QUOTA_BYTES_PER_FILE: u64 = 32 * 1024;
 /// Maximum reserved and posted files with any quota. A backup's manifest must be able to list them.
 pub(crate) const FILES_CEILING: usize = 1 << 22;
-/// The cluster reports a problem when files use this percentage of `files.total_quota`, by size or by number.
-pub(crate) const FILE_QUOTA_WARNING_PERCENT: u128 = 80;
 /// Changing the record of one file costs about as much as applying this many messages.
 pub(crate) const MESSAGES_PER_FILE: usize = 8;
 /// Maximum files per page of a user's list, at up to 700 bytes each. That is about a screen.

@@ -316,10 +316,7 @@ impl Operation<'_> {
     pub fn message_text(&self) -> Option<&str> {
         match self {
             Operation::Post { text, .. } => Some(text),
-            Operation::Notify { notice, .. }
-            | Operation::Report { notice, .. }
-            | Operation::PostFile { notice, .. } => Some(&notice.text),
-            _ => None,
+            other => other.notice().map(|(_, notice)| &*notice.text),
         }
     }
 
@@ -329,10 +326,7 @@ impl Operation<'_> {
             Operation::Post { room, text, .. } | Operation::Amend { room, amendment: Amendment::Text(text), .. } => {
                 Some((*room, ["", text]))
             }
-            Operation::Notify { room, notice, .. }
-            | Operation::Report { room, notice, .. }
-            | Operation::PostFile { room, notice, .. } => Some((*room, [&notice.title, &notice.text])),
-            _ => None,
+            other => other.notice().map(|(room, notice)| (room, [&*notice.title, &*notice.text])),
         }
     }
 

@@ -10,7 +10,7 @@ use crate::types::RoomId;
 
 /// Decodes the command that has produced an event.
 pub(super) fn command_of(found: &FoundEvent) -> Option<(Stamp, Command<'_>)> {
-    entry::parse_commands(&found.entry.payload).ok()?.nth(usize::from(found.part.0))?.ok()
+    entry::command_at(&found.entry.payload, found.part)
 }
 
 /// Builds a command's event as this server sends it, which includes the URL of a file.

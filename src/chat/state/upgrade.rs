@@ -14,6 +14,7 @@ impl State {
         let was_hardened = self.is_hardened();
         if self.level < FeatureLevel::AGING && level >= FeatureLevel::AGING {
             self.alerts.set_indexes(self.applied);
+            self.versions.start_recalling(self.rooms.after(RoomId(0)).map(|room| (room.id, room.seq)));
         }
         if self.level < FeatureLevel::TIMED_RETENTION && level >= FeatureLevel::TIMED_RETENTION {
             self.retention.is_unconfirmed = self.messages > 0;
@@ -21,9 +22,6 @@ impl State {
         self.level = self.level.max(level);
         if self.is_hardened() && !was_hardened {
             self.harden();
-        }
-        if self.recalls() && !self.versions.recalls {
-            self.versions.start_recalling(self.rooms.after(RoomId(0)).map(|room| (room.id, room.seq)));
         }
     }
 

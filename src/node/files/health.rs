@@ -13,7 +13,7 @@ use crate::types::{FileId, Tick};
 
 /// Warns before the cluster's quota ends all uploads.
 pub(in crate::node) fn quota_problem(state: &State) -> Option<Problem> {
-    let (table, percent) = (state.files(), limits::FILE_QUOTA_WARNING_PERCENT);
+    let (table, percent) = (state.files(), limits::CAPACITY_WARNING_PERCENT as u128);
     let (quota, capacity) = (table.limits().total_quota, table.capacity(state.level()));
     let is_near = |used: u64, limit: u64| limit > 0 && u128::from(used) * 100 >= u128::from(limit) * percent;
     // An upload of unknown size reserves far more than it is likely to use.

@@ -38,6 +38,11 @@ pub fn timestamps(payload: &[u8], part: Part) -> Option<(Lamport, u64)> {
     Some((Lamport(u64::from_le_bytes(*lamport).saturating_add(u64::from(part.0))), u64::from_le_bytes(*time_ms)))
 }
 
+/// Decodes one command of an entry.
+pub(crate) fn command_at(payload: &[u8], part: Part) -> Option<(Stamp, Command<'_>)> {
+    parse_commands(payload).ok()?.nth(usize::from(part.0))?.ok()
+}
+
 /// Returns the stamp of an entry's first command.
 pub(crate) fn first_stamp(payload: &[u8]) -> Option<Stamp> {
     parse_commands(payload).ok().map(|commands| commands.stamp)

@@ -3,7 +3,7 @@
 
 use std::ops::RangeInclusive;
 
-use super::entry::parse_commands;
+use super::entry::{command_at, parse_commands};
 pub(crate) use crate::chat::authors::Authorship;
 pub(crate) use crate::chat::command::KeyId;
 use crate::chat::command::{Command, LeaderCommand};
@@ -183,6 +183,6 @@ fn describe(user: &str, amendment: &Amendment<'_>) -> (LinkKind, u64) {
 
 /// Builds the event that a command of an entry has produced.
 pub(crate) fn event(payload: &[u8], part: Part, location: (RoomId, Position, Seq)) -> Option<RoomEvent<'static>> {
-    let (stamp, command) = parse_commands(payload).ok()?.nth(usize::from(part.0))?.ok()?;
+    let (stamp, command) = command_at(payload, part)?;
     command.event(&stamp, location).map(RoomEvent::into_owned)
 }

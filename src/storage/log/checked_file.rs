@@ -95,11 +95,15 @@ pub(super) fn put_u32(bytes: &mut [u8], at: usize, value: u32) {
 
 /// Creates an empty file, replacing any leftover file of the same name.
 pub(crate) fn create_or_replace<D: Disk>(disk: &D, name: &str) -> io::Result<D::File> {
-    match disk.remove(name) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
+    remove_if_present(disk, name)?;
     disk.create(name)
+}
+
+pub(super) fn remove_if_present<D: Disk>(disk: &D, name: &str) -> io::Result<()> {
+    match disk.remove(name) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
 }
 
 /// Syncs a file and durably renames it to its final name.

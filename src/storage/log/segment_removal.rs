@@ -2,6 +2,7 @@
 
 use std::io;
 
+use super::checked_file::remove_if_present;
 use super::disk::{Disk, DiskFile};
 use super::index::amendments;
 use super::index::authors::AuthorFile;
@@ -46,7 +47,7 @@ pub fn remove_segments<D: Disk>(disk: &D, index: &SharedIndex, before: Lsn) -> i
     }
     let first = index.read().first(GroupId::ROOT);
     for file in AuthorFile::list(disk)?.into_iter().filter(|file| file.last < first) {
-        remove_index(disk, &file.name())?;
+        remove_if_present(disk, &file.name())?;
     }
     Ok(removed)
 }
@@ -56,16 +57,9 @@ pub(super) fn remove_segment_files<D: Disk>(disk: &D, base: Lsn) -> io::Result<(
     disk.remove(&file_name(base))?;
     disk.sync_dir(DIR_NAME)?;
     for index_name in [file::file_name(base), search::file_name(base), amendments::file_name(base)] {
-        remove_index(disk, &index_name)?;
+        remove_if_present(disk, &index_name)?;
     }
     Ok(())
-}
-
-fn remove_index<D: Disk>(disk: &D, name: &str) -> io::Result<()> {
-    match disk.remove(name) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
 }
 
 #[cfg(test)]
