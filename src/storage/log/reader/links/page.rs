@@ -1,6 +1,6 @@
 //! Reads a page of history: consecutive events, and the others that bring their messages to the current state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::family::families;
@@ -88,11 +88,13 @@ fn complete<D: Disk>(
 
     let messages = Vec::from_iter(inside.iter().filter(|it| it.event.what.is_message()));
     let mut replies = Vec::new();
-    for occurrence in families(room, &messages)?.iter().flat_map(occurrences) {
+    let all = Vec::from_iter(families(room, &messages)?.iter().flat_map(occurrences));
+    let reused = all.iter().filter_map(|occurrence| occurrence.versions.first()?.to.as_id()).collect();
+    for occurrence in &all {
         let Some(first) = occurrence.versions.iter().find(|version| range.contains(&version.position)) else {
             continue;
         };
-        add_occurrence(&mut plan, &range, &occurrence);
+        add_occurrence(&mut plan, &range, occurrence, &reused);
         replies
             .extend(occurrence.replies.rchunks(limits::HISTORY_REPLIES_MAX).next().map(|it| (first.seq, it.to_vec())));
     }
@@ -113,10 +115,17 @@ fn complete<D: Disk>(
     Ok(LinkResult::Page { events, info: HistoryInfo { first, next: range.end, anchor, oldest, latest, replies } })
 }
 
-fn add_occurrence(plan: &mut Plan, range: &Range<Position>, occurrence: &Occurrence) {
+/// `reused` has the ids that another occurrence has as its key. For a client, they lead to that occurrence.
+fn add_occurrence(plan: &mut Plan, range: &Range<Position>, occurrence: &Occurrence, reused: &BTreeSet<Lamport>) {
     let is_inside = |link: &Link| range.contains(&link.position);
     let mut links = occurrence.current(is_inside);
     links.extend(occurrence.versions.iter().chain(occurrence.edits()).filter(|link| is_inside(link)));
+    let is_reused = |version: &Link| reused.contains(&version.id());
+    if occurrence.versions.iter().any(is_reused) {
+        // The first versions need no other to connect them, and the last of them has an id that the rest can name.
+        let count = occurrence.versions.iter().take_while(|version| is_reused(version)).count() + 1;
+        links.extend(occurrence.versions.iter().take(count));
+    }
     links.sort_by_key(|link| link.position);
     links.dedup();
     let is_version = |link: &Link| link.seq != Seq(0);
@@ -127,7 +136,7 @@ fn add_occurrence(plan: &mut Plan, range: &Range<Position>, occurrence: &Occurre
         let mut replaces = None;
         if is_version(&link) {
             let is_connected = keys.contains(&link.to) || link.to.as_id().is_some_and(|id| ids.contains(&id));
-            replaces = ids.last().copied().filter(|_| !is_connected);
+            replaces = ids.iter().rfind(|id| !reused.contains(*id)).or(ids.last()).copied().filter(|_| !is_connected);
             keys.extend(replaces.is_none().then_some(link.to));
             ids.push(link.id());
         }
