@@ -114,9 +114,8 @@ measure_restarts() {
 }
 
 measure_catching_up() {
-    local began term lines planned highest_term='[.servers[].term] | max'
+    local began term highest_term='[.servers[].term] | max'
     term=$(query "$highest_term")
-    lines=$(wc -l <"$work/server3.log")
     kill_server server1
     rm -rf "$work/server1"
     sync -f "$work"
@@ -128,10 +127,7 @@ measure_catching_up() {
     await 1 query 'all(.servers[]; .files.missing == 0)'
     record "Wiped server: until it also has the files" s '' $((SECONDS - began))
     await_preferred_leader
-    # A leader that had the vote of the lost data directory renews its term before it admits the new one.
-    planned=$(tail -n "+$((lines + 1))" "$work/server3.log" | grep -c 'seeking re-election before admitting' || true)
-    record "Wiped server: planned re-elections of the leader" '' 1 "$planned"
-    record "Wiped server: other elections" '' 0 $(($(query "$highest_term") - term - planned))
+    record "Wiped server: elections" '' 0 $(($(query "$highest_term") - term))
 }
 
 print_table() {

@@ -113,6 +113,8 @@ pub(super) struct Leader {
     /// The index of the no-op entry that started the term.
     pub(super) term_start: LogIndex,
     pub(super) votes: BTreeSet<ServerId>,
+    /// The votes that arrived after a majority had. See `prepare_admission`.
+    pub(super) late_votes: BTreeSet<ServerId>,
     /// When we last logged that a follower needs a checkpoint but none exists.
     pub(super) no_checkpoint_at: Option<Tick>,
     pub(super) progress: BTreeMap<ServerId, FollowerProgress>,
@@ -358,6 +360,7 @@ impl Cluster {
         self.role = RoleState::Leader(Box::new(Leader {
             term_start: self.log.last().index.next(),
             votes: voters,
+            late_votes: BTreeSet::new(),
             no_checkpoint_at: None,
             progress: BTreeMap::new(),
             round: 0,

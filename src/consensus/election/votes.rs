@@ -112,14 +112,16 @@ impl Cluster {
             self.adopt_term(term, None);
             return;
         }
-        let counts = self.is_link_member(from);
-        if let RoleState::Candidate(candidate) = &mut self.role
-            && granted
-            && term == self.hard_state.term
-            && counts
-        {
-            candidate.votes.insert(from);
-            self.count_votes();
+        if !granted || term != self.hard_state.term || !self.is_link_member(from) {
+            return;
+        }
+        match &mut self.role {
+            RoleState::Candidate(candidate) => {
+                candidate.votes.insert(from);
+                self.count_votes();
+            }
+            RoleState::Leader(leader) => leader.late_votes.extend([from]),
+            RoleState::Leaderless(_) | RoleState::Following(_) => {}
         }
     }
 

@@ -193,9 +193,17 @@ impl Cluster {
         })
     }
 
-    /// Returns whether this leader may admit the directory. If the server voted for it, it seeks re-election instead.
+    /// Returns whether this leader may admit the directory. If its majority depends on that server's vote, it seeks
+    /// re-election instead.
     fn prepare_admission(&mut self, server: ServerId, directory: DirectoryId) -> bool {
-        if self.leader_state().is_some_and(|leader| !leader.votes.contains(&server)) {
+        let RoleState::Leader(leader) = &mut self.role else { return false };
+        let mut others = &leader.votes | &leader.late_votes;
+        others.remove(&server);
+        // The votes can be counted again only among the members that have cast them.
+        if self.roster.latest_index() < leader.term_start && self.roster.is_quorum(|voter| others.contains(&voter)) {
+            leader.votes = others;
+        }
+        if !leader.votes.contains(&server) {
             return true;
         }
         if self.reelected_for != Some(directory) {

@@ -63,6 +63,20 @@ fn admission_requires_reelection_if_the_old_directory_voted_for_the_leader() {
 }
 
 #[test]
+fn admission_needs_no_election_if_the_other_votes_are_a_majority() {
+    for wiped in [1, 2].map(id) {
+        let mut world = settled(3, 46);
+        let term = world.cluster(id(3)).term();
+        world.kill(wiped);
+        world.replace_disk(wiped);
+        world.start(wiped);
+        world.run_ms(4000);
+        assert_eq!(world.cluster(wiped).role(), ReplicaRole::Follower);
+        assert_eq!(world.cluster(id(3)).term(), term, "{:#?}", world.recent_events());
+    }
+}
+
+#[test]
 fn admission_needs_a_majority_of_the_other_members() {
     let mut world = settled(3, 47);
     propose_many(&mut world, 10);
