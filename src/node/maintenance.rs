@@ -63,6 +63,8 @@ pub(super) struct MaintenanceState {
     is_low_on_space: bool,
     /// The disk space, once it is known.
     space: Option<Space>,
+    /// Why the worker cannot build an amendment or author index.
+    index_failure: Option<String>,
 }
 
 impl MaintenanceState {
@@ -81,6 +83,12 @@ impl MaintenanceState {
             let remedy = format!("free space on {me}, or set `log.retention`");
             Problem::new("disk_low", Severity::Warning, [me], format!("the disk of {me} is nearly full"), remedy)
         })
+    }
+
+    pub fn index_problem(&self, me: ServerId) -> Option<Problem> {
+        let cause = format!("{me} cannot index old messages: {}", self.index_failure.as_ref()?);
+        let remedy = format!("free space on {me}; if that is not the cause, start it with an empty data directory");
+        Some(Problem::new("index_failed", Severity::Warning, [me], cause, remedy))
     }
 
     /// Counts the commands of an applied entry, and returns whether a checkpoint is due at that entry. `every` is the
@@ -230,6 +238,12 @@ impl Node {
                 if let Some(reason) = self.maintenance.erasure.on_result(now.tick, result) {
                     self.output.log_event(LogLevel::Warn, format!("cannot erase expired messages: {reason}"));
                 }
+            }
+            MaintenanceReport::IndexFailure(failure) => {
+                if let Some(reason) = &failure {
+                    self.output.log_event(LogLevel::Warn, format!("cannot index old messages: {reason}"));
+                }
+                self.maintenance.index_failure = failure;
             }
             MaintenanceReport::Damaged { holes, what, .. } => self.report_corruption(&holes, what),
             MaintenanceReport::Space(space) => self.on_disk_space(space),

@@ -106,6 +106,7 @@ impl Node {
         problems.extend(self.view.state.capacity_problem());
         problems.extend(super::retention::problems::overdue_history(&self.view, &self.maintenance.erasure));
         problems.extend(self.maintenance.low_space_problem(self.view.me).filter(|_| !self.appender.is_disk_full));
+        problems.extend(self.maintenance.index_problem(self.view.me));
         problems.extend(self.joining.problems(&self.view));
         problems.extend(displacement_note(&self.view));
         problems.extend(super::files::quota_problem(&self.view.state));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
+use super::MaintenanceReport;
 use super::progress::{AuthorReplay, BuildError};
 use super::replay::Replay;
 use super::worker::MaintenanceWorker;
@@ -16,22 +17,31 @@ use crate::storage::log::segment::DIR_NAME;
 use crate::types::{GroupId, LogIndex};
 
 impl<D: Disk> MaintenanceWorker<D> {
-    /// Runs one step, and returns whether there was any work. What fails is left until the next plan.
+    /// Runs one step, and returns whether there was any work. What fails is reported, and left until the next plan.
     pub(super) fn build_history_indexes(&mut self) -> io::Result<bool> {
-        if self.history_indexing.segments.is_empty() && self.history_indexing.gaps.is_empty() {
+        if self.history_indexing.is_idle() {
             self.plan_history_indexes()?;
         }
+        let has_work = !self.history_indexing.is_idle();
         let result = if !self.history_indexing.segments.is_empty() {
-            self.index_amendments().map_err(BuildError::Io)
+            self.index_amendments()
         } else if let Some(gap) = self.history_indexing.gaps.pop() {
             self.index_authors(gap)
         } else {
-            return Ok(false);
+            Ok(())
         };
+        let progress = &mut self.history_indexing;
         match result {
-            Err(BuildError::Io(error)) if !is_full(&error) => Err(error),
-            _ => Ok(true),
+            Err(BuildError::Io(error)) if !is_full(&error) => return Err(error),
+            Err(BuildError::Io(error)) => progress.failure = Some(error.to_string()),
+            Err(BuildError::Unavailable(reason)) => progress.failure = Some(reason),
+            Ok(()) => {}
         }
+        if progress.is_idle() && progress.failure != progress.reported_failure {
+            progress.reported_failure.clone_from(&progress.failure);
+            self.report(MaintenanceReport::IndexFailure(self.history_indexing.failure.clone()));
+        }
+        Ok(has_work)
     }
 
     /// Returns whether a segment was indexed, an entry was repaired, or the reader has missed a file since the last plan.
@@ -54,27 +64,33 @@ impl<D: Disk> MaintenanceWorker<D> {
         let missing = segments.into_iter().filter(|indexed| !filed.contains(&indexed.segment.base));
         let scan = |next: LogIndex| LinkScan { next: next.max(self.unneeded().next()), links: BTreeSet::new() };
         self.history_indexing.segments = missing.map(|indexed| (indexed, scan(indexed.first))).collect();
-        self.history_indexing.gaps = self.author_gaps()?;
+        let files = AuthorFile::list(&self.disk)?;
+        self.history_indexing.gaps = self.author_gaps(&files);
+        let first = self.shared.read().first(GroupId::ROOT);
+        let missed = self.shared.read().missed_author;
+        let is_lost = missed >= first.max(self.trimmed.next())
+            && !files.iter().chain(&self.history_indexing.gaps).any(|file| file.covers(missed));
+        self.history_indexing.failure = is_lost.then(|| format!("no checkpoint allows replaying entry {missed}"));
         Ok(())
     }
 
     /// Returns the entries without an author index that can be replayed. The node has the authors after the newest
     /// checkpoint.
-    fn author_gaps(&self) -> io::Result<Vec<AuthorFile>> {
+    fn author_gaps(&self, files: &[AuthorFile]) -> Vec<AuthorFile> {
         let first = self.shared.read().first(GroupId::ROOT);
         let checkpoints = self.checkpoints.list().iter().map(|info| info.id.at.index.next());
         let mut starts = [LogIndex(1)].into_iter().chain(checkpoints).filter(|start| *start >= first);
-        let (Some(start), Some(end)) = (starts.next(), starts.next_back()) else { return Ok(Vec::new()) };
+        let (Some(start), Some(end)) = (starts.next(), starts.next_back()) else { return Vec::new() };
         let (mut gaps, mut next) = (Vec::new(), start.max(self.trimmed.next()));
-        for file in AuthorFile::list(&self.disk)?.into_iter().chain([AuthorFile { first: end, last: end }]) {
+        for file in files.iter().copied().chain([AuthorFile { first: end, last: end }]) {
             let last = file.first.min(end).previous();
             gaps.extend((next <= last).then_some(AuthorFile { first: next, last }));
             next = next.max(file.last.next());
         }
-        Ok(gaps)
+        gaps
     }
 
-    fn index_amendments(&mut self) -> io::Result<()> {
+    fn index_amendments(&mut self) -> Result<(), BuildError> {
         let Some((indexed, mut scan)) = self.history_indexing.segments.pop() else { return Ok(()) };
         if self.shared.read().indexed_segment(indexed.segment) != Some(indexed) {
             return Ok(());
@@ -83,6 +99,8 @@ impl<D: Disk> MaintenanceWorker<D> {
             amendments::write(&self.disk, self.directory, indexed, &scan.links)?;
         } else if self.reader.scan_links(indexed, &mut scan)? {
             self.history_indexing.segments.push((indexed, scan));
+        } else {
+            return Err(BuildError::Unavailable(format!("entry {} is unreadable", scan.next)));
         }
         Ok(())
     }

@@ -128,6 +128,8 @@ pub enum MaintenanceReport {
     Surveyed(SurveyResult),
     /// The response to [`MaintenanceJob::Erase`].
     Erased(Result<(), String>),
+    /// Why an amendment or author index cannot be built, or `None` once nothing is in the way. Reported on every change.
+    IndexFailure(Option<String>),
 }
 
 /// The retained checkpoints and entries.

@@ -178,6 +178,25 @@ pub(super) struct HistoryIndexProgress {
     /// The entries without an author index. `replay` is for the last of these ranges.
     pub gaps: Vec<AuthorFile>,
     pub replay: Option<AuthorReplay>,
+    /// The last failure since the plan, and the one that the node knows.
+    pub failure: Option<String>,
+    pub reported_failure: Option<String>,
+    /// The time slept since the last retry.
+    slept: Span,
+}
+
+impl HistoryIndexProgress {
+    pub fn is_idle(&self) -> bool {
+        self.segments.is_empty() && self.gaps.is_empty()
+    }
+
+    /// Counts time that the worker sleeps. A failure is retried after a while, because space may have been freed.
+    pub fn sleep(&mut self, pause: Span) {
+        self.slept = Span(self.slept.0.saturating_add(pause.0));
+        if self.failure.is_some() && self.slept >= limits::HISTORY_INDEX_RETRY_INTERVAL {
+            (self.planned_at, self.slept) = (None, Span(0));
+        }
+    }
 }
 
 #[derive(Debug)]

@@ -181,6 +181,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         };
         let pause = if is_indexing { pause.min(limits::SEARCH_INDEX_STEP_DELAY) } else { pause };
         self.slept = Span(self.slept.0.saturating_add(pause.0));
+        self.history_indexing.sleep(pause);
         Ok(MaintenanceStep::Rest(pause))
     }
 

@@ -89,3 +89,19 @@ fn retention_removes_the_indexes_of_removed_entries() {
     assert_eq!(fixture.log_files(".amd"), fixture.log_files(".idx"));
     assert_eq!((before.len(), fixture.history_indexes().len()), (10, 3));
 }
+
+#[test]
+fn a_failed_rebuild_is_reported_until_it_succeeds() {
+    let mut fixture = Fixture::with_checkpoints(3);
+    let failures = |fixture: &mut Fixture| {
+        let failure = |report| if let MaintenanceReport::IndexFailure(it) = report { Some(it.is_some()) } else { None };
+        Vec::from_iter(fixture.work().into_iter().filter_map(failure))
+    };
+    fixture.history_indexes().iter().for_each(|name| fixture.disk.remove(name).unwrap());
+    fixture.disk.set_space(Some(0));
+    assert_eq!(fixture.versions_and_author(Seq(1)).1, None);
+    assert_eq!(failures(&mut fixture), [true]);
+    fixture.disk.set_space(None);
+    assert_eq!(Vec::from_iter((0..100).flat_map(|_| failures(&mut fixture))), [false]);
+    assert_eq!(fixture.versions_and_author(Seq(1)).1, Some(KeyId([1; 16])));
+}

@@ -20,6 +20,8 @@ pub struct EntryIndex {
     lost: BTreeSet<Lsn>,
     /// How often the reader has missed an amendment or author index.
     pub(crate) rebuild_requests: u64,
+    /// The entry whose author the reader has last missed.
+    pub(crate) missed_author: LogIndex,
     /// The base of the segment in which all groups were last restarted after a checkpoint. Earlier segments are
     /// obsolete.
     obsolete_before: Lsn,

@@ -87,6 +87,7 @@ fn author<D: Disk>(log: &LogReader<D>, Loaded { found, event }: &Loaded) -> Resu
     let file = AuthorFile::list(&log.disk)?.into_iter().find(|file| file.covers(found.entry.index));
     let author = file.and_then(|file| file.find(&log.disk, log.directory, event.session, event.lamport).ok());
     if author.is_none() {
+        log.entries.write().missed_author = found.entry.index;
         log.request_rebuild(file.map(AuthorFile::name));
     }
     Ok(author)
