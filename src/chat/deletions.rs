@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
+use std::ops::Range;
 
 use roaring::RoaringTreemap;
 
@@ -41,6 +42,11 @@ impl Deletions {
     pub fn contains(&self, room: RoomId, seq: Seq) -> bool {
         self.numbers.get(&room).is_some_and(|numbers| numbers.0.contains(seq.0))
             || self.messages.get(&(room, seq)).is_some()
+    }
+
+    /// Counts the messages in a range that were deleted from feature level 8 on.
+    pub fn count(&self, room: RoomId, range: Range<u64>) -> u64 {
+        self.numbers.get(&room).filter(|_| !range.is_empty()).map_or(0, |numbers| numbers.0.range_cardinality(range))
     }
 
     pub fn add(&mut self, room: RoomId, seq: Seq) {

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::deletions::Deletions;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::types::{AccountId, RoomId, Seq};
@@ -32,8 +33,15 @@ pub(super) struct OwnMessages {
 }
 
 impl OwnMessages {
-    pub fn after(&self, account: AccountId, room: RoomId, seq: Seq) -> u64 {
-        self.table.get(&(room, account)).into_iter().flatten().map(|run| run.after(seq)).sum()
+    /// Counts the account's messages after `seq` that were not deleted.
+    pub fn after(&self, account: AccountId, (room, seq): (RoomId, Seq), deleted: &Deletions) -> u64 {
+        let runs = self.table.get(&(room, account)).map_or(&[][..], Vec::as_slice);
+        let remaining = |(at, run): (usize, &Run)| {
+            // The messages of a merged run can be anywhere before the next one.
+            let end = if at == 0 && runs.len() >= limits::OWN_RUNS_MAX { runs[1].first.0 } else { run.end() };
+            run.after(seq).saturating_sub(deleted.count(room, run.first.max(seq.next()).0..end))
+        };
+        runs.iter().enumerate().map(remaining).sum()
     }
 
     /// Adds a room's latest message. Returns false if the account has no entry for the room.

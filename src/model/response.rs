@@ -303,7 +303,7 @@ impl RoomInfo {
     }
 }
 
-/// By room, the number of the caller's own messages after the read marker. They do not count as unread.
+/// By room, the number of messages after the read marker that do not count as unread: own and deleted ones.
 pub(crate) type OwnMessages = std::collections::BTreeMap<RoomId, u64>;
 
 impl Response {

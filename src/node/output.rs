@@ -176,7 +176,7 @@ fn own_messages(view: &View, conn: ConnId, response: &Response) -> OwnMessages {
     };
     let codec = view.connections.get(conn).and_then(|connection| connection.codec);
     let account = view.account_on(conn).filter(|_| matches!(codec, Some(Codec::Native(2..) | Codec::WebUi)));
-    let own = |room| Some((room, view.state.unread(account?, view.state.room(room)?).own));
+    let own = |room| Some((room, view.state.unread(account?, view.state.room(room)?).uncounted));
     rooms
         .iter()
         .filter(|info| info.unread.0 > 0)

@@ -17,7 +17,8 @@ pub(crate) struct Unread {
     /// The messages of other users.
     pub messages: u64,
     pub mentions: u64,
-    pub own: u64,
+    /// The account's own messages, and the deleted ones.
+    pub uncounted: u64,
 }
 
 impl State {
@@ -25,10 +26,11 @@ impl State {
         let marker = self.read_markers.last_read(account, room.id);
         // A public room has unread messages only for users who have read it before.
         let read = marker.unwrap_or(if room.privacy() == Privacy::Everybody { room.seq } else { Seq(0) });
-        let own = self.read_markers.own.after(account, room.id, read);
+        let uncounted = self.read_markers.own.after(account, (room.id, read), &self.deleted)
+            + self.deleted.count(room.id, read.next().0..room.seq.next().0);
         let mentions = self.read_markers.mentions(account, room.id)
             + self.inbox.mentions_of_everyone(account, room.id, marker.unwrap_or_default());
-        Unread { messages: room.seq.0 - read.0 - own, mentions: mentions as u64, own }
+        Unread { messages: room.seq.0 - read.0 - uncounted, mentions: mentions as u64, uncounted }
     }
 
     /// Returns whether applying a read marker would store it.

@@ -3,7 +3,7 @@
 use super::accounts::new_key;
 use super::*;
 use crate::chat::inbox::Audience;
-use crate::model::{AccountRole, RoomChange, RoomRole};
+use crate::model::{AccountRole, Amendment, RoomChange, RoomRole};
 use crate::types::FeatureLevel;
 use crate::util::rng::Rng;
 use crate::util::table_size::shrink_tables;
@@ -117,6 +117,24 @@ fn own_messages_are_never_unread() {
         }
         let expected = authors[marker..].iter().filter(|author| **author == bob).count();
         assert_eq!(unread(&log, "ann", room).0, expected as u64);
+    }
+}
+
+#[test]
+fn deleted_messages_are_not_unread_and_hide_no_other() {
+    let (mut log, [ann, bob, _]) = aging();
+    let room = log.open_private_room(ann, None, &["bob"]).unwrap();
+    let (mut rng, mut expected) = (Rng::new(2), 0);
+    for seq in 1..=300 {
+        let author = if rng.chance(50) { ann } else { bob };
+        log.post_text(author, room, "x");
+        if rng.chance(30) {
+            assert_eq!(log.amend(author, room, seq, Amendment::Deleted), Outcome::Done);
+        } else {
+            expected += u64::from(author == bob);
+        }
+        let (actual, may_be_merged) = (unread(&log, "ann", room).0, seq > 62);
+        assert!(actual == expected || (may_be_merged && actual > expected), "{actual} instead of {expected} at {seq}");
     }
 }
 

@@ -17,9 +17,9 @@ export class ReadState {
   listed_mentions = 0;
   /** When the user last read the room in this tab. */
   read_at = 0;
-  /** The user's own messages that may follow the marker. @type {Set<number>} */
-  own = new Set();
-  /** The server's last count, which also omits own messages that are not loaded. */
+  /** The user's own and the deleted messages that may follow the marker. @type {Set<number>} */
+  uncounted = new Set();
+  /** The server's last count, which also omits such messages that are not loaded. */
   #counted = { seq: 0, unread: 0 };
   #is_listed = false;
   #server_has_marker = false;
@@ -44,8 +44,8 @@ export class ReadState {
   count(last_seq) {
     const split = Math.max(this.seq, this.#counted.seq);
     let [counted, later] = [split - this.seq, last_seq - split];
-    for (const seq of this.own) {
-      if (seq <= (this.marker ?? 0)) this.own.delete(seq);
+    for (const seq of this.uncounted) {
+      if (seq <= (this.marker ?? 0)) this.uncounted.delete(seq);
       else if (seq > split) later -= 1;
       else if (seq > this.seq) counted -= 1;
     }

@@ -120,7 +120,8 @@ export class Unread {
     // A script with the user's token can alert or mention the user.
     const is_own =
       event.seq > 0 && event.user === me && !is_firing(event) && !find_mentions(event.text ?? "", [me]).length;
-    if (is_own) room.reading.own.add(event.seq);
+    if (is_own) room.reading.uncounted.add(event.seq);
+    if (event.event === "deleted" && event.of) room.reading.uncounted.add(event.of);
     const is_rewrite = event.event === "edited" || event.event === "deleted";
     if (is_own && event.seq === room.reading.seq + 1) this.mark_read(room, event.seq);
     if (event.seq) this.save_marker(room);

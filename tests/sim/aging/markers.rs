@@ -100,8 +100,11 @@ impl Markers {
             let last = room.messages.values().rfind(|it| it.index <= at.index).map_or(Seq(0), |it| it.event.seq);
             let read = self.last_read(account, room).unwrap_or(last);
             let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
-            let expected = last.0 - read.0 - own.iter().filter(|seq| **seq > read).count() as u64;
-            let slack = own.len().saturating_sub(EXACT_OWN_MESSAGES_MAX) as u64;
+            let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq));
+            let expected = later().filter(|seq| !room.is_deleted(*seq, at)).count() as u64;
+            // A deletion with very many versions hides them by their key, and those still count.
+            let unlisted = later().filter(|seq| room.is_deleted(*seq, at) && room.messages[seq].is_deleted_in_bulk);
+            let slack = (unlisted.count() + own.len().saturating_sub(EXACT_OWN_MESSAGES_MAX)) as u64;
             let is_right = (expected..=expected + slack).contains(&actual);
             ensure!(
                 is_right,

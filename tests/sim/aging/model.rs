@@ -216,6 +216,9 @@ impl Model {
                     true => self.replica.is_redacted(command, &it.event),
                     false => self.replica.is_deleted(event.room, it.event.seq),
                 });
+                for (_, message) in room.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
+                    message.is_deleted_in_bulk = deleted.len() > self.capacity;
+                }
                 counts.increment(if deleted.len() > 1 {
                     "messages deleted with several versions"
                 } else {

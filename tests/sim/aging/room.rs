@@ -17,6 +17,8 @@ pub struct Message {
     /// The message that an escalation or a reminder quotes.
     pub quotes: Option<Seq>,
     pub deleted_at: Option<LogIndex>,
+    /// Whether it was deleted together with more messages than a table holds.
+    pub is_deleted_in_bulk: bool,
     /// The position of the deletion.
     deleted_event: Option<Position>,
     id: String,
@@ -59,9 +61,21 @@ impl Message {
         author: Option<&'static Principal>,
         sent_key: Option<String>,
     ) -> Message {
-        let (quotes, deleted_at, deleted_event, links, edits) = Default::default();
+        let (quotes, deleted_at, is_deleted_in_bulk, deleted_event, links, edits) = Default::default();
         let id = event.id();
-        Message { event: event.clone(), index, author, quotes, deleted_at, deleted_event, id, sent_key, links, edits }
+        Message {
+            event: event.clone(),
+            index,
+            author,
+            quotes,
+            deleted_at,
+            is_deleted_in_bulk,
+            deleted_event,
+            id,
+            sent_key,
+            links,
+            edits,
+        }
     }
 
     pub fn is_post(&self) -> bool {
