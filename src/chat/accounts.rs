@@ -262,6 +262,15 @@ impl Accounts {
         expired.map(Some).ok_or(ErrorCode::TooManyKeys)
     }
 
+    /// Returns the highest number of unexpired tokens that an account has.
+    pub(super) fn most_tokens(&self, now_ms: u64) -> usize {
+        let mut counts = BTreeMap::new();
+        for (_, key) in self.keys.iter().filter(|(id, key)| !key.is_expired(now_ms) && self.is_token(id)) {
+            *counts.entry(key.account).or_default() += 1;
+        }
+        counts.into_values().max().unwrap_or(0)
+    }
+
     /// Returns the least recently used login key if the account has as many as it may.
     pub(super) fn login_to_replace(&self, account: AccountId) -> Option<KeyId> {
         let logins = || self.keys_of(account).filter(|(id, _)| !self.is_token(id));
@@ -431,7 +440,8 @@ impl Accounts {
     pub(super) fn restore_key(&mut self, id: KeyId, key: AccountKey) -> bool {
         let fits = self.accounts.contains_key(&key.account)
             && self.keys.last_key_value().is_none_or(|(last, _)| *last < id)
-            && self.keys.len() < Capacity::Accounts.ceiling() * 2 * limits::KEYS_PER_ACCOUNT_MAX;
+            && self.keys.len()
+                < Capacity::Accounts.ceiling() * (limits::KEYS_PER_ACCOUNT_MAX + limits::TOKENS_PER_ACCOUNT_CEILING);
         if fits {
             self.by_account.insert((key.account, id));
             self.keys.insert(id, key);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::limits;
+use crate::config::Capacity;
 use crate::model::{ErrorCode, Privacy, RoomRole};
 use crate::types::AccountId;
 
@@ -44,13 +44,13 @@ impl Group {
     /// Sets or removes an account's role. Returns false if it was unchanged.
     ///
     /// # Errors
-    /// [`ErrorCode::TooManyPeople`] if the member limit is reached.
+    /// [`ErrorCode::TooManyPeople`] if the highest possible member limit is reached.
     pub fn set_role(&mut self, account_id: AccountId, role: Option<RoomRole>) -> Result<bool, ErrorCode> {
         if role <= Some(RoomRole::Banned) {
             self.numbered_for.remove(&account_id);
         }
         let Some(role) = role else { return Ok(self.roles.remove(&account_id).is_some()) };
-        if self.roles.len() >= limits::MEMBERS_PER_ROOM_MAX && !self.roles.contains_key(&account_id) {
+        if self.roles.len() >= Capacity::MembersPerRoom.ceiling() && !self.roles.contains_key(&account_id) {
             return Err(ErrorCode::TooManyPeople);
         }
         Ok(self.roles.insert(account_id, role) != Some(role))

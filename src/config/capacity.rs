@@ -14,16 +14,22 @@ pub enum Capacity {
     Pins,
     NotificationLevels,
     Bans,
+    MembersPerRoom,
+    PinsPerRoom,
+    TokensPerAccount,
 }
 
 impl Capacity {
-    pub(crate) const ALL: [Capacity; 6] = [
+    pub(crate) const ALL: [Capacity; 9] = [
         Capacity::Rooms,
         Capacity::RoomsPerUser,
         Capacity::Accounts,
         Capacity::Pins,
         Capacity::NotificationLevels,
         Capacity::Bans,
+        Capacity::MembersPerRoom,
+        Capacity::PinsPerRoom,
+        Capacity::TokensPerAccount,
     ];
 
     pub(crate) const fn key(self) -> &'static str {
@@ -34,6 +40,9 @@ impl Capacity {
             Capacity::Pins => "limits.pins",
             Capacity::NotificationLevels => "limits.notification_levels",
             Capacity::Bans => "limits.bans",
+            Capacity::MembersPerRoom => "limits.members_per_room",
+            Capacity::PinsPerRoom => "limits.pins_per_room",
+            Capacity::TokensPerAccount => "limits.tokens_per_account",
         }
     }
 
@@ -45,17 +54,23 @@ impl Capacity {
             Capacity::Pins => limits::PINS_MAX,
             Capacity::NotificationLevels => limits::NOTIFICATION_LEVELS_MAX,
             Capacity::Bans => limits::BANS_MAX,
+            Capacity::MembersPerRoom => limits::MEMBERS_PER_ROOM_MAX,
+            Capacity::PinsPerRoom => limits::PINS_PER_ROOM_MAX,
+            Capacity::TokensPerAccount => limits::KEYS_PER_ACCOUNT_MAX,
         }
     }
 
     /// Returns the highest value. It also bounds checkpoints, because lowering a limit removes no entries.
     pub(crate) fn ceiling(self) -> usize {
-        self.by_default() * limits::CAPACITY_FACTOR_MAX
+        match self {
+            Capacity::TokensPerAccount => limits::TOKENS_PER_ACCOUNT_CEILING,
+            _ => self.by_default() * limits::CAPACITY_FACTOR_MAX,
+        }
     }
 
     pub(super) fn parse(self, value: &str) -> Result<usize, String> {
         // In a smaller table, a user's share would be empty.
-        let (min, max) = (limits::SHARE_DIVISOR, self.ceiling());
+        let (min, max) = (limits::SHARE_DIVISOR.min(self.by_default()), self.ceiling());
         let count = value.replace('_', "").parse().ok().filter(|count| (min..=max).contains(count));
         count.ok_or_else(|| format!("invalid value for {}: use a number from {min} to {max}", self.key()))
     }

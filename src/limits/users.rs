@@ -5,8 +5,15 @@ use crate::types::tick::Span;
 
 /// Default limit on the accounts of a cluster, at about 300 bytes each.
 pub const ACCOUNTS_MAX: usize = 50_000;
-/// Maximum login keys of an account, and maximum tokens. Below feature level 8, the limit applies to their sum.
+/// Maximum login keys of an account, and the default limit on its tokens. Below feature level 8, it applies to their sum.
 pub const KEYS_PER_ACCOUNT_MAX: usize = 64;
+/// The highest limit on the tokens of an account. The list of its keys must fit in one response.
+pub(crate) const TOKENS_PER_ACCOUNT_CEILING: usize = 192;
+const _: () = assert!(
+    TOKENS_PER_ACCOUNT_CEILING * ROOMS_PER_KEY_MAX * (super::ROOM_NAME_BYTES_MAX + 2)
+        + (TOKENS_PER_ACCOUNT_CEILING + KEYS_PER_ACCOUNT_MAX) * (KEY_LABEL_BYTES_MAX + 128)
+        < super::PAYLOAD_BYTES_MAX
+);
 /// Maximum rooms in a token's scope.
 pub const ROOMS_PER_KEY_MAX: usize = 16;
 /// Maximum outstanding invitations.
@@ -22,7 +29,7 @@ pub(crate) const GUEST_ROOMS_DIVISOR: usize = 4;
 pub const ROOMS_PER_ORIGIN_MAX: u32 = 4_096;
 const _: () =
     assert!(SESSIONS_PER_ORIGIN_MAX as usize * 10 < SESSIONS_MAX && ROOMS_PER_ORIGIN_MAX as usize * 10 < ROOMS_MAX);
-/// Maximum users with a role in one room, including banned users.
+/// Default limit on the users with a role in one room, including banned users, and their maximum per snapshot row.
 pub const MEMBERS_PER_ROOM_MAX: usize = 4096;
 /// Maximum participants in a direct message, including its creator. The room name lists them all.
 pub const DIRECT_PARTICIPANTS_MAX: usize = 8;

@@ -163,7 +163,7 @@ error_codes! {
         "you can only change your own messages, and edit them only within the edit window (an hour by default)";
     /// The account has the maximum number of keys.
     TooManyKeys = 38, "too_many_keys",
-        "the account has reached its limit of 64 keys; revoke one with `syncnet token revoke`";
+        "the account has reached its limit of keys, 64 by default; revoke one with `syncnet token revoke`";
     /// The cluster has the maximum number of open invitations.
     InvitationsFull = 39, "invitations_full",
         "the limit of 4096 open invitations has been reached; revoke some or wait until they expire";
@@ -172,8 +172,8 @@ error_codes! {
         "the limit of banned networks (limits.bans) has been reached; lift a ban, or raise it";
     /// The room or direct message would exceed its member limit.
     TooManyPeople = 41, "too_many_people",
-        "too many members: a direct message can have at most 8 users and a room at most 4096 members; list fewer users \
-         or remove some";
+        "too many members: a direct message can have at most 8 users and a room, by default, 4096 members; list fewer \
+         users or remove some";
     /// The table of reminders is full, or the caller has used up their quota.
     RemindersFull = 42, "reminders_full",
         "your reminder quota is used up (the cluster allows 1024 in total); stop a reminder by taking or resolving its \
@@ -233,7 +233,7 @@ error_codes! {
     /// The transaction to move or delete a room was aborted.
     Aborted = 61, "aborted", "the transaction was aborted, and the room is unchanged; the server log has the cause";
     /// The room, or the cluster, has no space for another pinned message.
-    PinsFull = 62, "pins_full", "too many messages are pinned, at most 50 per room; unpin one first";
+    PinsFull = 62, "pins_full", "too many messages are pinned, by default 50 per room; unpin one first";
 }
 
 impl From<ErrorCode> for u32 {

@@ -230,7 +230,7 @@ impl SnapshotBuilder {
         if !matches!(row, SnapshotRow::Outcomes(_)) {
             self.finish_session()?;
         }
-        if self.pending_group.is_some() && !matches!(row, SnapshotRow::Room { .. }) {
+        if self.pending_group.is_some() && !matches!(row, SnapshotRow::Group(..) | SnapshotRow::Room { .. }) {
             return Err(SnapshotError::Order("group row not followed by its room"));
         }
         Ok(())
@@ -278,7 +278,17 @@ impl SnapshotBuilder {
         is_archived: bool,
         members: &[(AccountId, RoomRole)],
     ) -> Result<(), SnapshotError> {
-        let mut group = Group::of(privacy, []);
+        check_chunk_len(members.len(), limits::MEMBERS_PER_ROOM_MAX, "member roles of a room")?;
+        let is_continued = |group: &Group| {
+            (group.privacy, group.is_archived) == (privacy, is_archived)
+                && group.size().is_multiple_of(limits::MEMBERS_PER_ROOM_MAX)
+                && group.roles().last().zip(members.first()).is_some_and(|(last, next)| last.0 < next.0)
+        };
+        let mut group = match self.pending_group.take() {
+            None => Group::of(privacy, []),
+            Some((room, group)) if room == id && is_continued(&group) => group,
+            Some(_) => return Err(SnapshotError::Order("group row not followed by its room")),
+        };
         group.is_archived = is_archived;
         for (account_id, role) in members {
             let is_new = group.set_role(*account_id, Some(*role));

@@ -249,11 +249,13 @@ impl State {
             .chain(bans)
             .chain(self.accounts.bots.iter().map(|(key, name)| SnapshotRow::Bot(key, name)));
         let rooms = self.rooms_after(RoomId(0)).flat_map(|room| {
-            let group = room.group.as_deref();
-            let group = group
-                .map(|group| SnapshotRow::Group(room.id, group.privacy, group.is_archived, group.roles().collect()));
+            let group = room.group.iter().flat_map(move |group| {
+                let roles =
+                    chunks(group.roles(), limits::MEMBERS_PER_ROOM_MAX).chain((group.size() == 0).then(Vec::new));
+                roles.map(move |roles| SnapshotRow::Group(room.id, group.privacy, group.is_archived, roles))
+            });
             let (id, name, topic) = (room.id, room.name.clone(), room.topic.clone());
-            group.into_iter().chain([SnapshotRow::Room { id, name, topic, position: room.position, seq: room.seq }])
+            group.chain([SnapshotRow::Room { id, name, topic, position: room.position, seq: room.seq }])
         });
         let sessions = self.sessions.all().flat_map(|session| {
             let outcomes = session.outcomes.iter().cloned().map(StoredOutcome);
@@ -302,9 +304,9 @@ impl State {
                 let repeats = (!repeats.is_empty()).then_some(SnapshotRow::Repeats(repeats));
                 std::iter::once(SnapshotRow::Reminder(at_ms, room, seq, user, text, every_ms)).chain(repeats)
             }))
-            .chain(self.rooms_after(RoomId(0)).filter_map(|room| {
-                let users = &room.group.as_deref()?.numbered_for;
-                (!users.is_empty()).then(|| SnapshotRow::Numbered(room.id, users.iter().copied().collect()))
+            .chain(self.rooms_after(RoomId(0)).flat_map(|room| {
+                let users = room.group.iter().flat_map(|group| group.numbered_for.iter().copied());
+                chunks(users, limits::MEMBERS_PER_ROOM_MAX).map(|users| SnapshotRow::Numbered(room.id, users))
             }))
             .chain(chunks(edited, limits::SNAPSHOT_MESSAGES_MAX).map(SnapshotRow::Edited))
             .chain(Records::of(self).map(SnapshotRow::Records))

@@ -203,7 +203,7 @@ impl Record {
             }
             Record::Pin(message, entry) => {
                 let fits = state.pins.len() < Capacity::Pins.ceiling()
-                    && state.pinned(message.0).count() < limits::PINS_PER_ROOM_MAX;
+                    && state.pinned(message.0).count() < Capacity::PinsPerRoom.ceiling();
                 (exists(message) && fits).then(|| state.pins.insert(message, entry))
             }
             Record::Version(message, entry) => exists(message).then(|| state.versions.insert(message, entry)),

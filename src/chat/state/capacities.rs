@@ -5,7 +5,7 @@ use super::State;
 use crate::config::{Capacity, Setting};
 use crate::limits;
 use crate::model::{Problem, Severity};
-use crate::types::FeatureLevel;
+use crate::types::{FeatureLevel, RoomId};
 
 impl State {
     pub(super) fn capacity(&self, capacity: Capacity) -> usize {
@@ -56,6 +56,14 @@ impl State {
                 shares.fold(levels.level_count(), usize::max)
             }
             Capacity::Bans => self.active_bans(),
+            Capacity::MembersPerRoom => {
+                self.rooms_after(RoomId(0)).filter_map(|room| Some(room.group.as_ref()?.size())).max().unwrap_or(0)
+            }
+            Capacity::PinsPerRoom => {
+                let rooms = Vec::from_iter(self.pins.keys(..).map(|(room, _)| room));
+                rooms.chunk_by(RoomId::eq).map(<[_]>::len).max().unwrap_or(0)
+            }
+            Capacity::TokensPerAccount => self.accounts.most_tokens(self.clock.time_ms),
         }
     }
 
@@ -66,12 +74,16 @@ impl State {
         let is_near = |capacity: &Capacity| {
             self.level >= FeatureLevel::AGING && self.demand(*capacity) * 100 >= self.capacity(*capacity) * percent
         };
-        let keys: Vec<_> = Capacity::ALL.into_iter().filter(is_near).map(Capacity::key).collect();
+        let near: Vec<_> = Capacity::ALL.into_iter().filter(is_near).collect();
+        // Any user can reach these two in a minute, and can free them without an operator.
+        let is_minor = near.iter().all(|it| matches!(it, Capacity::PinsPerRoom | Capacity::TokensPerAccount));
+        let severity = if is_minor { Severity::Note } else { Severity::Warning };
+        let keys: Vec<_> = near.into_iter().map(Capacity::key).collect();
         let remedy = format!(
             "raise it with `syncnetctl config set {} NUMBER`, or remove entries; see docs/limits.md",
             keys.first()?
         );
         let cause = format!("at least {percent}% of the quota from {} is used", keys.join(" and "));
-        Some(Problem::new("limit_near", Severity::Warning, [], cause, remedy))
+        Some(Problem::new("limit_near", severity, [], cause, remedy))
     }
 }

@@ -8,7 +8,6 @@ use super::super::versions::Slot;
 use super::State;
 use super::amendments::messages_of;
 use crate::config::Capacity;
-use crate::limits;
 use crate::model::ErrorCode;
 use crate::types::{RoomId, Seq};
 
@@ -47,7 +46,7 @@ impl State {
         }
         let versions = self.versions.linked(room, seq);
         let is_new = on && !self.pinned(room).any(|pinned| versions.contains(&pinned));
-        let fits = self.pinned(room).count() < limits::PINS_PER_ROOM_MAX
+        let fits = self.pinned(room).count() < self.capacity(Capacity::PinsPerRoom)
             && has_share(self.pins.count(owner), self.pins.len(), self.capacity(Capacity::Pins));
         if is_new && !fits {
             return Err(ErrorCode::PinsFull);

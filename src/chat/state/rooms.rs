@@ -188,6 +188,11 @@ impl State {
         // Record a participant who leaves a direct message as banned instead of removing them, so that the conversation
         // can be found and resumed later.
         let role = if privacy == Privacy::Direct { Some(RoomRole::Banned) } else { role };
+        let is_full =
+            |group: &Group| group.size() >= self.capacity(Capacity::MembersPerRoom) && group.role(user).is_none();
+        if role.is_some() && self.rooms.get(room).and_then(|room| room.group.as_deref()).is_some_and(is_full) {
+            return Err(ErrorCode::TooManyPeople);
+        }
         if !self.rooms.set_role(room, user, role)? {
             return Ok(Outcome::Done);
         }

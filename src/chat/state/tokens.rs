@@ -6,6 +6,7 @@ use super::super::grants::Grant;
 use super::super::room::Room;
 use super::super::shares::{Entry, Owner};
 use super::{EventLocations, State};
+use crate::config::Capacity;
 use crate::limits;
 use crate::model::{ErrorCode, Name, TokenScope};
 use crate::types::{AccountId, FeatureLevel, LogIndex, RoomId};
@@ -44,7 +45,7 @@ impl State {
             }
             let valid = self.limited_keys(account).filter(|key| !key.is_expired(self.clock.time_ms));
             if issuer.is_some_and(|issuer| self.accounts.is_token(&issuer))
-                && valid.count() >= limits::KEYS_PER_ACCOUNT_MAX - limits::KEYS_RESERVED
+                && valid.count() >= self.capacity(Capacity::TokensPerAccount) - limits::KEYS_RESERVED
             {
                 return Err(ErrorCode::TooManyKeys);
             }
@@ -57,7 +58,7 @@ impl State {
                 self.remove_keys(account, &[unused], FormerKey::LoggedOut, events)?;
             }
         } else if self.accounts.key(&key.id).is_none()
-            && self.limited_keys(account).count() >= limits::KEYS_PER_ACCOUNT_MAX
+            && self.limited_keys(account).count() >= self.capacity(Capacity::TokensPerAccount)
             && let Some(expired) = self.accounts.key_to_evict(account, self.clock.time_ms)?
         {
             self.remove_keys(account, &[expired], FormerKey::RevokedLogin, events)?;

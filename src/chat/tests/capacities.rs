@@ -5,7 +5,7 @@ use super::shares::exhaust;
 use super::unread::aging;
 use super::*;
 use crate::config::{Capacity, Setting};
-use crate::model::{AccountRole, Amendment, NotificationLevel};
+use crate::model::{AccountRole, Amendment, NotificationLevel, RoomRole};
 
 fn log_in(log: &mut TestLog, n: u8) -> Result<(), ErrorCode> {
     let login = Change::AddKey { account: log.account("ann").id, generation: 0, key: new_key(n) };
@@ -68,7 +68,17 @@ fn add_entry(log: &mut TestLog, session: SessionId, capacity: Capacity) -> Resul
             )
             .0
         }
-        Capacity::Pins => log.post_and_amend(session, Amendment::Pinned(true)),
+        Capacity::MembersPerRoom => {
+            if log.state.rooms_after(LOBBY).next().is_none() {
+                log.open_private_room(session, Some("all"), &[]).unwrap();
+            }
+            let (room, user) =
+                (log.state.rooms_after(LOBBY).next().unwrap().id, format!("user{}", log.state.applied()));
+            add_entry(log, session, Capacity::Accounts)?;
+            log.attempt(session, Operation::Place { room, person: name(&user), standing: Some(RoomRole::Member) })
+        }
+        Capacity::TokensPerAccount => log.issue(1, new_key(10 + n as u8)),
+        Capacity::Pins | Capacity::PinsPerRoom => log.post_and_amend(session, Amendment::Pinned(true)),
         Capacity::NotificationLevels => {
             let room = create(log, session)?;
             log.attempt(session, Operation::SetNotificationLevel { room, level: Some(NotificationLevel::Muted) })
@@ -89,6 +99,9 @@ fn each_limit_warns_at_80_percent_and_can_be_raised() {
         (Capacity::Pins, 64, 39, 48),
         (Capacity::NotificationLevels, 640, 8, 10),
         (Capacity::Bans, 100, 80, 100),
+        (Capacity::MembersPerRoom, 4100, 3279, 4099),
+        (Capacity::PinsPerRoom, 60, 48, 60),
+        (Capacity::TokensPerAccount, 90, 72, 90),
     ] {
         let (mut log, _) = aging();
         let ann = log.open_from_office("ann", 1).unwrap();
