@@ -63,6 +63,7 @@ export default async function cleanup() {
     await mara.pictured("close-alerts");
     await press("Mark all done");
     await until("the alerts are closed", () => page.isVisible("text=Marked 3071 of 3071 alerts as done."), 120_000);
+    assert.equal(await page.textContent("dialog[open] option:checked"), "jobs (0)");
     await mara.shows("title", /\[1 firing\]/);
     await page.keyboard.press("Escape");
     await page.click("#overview-list .author");

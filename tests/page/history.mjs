@@ -116,6 +116,9 @@ async function old_page(mara, jonas, { http, post, running, again }) {
   await submit({ post: { room, text: "live again" } });
   await scroll_to(jonas, 6000, "live again");
 
+  await jonas.says(`/history #${seq}`);
+  await jonas.shows("#log .found", /drain alpha/);
+
   // A server of an earlier release rejects the request without its id.
   await page.routeWebSocket(/chat/, (socket) => {
     const server = socket.connectToServer();
@@ -152,9 +155,11 @@ async function own_messages(mara, jonas, { http, program }) {
   await jonas.shows("#news:not([hidden])", /^[3-7]\d new messages/);
   const unread = parseInt(await text_of(page, "#news"), 10);
   await perform(jonas, http[2], [{ post: { room, text: "from my phone" } }]);
-  await perform(mara, http[2], lines(room, 90, 92));
+  const [{ seq }] = await perform(mara, http[2], lines(room, 90, 92));
   await jonas.sees("line 91");
   await jonas.shows("#rooms", new RegExp(`incident, ${unread + 2} unread`));
+  await perform(mara, http[2], [{ delete: { room, seq } }]);
+  await jonas.shows("#rooms", new RegExp(`incident, ${unread + 1} unread`));
 
   await act(jonas, "hunter2", "Edit");
   await jonas.says("the password is in the vault");

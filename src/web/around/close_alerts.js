@@ -13,7 +13,7 @@ const BATCH = 50;
  * @param {Chat} chat
  * @param {Alert[]} alerts
  * @param {(text: string) => void} report Shows a text to the user.
- * @returns {Promise<void>}
+ * @returns {Promise<number | void>} How many were closed, unless nothing was sent.
  */
 export async function close_alerts(chat, alerts, report) {
   if (chat.alerts.watcher.status !== "fresh")
@@ -30,6 +30,7 @@ export async function close_alerts(chat, alerts, report) {
   }
   chat.by.counts();
   report(`Marked ${closed} of ${alerts.length} alerts as done${failure && `: ${failure}`}.`);
+  return closed;
 }
 
 /**
@@ -42,9 +43,11 @@ export function choose_alerts_to_close(chat) {
   const choice = select(rooms.map((alerts, index) => [index, `${alerts[0].room} (${alerts.length})`]));
   const status = make("p", { role: "status" });
   /** @type {() => Promise<void>} */
-  const run = () => {
-    const open = rooms[Number(choice.value)].flatMap((alert) => chat.alerts.find(alert.room_id, alert) ?? []);
-    return close_alerts(chat, open, (text) => (status.textContent = text));
+  const run = async () => {
+    const index = Number(choice.value);
+    const open = rooms[index].flatMap((alert) => chat.alerts.find(alert.room_id, alert) ?? []);
+    const closed = await close_alerts(chat, open, (text) => (status.textContent = text));
+    choice.children[index].textContent = `${rooms[index][0].room} (${open.length - (closed ?? 0)})`;
   };
   dialog(
     "Close a room’s alerts",

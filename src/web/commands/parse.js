@@ -11,7 +11,7 @@ export const COMMANDS = /** @type {const} */ ({
   users: ["", "List all users"],
   who: ["[ROOM]", "List the users in a room"],
   whereami: ["", "Show your name, room and server"],
-  history: ["[N]", "Go back N messages (default: 20)"],
+  history: ["[N|#N]", "Go back N messages (default: 20), or to number N"],
   since: ["[TIME]", "Go to the first unread message, or to a time such as 10m or 4:00"],
   search: ["WORDS", "Search all rooms"],
   msg: ["NAME[,NAME] [TEXT]", "Send a direct message; without TEXT, open the conversation"],

@@ -148,6 +148,12 @@ const ROOM_COMMANDS = {
       : fail(`You are in ${room.name}. Type /delete ${room.name} to delete it and all its messages.`),
   history: (call) => {
     const { chat, room, rest } = call;
+    if (/^#[1-9]\d{0,14}$/.test(rest)) {
+      const seq = Number(rest.slice(1));
+      return seq > room.seq
+        ? fail(`This room has no message ${seq}.`)
+        : chat.subscriptions.seek(room, { message: seq });
+    }
     const count = /^[1-9]\d{0,8}$/.test(rest) ? Number(rest) : rest ? misused(call) : HISTORY_DEFAULT;
     const messages = room.items.filter(is_message);
     const message = Math.max(1, room.seq - count + 1);
