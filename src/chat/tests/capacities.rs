@@ -69,11 +69,9 @@ fn add_entry(log: &mut TestLog, session: SessionId, capacity: Capacity) -> Resul
             .0
         }
         Capacity::MembersPerRoom => {
-            if log.state.rooms_after(LOBBY).next().is_none() {
-                log.open_private_room(session, Some("all"), &[]).unwrap();
-            }
-            let (room, user) =
-                (log.state.rooms_after(LOBBY).next().unwrap().id, format!("user{}", log.state.applied()));
+            let room = log.state.rooms_after(LOBBY).find(|room| &*room.name.folded == "team").map(|room| room.id);
+            let room = room.unwrap_or_else(|| log.open_private_room(session, Some("team"), &[]).unwrap());
+            let user = format!("user{}", log.state.applied().0);
             add_entry(log, session, Capacity::Accounts)?;
             log.attempt(session, Operation::Place { room, person: name(&user), standing: Some(RoomRole::Member) })
         }
@@ -105,6 +103,12 @@ fn each_limit_warns_at_80_percent_and_can_be_raised() {
     ] {
         let (mut log, _) = aging();
         let ann = log.open_from_office("ann", 1).unwrap();
+        if capacity == Capacity::Pins {
+            // All pins go to one room, which has a limit of its own.
+            log.change(Actor::Operator, "", Change::Configure(Setting::Capacity(Capacity::PinsPerRoom, 100)))
+                .0
+                .unwrap();
+        }
         let set = |value| Change::Configure(Setting::Capacity(capacity, value));
         log.change(Actor::Operator, "", set(value)).0.unwrap();
         let mut quiet = 0;
