@@ -265,7 +265,7 @@ impl Accounts {
     /// Returns the highest number of unexpired tokens that an account has.
     pub(super) fn most_tokens(&self, now_ms: u64) -> usize {
         let mut counts = BTreeMap::new();
-        for (_, key) in self.keys.iter().filter(|(id, key)| !key.is_expired(now_ms) && self.is_token(id)) {
+        for key in self.grants.keys().filter_map(|id| self.keys.get(id)).filter(|key| !key.is_expired(now_ms)) {
             *counts.entry(key.account).or_default() += 1;
         }
         counts.into_values().max().unwrap_or(0)

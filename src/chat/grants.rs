@@ -68,6 +68,10 @@ impl Grants {
         self.by_key.get(key)
     }
 
+    pub fn keys(&self) -> impl Iterator<Item = &KeyId> {
+        self.by_key.keys()
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = (KeyId, Grant)> {
         self.by_key.iter().map(|(key, grant)| (*key, grant.clone()))
     }

@@ -188,9 +188,8 @@ impl State {
         // Record a participant who leaves a direct message as banned instead of removing them, so that the conversation
         // can be found and resumed later.
         let role = if privacy == Privacy::Direct { Some(RoomRole::Banned) } else { role };
-        let is_full =
-            |group: &Group| group.size() >= self.capacity(Capacity::MembersPerRoom) && group.role(user).is_none();
-        if role.is_some() && self.rooms.get(room).and_then(|room| room.group.as_deref()).is_some_and(is_full) {
+        let is_full = group.is_some_and(|group| group.size() >= self.capacity(Capacity::MembersPerRoom));
+        if is_full && target_role.is_none() && role.is_some() {
             return Err(ErrorCode::TooManyPeople);
         }
         if !self.rooms.set_role(room, user, role)? {
