@@ -4,7 +4,6 @@
 //! An item for all readers of a room is stored once, and each account's inbox is merged from its personal items and the
 //! shared ones when it is read. Posting therefore costs the same however many accounts there are.
 
-use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
@@ -13,6 +12,7 @@ use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::InboxReason;
 use crate::types::{AccountId, Lamport, LogIndex, Position, RoomId, Seq};
+use crate::util::ordered_set::OrderedSet;
 
 /// Who an item is for. The order of variants is part of the checkpoint format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -49,11 +49,11 @@ const NO_ACCOUNT: AccountId = AccountId(0);
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Table {
     items: SharedTable<(AccountId, Lamport), Reference>,
-    by_message: BTreeSet<(RoomId, Seq, AccountId, Lamport)>,
+    by_message: OrderedSet<(RoomId, Seq, AccountId, Lamport)>,
     /// The items that mention everyone, so that counting them does not scan a room's alerts.
-    mentions: BTreeSet<(RoomId, Seq, Lamport)>,
+    mentions: OrderedSet<(RoomId, Seq, Lamport)>,
     /// The personal items that count against their senders. From feature level 8 on, an item loses its owner when it is read.
-    unread: BTreeSet<(AccountId, RoomId, Seq, Lamport)>,
+    unread: OrderedSet<(AccountId, RoomId, Seq, Lamport)>,
 }
 
 impl Table {

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits;
 use crate::types::{AccountId, Origin};
+use crate::util::ordered_set::OrderedSet;
 use crate::util::ordered_table::OrderedTable;
 
 /// The user whose quota a table entry counts against.
@@ -133,9 +134,9 @@ pub(crate) struct Entry<V> {
 /// A map shared by many users. It can expire its oldest entries, or evict entries from the user who has the most.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct SharedTable<K, V> {
-    entries: BTreeMap<K, Entry<V>>,
-    by_rank: BTreeSet<(u64, K)>,
-    by_owner: BTreeSet<(Owner, u64, K)>,
+    entries: OrderedTable<K, Entry<V>>,
+    by_rank: OrderedSet<(u64, K)>,
+    by_owner: OrderedSet<(Owner, u64, K)>,
     counts: Counts<Owner>,
     by_count: BTreeSet<(usize, Owner)>,
 }

@@ -5,6 +5,7 @@ pub mod build;
 pub(crate) mod file_name;
 pub mod machine;
 pub mod mailbox;
+pub(crate) mod ordered_set;
 pub mod ordered_table;
 pub mod plain_text;
 pub mod rng;

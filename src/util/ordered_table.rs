@@ -9,6 +9,7 @@
 use std::borrow::Borrow;
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::ops::{Bound, RangeBounds};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// The maximum number of entries per chunk.
@@ -242,6 +243,28 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
         chunks.iter().flat_map(|chunk| &chunk.keys).skip(at)
     }
 
+    /// Iterates over the entries in a range, in ascending key order.
+    pub(crate) fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = (&K, &V)> {
+        let before = |key| self.find(key).unwrap_or_else(|place| place);
+        let after = |key| self.find(key).map_or_else(|place| place, |(chunk, at)| (chunk, at + 1));
+        let start = match range.start_bound() {
+            Bound::Included(key) => before(key),
+            Bound::Excluded(key) => after(key),
+            Bound::Unbounded => (0, 0),
+        };
+        let end = match range.end_bound() {
+            Bound::Included(key) => after(key),
+            Bound::Excluded(key) => before(key),
+            Bound::Unbounded => (self.chunks.len(), 0),
+        };
+        (start.0..self.chunks.len().min(end.0 + 1)).flat_map(move |number| {
+            let Chunk { keys, values } = &self.chunks[number];
+            let from = if number == start.0 { start.1 } else { 0 };
+            let to = if number == end.0 { end.1.max(from) } else { keys.len() };
+            keys[from..to].iter().zip(&values[from..to])
+        })
+    }
+
     #[must_use]
     pub fn last(&self) -> Option<&K> {
         self.chunks.last()?.keys.last()
@@ -260,6 +283,10 @@ impl<K, V> OrderedTable<K, V> {
 
     pub fn values(&self) -> impl Iterator<Item = &V> {
         self.chunks.iter().flat_map(|chunk| &chunk.values)
+    }
+
+    pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
+        self.chunks.iter_mut().flat_map(|chunk| &mut chunk.values)
     }
 
     #[must_use]
@@ -337,6 +364,13 @@ mod tests {
                 let key = rng.below(keys);
                 assert_eq!(table.get(&key), tree.get(&key));
                 assert!(table.keys_from(&key).take(3).eq(tree.range(key..).take(3).map(|(key, _)| key)));
+                let other = key + rng.below(150);
+                let mut bound = |key| [Bound::Included(key), Bound::Excluded(key)][rng.below(2) as usize];
+                let range = (bound(key), bound(other + 1));
+                assert!(table.range(range).eq(tree.range(range)), "{range:?}");
+                assert!(table.range(..=key).rev().take(3).eq(tree.range(..=key).rev().take(3)));
+                assert_eq!(table.range(key..).next_back(), tree.range(key..).next_back());
+                assert_eq!(table.range(other + 1..key).next(), None);
                 assert_eq!(table.len(), tree.len());
                 assert_eq!(table.last(), tree.keys().next_back());
             }

@@ -8,6 +8,8 @@ use super::super::versions::Slot;
 use super::{FileRecord, FileStage, Post, Receiver, Reservation};
 use crate::model::{FileContent, FileCursor, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
+use crate::util::ordered_set::OrderedSet;
+use crate::util::ordered_table::OrderedTable;
 use crate::util::rng::mix;
 
 /// What a user's files take, including reservations.
@@ -23,17 +25,17 @@ pub(crate) struct Files {
     pub(in crate::chat) limits: FileLimits,
     /// The uploads that end with a server process. Each is in `uploads`.
     receivers: BTreeMap<FileId, Receiver>,
-    records: BTreeMap<FileId, FileRecord>,
+    records: OrderedTable<FileId, FileRecord>,
     /// The files that are not posted yet. At most `limits::FILE_UPLOADS_MAX`.
     uploads: BTreeSet<FileId>,
-    by_message: BTreeMap<(RoomId, Seq), FileId>,
-    by_slot: BTreeSet<(RoomId, Slot, FileId)>,
+    by_message: OrderedTable<(RoomId, Seq), FileId>,
+    by_slot: OrderedSet<(RoomId, Slot, FileId)>,
     /// The posted files, oldest first.
-    by_age: BTreeSet<(LogIndex, FileId)>,
+    by_age: OrderedSet<(LogIndex, FileId)>,
     /// The posted files by owner and size.
-    by_owner: BTreeSet<(Owner, FileCursor)>,
+    by_owner: OrderedSet<(Owner, FileCursor)>,
     /// The posted files for each sorted list of holders. There are few distinct lists.
-    holder_sets: BTreeMap<Vec<DirectoryId>, BTreeSet<FileId>>,
+    holder_sets: BTreeMap<Vec<DirectoryId>, OrderedSet<FileId>>,
     /// The deleted rooms whose posted files are not all removed yet.
     deleted_rooms: BTreeSet<RoomId>,
     usage: BTreeMap<Owner, FileUsage>,
@@ -155,7 +157,9 @@ impl Files {
             FileStage::Posted(post) => {
                 self.receivers.remove(&id);
                 self.by_message.insert((record.room, post.seq), id);
-                self.by_slot.extend(post.slots.map(|slot| (record.room, slot, id)));
+                for slot in post.slots {
+                    self.by_slot.insert((record.room, slot, id));
+                }
                 self.by_age.insert((post.index, id));
                 self.by_owner.insert((record.owner, (record.size(), id)));
                 self.holder_sets.entry(sorted(&record.holders)).or_default().insert(id);
@@ -198,7 +202,7 @@ impl Files {
                 self.by_owner.remove(&(record.owner, (record.size(), id)));
                 let holders = sorted(&record.holders);
                 match self.holder_sets.get_mut(&holders) {
-                    Some(files) if files.len() > 1 => _ = files.remove(&id),
+                    Some(files) if files.len() > 1 => files.remove(&id),
                     _ => _ = self.holder_sets.remove(&holders),
                 }
             }

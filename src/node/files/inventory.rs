@@ -17,6 +17,7 @@ use crate::node::context::Context;
 use crate::node::view::View;
 use crate::storage::files::FileJob;
 use crate::types::{FileId, Span, Tick};
+use crate::util::ordered_table::OrderedTable;
 use crate::util::rng::mix;
 
 /// What the file store has reported about a copy.
@@ -40,7 +41,7 @@ struct Sweep {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Inventory {
-    copies: BTreeMap<FileId, LocalCopy>,
+    copies: OrderedTable<FileId, LocalCopy>,
     is_scanned: bool,
     /// What the first scan has found and is not in `copies` yet. Adding it all at once would hold the event loop.
     unloaded: Vec<(FileId, Option<FileContent>)>,
