@@ -18,6 +18,7 @@ use crate::types::{GroupId, LogIndex};
 
 impl<D: Disk> MaintenanceWorker<D> {
     /// Runs one step, and returns whether there was any work. What fails is reported, and left until the next plan.
+    /// An author index waits for the end of a build, because its replay would hold one more copy of the state.
     pub(super) fn build_history_indexes(&mut self) -> io::Result<bool> {
         if self.history_indexing.is_idle() {
             self.plan_history_indexes()?;
@@ -25,7 +26,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         let has_work = !self.history_indexing.is_idle();
         let result = if !self.history_indexing.segments.is_empty() {
             self.index_amendments()
-        } else if let Some(gap) = self.history_indexing.gaps.pop() {
+        } else if let Some(gap) = self.history_indexing.gaps.pop_if(|_| self.build.is_none()) {
             self.index_authors(gap)
         } else {
             Ok(())

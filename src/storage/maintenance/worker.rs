@@ -124,8 +124,8 @@ impl<D: Disk> MaintenanceWorker<D> {
         }
     }
 
-    /// Runs one step. Queued jobs have the highest priority, followed by an erasure and a build. When there is nothing
-    /// else to do, the step advances indexing and the scrub.
+    /// Runs one step. Queued jobs have the highest priority, followed by an erasure and a build. Amendment indexes take
+    /// turns with a checkpoint. When there is nothing else to do, the step advances the other indexes and the scrub.
     ///
     /// # Errors
     /// Returns any disk error, after which the worker must not be stepped again.
@@ -150,6 +150,10 @@ impl<D: Disk> MaintenanceWorker<D> {
                 self.report_retention_status();
             } else {
                 self.build = Some(build);
+            }
+            // Under load, one checkpoint follows another, while the log reader holds the links of new segments in memory.
+            if self.build.as_ref().is_some_and(|it| it.checkpoint_at().is_some()) && self.next_lost_index().is_none() {
+                self.build_history_indexes()?;
             }
             return Ok(MaintenanceStep::More);
         }

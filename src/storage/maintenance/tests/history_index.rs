@@ -105,3 +105,19 @@ fn a_failed_rebuild_is_reported_until_it_succeeds() {
     assert_eq!(Vec::from_iter((0..100).flat_map(|_| failures(&mut fixture))), [false]);
     assert_eq!(fixture.versions_and_author(Seq(1)).1, Some(KeyId([1; 16])));
 }
+
+#[test]
+fn amendments_are_indexed_while_one_checkpoint_follows_another() {
+    let mut fixture = Fixture::new(LOCAL);
+    for _ in 0..10 {
+        fixture.fill_segments(1);
+        fixture.worker.submit(MaintenanceJob::Make { index: fixture.live.applied(), digest: fixture.live.digest() });
+        while !std::iter::from_fn(|| fixture.worker.next_report())
+            .any(|it| matches!(it, MaintenanceReport::Made { .. }))
+        {
+            assert_eq!(fixture.worker.step().unwrap(), MaintenanceStep::More);
+        }
+    }
+    let [indexed, amendments] = [".idx", ".amd"].map(|suffix| fixture.log_files(suffix).len());
+    assert!(indexed == 10 && amendments >= 8, "{amendments} of {indexed}");
+}
