@@ -74,16 +74,12 @@ impl State {
         let is_near = |capacity: &Capacity| {
             self.level >= FeatureLevel::AGING && self.demand(*capacity) * 100 >= self.capacity(*capacity) * percent
         };
-        let near: Vec<_> = Capacity::ALL.into_iter().filter(is_near).collect();
-        // Any user can reach these two in a minute, and can free them without an operator.
-        let is_minor = near.iter().all(|it| matches!(it, Capacity::PinsPerRoom | Capacity::TokensPerAccount));
-        let severity = if is_minor { Severity::Note } else { Severity::Warning };
-        let keys: Vec<_> = near.into_iter().map(Capacity::key).collect();
+        let keys: Vec<_> = Capacity::ALL.into_iter().filter(is_near).map(Capacity::key).collect();
         let remedy = format!(
             "raise it with `syncnetctl config set {} NUMBER`, or remove entries; see docs/limits.md",
             keys.first()?
         );
         let cause = format!("at least {percent}% of the quota from {} is used", keys.join(" and "));
-        Some(Problem::new("limit_near", severity, [], cause, remedy))
+        Some(Problem::new("limit_near", Severity::Warning, [], cause, remedy))
     }
 }

@@ -5,7 +5,7 @@ use super::shares::exhaust;
 use super::unread::aging;
 use super::*;
 use crate::config::{Capacity, Setting};
-use crate::model::{AccountRole, Amendment, NotificationLevel, RoomRole};
+use crate::model::{AccountRole, Amendment, NotificationLevel, RoomRole, Severity};
 
 fn log_in(log: &mut TestLog, n: u8) -> Result<(), ErrorCode> {
     let login = Change::AddKey { account: log.account("ann").id, generation: 0, key: new_key(n) };
@@ -117,7 +117,8 @@ fn each_limit_warns_at_80_percent_and_can_be_raised() {
             add_entry(&mut log, ann, capacity)
         });
         assert_eq!((quiet, count), (unwarned, accepted), "{capacity:?}");
-        assert!(log.state.capacity_problem().unwrap().remedy.contains(capacity.key()));
+        let problem = log.state.capacity_problem().unwrap();
+        assert!(problem.severity == Severity::Warning && problem.remedy.contains(capacity.key()), "{problem:?}");
         log.change(Actor::Operator, "", set(2 * value)).0.unwrap();
         assert_eq!((add_entry(&mut log, ann, capacity), log.state.capacity_problem()), (Ok(()), None));
         assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
