@@ -119,7 +119,8 @@ error_codes! {
     LoginNeeded = 20, "login_needed",
         "authentication required: you are not logged in, or your key was revoked or has expired; run `syncnet login`";
     /// The account or key lacks the required permission.
-    NotPermitted = 21, "not_permitted", "permission denied for this account or key; contact a cluster administrator";
+    NotPermitted = 21, "not_permitted",
+        "permission denied for this account or key; log in if you use a limited token, or contact a cluster administrator";
     /// An administrator has suspended the account.
     Suspended = 22, "suspended", "this account is suspended; contact a cluster administrator";
     /// The account does not exist or the password is wrong.
@@ -160,7 +161,7 @@ error_codes! {
     NoSuchMessage = 36, "no_such_message", "no such message, or it was deleted; check the message number";
     /// The message belongs to another user or is too old to change.
     NotAuthor = 37, "not_author",
-        "you can only change your own messages, and edit them only within the edit window (an hour by default)";
+        "you can only change your own messages, and edit them only within `chat.edit_window` (an hour by default)";
     /// The account has the maximum number of keys.
     TooManyKeys = 38, "too_many_keys",
         "the account has reached its limit of keys, 64 by default; revoke one with `syncnet token revoke`";
