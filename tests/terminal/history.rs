@@ -2,13 +2,14 @@
 
 use super::{member, start_chat};
 use crate::support::cluster::{Cluster, Options};
+use crate::support::terminal::Terminal;
 
 fn single_server() -> Cluster {
     Cluster::start(Options { single_server: true, ..Options::default() })
 }
 
 #[test]
-fn history_pages_back_and_shows_the_context_of_a_search_hit() {
+fn history_pages_both_ways_and_shows_the_context_of_a_search_hit() {
     let cluster = single_server();
     let mut ann = member(&cluster, "ann", "server1");
     ann.enter("password hunter2");
@@ -35,6 +36,33 @@ fn history_pages_back_and_shows_the_context_of_a_search_hit() {
     bob.expect_text("(message 1)");
     bob.enter("/history #1");
     bob.expect_text("ann: see the vault  [edited, +1 bob]");
+    bob.expect_text("/history newer shows newer messages");
+    let shown = |bob: &Terminal| Vec::from_iter((2..=40).map(|n| bob.count(&format!("line {n}."))));
+    let before = shown(&bob);
+    bob.enter("/history newer");
+    bob.wait_until("the next page", |bob| bob.count("/history newer shows newer messages") == 2);
+    bob.enter("/history newer");
+    bob.expect_text("there are no newer messages");
+    let added = Vec::from_iter(shown(&bob).iter().zip(before).map(|(now, before)| now - before));
+    assert_eq!(added, [vec![0; 10], vec![1; 29]].concat(), "{bob:?}");
+}
+
+#[test]
+fn an_old_pin_can_be_selected_once_it_is_listed() {
+    let cluster = single_server();
+    let mut ann = member(&cluster, "ann", "server1");
+    ann.enter("the runbook");
+    cluster.syncnet(&["tail", "--after", "0", "--count", "1", "lobby"], "").code(0);
+    ann.enter("/history");
+    ann.expect_text("there are no older messages");
+    ann.enter("/pin runbook");
+    ann.expect_text("ann pinned");
+    cluster.syncnet(&["-u", "ci", "send", "lobby"], &"filler\n".repeat(40)).code(0);
+    let mut bob = member(&cluster, "bob", "server1");
+    bob.enter("/pins");
+    bob.expect_text("ann: the runbook");
+    bob.enter("/react +1 runbook");
+    ann.expect_text("bob reacted with +1");
 }
 
 #[test]

@@ -115,6 +115,8 @@ pub enum MessageCommand {
     Pins,
     /// `/history more`
     Older,
+    /// `/history newer`
+    Newer,
     /// `/history #N`
     Around(Seq),
     /// `/undo #N`
@@ -207,7 +209,7 @@ pub const HELP: &str = "\
 /users                List the users who have an account
 /who [ROOM]           List the users in a room
 /whereami             Show your name, room and server
-/history [N|more|#N]  Show the last N messages, older ones, or those around #N
+/history [N|#N]       Show the last N or those around #N; also: more, newer
 /since [TIME]         Show unread messages, or all since TIME (10m, 4:00)
 /search WORDS         Search; filter by from:ann in:ops after:10m before:02:10
 /msg NAME [TEXT]      Message ann or ann,bob; without TEXT, open the chat
@@ -410,9 +412,12 @@ fn parse_history(argument: &str) -> ChatInput {
     match (argument, argument.parse(), message_number(argument)) {
         ("", ..) => ChatInput::History(HISTORY_DEFAULT),
         ("more", ..) => ChatInput::Messages(MessageCommand::Older),
+        ("newer", ..) => ChatInput::Messages(MessageCommand::Newer),
         (_, Ok(count), _) => ChatInput::History(count),
         (.., Some(seq)) => ChatInput::Messages(MessageCommand::Around(seq)),
-        _ => ChatInput::Wrong(format!("/history: {argument} is not a valid number of messages, `more` or #NUMBER")),
+        _ => ChatInput::Wrong(format!(
+            "/history: {argument} is not a valid number of messages, `more`, `newer` or #NUMBER"
+        )),
     }
 }
 

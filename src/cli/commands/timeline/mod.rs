@@ -213,6 +213,17 @@ impl Timeline {
         Timeline(messages.split_off(messages.len().saturating_sub(limits::CLIENT_TIMELINE_MESSAGES_MAX)).into())
     }
 
+    /// Also tracks a message that was shown by itself, such as a pin. If the timeline is full, the oldest one goes.
+    pub(crate) fn include(&mut self, event: &RoomEvent<'static>) {
+        if self.contains(event.seq) {
+            return;
+        }
+        if self.0.len() == limits::CLIENT_TIMELINE_MESSAGES_MAX {
+            self.0.pop_front();
+        }
+        self.0.insert(self.0.partition_point(|message| message.item.seq < event.seq), Message::new(event));
+    }
+
     pub(crate) fn contains(&self, seq: Seq) -> bool {
         self.0.iter().any(|message| message.has_seq(seq))
     }

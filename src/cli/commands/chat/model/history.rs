@@ -10,6 +10,8 @@ use crate::limits;
 use crate::model::{HistoryAnchor, HistoryRange, MessagePage, MessageQuery, Selection, StartAt};
 use crate::types::Seq;
 
+const NO_NEWER: &str = "there are no newer messages";
+
 impl ChatModel {
     pub(super) fn history(&mut self, count: u32) {
         self.start_history(HistoryRange::new(HistoryAnchor::End, count, 0));
@@ -19,6 +21,14 @@ impl ChatModel {
         match self.rooms.current_room().map(|room| room.older) {
             Some(Some(at)) => self.start_history(HistoryRange::new(at, HISTORY_DEFAULT, 0)),
             Some(None) => self.note("there are no older messages"),
+            None => self.report_no_room(None),
+        }
+    }
+
+    pub(super) fn newer_history(&mut self) {
+        match self.rooms.current_room().map(|room| room.newer) {
+            Some(Some(at)) => self.start_history(HistoryRange::new(at, 0, HISTORY_DEFAULT)),
+            Some(None) => self.note(NO_NEWER),
             None => self.report_no_room(None),
         }
     }
@@ -52,10 +62,18 @@ impl ChatModel {
             if !messages.iter().any(|message| message.item.seq == seq) {
                 self.note(&listing::missing_message(seq));
             }
-            return self.show_history(HistoryRequest { messages, ..request }, page.older());
+            return self.show_history(HistoryRequest { messages, ..request }, page.older(), page.newer());
         }
         // A message belongs to the page of its latest version.
         messages.retain(|message| page.is_in_range(&message.item));
+        if request.range.after > 0 {
+            return match page.newer() {
+                Some(at) if messages.is_empty() && request.pages < limits::CLIENT_HISTORY_PAGES_MAX => {
+                    self.read_history(request, HistoryRange::new(at, 0, limits::CLIENT_HISTORY_PAGE));
+                }
+                newer => self.show_history(HistoryRequest { messages, ..request }, page.older(), newer),
+            };
+        }
         messages.append(&mut request.messages);
         let wanted = request.range.before as usize;
         request.messages = messages.split_off(messages.len().saturating_sub(wanted));
@@ -63,11 +81,14 @@ impl ChatModel {
             Some(at) if request.messages.len() < wanted && request.pages < limits::CLIENT_HISTORY_PAGES_MAX => {
                 self.read_history(request, HistoryRange::new(at, limits::CLIENT_HISTORY_PAGE, 0));
             }
-            older => self.show_history(request, older),
+            older => {
+                let newer = Some(request.range.at).filter(|at| *at != HistoryAnchor::End);
+                self.show_history(request, older, newer);
+            }
         }
     }
 
-    fn show_history(&mut self, request: HistoryRequest, older: Option<HistoryAnchor>) {
+    fn show_history(&mut self, request: HistoryRequest, older: Option<HistoryAnchor>, newer: Option<HistoryAnchor>) {
         let HistoryRequest { room, range, messages, fresh, .. } = request;
         let prefix = self.rooms.prefix(room);
         for message in &messages {
@@ -79,7 +100,16 @@ impl ChatModel {
             let hint = self.files.hint(&message.item, self.style);
             self.effects.push_back(Effect::Message((room, message.first), format!("{prefix}{line}{hint}")));
         }
-        self.note(if older.is_some() { "/history more shows older messages" } else { "there are no older messages" });
+        if range.before > 0 {
+            self.note(if older.is_some() {
+                "/history more shows older messages"
+            } else {
+                "there are no older messages"
+            });
+        }
+        if range.after > 0 {
+            self.note(if newer.is_some() { "/history newer shows newer messages" } else { NO_NEWER });
+        }
         if !fresh {
             self.note(listing::OUT_OF_DATE);
         }
@@ -89,7 +119,7 @@ impl ChatModel {
         {
             joined.first_shown = joined.first_shown.min(first.item.seq);
         }
-        (joined.older, joined.paged) = (older, Some(Timeline::of(messages)));
+        (joined.older, joined.newer, joined.paged) = (older, newer, Some(Timeline::of(messages)));
         self.mark_read(room);
     }
 }

@@ -35,10 +35,12 @@ pub(super) struct JoinedRoom {
     pub backlog: Backlog,
     /// Recent messages that commands can refer to.
     pub timeline: Timeline,
-    /// The messages of the last `/history`, which commands can refer to as well.
+    /// The messages of the last `/history`, and the pins and threads since, which commands can refer to as well.
     pub paged: Option<Timeline>,
     /// Where `/history more` continues, unless it has reached the oldest message.
     pub older: Option<HistoryAnchor>,
+    /// Where `/history newer` continues, unless it has reached the latest message.
+    pub newer: Option<HistoryAnchor>,
     /// The first of the consecutive messages that end with `received`.
     pub first_shown: Seq,
     pub skipped: Skipped,
@@ -67,6 +69,7 @@ impl JoinedRoom {
             is_direct,
             paged: None,
             older: Some(HistoryAnchor::End),
+            newer: None,
             first_shown: Seq(u64::MAX),
             skipped: Skipped::Unknown,
         }

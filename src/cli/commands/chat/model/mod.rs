@@ -545,7 +545,7 @@ impl ChatModel {
         self.note(match is_own {
             Some(true) => "you have no recent message from this chat in this room; /undo WORDS deletes another one",
             Some(false) => "no recent message from another user in this room",
-            None => "no matching message has been shown; type /history 200 to load more",
+            None => "no matching message has been shown; load it with /history 200, or /history #N for a search hit",
         });
         None
     }

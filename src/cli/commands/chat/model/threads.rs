@@ -33,6 +33,7 @@ impl ChatModel {
             }
             MessageCommand::Unpin(words) => self.select(Selection::Pinned, Purpose::Unpin(words.to_lowercase())),
             MessageCommand::Older => self.older_history(),
+            MessageCommand::Newer => self.newer_history(),
             MessageCommand::Around(seq) => self.history_around(seq),
             MessageCommand::Delete(seq) => self.delete_by_number(seq),
             MessageCommand::Pins => {
@@ -99,7 +100,12 @@ impl ChatModel {
         let MessageRequest { room, purpose, received } = request;
         match purpose {
             Purpose::Show(note) if received.events.is_empty() && received.fresh => self.note(note),
-            Purpose::Show(_) => self.show_selection(&received),
+            Purpose::Show(_) => {
+                self.show_selection(&received);
+                if let Some(joined) = self.rooms.joined.get_mut(&room) {
+                    received.messages().for_each(|(event, _)| joined.paged.get_or_insert_default().include(&event));
+                }
+            }
             Purpose::Delete(seq) if received.events.is_empty() => self.note(&listing::missing_message(seq)),
             Purpose::Delete(seq) => {
                 self.show_selection(&received);
