@@ -22,10 +22,14 @@ pub fn measure(samples: &[Sample], server: &Server) {
         let run = |sample: &Sample| time_ms(server, sample.reader, |client| drop(client.read(sample, read)));
         report(title, samples.into_iter().take(READS).map(run).collect(), READ_TARGET_MS);
     }
-    let common: String = texts::word(1).collect();
-    for (frequency, word, expected) in
-        [("common", &*common, 2..=usize::MAX), ("rare", texts::RARE_WORD, 1..=1), ("absent", texts::ABSENT_WORD, 0..=0)]
-    {
+    // The least common word of the vocabulary occurs a few times in each segment, so a page of hits spans many of them.
+    let [common, uncommon] = [1, texts::VOCABULARY].map(|rank| String::from_iter(texts::word(rank)));
+    for (frequency, word, expected) in [
+        ("common", &*common, 2..=usize::MAX),
+        ("uncommon", &*uncommon, 0..=usize::MAX),
+        ("rare", texts::RARE_WORD, 1..=1),
+        ("absent", texts::ABSENT_WORD, 0..=0),
+    ] {
         let prefixes = [4, 3, 2].map(|letters| (format!("{letters}-letter prefix"), format!("{}*", &word[..letters])));
         for (form, term) in [("word".to_string(), word.to_string())].into_iter().chain(prefixes) {
             let search = |client: &mut Native| {

@@ -3,7 +3,7 @@
 use syncnet::model::KeySecret;
 use syncnet::util::rng::{Rng, mix};
 
-const VOCABULARY: u64 = 50_000;
+pub const VOCABULARY: u64 = 50_000;
 /// A word of the first message only. No other word has a `z`.
 pub const RARE_WORD: &str = "zebra";
 pub const ABSENT_WORD: &str = "zombie";

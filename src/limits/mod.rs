@@ -309,7 +309,8 @@ pub const SEARCH_WORDS_BYTES_MAX: usize = 1024;
 /// `READ_BYTES_MAX` and takes 1 to 2 ms, so a 16 MiB segment takes a few seconds.
 pub const SEARCH_INDEX_STEP_DELAY: Span = Span::from_ms(100);
 /// Granularity of the search index, in log bytes. The granularity becomes coarser if an index file would exceed
-/// `SEARCH_INDEX_POSTINGS_MAX` postings, which take 8 bytes of memory each while the file is built.
+/// `SEARCH_INDEX_POSTINGS_MAX` postings besides the first of each term. A file with more terms than that stays empty. A
+/// posting takes 8 bytes of memory while the file is built.
 pub const SEARCH_INDEX_RANGE_BYTES: u64 = 16 * 1024;
 pub const SEARCH_INDEX_POSTINGS_MAX: usize = 2 * 1024 * 1024;
 /// Maximum segments that one response reads events from. Finding the next such segment can require reading a dozen

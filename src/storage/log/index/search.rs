@@ -247,15 +247,17 @@ impl SearchIndexWriter {
         }
     }
 
-    /// Doubles the bucket size until the postings fit within the memory limit. Returns false if the limit would be
-    /// exceeded even with only one posting per term.
+    /// Doubles the bucket size until the postings fit within the memory limit. Returns false if there are too many terms.
     fn compact(&mut self) -> bool {
-        if self.postings.len() > (2 * self.sorted).max(SEARCH_INDEX_POSTINGS_MAX / 4) {
+        let unsorted_max = self.sorted.clamp(SEARCH_INDEX_POSTINGS_MAX / 4, SEARCH_INDEX_POSTINGS_MAX / 2);
+        if self.postings.len() > self.sorted + unsorted_max {
             self.sort();
-            if self.terms().count() > SEARCH_INDEX_POSTINGS_MAX {
+            let terms = self.terms().count();
+            if terms > SEARCH_INDEX_POSTINGS_MAX {
                 return false;
             }
-            while self.postings.len() > SEARCH_INDEX_POSTINGS_MAX {
+            // Larger buckets cannot save a term's first posting, and every private room has terms of its own.
+            while self.postings.len() - terms > SEARCH_INDEX_POSTINGS_MAX {
                 self.bucket_size *= 2;
                 self.postings.iter_mut().for_each(|(.., bucket)| *bucket /= 2);
                 self.sort();
@@ -386,8 +388,18 @@ mod tests {
     }
 
     #[test]
+    fn many_private_rooms_do_not_make_the_buckets_larger() {
+        // Each message has about 800 terms. Together they exceed the limit, but the distinct ones do not.
+        let text: String = (0..400).map(|word| format!("{word} ")).collect();
+        let room = |n: u64| if n.is_multiple_of(3) { 1 } else { 10 + n };
+        let mut entries = Vec::from_iter((0..3600).map(|n| posted_in(room(n), &text)));
+        entries[0] = posted("rare");
+        let query = PreparedQuery::new(&Search { words: vec!["rare".into()], ..Search::default() }, None, None);
+        assert_eq!(file_of(&entries).buckets(query.terms()).unwrap(), [(LogIndex(101), LogIndex(101))]);
+    }
+
+    #[test]
     fn segment_with_too_many_terms_is_scanned_in_full() {
-        // The terms are counted whenever the postings have doubled.
         let text = |n: usize| (n << 12..(n + 1) << 12).map(|word| format!("{word:x} ")).collect::<String>();
         let entries: Vec<_> = (0..(SEARCH_INDEX_POSTINGS_MAX >> 12) * 9 / 4).map(|n| posted(&text(n))).collect();
         assert_eq!(file_of(&entries).buckets(&[1]).unwrap().len(), entries.len());
