@@ -2,7 +2,7 @@
 
 use std::ops::RangeBounds;
 
-use super::ordered_table::OrderedTable;
+use super::ordered_table::{OrderedTable, sorted_table};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct OrderedSet<K>(OrderedTable<K, ()>);
@@ -37,8 +37,6 @@ impl<K: Ord + Clone> OrderedSet<K> {
 
 impl<K: Ord + Clone> FromIterator<K> for OrderedSet<K> {
     fn from_iter<I: IntoIterator<Item = K>>(keys: I) -> OrderedSet<K> {
-        let mut set = OrderedSet::default();
-        keys.into_iter().for_each(|key| set.insert(key));
-        set
+        OrderedSet(sorted_table(keys.into_iter().map(|key| (key, ()))))
     }
 }

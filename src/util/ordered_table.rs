@@ -90,6 +90,10 @@ impl<K: Ord + Clone, V> OrderedTable<K, V> {
         if self.chunks.get(chunk).and_then(|chunk| chunk.keys.get(at)).is_some_and(|found| found.borrow() == key) {
             return Ok((chunk, at));
         }
+        // New ids and the rows of a checkpoint arrive in ascending order.
+        if let Some(last) = self.chunks.last().filter(|last| last.keys.last().is_some_and(|it| it.borrow() < key)) {
+            return Err((self.chunks.len() - 1, last.keys.len()));
+        }
         let after = self.first_keys.partition_point(|first| first.borrow() <= key);
         let chunk = after.saturating_sub(1);
         let keys = self.chunks.get(chunk).map_or(&[][..], |chunk| &chunk.keys);
@@ -298,6 +302,16 @@ impl<K, V> OrderedTable<K, V> {
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
+}
+
+/// Sorts the entries first, which is several times faster than inserting them in random order, and fills every chunk.
+pub(crate) fn sorted_table<K: Ord + Clone, V>(entries: impl IntoIterator<Item = (K, V)>) -> OrderedTable<K, V> {
+    let (mut entries, mut table) = (Vec::from_iter(entries), OrderedTable::default());
+    entries.sort_unstable_by(|one, other| one.0.cmp(&other.0));
+    for (key, value) in entries {
+        table.insert(key, value);
+    }
+    table
 }
 
 /// Tables with the same entries are equal, regardless of their chunk layout.

@@ -114,6 +114,12 @@ pub(crate) struct Post {
     pub(super) slots: [Slot; 2],
 }
 
+impl Post {
+    fn distinct_slots(&self) -> impl Iterator<Item = Slot> {
+        self.slots.chunk_by(Slot::eq).map(|slots| slots[0])
+    }
+}
+
 impl FileRecord {
     pub fn reservation(&self) -> Option<&Reservation> {
         if let FileStage::Uploading(reservation) = &self.stage { Some(reservation) } else { None }

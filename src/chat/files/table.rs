@@ -9,7 +9,7 @@ use super::{FileRecord, FileStage, Post, Receiver, Reservation};
 use crate::model::{FileContent, FileCursor, FileLimits};
 use crate::types::{DirectoryId, FileId, LogIndex, RoomId, Seq};
 use crate::util::ordered_set::OrderedSet;
-use crate::util::ordered_table::OrderedTable;
+use crate::util::ordered_table::{OrderedTable, sorted_table};
 use crate::util::rng::mix;
 
 /// What a user's files take, including reservations.
@@ -152,16 +152,33 @@ impl Files {
 
     /// Adds a file. Its id and its message must not be in the table, and the total size must not overflow.
     pub(in crate::chat) fn insert(&mut self, id: FileId, record: FileRecord) {
+        if let Some(post) = record.post() {
+            self.by_message.insert((record.room, post.seq), id);
+            post.distinct_slots().for_each(|slot| self.by_slot.insert((record.room, slot, id)));
+            self.by_owner.insert((record.owner, (record.size(), id)));
+        }
+        self.restore(id, record);
+    }
+
+    /// Builds the indexes that [`Files::restore`] leaves out. Returns false if two files have the same message.
+    pub(in crate::chat) fn finish_restore(&mut self, room_exists: impl Fn(RoomId) -> bool) -> bool {
+        let posted = || self.records.iter().filter_map(|(id, record)| Some((*id, record, record.post()?)));
+        self.by_message = sorted_table(posted().map(|(id, record, post)| ((record.room, post.seq), id)));
+        self.by_slot = posted()
+            .flat_map(|(id, record, post)| post.distinct_slots().map(move |slot| (record.room, slot, id)))
+            .collect();
+        self.by_owner = posted().map(|(id, record, _)| (record.owner, (record.size(), id))).collect();
+        self.deleted_rooms = self.by_message.keys().map(|(room, _)| *room).filter(|room| !room_exists(*room)).collect();
+        self.by_message.len() == self.by_age.len()
+    }
+
+    /// Adds a file from a checkpoint. The indexes whose order differs from that of the ids are faster to build at the end.
+    pub(in crate::chat) fn restore(&mut self, id: FileId, record: FileRecord) {
         match &record.stage {
             FileStage::Uploading(_) => _ = self.uploads.insert(id),
             FileStage::Posted(post) => {
                 self.receivers.remove(&id);
-                self.by_message.insert((record.room, post.seq), id);
-                for slot in post.slots {
-                    self.by_slot.insert((record.room, slot, id));
-                }
                 self.by_age.insert((post.index, id));
-                self.by_owner.insert((record.owner, (record.size(), id)));
                 self.holder_sets.entry(sorted(&record.holders)).or_default().insert(id);
             }
         }
@@ -195,9 +212,7 @@ impl Files {
             FileStage::Uploading(_) => _ = self.uploads.remove(&id),
             FileStage::Posted(post) => {
                 self.by_message.remove(&(record.room, post.seq));
-                for slot in post.slots {
-                    self.by_slot.remove(&(record.room, slot, id));
-                }
+                post.distinct_slots().for_each(|slot| self.by_slot.remove(&(record.room, slot, id)));
                 self.by_age.remove(&(post.index, id));
                 self.by_owner.remove(&(record.owner, (record.size(), id)));
                 let holders = sorted(&record.holders);

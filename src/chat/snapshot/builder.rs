@@ -114,6 +114,9 @@ impl SnapshotBuilder {
         if self.pending_group.is_some() {
             return Err(SnapshotError::Missing("room row after a group row"));
         }
+        if !state.files.finish_restore(|room| state.rooms.get(room).is_some()) {
+            return Err(SnapshotError::Contradiction("two files belong to the same message"));
+        }
         let messages =
             state.rooms_after(RoomId(0)).try_fold(state.deleted_room_messages, |sum, room| sum.checked_add(room.seq.0));
         if messages != Some(state.messages) {

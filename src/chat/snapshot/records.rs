@@ -323,14 +323,10 @@ fn restore_file(state: &mut State, id: FileId, record: FileRecord) -> Option<()>
             room.is_none_or(|room| post.seq <= room.seq)
                 && post.age_ms <= state.clock.age_ms
                 && post.index <= state.applied
-                && files.of_message(record.room, post.seq).is_none()
         }
     };
     let is_next = (1..=state.clock.lamport.0).contains(&id.0) && files.after(id.previous()).next().is_none();
     let has_space = files.len() < limits::FILES_CEILING && files.bytes().checked_add(record.size()).is_some();
-    let deleted_room = room.is_none().then_some(record.room);
-    (state.level >= FeatureLevel::FILES && fits && is_next && has_space && record.is_valid()).then(|| {
-        state.files.insert(id, record);
-        deleted_room.into_iter().for_each(|room| state.files.mark_room_deleted(room));
-    })
+    (state.level >= FeatureLevel::FILES && fits && is_next && has_space && record.is_valid())
+        .then(|| state.files.restore(id, record))
 }
