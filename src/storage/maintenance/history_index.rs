@@ -63,7 +63,7 @@ impl<D: Disk> MaintenanceWorker<D> {
         let filed = BTreeSet::from_iter(self.disk.list(DIR_NAME)?.iter().filter_map(|name| amendments::base_of(name)));
         let segments = self.shared.read().indexed_after(GroupId::ROOT, LogIndex(0));
         let missing = segments.into_iter().filter(|indexed| !filed.contains(&indexed.segment.base));
-        let scan = |next: LogIndex| LinkScan { next: next.max(self.unneeded().next()), links: BTreeSet::new() };
+        let scan = |next: LogIndex| LinkScan { next: next.max(self.unneeded().next()), ..LinkScan::default() };
         self.history_indexing.segments = missing.map(|indexed| (indexed, scan(indexed.first))).collect();
         let files = AuthorFile::list(&self.disk)?;
         self.history_indexing.gaps = self.author_gaps(&files);

@@ -3,7 +3,6 @@
 //!
 //! A row is big-endian: u64 room, u128 reference, u64 position, u64 message number, u64 detail, u8 kind.
 
-use std::collections::BTreeSet;
 use std::io;
 use std::ops::RangeInclusive;
 
@@ -14,6 +13,7 @@ use crate::storage::log::checked_file::FileError;
 use crate::storage::log::disk::Disk;
 use crate::storage::log::segment::DIR_NAME;
 use crate::types::{DirectoryId, Lsn, Position, RoomId, Seq};
+use crate::util::ordered_set::OrderedSet;
 
 const SUFFIX: &str = ".amd";
 const ROW_BYTES: usize = 49;
@@ -39,9 +39,9 @@ pub(crate) fn write(
     disk: &impl Disk,
     directory: DirectoryId,
     indexed: IndexedSegment,
-    links: &BTreeSet<Link>,
+    links: &OrderedSet<Link>,
 ) -> io::Result<()> {
-    identity(directory, indexed).write(disk, links.iter().map(encode))
+    identity(directory, indexed).write(disk, Vec::from_iter(links.iter()).into_iter().map(encode))
 }
 
 /// Returns the links in `ranges`, which must be ascending and disjoint.

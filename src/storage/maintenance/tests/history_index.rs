@@ -121,3 +121,25 @@ fn amendments_are_indexed_while_one_checkpoint_follows_another() {
     let [indexed, amendments] = [".idx", ".amd"].map(|suffix| fixture.log_files(suffix).len());
     assert!(indexed == 10 && amendments >= 8, "{amendments} of {indexed}");
 }
+
+#[test]
+fn versions_stay_complete_while_a_long_end_of_the_log_is_indexed() {
+    let mut fixture = Fixture::new(LOCAL);
+    let (mut versions, mut ends) = (Vec::new(), Vec::new());
+    for _ in 0..6 {
+        versions.extend((0..20).map(|_| fixture.replace("a").0));
+        fixture.fill_segments(1);
+        ends.push((fixture.live.applied(), fixture.live.digest()));
+    }
+    for (index, digest) in ends {
+        versions.push(fixture.replace("a").0);
+        fixture.worker.submit(MaintenanceJob::Make { index, digest });
+        for _ in 0..100 {
+            assert_eq!(fixture.versions_and_author(versions[0]).0, versions);
+            if fixture.worker.step().unwrap() != MaintenanceStep::More {
+                break;
+            }
+        }
+    }
+    assert!(fixture.log_files(".amd").len() >= 6);
+}

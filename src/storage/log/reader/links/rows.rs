@@ -1,7 +1,7 @@
 //! Reads rows of the amendment index. For the end of the log, and for a segment whose file is missing, the reader scans
 //! the entries once and keeps their links in memory.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 
 use crate::consensus::message::EntryKind;
@@ -13,6 +13,7 @@ use crate::storage::log::index::entries::IndexedSegment;
 use crate::storage::log::index::rooms::IndexedEvent;
 use crate::storage::log::reader::{LogReader, ReadError};
 use crate::types::{GroupId, LogIndex, Position, RoomId, Seq};
+use crate::util::ordered_set::OrderedSet;
 
 /// Why a query has no result yet.
 pub(super) enum Interruption {
@@ -34,7 +35,7 @@ impl From<ReadError> for Interruption {
 #[derive(Debug, Default)]
 pub(crate) struct LinkScan {
     pub next: LogIndex,
-    pub links: BTreeSet<Link>,
+    pub links: OrderedSet<Link>,
 }
 
 /// An indexed segment, or the entries after the last one.
@@ -70,6 +71,7 @@ impl<D: Disk> LogReader<D> {
         let (mut found, mut bytes_left) = (Vec::new(), limits::SEARCH_BYTES);
         let oldest = self.entries.read().first(GroupId::ROOT).max(self.trimmed.next());
         let spans = self.spans();
+        spans.last().into_iter().for_each(|end| self.move_end_scan(end.first));
         self.scans.retain(|first, _| spans.binary_search_by_key(first, |span| span.first).is_ok());
         for span in spans {
             // A span in memory is visited in any case, to free it once its file exists.
@@ -118,6 +120,15 @@ impl<D: Disk> LogReader<D> {
         let first = spans.last().map_or(LogIndex(1), |span| span.last.next());
         spans.push(Span { indexed: None, first, last: self.last_event_at });
         spans
+    }
+
+    /// Carries the scan of the log's end over to its new `first` entry, after segments have been indexed. On a server
+    /// that is catching up, the end is most of the log, so a second scan would double the time and the memory.
+    fn move_end_scan(&mut self, first: LogIndex) {
+        let Some((_, mut scan)) = self.scans.extract_if(..first, |_, scan| scan.next > first).next() else { return };
+        let indexed = scan.links.iter().filter(|link| link.position < self.rooms.first(link.room).0);
+        Vec::from_iter(indexed.copied()).iter().for_each(|link| scan.links.remove(link));
+        self.scans.insert(first, scan);
     }
 
     /// Returns `None` if the segment has no usable file, which is then rebuilt.
@@ -185,8 +196,9 @@ impl<D: Disk> LogReader<D> {
                 }
                 // A rejected command has no event, and only an earlier message can be replied to.
                 let event = events.iter().find(|event| (event.index, event.part) == (entry.index, part));
-                let event = event.filter(|event| link.kind != LinkKind::Reply || link.target() < event.seq);
-                scan.links.extend(event.map(|event| Link { position: event.position, seq: event.seq, ..link }));
+                if let Some(event) = event.filter(|event| link.kind != LinkKind::Reply || link.target() < event.seq) {
+                    scan.links.insert(Link { position: event.position, seq: event.seq, ..link });
+                }
             }
         }
         scan.next = last.next();
