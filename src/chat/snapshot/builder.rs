@@ -281,7 +281,8 @@ impl SnapshotBuilder {
         is_archived: bool,
         members: &[(AccountId, RoomRole)],
     ) -> Result<(), SnapshotError> {
-        check_chunk_len(members.len(), limits::MEMBERS_PER_ROOM_MAX, "member roles of a room")?;
+        // A room can be archived without having any roles.
+        check_chunk_len(members.len().max(1), limits::MEMBERS_PER_ROOM_MAX, "member roles of a room")?;
         let is_continued = |group: &Group| {
             (group.privacy, group.is_archived) == (privacy, is_archived)
                 && group.size().is_multiple_of(limits::MEMBERS_PER_ROOM_MAX)

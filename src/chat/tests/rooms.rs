@@ -173,6 +173,16 @@ fn leaving_a_public_room_does_not_lift_a_mute_or_ban() {
 }
 
 #[test]
+fn an_archived_room_without_roles_survives_a_snapshot() {
+    let (mut log, [ann, ..]) = three_users();
+    let room = log.create_room(ann, "ops", false).unwrap();
+    log.perform(ann, Operation::Change { room, change: RoomChange::Archived(true) });
+    log.perform(ann, Operation::Place { room, person: name("ann"), standing: None });
+    assert_eq!(log.state.room(room).unwrap().group.as_ref().map(|group| group.size()), Some(0));
+    assert_eq!(snapshot::build(log.state.rows()).as_ref(), Ok(&log.state));
+}
+
+#[test]
 fn rooms_are_renamed_archived_and_deleted_by_their_owners() {
     let (mut log, [ann, bob, _]) = three_users();
     log.perform(ann, Operation::Create { room: name("ops"), or_find: false });
