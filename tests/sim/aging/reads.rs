@@ -18,8 +18,9 @@ pub fn check(model: &Model, query: &Query, response: &Response, applied: LogInde
     let last = model.moment(applied);
     let mut differences = Vec::new();
     for exact in (query.sent_at.0..=applied.0).map(|index| model.moment(LogIndex(index))) {
-        // A server also withholds what was deleted, or has expired, while it was reading.
-        for at in [exact, Moment { index: exact.index, ..last }] {
+        // A server also withholds what was deleted, or has expired, while it was reading. A page whose own events
+        // have not expired keeps the extent that it was read with.
+        for at in [exact, Moment { index: exact.index, ..last }, Moment { deletions: last.deletions, ..exact }] {
             match compare(model, query, response, (at, last)) {
                 Ok(kind) => return Ok(kind),
                 Err(text) if !differences.contains(&text) => differences.push(text),
