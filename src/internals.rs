@@ -1,6 +1,7 @@
 //! Private items that this repository's tests and benchmarks need. Only the unsupported `internals` feature compiles this
 //! module, and no release freezes it.
 
+use crate::chat::State;
 use crate::cli::commands::chat::paste::PasteFilter;
 use crate::client::core::proxy_pool::ProxyPool;
 use crate::consensus::{JoinPlan, JoinStage};
@@ -9,7 +10,7 @@ use crate::model::proxy::{NewFile, ProxyMessage, UploadStep};
 use crate::model::{AuthMode, Membership, MessagePage};
 use crate::node::{JoinEvent, Node, Setup};
 pub use crate::protocol::wire::clocks::ClockMessage;
-use crate::types::{Blob, ConnId, LogIndex, Now, Tick};
+use crate::types::{Blob, ConnId, LogIndex, Now, RoomId, Seq, Tick};
 
 pub use crate::chat::retention::RetentionCommand;
 pub use crate::model::selection::{HistoryAnchor, HistoryInfo, HistoryRange};
@@ -57,4 +58,14 @@ pub fn finish_http_upload(pool: &mut ProxyPool, now: Tick, requester: ConnId) {
 
 pub fn history_info(page: &MessagePage) -> Option<&HistoryInfo> {
     page.history.as_deref()
+}
+
+/// Returns the latest message and the assignee of the open alert whose first message is `first`.
+pub fn open_alert(state: &State, room: RoomId, first: Seq) -> Option<(Seq, Option<String>)> {
+    state
+        .alerts()
+        .open_after((room, first.previous()))
+        .next()
+        .filter(|(id, _)| *id == (room, first))
+        .map(|(_, it)| (it.seq, it.assignee.clone()))
 }

@@ -63,15 +63,20 @@ impl Deletions {
 
     /// Returns whether an event is an earlier version of a deleted message.
     pub fn hides_version(&self, event: &RoomEvent<'_>) -> bool {
-        let first = self.slots.range((event.room, Slot::default(), Seq(0))..).next();
-        if !event.what.is_message() || first.is_none_or(|(room, ..)| *room != event.room) {
+        if !event.what.is_message() || !self.has_slots(event.room) {
             return false;
         }
-        let is_hidden = |key: &str| {
-            let slot = Slot::of(&event.user, key);
-            self.slots.range((event.room, slot, event.seq)..=(event.room, slot, Seq(u64::MAX))).next().is_some()
-        };
+        let is_hidden = |key: &str| self.hides_in_slot((event.room, event.seq), Slot::of(&event.user, key));
         event.what.notice().is_some_and(|notice| is_hidden(&notice.key)) || is_hidden(&event.id())
+    }
+
+    pub fn has_slots(&self, room: RoomId) -> bool {
+        self.slots.range((room, Slot::default(), Seq(0))..).next().is_some_and(|(other, ..)| *other == room)
+    }
+
+    /// Returns whether a message with this slot is an earlier version of a deleted message.
+    pub fn hides_in_slot(&self, (room, seq): (RoomId, Seq), slot: Slot) -> bool {
+        self.slots.range((room, slot, seq)..=(room, slot, Seq(u64::MAX))).next().is_some()
     }
 
     pub fn insert(&mut self, (room, seq): (RoomId, Seq), entry: Entry<Option<Slot>>) {

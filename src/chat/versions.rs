@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::actor::KeyId;
+use super::alerts::Alerts;
 use super::shares::{Entry, Owner, SharedTable};
 use crate::limits;
 use crate::model::Name;
@@ -174,14 +175,21 @@ impl Versions {
 
     /// Returns whether clients could interpret `key` as replacing another author's message. `newest` is the id of the
     /// latest message.
-    pub fn is_foreign(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
+    pub fn is_foreign(&self, room: (RoomId, &Alerts), name: &Name, author: KeyId, key: &str, newest: Lamport) -> bool {
         let precedes_tenure = |id| id <= newest && self.tenure_start(name, author).is_none_or(|since| id < since);
         (!self.recalls && Lamport::from_message_id(key).is_some_and(precedes_tenure))
             || self.author_of(room, name, key).is_some_and(|other| other != author)
     }
 
     /// Returns an author-specific key to store instead of `key`, or `None` if `key` is safe to store as is.
-    pub fn qualify(&self, room: RoomId, name: &Name, author: KeyId, key: &str, newest: Lamport) -> Option<String> {
+    pub fn qualify(
+        &self,
+        room: (RoomId, &Alerts),
+        name: &Name,
+        author: KeyId,
+        key: &str,
+        newest: Lamport,
+    ) -> Option<String> {
         let with_suffix = |salt| with_author_suffix(key, author, salt);
         let qualified = with_suffix(Lamport(0));
         let is_reused = self.tenures.get(&name.folded).is_some_and(|tenure| tenure.is_reused);
@@ -195,9 +203,11 @@ impl Versions {
         })
     }
 
-    fn author_of(&self, room: RoomId, name: &Name, key: &str) -> Option<KeyId> {
-        let seq = self.in_slot(room, Slot::of(&name.shown, key)).next()?;
-        self.get((room, seq)).map(|version| version.author)
+    /// An alert keeps its key after its messages have expired.
+    fn author_of(&self, (room, alerts): (RoomId, &Alerts), name: &Name, key: &str) -> Option<KeyId> {
+        let slot = Slot::of(&name.shown, key);
+        let latest = self.in_slot(room, slot).next().and_then(|seq| self.get((room, seq)));
+        latest.map(|version| version.author).or_else(|| alerts.author_of(room, slot))
     }
 
     /// Returns the tracked messages of a slot, newest first.

@@ -165,7 +165,7 @@ impl Node {
         }
         self.homes.on_applied(context!(self), command, &applied.result, ordering);
         if self.view.state.trimmed() > trimmed {
-            iteration.deferred.push_back(Effect::Trim(self.view.state.trimmed()));
+            iteration.has_trimmed = true;
             self.fanout.trim();
         }
         for &(room, position, seq) in applied.items.iter() {

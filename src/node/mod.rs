@@ -442,7 +442,10 @@ impl Node {
         if !iteration.refs.is_empty() {
             self.output.emit(Effect::Index(std::mem::take(&mut iteration.refs)));
         }
-        // Some queries read the log, whose reader must know this iteration's events first.
+        if iteration.has_trimmed {
+            self.output.emit(Effect::Trim(self.view.state.trimmed()));
+        }
+        // Some queries read the log, whose reader must know this iteration's events and trim first.
         self.complete_ready_queries();
         self.issue_maintenance_jobs();
         self.backups.issue_reads(context!(self), &mut self.maintenance);
@@ -598,6 +601,7 @@ impl Node {
 struct Iteration {
     /// Events for the room index.
     refs: Vec<EventRef>,
+    has_trimmed: bool,
     /// Effects that must follow the appends and index updates.
     deferred: VecDeque<Effect>,
     /// The number of commands applied.

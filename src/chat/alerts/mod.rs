@@ -8,6 +8,7 @@ use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
+use super::actor::KeyId;
 use super::shares::{Counts, Owner, SharedTable, has_share};
 use super::versions::Slot;
 use crate::limits;
@@ -65,6 +66,10 @@ pub(crate) struct Alert {
     /// The entry with the latest message, or a later one. 0 below feature level 8. It has its own checkpoint record.
     #[serde(skip)]
     pub(super) index: LogIndex,
+    /// The author of the messages, which may have expired. It is in the same record, and may be unknown for an alert from
+    /// before feature level 8.
+    #[serde(skip)]
+    pub(super) author: Option<KeyId>,
 }
 
 /// The alerts that newer ones have displaced. The order of the fields is part of the checkpoint format.
@@ -175,6 +180,10 @@ impl Alerts {
         self.by_slot.get(&(room, slot)).map(|seq| (room, *seq))
     }
 
+    pub(super) fn author_of(&self, room: RoomId, slot: Slot) -> Option<KeyId> {
+        self.get(self.in_slot(room, slot)?)?.author
+    }
+
     /// Returns the alerts that have the same group key and sender, oldest first. Each is a different site.
     pub(super) fn in_group(&self, room: RoomId, group: Slot) -> impl Iterator<Item = (AlertId, &Alert)> {
         let ids = self.by_group.range((room, group, Seq(0))..=(room, group, Seq(u64::MAX)));
@@ -276,14 +285,10 @@ impl Alerts {
         self.displaced.last_ms = self.displaced.last_ms.min(max_ms);
     }
 
-    /// Records an alert's entry. Returns false if the alert is missing or already has one.
-    pub(super) fn set_index(&mut self, id: AlertId, index: LogIndex) -> bool {
-        self.alerts.get_mut(&id).is_some_and(|alert| std::mem::replace(&mut alert.index, index) == LogIndex(0))
-    }
-
-    /// Gives all alerts the same entry, because theirs were not recorded.
-    pub(super) fn set_indexes(&mut self, index: LogIndex) {
-        self.alerts.values_mut().for_each(|alert| alert.index = index);
+    /// Records an alert's entry and author. Returns false if the alert is missing or already has them.
+    pub(super) fn set_source(&mut self, id: AlertId, index: LogIndex, author: Option<KeyId>) -> bool {
+        let alert = self.alerts.get_mut(&id).filter(|alert| alert.index == LogIndex(0));
+        alert.map(|alert| (alert.index, alert.author) = (index, author)).is_some()
     }
 
     /// Erases the excerpts of the messages that retention has removed. Their alerts stay open.

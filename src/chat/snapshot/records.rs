@@ -73,7 +73,7 @@ enum Record {
     UploadReceiver(FileId, Receiver),
     Issuer(KeyId, Issuer),
     RoomNames(RoomId, Vec<Arc<str>>),
-    AlertIndex(AlertId, LogIndex),
+    AlertSource(AlertId, LogIndex, Option<KeyId>),
     DisplacedAlerts(Displacements),
     DeletedNumbers(RoomId, Vec<Seq>),
     ForgottenVersions(RoomId, Forgotten),
@@ -138,9 +138,9 @@ impl Records {
             .chain(each(state.pins.iter(), Record::Pin));
         // An alert can be much larger than the other records, so each has its own row.
         let alerts = state.alerts.all().map(|(id, alert)| {
-            let index = (alert.index > LogIndex(0)).then_some(Record::AlertIndex(id, alert.index));
-            let alert = Alert { index: LogIndex(0), ..alert.clone() };
-            [Record::Alert(id, alert.into())].into_iter().chain(index).collect()
+            let source = (alert.index > LogIndex(0)).then_some(Record::AlertSource(id, alert.index, alert.author));
+            let alert = Alert { index: LogIndex(0), author: None, ..alert.clone() };
+            [Record::Alert(id, alert.into())].into_iter().chain(source).collect()
         });
         chunks(records.take_while(|_| state.is_hardened()), limits::SNAPSHOT_RECORDS_MAX).chain(alerts).map(Records)
     }
@@ -231,8 +231,8 @@ impl Record {
                 (exists((id.0, alert.seq)) && alert.is_valid() && can_escalate && fits)
                     .then(|| state.alerts.insert(id, *alert))
             }
-            Record::AlertIndex(id, index) => {
-                (index <= state.applied && state.alerts.set_index(id, index)).then_some(())
+            Record::AlertSource(id, index, author) => {
+                (index <= state.applied && state.alerts.set_source(id, index, author)).then_some(())
             }
             Record::DisplacedAlerts(displaced) => {
                 (std::mem::replace(&mut state.alerts.displaced, displaced).count == 0).then_some(())

@@ -5,6 +5,7 @@ use super::super::command::LeaderCommand;
 use super::super::dedup::PostedMessage;
 use super::super::shares::Owner;
 use super::super::versions::Slot;
+use super::posts::Author;
 use super::reports::GroupUpdate;
 use super::{EventLocations, State};
 use crate::limits;
@@ -39,8 +40,9 @@ impl State {
             return self.alerts.with_latest(room, seq);
         };
         let id = [version.key, version.id].into_iter().find_map(|slot| self.alerts.in_slot(room, slot));
-        // An older message with the same key was about an earlier occurrence.
-        id.filter(|(_, first)| *first <= seq)
+        // An older message with the same key was about an earlier occurrence. A recalled version has another slot than its
+        // alert if the first version has expired.
+        id.filter(|(_, first)| *first <= seq).or_else(|| self.alerts.with_latest(room, seq).filter(|_| self.recalls()))
     }
 
     /// Returns the alert whose messages a notice with this key replaces.
@@ -59,7 +61,7 @@ impl State {
     /// Updates the alerts for a notice that was just posted. `update` is given if the notice describes an alert group.
     pub(super) fn track_alert(
         &mut self,
-        (user, owner): (&str, Owner),
+        (user, Author { id: author, owner }): (&str, Author),
         posted: &PostedMessage,
         notice: &Notice<'_>,
         update: Option<GroupUpdate>,
@@ -91,7 +93,7 @@ impl State {
         (alert.seq, alert.position, alert.last_ms) = (posted.seq, posted.position, posted.time_ms);
         (alert.user, alert.assignee, alert.count) = (user.to_string(), assignee, alert.count.saturating_add(1));
         if self.level >= FeatureLevel::AGING {
-            alert.index = self.applied;
+            (alert.index, alert.author) = (self.applied, Some(author));
         }
         let is_repeat = notice.title == alert.title && notice.text == alert.text;
         if update.as_ref().is_none_or(|update| update.describes_alert) || alert.title.len() + alert.text.len() == 0 {
@@ -172,6 +174,7 @@ impl State {
             escalation: None,
             group: None,
             index: LogIndex(0),
+            author: None,
         }
     }
 

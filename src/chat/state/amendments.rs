@@ -33,6 +33,10 @@ impl State {
         events: &mut EventLocations,
     ) -> Result<Outcome, ErrorCode> {
         let target_room = self.amendable_room((room, seq))?;
+        let family = target.map(|it| it.family).or_else(|| self.versions.get((room, seq)).map(|version| version.key));
+        if self.recalls() && family.is_some_and(|slot| self.deleted.hides_in_slot((room, seq), slot)) {
+            return Err(ErrorCode::NoSuchMessage);
+        }
         self.authorize_change(id, (room, seq), amendment, target)?;
         let (session, author) = self.author_in(id)?;
         let (user, key, position) = (session.name.shown.clone(), session.key, target_room.position.next());

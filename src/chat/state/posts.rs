@@ -50,7 +50,7 @@ impl State {
             return None;
         }
         let (session, author) = self.author_in(session).ok()?;
-        self.versions.qualify(room, &session.name, author.id, key, self.clock.lamport)
+        self.versions.qualify((room, &self.alerts), &session.name, author.id, key, self.clock.lamport)
     }
 
     /// Appends a message to a room, or finds the one that was posted with the same idempotency key.
@@ -86,7 +86,8 @@ impl State {
         let replacement = notice.filter(|notice| is_hardened && !notice.key.is_empty());
         // Admission rewrites keys that could match another author's message (see `qualified_key`). Such a key can still
         // get here if the name passed to another user while the message was in flight.
-        let is_foreign = |key| self.versions.is_foreign(room, &session.name, author.id, key, self.clock.lamport);
+        let is_foreign =
+            |key| self.versions.is_foreign((room, &self.alerts), &session.name, author.id, key, self.clock.lamport);
         if replacement.is_some_and(|notice| is_foreign(&notice.key)) {
             return Err(ErrorCode::NotAuthor);
         }
@@ -130,7 +131,7 @@ impl State {
             if replacement.is_some() {
                 self.add_version(&user, (id, author), &posted, notice);
             }
-            self.track_alert((&user, author.owner), &posted, notice, update)
+            self.track_alert((&user, author), &posted, notice, update)
         });
         if !self.accounts.is_unused() {
             let text = operation.message_text().unwrap_or_default();

@@ -69,7 +69,10 @@ impl State {
                 Amendment::Taken | Amendment::Released | Amendment::Settled => {
                     has_alerts() && self.alert_of(room, seq).is_none() && is_unknown()
                 }
-                Amendment::Text(_) => lacks_author() || ((has_alerts() || self.has_reminders(room)) && is_unknown()),
+                Amendment::Text(_) => {
+                    let has_dependents = has_alerts() || self.has_reminders(room) || self.deleted.has_slots(room);
+                    lacks_author() || (has_dependents && is_unknown())
+                }
                 Amendment::Deleted => lacks_author() || self.versions.get(message).is_some() || is_unknown(),
             }
     }

@@ -13,7 +13,10 @@ impl State {
     pub(super) fn raise_level(&mut self, level: FeatureLevel) {
         let was_hardened = self.is_hardened();
         if self.level < FeatureLevel::AGING && level >= FeatureLevel::AGING {
-            self.alerts.set_indexes(self.applied);
+            // The entries of the alerts were not recorded, so all get the current one.
+            for (id @ (room, _), seq) in self.alerts.all().map(|(id, alert)| (id, alert.seq)).collect::<Vec<_>>() {
+                self.alerts.set_source(id, self.applied, self.versions.get((room, seq)).map(|version| version.author));
+            }
             self.versions.start_recalling(self.rooms.after(RoomId(0)).map(|room| (room.id, room.seq)));
         }
         if self.level < FeatureLevel::TIMED_RETENTION && level >= FeatureLevel::TIMED_RETENTION {

@@ -1,11 +1,13 @@
 //! The model of the open alerts. At its limit, a sender's new alert displaces its oldest untaken one of equal or lower
 //! priority.
 
+use syncnet::chat::State;
+use syncnet::internals::open_alert;
 use syncnet::model::{Amendment, EventKind, OpenAlert, RoomEvent};
 use syncnet::types::{RoomId, Seq};
 
 use super::model::{Model, Step};
-use super::timeline::{alert_priority, amendment_of};
+use super::timeline::{alert_priority, amendment_of, key_of};
 use crate::sim::coverage::Coverage;
 
 #[derive(Clone, Debug)]
@@ -21,19 +23,42 @@ struct Alert {
     escalation: Option<Seq>,
 }
 
+impl Alert {
+    /// Returns whether an event about the version `seq` reaches this alert. The key of its first message always does, and so
+    /// do retained links. If only the id of an expired message connects them, servers may have forgotten it, so the
+    /// replica decides.
+    fn is_linked(&self, &Step { room, event, now, .. }: &Step<'_>, seq: Seq, replica: &State) -> bool {
+        let (first, key) = (&room.messages[&self.first].event, key_of(&room.messages[&seq].event));
+        let has_key = match key_of(first) {
+            "" => key == first.id(),
+            own => key == own && room.messages.values().all(|it| it.event.id() != own),
+        };
+        if has_key || room.versions(seq, now).contains(&self.latest) || !room.has_expired_link(seq, now) {
+            return true;
+        }
+        match open_alert(replica, self.room, self.first) {
+            Some(actual) => actual != (self.latest, self.assignee.clone()),
+            // A firing alert that does not continue this one may have displaced it.
+            None => alert_priority(event).is_none(),
+        }
+    }
+}
+
 #[derive(Clone, Default)]
 pub struct Alerts(Vec<Alert>);
 
 impl Alerts {
     /// Returns whether the event notifies the readers of its room as an alert.
-    pub fn apply(&mut self, step: &Step<'_>, counts: &mut Coverage) -> Result<bool, String> {
+    pub fn apply(&mut self, step: &Step<'_>, replica: &State, counts: &mut Coverage) -> Result<bool, String> {
         let Step { room, event, now, .. } = *step;
         let is_archived = event.what == EventKind::Archived(true);
         self.0.retain(|it| it.room != room.id || !(is_archived || room.is_deleted(it.latest, now)));
         let Some(message) = room.messages.get(&event.subject()) else { return Ok(false) };
         let seq = message.quotes.filter(|_| step.is_escalation).unwrap_or(event.subject());
         let versions = room.all_versions(seq, now);
-        let is_meant = |it: &Alert| it.escalation == Some(seq) || (versions.contains(&it.first) && it.first <= seq);
+        let is_version =
+            |it: &Alert| versions.contains(&it.first) && it.first <= seq && it.is_linked(step, seq, replica);
+        let is_meant = |it: &Alert| it.escalation == Some(seq) || is_version(it);
         let found = self.0.iter().position(|it| it.room == room.id && is_meant(it));
         if step.is_escalation {
             let alert = &mut self.0[found.ok_or("an alert was escalated that is not open")?];

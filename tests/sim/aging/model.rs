@@ -1,8 +1,8 @@
 //! Applies the committed log to the reference model, and decides which operations must succeed.
 //!
 //! A replica of the real state machine supplies the result and the events of each command. Its state is read only where the
-//! manual allows several outcomes: whether a deletion follows a link through an expired message, when the inbox items of
-//! a deleted message free their space, and where an evicted read marker resumes.
+//! manual allows several outcomes: whether a deletion or an alert follows a link through an expired message, when the
+//! inbox items of a deleted message free their space, and where an evicted read marker resumes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -236,7 +236,7 @@ impl Model {
         let Some(sender) = author.or_else(|| room.messages[&alert?].author) else { return Ok(()) };
         let step = Step { room, event, sender, is_escalation, now, capacity: self.capacity };
         let Tables { alerts, inboxes, markers, .. } = &mut self.tables;
-        let is_alert = alerts.apply(&step, counts)?;
+        let is_alert = alerts.apply(&step, &self.replica, counts)?;
         inboxes.items.retain(|item| !self.replica.is_deleted(item.room, item.seq));
         if !inboxes.apply(&step, is_alert, counts) && room.messages.get(&event.seq).is_some_and(Message::is_post) {
             markers.post(&step);

@@ -101,9 +101,7 @@ impl Room {
                 ensure!(is_addressed || !replaces, "a message replaced another author's; {earlier:?}");
                 ensure!(replaces || !is_addressed, "a message did not replace its earlier version; {earlier:?}");
             }
-            // The id of an expired message no longer leads to its key.
-            let has_lapsed = !now.has(earlier.index) && key == earlier.id && !key_of(&earlier.event).is_empty();
-            if replaces && is_own && !has_lapsed {
+            if replaces && is_own {
                 earlier.links.push(event.seq);
                 message.links.push(earlier.event.seq);
                 kind = if key == earlier.id { "messages replaced by id" } else { "messages replaced" };
