@@ -37,7 +37,7 @@ pub(crate) struct Target {
     /// The slots of the message's id, and of its first version.
     pub id: Slot,
     pub family: Slot,
-    /// The default if the operation does not depend on it.
+    /// While the author index is being rebuilt, it has at most the account.
     pub author: Authorship,
     /// The Unix time in milliseconds from which the edit window counts.
     pub time_ms: u64,

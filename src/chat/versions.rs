@@ -52,6 +52,8 @@ pub(crate) struct Forgotten {
     pub evicted: Seq,
     /// The last version that was dropped in favor of later ones with its key.
     pub compacted: Seq,
+    /// The last edit or reminder of a message that may have other versions.
+    pub amended: Lamport,
 }
 
 /// A message that has a replacement key, or that a later message replaced by referring to its id.
@@ -123,9 +125,15 @@ impl Versions {
         }
     }
 
+    pub fn mark_amended(&mut self, message: (RoomId, Seq), id: Lamport) {
+        if self.recalls && !self.knows_family(message) {
+            self.forgotten.entry(message.0).or_default().amended = id;
+        }
+    }
+
     /// Returns whether the table has all versions of a message, and no post quotes them.
     pub fn knows_family(&self, message @ (room, seq): (RoomId, Seq)) -> bool {
-        let is_later = |Forgotten { evicted, compacted }: &Forgotten| seq > *evicted.max(compacted);
+        let is_later = |Forgotten { evicted, compacted, .. }: &Forgotten| seq > *evicted.max(compacted);
         self.forgotten.get(&room).is_none_or(|forgotten| is_later(forgotten) && self.get(message).is_none())
     }
 

@@ -210,7 +210,8 @@ impl Recalls {
             seq: event.seq,
             id: Slot::of(&event.user, &event.id()),
             family: found.family,
-            author: author.unwrap_or_default(),
+            // The table may have forgotten the author by the time the operation is applied.
+            author: author.unwrap_or_else(|| state.recent_authorship(operation.head.session, (room, event.seq))),
             time_ms: state.time_resets().ordered_time(id, time_ms),
             latest: found.latest,
             related,

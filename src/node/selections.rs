@@ -12,7 +12,7 @@ use super::view::View;
 use crate::limits;
 use crate::model::{ErrorCode, HistoryAnchor, HistoryInfo, MessagePage, MessageQuery, Response, RoomEvent, Selection};
 use crate::storage::log::{FoundEvent, LinkQuery, LinkResult, PageEvent, Wanted};
-use crate::types::{ConnId, FeatureLevel, Lamport, RoomId};
+use crate::types::{ConnId, FeatureLevel, Lamport, LogIndex, RoomId};
 use crate::util::truncate::shorten;
 
 /// The requests in progress, at most one per connection. Each has one log read in flight.
@@ -27,6 +27,8 @@ struct ActiveSelection {
     user: User,
     query: MessageQuery,
     fresh: bool,
+    /// The last expired entry when the read started.
+    trimmed: LogIndex,
 }
 
 impl Selections {
@@ -43,7 +45,7 @@ impl Selections {
         if self.active.contains_key(&conn) || !has_share(own, self.active.len(), limits::MESSAGE_QUERIES_MAX) {
             return cx.reject(conn, id, ErrorCode::Busy);
         }
-        self.read(cx, conn, ActiveSelection { id, user, query, fresh });
+        self.read(cx, conn, ActiveSelection { id, user, query, fresh, trimmed: LogIndex(0) });
     }
 
     fn read(&mut self, cx: &mut Context<'_>, conn: ConnId, active: ActiveSelection) {
@@ -66,7 +68,7 @@ impl Selections {
             }
         };
         cx.output.read_links(PendingRead::Selection(conn), query);
-        self.active.insert(conn, active);
+        self.active.insert(conn, ActiveSelection { trimmed: cx.state.trimmed(), ..active });
     }
 
     pub fn on_read(&mut self, cx: &mut Context<'_>, conn: ConnId, result: LinkResult) {
@@ -77,13 +79,11 @@ impl Selections {
         }
         let page = match result {
             LinkResult::Incomplete => return self.read(cx, conn, active),
+            // The result may depend on messages that have expired since, and the state may have forgotten their deletions.
+            _ if active.trimmed < cx.state.trimmed() => return self.read(cx, conn, active),
             LinkResult::Messages { messages, more } => {
                 let events = messages.iter().filter_map(|(message, edit)| with_edit(cx, room, message, edit.as_ref()));
                 MessagePage { events: events.flatten().collect(), more, fresh, history: None }
-            }
-            // The state may no longer record which of the trimmed messages were deleted.
-            LinkResult::Page { events, .. } if events.iter().any(|it| it.found.entry.index <= cx.state.trimmed()) => {
-                return self.read(cx, conn, active);
             }
             LinkResult::Page { events, mut info } => {
                 let mut events = events.iter().filter_map(|event| page_event(cx, room, event)).collect();

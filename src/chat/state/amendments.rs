@@ -41,6 +41,9 @@ impl State {
         let (session, author) = self.author_in(id)?;
         let (user, key, position) = (session.name.shown.clone(), session.key, target_room.position.next());
         self.amend_alert((room, seq), &user, amendment);
+        if let Amendment::Text(_) | Amendment::Reminder { .. } = amendment {
+            self.versions.mark_amended((room, seq), self.clock.lamport);
+        }
         match amendment {
             Amendment::Reminder { text, every_ms } => {
                 let user = user.to_string();
@@ -139,7 +142,7 @@ impl State {
             // The table has the versions that were posted after the log was read.
             let is_newer = |seq: &Seq| *seq > target.latest.0 && !self.is_deleted(room, target.latest.0);
             let is_own = |seq: &Seq| {
-                target.author == Authorship::default()
+                target.author.id == Authorship::default().id
                     || self.versions.get((room, *seq)).is_some_and(|it| it.author == target.author.id)
             };
             let tracked: Vec<Seq> =

@@ -10,7 +10,7 @@ use super::super::shares::Owner;
 use super::super::versions::{Slot, Version};
 use super::{EventLocations, State};
 use crate::model::{Amendment, ErrorCode, Operation, SequencedOperation};
-use crate::types::{FeatureLevel, Lamport, RoomId, Seq, SessionId};
+use crate::types::{AccountId, FeatureLevel, Lamport, RoomId, Seq, SessionId};
 
 impl State {
     pub(crate) fn recalls(&self) -> bool {
@@ -22,6 +22,12 @@ impl State {
             id: author.id,
             account: if let Owner::Account(account) = author.owner { Some(account) } else { None },
         })
+    }
+
+    /// Returns the account of a session if the table of editable messages has it as a message's author.
+    pub(crate) fn recent_authorship(&self, session: SessionId, message: (RoomId, Seq)) -> Authorship {
+        let is_author = |account: &AccountId| self.editable.posted_ms(*account, message).is_some();
+        Authorship { account: self.authorship(session).account.filter(is_author), ..Authorship::default() }
     }
 
     /// Records the author of the command that was just applied, if it has posted a message.
@@ -102,7 +108,11 @@ impl State {
                         Lamport::from_message_id(&key).is_some_and(|id| lamport < id && id <= self.clock.lamport)
                     }
                 };
-                is_newer || self.versions.forgotten(room).evicted > last
+                // A slot hides versions, but not their edits, so a deletion must list each version that has one.
+                let forgotten = self.versions.forgotten(room);
+                let is_partial = recall.target.as_ref().is_some_and(|target| target.is_partial)
+                    && matches!(operation.act, Operation::Amend { amendment: Amendment::Deleted, .. });
+                is_newer || forgotten.evicted > last || (is_partial && forgotten.amended > lamport)
             })
     }
 

@@ -12,7 +12,7 @@ use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::protocol::wire::entry;
-use syncnet::types::{AccountId, LogIndex, RoomId, SessionId};
+use syncnet::types::{AccountId, LogIndex, RoomId, Seq, SessionId};
 
 use super::EDIT_WINDOW_MS;
 use super::alerts::Alerts;
@@ -152,7 +152,8 @@ impl Model {
                 for (account, room, seq) in marks {
                     let (key, stored) =
                         ((self.accounts[account], *room), self.replica.read_markers().of(*account, *room));
-                    let marker = self.tables.markers.advance(key, (*seq, stored.unwrap_or_default()), self.index);
+                    // A later marker of the same command may have evicted it again.
+                    let marker = self.tables.markers.advance(key, (*seq, stored.unwrap_or(Seq(u64::MAX))), self.index);
                     self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
                     self.tables.inboxes.mark_read(key.0, *room, marker);
                 }
@@ -213,6 +214,7 @@ impl Model {
             if *amendment == Amendment::Deleted {
                 counts.add("old messages deleted", u64::from(is_old(target, self.time_ms)));
                 let deleted = room.delete(seq, now, |it| match now.has(it.index) {
+                    true if it.quotes.is_some_and(|quoted| self.replica.is_deleted(event.room, quoted)) => true,
                     true => self.replica.is_redacted(command, &it.event),
                     false => self.replica.is_deleted(event.room, it.event.seq),
                 });

@@ -3,7 +3,7 @@
 
 use syncnet::internals::{HistoryAnchor, HistoryInfo, HistoryRange};
 use syncnet::model::{Amendment, EventKind, MessagePage, RoomEvent};
-use syncnet::types::Position;
+use syncnet::types::{Position, Seq};
 
 use super::reads::summary;
 use super::room::{Moment, Room};
@@ -46,6 +46,7 @@ pub fn compare(room: &Room, range: &HistoryRange, page: &MessagePage, at: Moment
         }
         // An edit of a message that is not on the page is outdated only by a later edit.
         let is_outdated = logged.what.text().is_some_and(|text| match whole.get(event.subject()) {
+            _ if room.has_expired_deletion(event.subject(), at) => false,
             Some(shown) if partial.get(event.subject()).is_some() => shown.text != text,
             _ => room.current(event.subject(), at).position != event.position,
         });
@@ -55,7 +56,8 @@ pub fn compare(room: &Room, range: &HistoryRange, page: &MessagePage, at: Moment
         };
         ensure!(is_right, "an event of a page differs from the model: {event:?}");
     }
-    for seq in page.events.iter().filter(is_inside).map(|event| event.seq).filter(|seq| room.is_visible(*seq, at)) {
+    let is_defined = |seq: &Seq| room.is_visible(*seq, at) && !room.has_expired_deletion(*seq, at);
+    for seq in page.events.iter().filter(is_inside).map(|event| event.seq).filter(is_defined) {
         let (actual, expected, versions) = (partial.get(seq), whole.get(seq), whole.versions(seq));
         ensure!(
             actual == expected,

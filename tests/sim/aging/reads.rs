@@ -18,9 +18,8 @@ pub fn check(model: &Model, query: &Query, response: &Response, applied: LogInde
     let last = model.moment(applied);
     let mut differences = Vec::new();
     for exact in (query.sent_at.0..=applied.0).map(|index| model.moment(LogIndex(index))) {
-        // A server also withholds what was deleted, or has expired, while it was reading. A page whose own events
-        // have not expired keeps the extent that it was read with.
-        for at in [exact, Moment { index: exact.index, ..last }, Moment { deletions: last.deletions, ..exact }] {
+        // A server also withholds what was deleted, or has expired, while it was reading.
+        for at in [exact, Moment { index: exact.index, ..last }] {
             match compare(model, query, response, (at, last)) {
                 Ok(kind) => return Ok(kind),
                 Err(text) if !differences.contains(&text) => differences.push(text),
@@ -76,6 +75,9 @@ fn selection(model: &Model, query: &MessageQuery, page: &MessagePage, at: Moment
     let (kind, numbers): (_, BTreeSet<_>) = match &query.selection {
         Selection::History(range) => return pages::compare(room, range, page, at),
         Selection::Numbers(numbers) => ("messages read by number", numbers.iter().copied().collect()),
+        Selection::Thread(parent) if room.has_expired_deletion(*parent, at) => {
+            ("threads of deleted messages read", page.events.iter().map(RoomEvent::subject).collect())
+        }
         Selection::Thread(parent) => {
             let mut versions = room.timeline(at).versions(*parent);
             let ends = versions.last().copied().into_iter().chain([*parent]);

@@ -155,6 +155,15 @@ impl Room {
         expired.any(|it| it.links.iter().any(|later| key_of(&self.messages[later].event) == it.id))
     }
 
+    /// Returns whether a deletion names an expired version and hides a retained one. The log then no longer shows where
+    /// the deleted message ends, so servers and clients may group the later versions differently.
+    pub fn has_expired_deletion(&self, seq: Seq, at: Moment) -> bool {
+        let versions = self.all_versions(seq, at);
+        let retained = versions.iter().filter_map(|seq| self.messages.get(seq)).filter(|it| at.has(it.index));
+        let mut deletions = retained.filter_map(|it| self.event(it.deleted_event?));
+        deletions.any(|deletion| self.messages[&deletion.subject()].index <= at.trimmed)
+    }
+
     pub fn retained(&self, at: Moment) -> impl DoubleEndedIterator<Item = &RoomEvent<'static>> {
         let end = |limit| self.events.partition_point(|(index, _)| *index <= limit);
         self.events[end(at.trimmed.min(at.index))..end(at.index)].iter().map(|(_, event)| event)
