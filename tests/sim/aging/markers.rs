@@ -102,8 +102,8 @@ impl Markers {
             let own = self.own.get(&(account, room.id)).map_or(&[][..], |own| &own.numbers);
             let later = || (read.0 + 1..=last.0).map(Seq).filter(|seq| !own.contains(seq));
             let expected = later().filter(|seq| !room.is_deleted(*seq, at)).count() as u64;
-            // A deletion with very many versions hides them by their key, and those still count.
-            let unlisted = later().filter(|seq| room.is_deleted(*seq, at) && room.messages[seq].is_deleted_in_bulk);
+            // A message that is hidden through its key or through the message that it quotes still counts.
+            let unlisted = later().filter(|seq| room.is_deleted(*seq, at) && room.messages[seq].is_unlisted);
             let slack = (unlisted.count() + own.len().saturating_sub(EXACT_OWN_MESSAGES_MAX)) as u64;
             let is_right = (expected..=expected + slack).contains(&actual);
             ensure!(

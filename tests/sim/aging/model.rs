@@ -12,7 +12,7 @@ use syncnet::consensus::message::{Entry, EntryKind};
 use syncnet::model::{Amendment, ErrorCode, EventKind, Operation, Outcome, RoomEvent};
 use syncnet::protocol::wire::auth::key_id;
 use syncnet::protocol::wire::entry;
-use syncnet::types::{AccountId, LogIndex, RoomId, Seq, SessionId};
+use syncnet::types::{AccountId, LogIndex, RoomId, SessionId};
 
 use super::EDIT_WINDOW_MS;
 use super::alerts::Alerts;
@@ -128,6 +128,13 @@ impl Model {
         counts: &mut Coverage,
         trace: bool,
     ) -> Result<(), String> {
+        // A marker can evict an earlier one of its command, and the model must see each in the replica.
+        if let Command::Server(ServerCommand::Seen { marks }) = command
+            && marks.len() > 1
+        {
+            let mut singles = marks.iter().map(|mark| Command::Server(ServerCommand::Seen { marks: vec![*mark] }));
+            return singles.try_for_each(|single| self.command(stamp, &single, counts, trace));
+        }
         let applied = self.replica.command(stamp, command);
         if trace {
             println!(
@@ -152,8 +159,7 @@ impl Model {
                 for (account, room, seq) in marks {
                     let (key, stored) =
                         ((self.accounts[account], *room), self.replica.read_markers().of(*account, *room));
-                    // A later marker of the same command may have evicted it again.
-                    let marker = self.tables.markers.advance(key, (*seq, stored.unwrap_or(Seq(u64::MAX))), self.index);
+                    let marker = self.tables.markers.advance(key, (*seq, stored.unwrap_or_default()), self.index);
                     self.tables.markers.evict(key, &self.rooms, self.capacity, counts);
                     self.tables.inboxes.mark_read(key.0, *room, marker);
                 }
@@ -218,8 +224,10 @@ impl Model {
                     true => self.replica.is_redacted(command, &it.event),
                     false => self.replica.is_deleted(event.room, it.event.seq),
                 });
+                let oldest = room.retained(now).find(|it| it.what.is_message()).map(|it| it.seq);
                 for (_, message) in room.messages.iter_mut().filter(|(seq, _)| deleted.contains(seq)) {
-                    message.is_deleted_in_bulk = deleted.len() > self.capacity;
+                    let quotes_expired = message.quotes.is_some_and(|quoted| Some(quoted) < oldest);
+                    message.is_unlisted = deleted.len() > self.capacity || quotes_expired;
                 }
                 counts.increment(if deleted.len() > 1 {
                     "messages deleted with several versions"

@@ -17,8 +17,8 @@ pub struct Message {
     /// The message that an escalation or a reminder quotes.
     pub quotes: Option<Seq>,
     pub deleted_at: Option<LogIndex>,
-    /// Whether it was deleted together with more messages than a table holds.
-    pub is_deleted_in_bulk: bool,
+    /// Whether it was deleted together with more messages than a table holds, or as the quote of an expired message.
+    pub is_unlisted: bool,
     /// The position of the deletion.
     deleted_event: Option<Position>,
     id: String,
@@ -61,7 +61,7 @@ impl Message {
         author: Option<&'static Principal>,
         sent_key: Option<String>,
     ) -> Message {
-        let (quotes, deleted_at, is_deleted_in_bulk, deleted_event, links, edits) = Default::default();
+        let (quotes, deleted_at, is_unlisted, deleted_event, links, edits) = Default::default();
         let id = event.id();
         Message {
             event: event.clone(),
@@ -69,7 +69,7 @@ impl Message {
             author,
             quotes,
             deleted_at,
-            is_deleted_in_bulk,
+            is_unlisted,
             deleted_event,
             id,
             sent_key,

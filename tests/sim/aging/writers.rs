@@ -98,7 +98,8 @@ impl Writer {
                 self.disconnect(world);
             }
             Response::Resend { .. } => self.sent = 0,
-            Response::Acks(acks) => {
+            // A lagging server can also resume an earlier session, and repeat its acknowledgments.
+            Response::Acks(acks) if self.name.is_some() => {
                 for ack in acks {
                     let is_next = ack.seq == self.acknowledged.next();
                     let Some(operation) = is_next.then(|| self.queue.pop_front()).flatten() else { continue };
